@@ -16,6 +16,7 @@ public sealed class CuratorTests(RecipeServers servers)
         await using var client = await servers.ConnectAsync(kind, root);
         using var curator = CuratorProgram.Start("CuratorNeighbour.java", await servers.AddressesAsync(kind) + root);
         await curator.ExpectAsync("registered");
+        await client.SyncAsync();
 
         var registry = new ServiceRegistry(client, "/services");
         var theirs = Assert.Single(await registry.ResolveAsync("orders"));
@@ -39,6 +40,7 @@ public sealed class CuratorTests(RecipeServers servers)
         curator.Send("look");
 
         await curator.FinishWithStepsAsync("service", "member", "left");
+        await client.SyncAsync();
         Assert.Equal("quoll", Assert.Single(await registry.ResolveAsync("orders")).Id);
     }
 }

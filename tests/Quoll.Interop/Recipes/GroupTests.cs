@@ -65,6 +65,7 @@ public sealed class GroupTests(RecipeServers servers)
         await using var client = await servers.ConnectAsync(kind, root);
         using var kazoo = ClientProgram.Python("recipes_party.py", await servers.AddressesAsync(kind) + root);
         await kazoo.ExpectAsync("joined");
+        await client.SyncAsync();
         var group = new GroupMembership(client, "/party", NameStyle.Kazoo);
         Assert.Equal("from-kazoo", Assert.Single(await group.GetMembersAsync()).Id);
 
@@ -73,6 +74,7 @@ public sealed class GroupTests(RecipeServers servers)
         kazoo.Send("look");
 
         await kazoo.FinishWithStepsAsync("party", "shallow", "left");
+        await client.SyncAsync();
         Assert.Equal("from-quoll", Assert.Single(await group.GetMembersAsync()).Id);
         await Assert.ThrowsAsync<ArgumentException>(async () => await group.JoinAsync("a", Bytes("payload")));
     }

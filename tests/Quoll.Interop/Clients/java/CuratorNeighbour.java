@@ -27,6 +27,7 @@ public final class CuratorNeighbour {
                 Scanner input = new Scanner(System.in);
                 System.out.println("registered");
                 equal("look", input.nextLine(), "the line on standard input");
+                client.getZookeeperClient().getZooKeeper().sync("/services", (code, path, context) -> { }, null); // later reads wait for it
                 ServiceInstance<Void> found = discovery.queryForInstance("orders", "quoll");
                 equal("10.0.0.1 8080 8443 true http://10.0.0.1:8080/x", found.getAddress() + " " + found.getPort() + " " + found.getSslPort()
                     + " " + found.isEnabled() + " " + found.buildUriSpec(), "the instance");

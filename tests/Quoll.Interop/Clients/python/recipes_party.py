@@ -10,6 +10,7 @@ def main(address):
     party.join()
     say("joined")
     await_line("look")
+    client.sync("/party")
     equal(["from-kazoo", "from-quoll"], sorted(party), "the party")
     equal(2, len(party), "its size")
     ok("party")
