@@ -2,10 +2,9 @@
 //   node check.mjs                          with the sample ensemble of test/mock.mjs
 //   node check.mjs http://127.0.0.1:8080    with a real server: each page opens, is accessible and asks nobody else
 //   PICTURES=folder node check.mjs …        keeps a picture of each page
-import { execSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { chromium } from 'playwright-core';
+import { launch } from './browser.mjs';
 import { start } from './test/mock.mjs';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -33,17 +32,7 @@ function check(what, holds, more = '') {
   console.log(holds ? 'ok     ' : 'WRONG  ', what, holds ? '' : more);
 }
 
-const browser = await chromium.launch({
-  executablePath: process.env.CHROMIUM ?? execSync('command -v chromium || command -v google-chrome').toString().trim(),
-  args: [
-    '--no-sandbox',
-    '--disable-gpu',
-    '--disable-background-networking',
-    '--disable-component-update',
-    '--disable-sync',
-    '--no-first-run',
-  ],
-});
+const browser = await launch();
 
 // One page at a time, so that no other asks the server meanwhile.
 let page;

@@ -1,8 +1,8 @@
 // Takes the console's pictures for the documentation: node picture.mjs ADDRESS DIRECTORY. pictures.sh starts what is on them.
-import { chromium } from 'playwright-core';
+import { launch } from './browser.mjs';
 
 const [address, directory] = process.argv.slice(2);
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox'] });
+const browser = await launch();
 const page = await browser.newPage({ viewport: { width: 1280, height: 640 }, reducedMotion: 'reduce' });
 for (const [name, view, seconds] of [
   ['console', 'overview', 62],

@@ -8,7 +8,8 @@ const SECOND = 1000,
 /** Keeps a number and its unit on one line. */
 const unit = (value: number | string, name: string) => `${value}\u00a0${name}`;
 
-export const count = (n: number) => Math.round(n).toLocaleString('en');
+// Not toLocaleString: its first call loads the browser's locale data, which delays the first sight of the page.
+export const count = (n: number) => String(Math.round(n)).replace(/\B(?=(\d{3})+$)/g, ',');
 
 export const few = (n: number) => (n >= 100 ? count(n) : String(+n.toPrecision(2)));
 

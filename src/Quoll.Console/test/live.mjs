@@ -1,11 +1,7 @@
 // Opens a server's console, and prints the sentence on top whenever it changes: node test/live.mjs http://127.0.0.1:8080
-import { execSync } from 'node:child_process';
-import { chromium } from 'playwright-core';
+import { launch } from '../browser.mjs';
 
-const browser = await chromium.launch({
-  executablePath: process.env.CHROMIUM ?? execSync('command -v chromium || command -v google-chrome').toString().trim(),
-  args: ['--no-sandbox', '--disable-gpu', '--disable-background-networking', '--disable-component-update', '--no-first-run'],
-});
+const browser = await launch();
 const page = await browser.newPage();
 await page.exposeFunction('say', text => console.log(text));
 page.on('pageerror', error => console.log(`exception: ${error.message}`));
