@@ -2,7 +2,8 @@
 # Compares three servers of Quoll with three of Apache ZooKeeper (Debian's package), on one machine: speed under load, the time without a
 # leader, and the time until a restarted follower is in sync. Prints Markdown.
 #   bench/ensemble.sh [--quick] [--write] [--rounds N] [part...]
-# Parts: load failover failover-silent failover-large rejoin; all by default. --write updates the tables in docs/benchmarks.md.
+# Parts: load failover failover-silent failover-large rejoin; all these by default. The part steady takes an hour, and runs only if you
+# name it. --write updates the tables in docs/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 kinds=(apache quoll)
@@ -64,9 +65,11 @@ kill_one() { # kind server
   unset "pid[$1-$2]"
 }
 
-mode_of() { # kind server: leader, follower, or nothing while it does not serve
-  { exec 3<> "/dev/tcp/127.0.0.1/$(client_port "$1" "$2")" && printf srvr >&3 && timeout 5 cat <&3 | sed -n 's/^Mode: //p'; } 2>/dev/null || true
+status_of() { # kind server name: a value from srvr, or nothing while the server does not serve
+  { exec 3<> "/dev/tcp/127.0.0.1/$(client_port "$1" "$2")" && printf srvr >&3 && timeout 5 cat <&3 | sed -n "s/^$3: //p"; } 2>/dev/null || true
 }
+
+mode_of() { status_of "$1" "$2" Mode; }
 
 await_mode() { # kind server leader|follower...: until it serves as one of these
   local tries
@@ -226,6 +229,39 @@ rejoin() {
   done
 }
 
+# Counts elections under full load. In each round, the disk of the next server stalls for 3 s. No election is needed.
+steady() {
+  local minutes=$((quick ? 1 : 60)) i epoch ends round=0 stalls=0 broken=0 operations=0 load stall
+  gcc -O2 -shared -fPIC -o "$work/stalldisk.so" bench/stalldisk.c
+  configure_all quoll
+  for i in "${servers[@]}"; do
+    sed -i 's/^autopurge.purgeInterval=.*/autopurge.purgeInterval=10s/' "$(home_of quoll "$i")/zoo.cfg"
+    LD_PRELOAD=$work/stalldisk.so QUOLL_STALL=$work/stall-$i begin quoll "$i"
+  done
+  await_all quoll
+  load_all quoll -c 50 -w 20 -t 0 -o fill -n 100000 -k 1000 -g 100 -s 100 -p /fill > /dev/null
+  epoch=$(($(status_of quoll 1 Zxid) >> 32))
+  ends=$((SECONDS + 60 * minutes))
+  while [ "$SECONDS" -lt "$ends" ]; do
+    load_all quoll -c 60 -w 20 -t 30 -r 50 -s 1024 -k 1000 > "$work/line" &
+    load=$!
+    stall=$work/stall-$((round++ % 3 + 1))
+    sleep 10
+    touch "$stall"
+    sleep 3
+    [ ! -s "$stall" ] || stalls=$((stalls + 1))
+    rm "$stall"
+    wait "$load" || broken=$((broken + 1))
+    operations=$((operations + $(field "$(cat "$work/line")" ops) + 0))
+    await_all quoll
+    say "round $round: zxid $(status_of quoll 1 Zxid), $stalls stalls; $(cat "$work/line")"
+  done
+  echo "| three Quoll servers, $minutes min | operations | disk stalls of 3 s | rounds with an error or a lost connection | elections |"
+  echo "|---|---|---|---|---|"
+  echo "| half reads, half writes | $operations | $stalls | $broken of $round | $((($(status_of quoll 1 Zxid) >> 32) - epoch)) |"
+  end_all quoll
+}
+
 build_all
 for part in "${parts[@]}"; do
   say "$part"
@@ -235,6 +271,7 @@ for part in "${parts[@]}"; do
     failover-silent) failover 0 freeze | publish failover-silent ;;
     failover-large) failover "$million" | publish failover-large ;;
     rejoin) rejoin | publish rejoin ;;
+    steady) steady | publish steady ;;
     *) echo "no such part: $part" >&2; exit 2 ;;
   esac
 done
