@@ -3,7 +3,6 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Quoll.Client.Requests;
 using Quoll.Client.Session;
-using Quoll.Protocol;
 
 namespace Quoll.Client;
 
@@ -64,8 +63,14 @@ public static class Telemetry
         request.Activity = Source.StartActivity(Names.Of(request.OpCode), ActivityKind.Client);
         request.Activity?.SetTag("db.system.name", "zookeeper");
         request.Activity?.SetTag("db.operation.name", Names.Of(request.OpCode));
+        if (request is { Activity.IsAllDataRequested: true, Path: { } path })
+            request.Activity.SetTag("zookeeper.path", Paths.Join(request.Root, path));
         Activity.Current = callers;
     }
+
+    /// <summary>Names the server in a request's span. A read that is repeated names the last one.</summary>
+    internal static void OnSent(Request request, ServerAddress server) =>
+        request.Activity?.SetTag("server.address", server.Host).SetTag("server.port", server.Port);
 
     internal static void OnDone(Request request, Failure? failure)
     {
@@ -75,7 +80,7 @@ public static class Telemetry
             return;
         if (failure is not null)
         {
-            activity.SetTag("error.type", failure.Error.ToString());
+            activity.SetTag("error.type", TypeOf(failure));
             activity.SetStatus(ActivityStatusCode.Error);
         }
 
@@ -85,11 +90,13 @@ public static class Telemetry
         Activity.Current = current;
     }
 
+    private static string TypeOf(Failure failure) => failure.Canceled.IsCancellationRequested ? "canceled" : failure.Error.ToString();
+
     private static void Record(Request request, Failure? failure)
     {
         var tags = new TagList { { "db.system.name", "zookeeper" }, { "db.operation.name", Names.Of(request.OpCode) } };
         if (failure is not null)
-            tags.Add("error.type", failure.Error == ErrorCode.Ok ? "canceled" : failure.Error.ToString());
+            tags.Add("error.type", TypeOf(failure));
         Duration.Record(Stopwatch.GetElapsedTime(request.StartedAt).TotalSeconds, tags);
     }
 }

@@ -47,7 +47,7 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
     }
 
     /// <summary>Encodes waiting requests while there is room. Returns true if there were any.</summary>
-    public bool Send(ArrayBufferWriter<byte> output, TimeSpan now)
+    public bool Send(ArrayBufferWriter<byte> output, TimeSpan now, ServerAddress server)
     {
         var any = false;
         while (_departure is null && output.WrittenCount < MaxUnsent && _waiting.TryDequeue(out var request))
@@ -64,6 +64,7 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
             Frame(output, request.Xid, request.OpCode, request);
             request.Length = output.WrittenCount - before - 4;
             _sent.Enqueue(request);
+            Telemetry.OnSent(request, server);
             any = true;
         }
 

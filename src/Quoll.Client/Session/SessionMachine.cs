@@ -111,7 +111,7 @@ internal sealed class SessionMachine
     /// <summary>The host has taken the output: encodes more requests.</summary>
     public void Pump()
     {
-        if (_phase == ConnectionPhase.Open && _requests.HasUnsent && _requests.Send(Effects.Output, Now))
+        if (_phase == ConnectionPhase.Open && _requests.HasUnsent && _requests.Send(Effects.Output, Now, Server))
             _life.OnSent(Now);
     }
 
