@@ -84,7 +84,8 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
             return there;
         if (_boundTo is null)
             return await SessionWait.NextAsync(this, _host, cancellationToken).ConfigureAwait(false);
-        throw new SessionExpiredException(RequestOutcome.NotSent, null, $"Session {_boundTo}, which this client is bound to, has ended.");
+        throw new SessionExpiredException(
+            RequestOutcome.NotSent, null, $"Session {_boundTo}, which this client is bound to, has ended. Bind to the next one.");
     }
 
     /// <summary>Returns the current <see cref="State"/> and each change, until the client is closed. A slow reader misses changes in

@@ -33,7 +33,7 @@ public sealed class BarrierTicket : IAsyncDisposable
     public async ValueTask LeaveAsync(CancellationToken cancellationToken = default)
     {
         if (!_holding.Release())
-            throw new InvalidOperationException("The member has already left.");
+            throw new InvalidOperationException("The member has already left. Enter the barrier again first.");
         try
         {
             await UntilAllHaveLeftAsync(cancellationToken).ConfigureAwait(false);

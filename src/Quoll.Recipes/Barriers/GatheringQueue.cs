@@ -57,7 +57,10 @@ public sealed class GatheringQueue
         var path = $"{_plan.Path}/{GatheringPlan.SizeName}";
         var others = await Persistently.AgreeAsync(_client, path, _plan.Size, cancellation).ConfigureAwait(false);
         if (others != _plan.Size.ToString(CultureInfo.InvariantCulture))
-            throw new InvalidOperationException($"The queue at {_plan.Path} starts with {others} members, not with {_plan.Size}.");
+        {
+            throw new InvalidOperationException(
+                $"The queue at {_plan.Path} starts with {others} members, not with {_plan.Size}. Use that number, or another path.");
+        }
     }
 }
 
@@ -73,7 +76,8 @@ public sealed class GatheringTicket : IAsyncDisposable
     internal GatheringTicket(Entry entry, GatheringPlan plan, Gathering gathering)
     {
         (_member, _plan, _gathering) = (entry.Member, plan, gathering);
-        _roster = entry.Roster ?? throw new InvalidDataException($"{plan.MarkPath} was not written by a member of a queue.");
+        _roster = entry.Roster ?? throw new InvalidDataException(
+            $"{plan.MarkPath} was not written by a member of a queue. Use another path.");
         _holding = new Holding(_member.Session);
     }
 

@@ -7,7 +7,7 @@ using Quoll.Recipes.Watching;
 
 namespace Quoll.Recipes;
 
-/// <summary>A local copy of a znode and its descendants, kept up to date by watches.</summary>
+/// <summary>A local cache of a znode and its descendants, kept up to date by watches.</summary>
 /// <remarks>
 /// <para>The cache starts reading when it is created, and continues over lost connections and ended sessions until the cache or its client
 /// is disposed of. The znode need not exist. A recursive watch reports which znodes changed, and the cache reads these again. If events may

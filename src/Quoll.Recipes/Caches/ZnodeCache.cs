@@ -3,7 +3,7 @@ using Quoll.Client;
 
 namespace Quoll.Recipes;
 
-/// <summary>A local copy of one znode, kept up to date by watches. Reading the copy costs no request.</summary>
+/// <summary>A local cache of one znode, kept up to date by watches. Reading it costs no request.</summary>
 /// <remarks>
 /// The cache starts reading when it is created. It follows the znode over lost connections and ended sessions until the cache or its client
 /// is disposed of. The znode need not exist. The cache may skip a value if the next change follows quickly, but never misses the last one.

@@ -7,8 +7,8 @@ using Quoll.Recipes.Watching;
 namespace Quoll.Recipes;
 
 /// <summary>
-/// Registers and finds the instances of services. Each instance has a znode, <c>path/service/instance</c>, as in Curator's discovery, so
-/// that the clients of both find each other's instances.
+/// Service discovery: registers and finds the instances of services. Each instance has a znode, <c>path/service/instance</c>, as in
+/// Curator's discovery, so that the clients of both find each other's instances.
 /// </summary>
 public sealed class ServiceRegistry
 {

@@ -19,7 +19,8 @@ public sealed record ElectionOptions
     public NameStyle NameStyle { get; init; }
 }
 
-/// <summary>An election. The first candidate leads. When it is gone, the next one takes over, in the order in which they came.</summary>
+/// <summary>Leader election. The first candidate leads. When it is gone, the next one takes over, in the order in which they
+/// came.</summary>
 /// <remarks>
 /// <para>The leader holds a lock, and its <see cref="LockHandle"/> has the guarantees described there. For a short while after a network
 /// partition, an old leader may not know that there is a new one. <see cref="LockHandle.Lost"/> fires before that, as far as clocks are

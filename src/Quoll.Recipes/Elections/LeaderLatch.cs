@@ -5,8 +5,8 @@ using Quoll.Recipes.Watching;
 namespace Quoll.Recipes;
 
 /// <summary>
-/// A candidate that takes part in an election in the background until it is disposed of, and that shows at every moment whether it leads.
-/// It continues over lost connections, and joins again in the next session if one ends.
+/// A leader latch: a candidate that takes part in an election in the background until it is disposed of, and that shows at every moment
+/// whether it leads. It continues over lost connections, and joins again in the next session if one ends.
 /// </summary>
 /// <remarks><see cref="LeaderElection"/> describes what leadership guarantees, and what it does not.</remarks>
 public sealed class LeaderLatch : IAsyncDisposable

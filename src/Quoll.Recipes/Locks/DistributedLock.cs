@@ -6,7 +6,7 @@ using Quoll.Recipes.Watching;
 namespace Quoll.Recipes;
 
 /// <summary>
-/// An exclusive lock. Contenders queue at a path, and hold the lock one after the other, in the order in which they came.
+/// A distributed lock (mutex). Contenders queue at a path, and hold the lock one after the other, in the order in which they came.
 /// </summary>
 /// <remarks>
 /// <para>The lock is not re-entrant and belongs to no thread: a program holds it as long as it has the handle, and each call queues

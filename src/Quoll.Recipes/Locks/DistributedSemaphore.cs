@@ -99,7 +99,11 @@ public sealed class DistributedSemaphore
             return;
         var text = await Persistently.AgreeAsync(_client, Path, Leases, cancellation).ConfigureAwait(false);
         if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var others) && others != Leases)
-            throw new InvalidOperationException($"The semaphore {Path} has {others} leases, and not {Leases}.");
+        {
+            throw new InvalidOperationException(
+                $"The semaphore {Path} has {others} leases, and not {Leases}. Use that number, or another path.");
+        }
+
         Volatile.Write(ref _isAgreed, true);
     }
 }

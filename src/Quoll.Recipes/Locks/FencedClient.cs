@@ -50,7 +50,7 @@ public sealed class FencedClient
         }
         catch (TransactionFailedException e) when (e is { FailedIndex: 0, Error: ErrorCode.NoNode })
         {
-            throw new LockLostException($"The lock is not held any more: {_node} is gone. Nothing was changed.");
+            throw new LockLostException($"The lock is not held any more: {_node} is gone. Nothing was changed. Acquire it again.");
         }
         catch (TransactionFailedException e)
         {
@@ -58,7 +58,7 @@ public sealed class FencedClient
         }
         catch (SessionExpiredException e) when (e.Outcome == RequestOutcome.NotSent)
         {
-            throw new LockLostException($"The lock is not held any more: its session has ended. Nothing was changed.");
+            throw new LockLostException($"The lock is not held any more: its session has ended. Nothing was changed. Acquire it again.");
         }
     }
 }

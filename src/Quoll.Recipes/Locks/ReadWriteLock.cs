@@ -5,7 +5,7 @@ using Quoll.Recipes.Watching;
 
 namespace Quoll.Recipes;
 
-/// <summary>A lock that is held by one writer or by any number of readers, in the order in which they came.</summary>
+/// <summary>A reader-writer lock. It is held by one writer or by any number of readers, in the order in which they came.</summary>
 /// <remarks>
 /// A reader waits for earlier writers, and a writer for all earlier contenders. Nobody waits for later ones, so neither readers nor writers
 /// starve. In all else, the lock works as a <see cref="DistributedLock"/>. A <see cref="DistributedLock"/> on the same path counts as a

@@ -7,7 +7,7 @@ using Quoll.Recipes.Watching;
 
 namespace Quoll.Recipes;
 
-/// <summary>The members of a group. Each member has an ephemeral znode below the group's path, for as long as its session lives.</summary>
+/// <summary>Group membership. Each member has an ephemeral znode below the group's path, for as long as its session lives.</summary>
 /// <remarks>
 /// The znode's name is the member's id, as in Curator's <c>GroupMember</c>. kazoo's <c>ShallowParty</c> reads such members too, if the id
 /// has no dash. With <see cref="NameStyle.Kazoo"/>, members join as those of kazoo's <c>Party</c>. Members of both styles are read. A

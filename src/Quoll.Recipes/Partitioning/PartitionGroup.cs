@@ -7,8 +7,8 @@ using Quoll.Recipes.Watching;
 namespace Quoll.Recipes;
 
 /// <summary>
-/// Work that is divided into numbered partitions, which the members of a group share. Each partition has one owner at a time, no member
-/// owns over one partition more than another, and as few partitions as possible move.
+/// Sharding: work that is divided into numbered partitions, which the members of a group share. Each partition has one owner at a time, no
+/// member owns over one partition more than another, and as few partitions as possible move.
 /// </summary>
 /// <remarks>
 /// <para>A partition gets a new owner only after the old one has given it back, or the old owner's session has ended. An owner that loses a

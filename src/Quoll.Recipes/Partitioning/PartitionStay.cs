@@ -129,7 +129,8 @@ internal sealed class PartitionStay : IAsyncDisposable
         if (assignment is not null && assignment.Partitions != _paths.Partitions)
         {
             throw new InvalidOperationException(
-                $"The other members at {_paths.Path} use {assignment.Partitions} partitions, but this one uses {_paths.Partitions}.");
+                $"The other members at {_paths.Path} use {assignment.Partitions} partitions, but this one uses {_paths.Partitions}. "
+                + "Use their number, or another path.");
         }
 
         // Any member may write the assignment. That only one does saves requests.

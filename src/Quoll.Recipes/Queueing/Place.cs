@@ -80,7 +80,7 @@ internal sealed class Place
                 if (hasSeenOthers || place?._hasSeenOthers == true)
                     return null;
                 throw new ConnectionLossException(
-                    RequestOutcome.NotSent, plan.Path, $"No server reported in time whether {plan.Path} is free.");
+                    RequestOutcome.NotSent, plan.Path, $"No server reported in time whether {plan.Path} is free. Try again.");
             }
         }
     }

@@ -32,7 +32,8 @@ internal static class Waiting
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new ConnectionLossException(RequestOutcome.NotSent, path, $"No server answered a question about {path} in time.");
+            throw new ConnectionLossException(
+                RequestOutcome.NotSent, path, $"No server answered a question about {path} in time. Try again.");
         }
     }
 

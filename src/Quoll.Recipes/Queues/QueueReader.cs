@@ -50,7 +50,11 @@ internal sealed class QueueReader : IAsyncDisposable
         lock (_gate)
         {
             if (_failure is not null)
-                throw new InvalidOperationException("The queue's events can no longer be read.", _failure);
+            {
+                throw new InvalidOperationException(
+                    "The queue's events can no longer be read. The inner exception has the cause.", _failure);
+            }
+
             return _view.Next(now, out due);
         }
     }

@@ -54,7 +54,7 @@ public sealed class WorkItem : IAsyncDisposable
     public async ValueTask<bool> CompleteAsync(CancellationToken cancellationToken = default)
     {
         if (!_holding.Release())
-            throw new InvalidOperationException("The item was already completed or abandoned.");
+            throw new InvalidOperationException("The item was already completed or abandoned. Take the next one.");
         try
         {
             await _receipts.CommitAsync(new Transaction().Delete(Path).Delete(_claim), _session, cancellationToken).ConfigureAwait(false);

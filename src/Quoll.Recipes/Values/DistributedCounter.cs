@@ -3,7 +3,7 @@ using Quoll.Client;
 
 namespace Quoll.Recipes;
 
-/// <summary>A number that many clients change. Each change is applied exactly once, even if its answer is lost.</summary>
+/// <summary>An atomic counter that many clients change. Each change is applied exactly once, even if its answer is lost.</summary>
 /// <remarks>
 /// The counter is a <see cref="SharedValue"/>, with the same guarantees. The value is stored in eight bytes, big-endian, as Curator's
 /// <c>DistributedAtomicLong</c> stores it; both can use the same path. If several clients change the counter at the same moment, all but
@@ -74,6 +74,6 @@ public sealed class DistributedCounter
     {
         0 => 0,
         sizeof(long) => BinaryPrimitives.ReadInt64BigEndian(data.Span),
-        _ => throw new InvalidDataException($"The data of a counter has eight bytes, but this znode has {data.Length}."),
+        _ => throw new InvalidDataException($"The data of a counter has eight bytes, but this znode has {data.Length}. Use another path."),
     };
 }
