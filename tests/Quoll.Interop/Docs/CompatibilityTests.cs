@@ -1,0 +1,36 @@
+using System.Diagnostics;
+using Quoll.Interop.Clients;
+
+namespace Quoll.Interop.Docs;
+
+/// <summary>Compares the libraries with those of the last release, by Microsoft's ApiCompat.</summary>
+public sealed class CompatibilityTests
+{
+    private static readonly string Root = NewUser.FindRoot();
+
+    [Fact]
+    public async Task The_libraries_are_compatible_with_sources_and_binaries_written_for_the_release()
+    {
+        var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
+        var released = Directory.GetFiles(Path.Combine(Root, "tests/released"), "*.dll");
+        string[] current =
+            [.. released.Select(Path.GetFileNameWithoutExtension).Select(name => $"artifacts/bin/{name}/{configuration}/{name}.dll")];
+        using var restore = DotNet("tool", "restore");
+        await restore.FinishAsync();
+
+        using var upgrade = Compare(released, current);
+        await upgrade.FinishAsync();
+
+        // The release lacks today's additions. If the tool misses that, it has compared nothing.
+        using var downgrade = Compare(current, released);
+        Assert.NotEqual(0, await downgrade.EndAsync());
+        Assert.Contains("CP0002", $"{downgrade}", StringComparison.Ordinal);
+    }
+
+    // Binaries depend on signatures. Sources also depend on the names of parameters.
+    private static ClientProgram Compare(string[] before, string[] after) => DotNet(
+        "apicompat", "--left", string.Join(',', before), "--right", string.Join(',', after), "--enable-rule-cannot-change-parameter-name");
+
+    private static ClientProgram DotNet(params string[] arguments) =>
+        ClientProgram.Start(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = Root });
+}
