@@ -28,6 +28,7 @@ packages=(
   golang-go
   golang-github-samuel-go-zookeeper-dev
   default-jdk-headless
+  git
   openssl
   libgssapi-krb5-2
   krb5-kdc

@@ -14,7 +14,7 @@ public sealed class Undisturbed;
 /// <summary>Test classes run in parallel. Those that take minutes start first, so that none of them runs alone at the end.</summary>
 internal sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly string[] Long = [".Docs.", ".Ensembles.", ".Samples.", ".Exchange.", ".Shell.", ".Clients."];
+    private static readonly string[] Long = [".Docs.", ".Frameworks.", ".Ensembles.", ".Samples.", ".Exchange.", ".Shell.", ".Clients."];
 
     // The longest come last here: xUnit queues all collections on one thread of the pool, and that thread starts with the last one.
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)

@@ -19,8 +19,12 @@ namespace Quoll.Tests;
 /// <summary>The dependencies between projects that <c>docs/architecture.md</c> allows.</summary>
 public class ArrowTests
 {
+    /// <summary>Each of these connects Quoll with a framework, and so depends on that framework's packages.</summary>
+    internal static readonly string[] Integrations =
+        ["DistributedLock", "ServiceDiscovery", "Orleans", "Aspire.Hosting", "Aspire.Client", "OpenTelemetry", "Polly", "Akka"];
+
     private static readonly string[] Everything =
-        ["Protocol", "Core", "Storage", "Hosting", "Server", "Client", "Recipes", "Extensions", "DistributedLock", "Testing", "Cli"];
+        ["Protocol", "Core", "Storage", "Hosting", "Server", "Client", "Recipes", "Extensions", "Testing", "Cli", .. Integrations];
 
     private static readonly Dictionary<string, string[]> Arrows = new()
     {
@@ -34,11 +38,25 @@ public class ArrowTests
         ["Recipes"] = ["Client", "Protocol"],
         ["Extensions"] = ["Client", "Recipes", "Protocol"],
         ["DistributedLock"] = ["Client", "Recipes"],
+        ["ServiceDiscovery"] = ["Extensions"],
+        ["Orleans"] = ["Extensions"],
+        ["Aspire.Hosting"] = [],
+        ["Aspire.Client"] = ["Extensions", "OpenTelemetry"],
+        ["OpenTelemetry"] = ["Client"],
+        ["Polly"] = ["Client"],
+        ["Akka"] = ["Recipes"],
         ["Testing"] = ["Hosting", "Client", "Core", "Storage", "Protocol"],
         ["Cli"] = ["Server", "Core", "Client", "Recipes", "Storage", "Protocol"],
         ["Benchmarks"] = ["Core", "Storage", "Client", "Recipes"],
         ["HoldALock"] = ["Client", "Recipes"],
         ["AnyLock"] = ["Client", "DistributedLock"],
+        ["Orders"] = ["ServiceDiscovery", "Testing"],
+        ["Gateway"] = ["ServiceDiscovery"],
+        ["OrleansCluster"] = ["Orleans"],
+        ["AspireHost"] = ["Aspire.Hosting", "AspireVisits"],
+        ["AspireVisits"] = ["Aspire.Client"],
+        ["TracedRetries"] = ["OpenTelemetry", "Polly"],
+        ["AkkaCluster"] = ["Akka"],
         ["Configuration"] = ["Shared", "Extensions"],
         ["Coordination"] = ["Shared"],
         ["Shared"] = ["Client", "Recipes", "Testing"],
@@ -53,7 +71,7 @@ public class ArrowTests
         ["Simulator"] = ["Hosting", "Core", "Storage", "Client", "Recipes", "Protocol"],
         ["Tests"] = [.. Everything, "Fuzz", "Simulator"],
         ["Fuzz"] = ["Hosting", "Core", "Storage", "Server", "Protocol"],
-        ["Interop"] = ["Server", "Client", "Recipes", "Extensions", "DistributedLock", "Cli", "Differential"],
+        ["Interop"] = ["Server", "Client", "Recipes", "Extensions", "DistributedLock", "Cli", "Differential", "AspireHost"],
         ["Differential"] = [],
     };
 
@@ -113,12 +131,11 @@ public class ArrowTests
         "Microsoft.Extensions.Hosting.Abstractions", "Microsoft.Extensions.Options.ConfigurationExtensions", "System.IO.Pipelines",
     ];
 
-    // Quoll.DistributedLock connects two libraries, and so depends on both.
     [Fact]
     public void A_library_depends_only_on_packages_of_the_shared_frameworks() =>
         Repository.AssertNone(
             from project in Repository.Projects
-            where project.Path.StartsWith("src/", StringComparison.Ordinal) && NameOf(project) is not ("Cli" or "DistributedLock")
+            where project.Path.StartsWith("src/", StringComparison.Ordinal) && !Integrations.Append("Cli").Contains(NameOf(project))
             from package in XDocument.Parse(project.Text).Descendants("PackageReference")
             where (string?)package.Attribute("PrivateAssets") != "all"
             where !PartsOfTheSharedFramework.Contains((string?)package.Attribute("Include"))

@@ -9,7 +9,7 @@ public class PublicApiTests
 
     public static TheoryData<string> Libraries =>
         ["Quoll.Protocol", "Quoll.Core", "Quoll.Storage", "Quoll.Client", "Quoll.Recipes", "Quoll.Extensions",
-         "Quoll.DistributedLock", "Quoll.Testing"];
+         "Quoll.Testing", .. ArrowTests.Integrations.Select(name => $"Quoll.{name}")];
 
     [Theory]
     [MemberData(nameof(Libraries))]

@@ -27,20 +27,76 @@ public sealed class NewUser : IDisposable
     /// <summary>Publishes the same program, trimmed and with its own runtime.</summary>
     public Task<string> TrimmedAsync() => _trimmed.Value;
 
-    /// <summary>Publishes a program that uses each package, with the runtime of this version of .NET.</summary>
-    public async Task<string> ProgramForAsync(int version)
+    /// <summary>Builds a program that uses the client, the recipes, the extensions and the test servers.</summary>
+    /// <returns>The program for each version of .NET.</returns>
+    public async Task<Func<int, string>> EachPackageAsync()
     {
-        var project = Directory.CreateDirectory(Path.Combine(_directory, $"each-package-{version}")).FullName;
+        var project = Directory.CreateDirectory(Path.Combine(_directory, "each-package")).FullName;
         await WriteFeedAsync(project);
-        await File.WriteAllTextAsync(Path.Combine(project, "each-package.csproj"), EachPackage.Project);
+        await File.WriteAllTextAsync(Path.Combine(project, "program.csproj"), EachPackage.Project);
         await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), EachPackage.Program);
-        var published = Path.Combine(project, "published");
-        await DotNetAsync(
-            project, "publish", "--framework", $"net{version}.0", "--use-current-runtime", "--self-contained", "--output", published);
-        return Path.Combine(published, "each-package");
+        return await BuildWithRuntimesAsync(project);
+    }
+
+    /// <summary>Builds the service of <c>docs/tasks.md</c> with the packages.</summary>
+    /// <inheritdoc cref="EachPackageAsync" path="/returns"/>
+    public async Task<Func<int, string>> ServiceFromPackagesAsync()
+    {
+        var project = WriteService("orders", "net8.0;net9.0;net10.0", name => $"""<PackageReference Include="{name}" Version="*" />""");
+        await WriteFeedAsync(project);
+        return await BuildWithRuntimesAsync(project);
+    }
+
+    /// <summary>Builds the same service for .NET 8, with references to the projects of a submodule.</summary>
+    public async Task<string> ServiceFromSubmoduleAsync()
+    {
+        const string AddSubmodule = """
+            git init --quiet origin
+            (cd "$0" && tar --create --exclude=Quoll.Console src build *.props .editorconfig) | tar --extract --directory origin
+            git -C origin add .
+            git -C origin -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit --quiet --message sources
+            git init --quiet shop
+            git -C shop -c protocol.file.allow=always submodule add "$PWD/origin" src/quoll
+            touch shop/src/quoll.all-runtimes
+            """;
+        using (var git = ClientProgram.Start(new ProcessStartInfo("sh", ["-euc", AddSubmodule, _root]) { WorkingDirectory = _directory }))
+            await git.FinishAsync();
+        var project = WriteService(
+            "shop/src/orders", "net8.0", name => $"""<ProjectReference Include="../quoll/src/{name}/{name}.csproj" />""");
+        return (await BuildWithRuntimesAsync(project))(8);
     }
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
+
+    private string WriteService(string directory, string frameworks, Func<string, string> reference)
+    {
+        var project = Directory.CreateDirectory(Path.Combine(_directory, directory)).FullName;
+        foreach (var file in Directory.GetFiles(Path.Combine(_root, "samples/Orders"), "*.cs"))
+            File.Copy(file, Path.Combine(project, Path.GetFileName(file)));
+        File.WriteAllText(Path.Combine(project, "program.csproj"), $"""
+            <Project Sdk="Microsoft.NET.Sdk.Web">
+              <PropertyGroup><TargetFrameworks>{frameworks}</TargetFrameworks><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>
+              <ItemGroup>{reference("Quoll.ServiceDiscovery")}{reference("Quoll.Testing")}</ItemGroup>
+            </Project>
+            """);
+        return project;
+    }
+
+    // The machine may have only the newest .NET, so each program gets a copy of its runtime.
+    private async Task<Func<int, string>> BuildWithRuntimesAsync(string project)
+    {
+        await File.WriteAllTextAsync(Path.Combine(project, "Directory.Build.props"), """
+            <Project>
+              <PropertyGroup>
+                <SelfContained>true</SelfContained>
+                <InvariantGlobalization>true</InvariantGlobalization>
+                <AppendRuntimeIdentifierToOutputPath>false</AppendRuntimeIdentifierToOutputPath>
+              </PropertyGroup>
+            </Project>
+            """);
+        await DotNetAsync(project, "build");
+        return version => Path.Combine(project, $"bin/Debug/net{version}.0/program");
+    }
 
     private async Task<string> PackAsync()
     {

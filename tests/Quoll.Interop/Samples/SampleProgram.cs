@@ -31,6 +31,7 @@ internal static class SampleProgram
     public static async Task<string> ServersAsync(this RecipeServers servers) =>
         await servers.AddressesAsync(ServerKind.Apache) + await servers.CreateRootAsync(ServerKind.Apache, "sample");
 
-    private static string Built(string sample) =>
+    /// <summary>Returns the path of a sample's program.</summary>
+    public static string Built(string sample) =>
         Path.Combine(Path.GetDirectoryName(ServerCommand.QuollProgram)!, "../..", sample, "release", sample);
 }

@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quoll.ServiceDiscovery;
+
+/// <summary>The log messages of service discovery.</summary>
+internal static partial class DiscoveryLogMessages
+{
+    [LoggerMessage(1, LogLevel.Information, "This host is registered as {Service} at {Address}, port {Port}")]
+    public static partial void Registered(this ILogger logger, string service, string? address, int? port);
+
+    [LoggerMessage(2, LogLevel.Warning, "This host is not registered as {Service}, and keeps trying: {Why}")]
+    public static partial void NotRegistered(this ILogger logger, string service, string why);
+
+    [LoggerMessage(3, LogLevel.Warning, "This host cannot read the instances of {Service}, and keeps trying: {Why}")]
+    public static partial void InstancesNotRead(this ILogger logger, string service, string why);
+
+    [LoggerMessage(4, LogLevel.Error, "A listener for changes of {Service} threw an exception")]
+    public static partial void ListenerFailed(this ILogger logger, Exception error, string service);
+}

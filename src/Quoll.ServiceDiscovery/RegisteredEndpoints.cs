@@ -1,0 +1,81 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.ServiceDiscovery;
+using Quoll.Client;
+using Quoll.Recipes;
+
+namespace Quoll.ServiceDiscovery;
+
+/// <summary>Provides the endpoints of registered instances to .NET's service discovery.</summary>
+/// <remarks>The framework disposes of a provider after some idle seconds, while YARP still waits for its change token. So the watches
+/// belong to this factory. That also keeps the last instances of a rarely used service while no server is reachable.</remarks>
+internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, ServiceDiscoveryOptions options, ILogger logger)
+    : IServiceEndpointProviderFactory, IDisposable
+{
+    private const int MostServices = 10_000;
+    private readonly ServiceRegistry _registry = new(client, path);
+    private readonly Dictionary<string, ServiceWatch> _watches = [];
+    private readonly CancellationTokenSource _stop = new();
+
+    /// <summary>False for the names of machines: requests to these must not depend on ZooKeeper.</summary>
+    public static bool IsServiceName(string name) =>
+        Uri.CheckHostName(name) == UriHostNameType.Dns && !name.Contains('.', StringComparison.Ordinal) && name != "localhost";
+
+    public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
+    {
+        var schemes = options.ApplyAllowedSchemes(query.IncludedSchemes is [] ? ["https", "http"] : query.IncludedSchemes);
+        provider = query.EndpointName is null && IsServiceName(query.ServiceName) ? new Provider(this, query.ServiceName, schemes) : null;
+        return provider is not null;
+    }
+
+    public void Dispose() => _stop.Cancel();
+
+    private ServiceWatch WatchOf(string name)
+    {
+        lock (_watches)
+        {
+            if (_watches.TryGetValue(name, out var watch))
+                return watch;
+            if (_watches.Count == MostServices)
+            {
+                throw new InvalidOperationException(
+                    $"Cannot watch more than {MostServices} services. Use an HttpClient without service discovery for arbitrary hosts.");
+            }
+
+            return _watches[name] = new ServiceWatch(_registry, name, client.Options, logger, _stop.Token);
+        }
+    }
+
+    private sealed class Provider(RegisteredEndpoints owner, string name, IReadOnlyList<string> schemes) : IServiceEndpointProvider
+    {
+        public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
+        {
+            if (endpoints.Endpoints.Count > 0)
+                return;
+            var (instances, changed) = await owner.WatchOf(name).ReadAsync(cancellationToken).ConfigureAwait(false);
+            endpoints.AddChangeToken(changed);
+
+            // With https+http, the first scheme that any instance offers is the only one.
+            var addresses = schemes.Select(scheme => instances.Select(instance => AddressOf(instance, scheme)).OfType<Uri>().ToList())
+                .FirstOrDefault(offered => offered.Count > 0);
+            foreach (var address in addresses?.Distinct() ?? [])
+            {
+                var endpoint = ServiceEndpoint.Create(new UriEndPoint(address));
+                endpoint.Features.Set<IServiceEndpointProvider>(this);
+                endpoints.Endpoints.Add(endpoint);
+            }
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+        public override string ToString() => "ZooKeeper";
+
+        // Other programs register instances too. One with an invalid address must not hide the rest.
+        private static Uri? AddressOf(ServiceInstance instance, string scheme) =>
+            (scheme is "https" or "wss" ? instance.SslPort : instance.Port) is int port and > 0 and <= IPEndPoint.MaxPort
+            && Uri.CheckHostName(instance.Address) != UriHostNameType.Unknown
+                ? new UriBuilder(scheme, instance.Address, port).Uri
+                : null;
+    }
+}

@@ -1,0 +1,75 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Primitives;
+using Quoll.Client;
+using Quoll.Recipes;
+
+namespace Quoll.ServiceDiscovery;
+
+/// <summary>The last known instances of one service. A watch keeps them current.</summary>
+internal sealed class ServiceWatch
+{
+    private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly string _name;
+    private readonly ILogger _logger;
+    private readonly Task _ready;
+    private Known _known = new([], new ConfigurationReloadToken());
+
+    public ServiceWatch(ServiceRegistry registry, string name, ZooKeeperClientOptions options, ILogger logger, CancellationToken stop)
+    {
+        (_name, _logger) = (name, logger);
+        _ready = AwaitFirstReadAsync(options);
+        _ = Repetition.UntilStoppedAsync(() => FollowAsync(registry, stop), OnFailure, options.TimeProvider, stop);
+    }
+
+    /// <summary>Returns the instances, and a token that fires when they change.</summary>
+    public async ValueTask<(IReadOnlyList<ServiceInstance> Instances, IChangeToken Changed)> ReadAsync(CancellationToken cancellation)
+    {
+        await _ready.WaitAsync(cancellation).ConfigureAwait(false);
+        var known = Volatile.Read(ref _known);
+        return (known.Instances, known.Changed);
+    }
+
+    // An exception would keep YARP from starting. With no instances it starts, and the token reports the first ones.
+    private async Task AwaitFirstReadAsync(ZooKeeperClientOptions options)
+    {
+        try
+        {
+            await _firstRead.Task.WaitAsync(options.ConnectTimeout, options.TimeProvider).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            OnFailure($"no server of '{options.ConnectionString}' answered within {options.ConnectTimeout.TotalSeconds} s");
+        }
+    }
+
+    private async Task FollowAsync(ServiceRegistry registry, CancellationToken stop)
+    {
+        await foreach (var instances in registry.ObserveAsync(_name, stop).ConfigureAwait(false))
+        {
+            var outdated = Interlocked.Exchange(ref _known, new Known(instances, new ConfigurationReloadToken()));
+            _firstRead.TrySetResult();
+            ThreadPool.QueueUserWorkItem(Notify, outdated.Changed, preferLocal: false);
+        }
+    }
+
+    private void Notify(ConfigurationReloadToken listeners)
+    {
+        try
+        {
+            listeners.OnReload();
+        }
+        catch (AggregateException e)
+        {
+            _logger.ListenerFailed(e, _name);
+        }
+    }
+
+    private void OnFailure(string why)
+    {
+        _logger.InstancesNotRead(_name, why);
+        _firstRead.TrySetResult();
+    }
+
+    private sealed record Known(IReadOnlyList<ServiceInstance> Instances, ConfigurationReloadToken Changed);
+}

@@ -1,0 +1,50 @@
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Microsoft.Extensions.ServiceDiscovery;
+using Quoll.Client;
+using Quoll.Recipes;
+using Quoll.ServiceDiscovery;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Service discovery by ZooKeeper: web hosts register themselves, and HTTP clients and YARP find them by name. Both use the
+/// client that <c>AddZooKeeper</c> adds.</summary>
+public static class ZooKeeperServiceDiscovery
+{
+    private const string DefaultPath = "/services";
+
+    /// <summary>Resolves names such as <c>http://orders</c> to the instances that are registered in ZooKeeper. Endpoints in the program's
+    /// configuration take precedence. DNS resolves names with a dot, and names without instances.</summary>
+    /// <param name="services">The program's services.</param>
+    /// <param name="path">The parent of the services' znodes.</param>
+    /// <param name="key">The name of the client, if it is one of several.</param>
+    public static IServiceCollection AddZooKeeperServiceDiscovery(
+        this IServiceCollection services, string path = DefaultPath, string? key = null) =>
+        services.AddServiceDiscovery().AddSingleton<IServiceEndpointProviderFactory>(provider => new RegisteredEndpoints(
+            provider.GetRequiredKeyedService<ZooKeeperClient>(key), path,
+            provider.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value,
+            provider.GetRequiredService<ILogger<RegisteredEndpoints>>()));
+
+    /// <summary>Registers this web host as an instance of a service, from when it listens until it begins to stop.</summary>
+    /// <param name="services">The program's services.</param>
+    /// <param name="name">The service's name: a host name without dots. Case does not matter.</param>
+    /// <param name="adjust">Receives the instance with the host's address and ports, and returns the one to register.</param>
+    /// <param name="path">The parent of the services' znodes.</param>
+    /// <param name="key">The name of the client, if it is one of several.</param>
+    /// <exception cref="ArgumentException">Clients could not resolve the name.</exception>
+    public static IServiceCollection AddZooKeeperServiceInstance(
+        this IServiceCollection services, string name, Func<ServiceInstance, ServiceInstance>? adjust = null, string path = DefaultPath,
+        string? key = null)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        name = name.ToLowerInvariant();   // as Uri does with a host
+        if (!RegisteredEndpoints.IsServiceName(name))
+            throw new ArgumentException($"Clients cannot resolve the service '{name}'. Use a host name without dots.", nameof(name));
+        return services.AddSingleton<IHostedService>(provider => new HostRegistration(
+            provider.GetRequiredKeyedService<ZooKeeperClient>(key), path,
+            () => HostInstance.Describe(name, provider.GetService<IServer>(), adjust),
+            provider.GetRequiredService<ILogger<HostRegistration>>()));
+    }
+}

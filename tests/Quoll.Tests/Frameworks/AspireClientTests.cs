@@ -1,0 +1,48 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Trace;
+using Quoll.Extensions;
+
+namespace Quoll.Tests.Frameworks;
+
+/// <summary>The configuration of Aspire's client integration.</summary>
+public sealed class AspireClientTests
+{
+    private readonly HostApplicationBuilder _builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings
+    {
+        Args =
+        [
+            "ConnectionStrings:east=east:2181", "ConnectionStrings:west=west:2181", "Aspire:Quoll:Client:SessionTimeout=00:00:07",
+            "Aspire:Quoll:Client:west:SessionTimeout=00:00:09", "Aspire:Quoll:Client:east:DisableHealthChecks=true",
+            "Aspire:Quoll:Client:DisableTracing=true", "Aspire:Quoll:Client:DisableMetrics=true",
+        ],
+    });
+
+    [Fact]
+    public void The_section_of_a_connection_overrides_the_common_one()
+    {
+        _builder.AddZooKeeperClient("east");
+        _builder.AddKeyedZooKeeperClient("west");
+        using var host = _builder.Build();
+
+        var settings = host.Services.GetRequiredService<IOptionsMonitor<ZooKeeperSettings>>();
+        Assert.Equal(("east:2181", 7), (settings.CurrentValue.ConnectionString, settings.CurrentValue.SessionTimeout.Seconds));
+        Assert.Equal(("west:2181", 9), (settings.Get("west").ConnectionString, settings.Get("west").SessionTimeout.Seconds));
+        var checks = host.Services.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations;
+        Assert.Equal("zookeeper_west", Assert.Single(checks).Name);
+        Assert.Null(host.Services.GetService<TracerProvider>());
+        Assert.Null(host.Services.GetService<MeterProvider>());
+    }
+
+    [Fact]
+    public async Task A_missing_connection_string_stops_the_start_and_is_named()
+    {
+        _builder.AddZooKeeperClient("north");
+        using var host = _builder.Build();
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+        Assert.Contains("ConnectionStrings:north", failure.Message, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,148 @@
+using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.ServiceDiscovery;
+using Quoll.Client;
+using Quoll.Recipes;
+using Quoll.ServiceDiscovery;
+using Quoll.Testing;
+
+namespace Quoll.Tests.Frameworks;
+
+/// <summary>Registration and resolution by .NET's service discovery.</summary>
+public sealed class EndpointTests : IAsyncLifetime
+{
+    private readonly TestClock _clock = new();
+    private TestEnsemble _zk = null!;
+    private ZooKeeperClient _client = null!;
+    private WebApplication _app = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        _client = _zk.CreateClient();
+        await _client.AddAuthAsync(Credential.Digest("bob", "secret"));
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { Args = ["Services:pinned:http:0=http://chosen:1"] });
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        builder.Services.AddSingleton(_ => _zk.CreateClient()).AddSingleton<TimeProvider>(_clock)
+            .AddZooKeeperServiceDiscovery().AddZooKeeperServiceInstance("Orders");
+        _app = builder.Build();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _app.DisposeAsync();
+        await _client.DisposeAsync();
+        await _zk.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("http://orders", "http://[::1]:81/ http://b:82/")]
+    [InlineData("https+http://orders", "https://b:444/")]
+    [InlineData("https+http://plain", "http://c:83/")]
+    [InlineData("https://plain", "plain:443")]
+    [InlineData("http://pinned", "http://chosen:1/")]
+    [InlineData("http://shop.example", "shop.example:80")]
+    public async Task A_name_resolves_to_the_valid_instances_with_its_scheme(string name, string expected)
+    {
+        await RegisterAsync("orders", "::1", 81);
+        await RegisterAsync("orders", "b", 82, 444);
+        await RegisterAsync("orders", "no host", 80);
+        await RegisterAsync("orders", "d", 70000);
+        foreach (var other in new[] { "plain", "pinned", "shop.example" })
+            await RegisterAsync(other, "c", 83);
+        Assert.Equal(expected, Describe(await ResolveAsync(name)));
+    }
+
+    [Fact]
+    public async Task A_change_is_reported_after_the_name_was_not_used_for_minutes()
+    {
+        await _client.WithRoot("/services/orders").CreateRootAsync();
+        var changed = ChangeOf(await ResolveAsync("http://orders"));
+        _clock.Advance(TimeSpan.FromMinutes(2));
+        await RegisterAsync("orders", "a", 81);
+        await changed;
+        Assert.Equal("http://a:81/", Describe(await ResolveAsync("http://orders")));
+    }
+
+    [Fact]
+    public async Task Without_a_server_a_name_has_no_instances_until_one_answers()
+    {
+        await RegisterAsync("orders", "a", 81);
+        _zk.Faults.Freeze(_zk.Servers[0]);
+        var resolving = ResolveAsync("http://orders");
+        await AdvanceUntilAsync(() => Task.FromResult(resolving.IsCompleted));
+        Assert.Equal("orders:80", Describe(await resolving));
+
+        _zk.Faults.Heal();
+        await AdvanceUntilAsync(async () => Describe(await ResolveAsync("http://orders")) == "http://a:81/");
+    }
+
+    [Fact]
+    public async Task A_host_registers_and_resolves_once_the_acl_allows_it_and_leaves_when_it_stops()
+    {
+        await _client.CreateAsync("/services/orders", default, new CreateOptions { Acl = AclEntry.Creator, CreatesParents = true });
+        await _app.StartAsync();
+        Assert.Equal("orders:80", Describe(await ResolveAsync("http://orders")));
+
+        await _client.SetAclAsync("/services/orders", AclEntry.Open);
+        await AdvanceUntilAsync(async () => Describe(await ResolveAsync("http://orders")) == $"{_app.Urls.Single()}/");
+        await _app.StopAsync();
+        Assert.Empty((await _client.GetChildrenAsync("/services/orders")).Names);
+    }
+
+    [Fact]
+    public void A_host_that_listens_on_all_addresses_registers_one_of_them()
+    {
+        _app.Urls.Add("http://[::]:80");
+        _app.Urls.Add("https://0.0.0.0:443");
+        var instance = HostInstance.Describe("orders", _app.Services.GetRequiredService<IServer>(), adjust: null);
+        Assert.Equal((80, 443), (instance.Port, instance.SslPort));
+        Assert.DoesNotContain(IPAddress.Parse(instance.Address!), new[] { IPAddress.Any, IPAddress.IPv6Any });
+    }
+
+    [Fact]
+    public void A_host_without_a_web_server_must_name_its_address()
+    {
+        Assert.Throws<InvalidOperationException>(() => HostInstance.Describe("orders", server: null, adjust: null));
+        Assert.Equal("a", HostInstance.Describe("orders", server: null, found => found with { Address = "a", Port = 1 }).Address);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("a/b")]
+    [InlineData("orders.shop")]
+    public void A_name_that_clients_cannot_resolve_is_refused(string name) =>
+        Assert.Throws<ArgumentException>(() => new ServiceCollection().AddZooKeeperServiceInstance(name));
+
+    private Task<ServiceRegistration> RegisterAsync(string name, string address, int port, int? sslPort = null) =>
+        new ServiceRegistry(_client, "/services")
+            .RegisterAsync(new ServiceInstance { Name = name, Address = address, Port = port, SslPort = sslPort }).AsTask();
+
+    private Task<ServiceEndpointSource> ResolveAsync(string name) =>
+        _app.Services.GetRequiredService<ServiceEndpointResolver>().GetEndpointsAsync(name, CancellationToken.None).AsTask();
+
+    // The framework resolves on the thread pool, so the test cannot know when its timers are set.
+    private async Task AdvanceUntilAsync(Func<Task<bool>> holds)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (!await holds())
+        {
+            patience.Token.ThrowIfCancellationRequested();
+            _clock.Advance(TimeSpan.FromMilliseconds(100));
+            await Task.Yield();
+        }
+    }
+
+    private static Task ChangeOf(ServiceEndpointSource source)
+    {
+        var changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        source.ChangeToken.RegisterChangeCallback(_ => changed.SetResult(), null);
+        return changed.Task.WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    private static string Describe(ServiceEndpointSource source) =>
+        string.Join(' ', source.Endpoints.Select(endpoint => $"{endpoint}").Order(StringComparer.Ordinal));
+}
