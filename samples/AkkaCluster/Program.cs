@@ -21,11 +21,17 @@ var system = ActorSystem.Create("shop", setup);
 
 var cluster = Cluster.Get(system);
 var self = cluster.SelfAddress;
-await using (await new DistributedLock(client, "/locks/join-shop").AcquireAsync())   // only one node may found the cluster
+var joined = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+cluster.RegisterOnMemberUp(joined.SetResult);
+await using (await new DistributedLock(client, "/locks/join-shop").AcquireAsync())   // nodes join one at a time
 {
-    var members = (await Discovery.Get(system).Default.Lookup("shop", TimeSpan.FromSeconds(10))).Addresses;
-    await cluster.JoinSeedNodesAsync(members.Select(member => self.WithHost(member.Host).WithPort(member.Port)).DefaultIfEmpty(self))
-        .WaitAsync(TimeSpan.FromMinutes(1));
+    while (!joined.Task.IsCompleted)   // dead nodes stay in the list until their sessions end
+    {
+        var members = (await Discovery.Get(system).Default.Lookup("shop", TimeSpan.FromSeconds(10))).Addresses;
+        cluster.JoinSeedNodes(members.Select(member => self.WithHost(member.Host).WithPort(member.Port)).DefaultIfEmpty(self));
+        await Task.WhenAny(joined.Task, Task.Delay(TimeSpan.FromSeconds(10)));
+    }
+
     await new ServiceRegistry(client, "/services")
         .RegisterAsync(new ServiceInstance { Name = "shop", Address = self.Host, Port = self.Port });   // until the client is disposed of
 }

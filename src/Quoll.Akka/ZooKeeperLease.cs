@@ -9,6 +9,7 @@ namespace Quoll.Akka;
 /// <summary>Akka's lease as a <see cref="DistributedLock"/>. The client's session takes the place of heartbeats.</summary>
 internal sealed class ZooKeeperLease : Lease
 {
+    private static readonly TimeSpan RemovalTime = TimeSpan.FromMilliseconds(100);
     private readonly Lock _gate = new();
     private readonly ZooKeeperClient _client;
     private readonly DistributedLock _lock;
@@ -70,7 +71,7 @@ internal sealed class ZooKeeperLease : Lease
 
         try
         {
-            if (await _lock.TryAcquireAsync(TimeSpan.Zero, timeout).ConfigureAwait(false) is not { } handle)
+            if (await TryLockAsync(timeout).ConfigureAwait(false) is not { } handle)
                 return false;
             _term = new Term(handle, onLost);
             handle.Lost.Register(() => Enqueue(KeepOrReportLossAsync));
@@ -85,6 +86,19 @@ internal sealed class ZooKeeperLease : Lease
         catch (Exception e) when (e is ZooKeeperException or ObjectDisposedException)
         {
             throw new LeaseException($"Cannot acquire the lease {Settings.LeaseName}: {e.Message}", e);
+        }
+    }
+
+    // Null only if another owner holds the lock. The znode of an attempt that timed out may be ahead until the recipe has removed it.
+    private async Task<LockHandle?> TryLockAsync(CancellationToken timeout)
+    {
+        for (var wait = TimeSpan.Zero; ; wait = RemovalTime)
+        {
+            if (await _lock.TryAcquireAsync(wait, timeout).ConfigureAwait(false) is { } handle)
+                return handle;
+            if (await _lock.GetContendersAsync(timeout).ConfigureAwait(false) is [var holder, ..]
+                && (holder.SessionId, holder.Identity) != (_client.Session?.Id, Settings.OwnerName))
+                return null;
         }
     }
 

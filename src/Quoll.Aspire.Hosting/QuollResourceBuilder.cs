@@ -1,6 +1,7 @@
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 
 namespace Aspire.Hosting;
 
@@ -73,16 +74,13 @@ public static class QuollResourceBuilder
     }
 
     /// <summary>Data directories that outlive restarts of their servers, but not the app host.</summary>
-    private sealed class TemporaryData : IDisposable
+    private sealed class TemporaryData
     {
         private readonly string _root = Directory.CreateTempSubdirectory("quoll-aspire-").FullName;
 
-        public string DirectoryOf(QuollResource resource) => Path.Combine(_root, resource.Name);
+        public TemporaryData(IHostApplicationLifetime host) =>
+            host.ApplicationStopped.Register(() => Directory.Delete(_root, recursive: true));
 
-        public void Dispose()
-        {
-            if (Directory.Exists(_root))
-                Directory.Delete(_root, recursive: true);
-        }
+        public string DirectoryOf(QuollResource resource) => Path.Combine(_root, resource.Name);
     }
 }

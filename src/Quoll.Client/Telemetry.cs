@@ -19,10 +19,7 @@ public static class Telemetry
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram(
         "db.client.operation.duration", "s", "Duration of requests, from the call to the answer.",
-        advice: new InstrumentAdvice<double>
-        {
-            HistogramBucketBoundaries = [0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10],
-        });
+        advice: Buckets([0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10]));
 
     private static readonly Counter<long> Changes = Meter.CreateCounter<long>(
         "zookeeper.client.session.changes", "{change}", "Changes of the connection's state.");
@@ -88,6 +85,14 @@ public static class Telemetry
         var current = Activity.Current;
         activity.Stop();
         Activity.Current = current;
+    }
+
+    // By reflection: on .NET 8 and 9, version 11 of the package DiagnosticSource lacks the setter that a direct call binds to.
+    private static InstrumentAdvice<double> Buckets(double[] boundaries)
+    {
+        var advice = new InstrumentAdvice<double>();
+        typeof(InstrumentAdvice<double>).GetProperty(nameof(advice.HistogramBucketBoundaries))!.SetValue(advice, boundaries);
+        return advice;
     }
 
     private static string TypeOf(Failure failure) => failure.Canceled.IsCancellationRequested ? "canceled" : failure.Error.ToString();

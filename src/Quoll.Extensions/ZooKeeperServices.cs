@@ -44,6 +44,7 @@ public static class ZooKeeperServices
     /// <summary>
     /// Adds a health check for a client. It is healthy when connected; degraded when connected to a server without a quorum, or
     /// disconnected while the session's lease has not expired; otherwise <paramref name="failureStatus"/>. The check sends no request.
+    /// The client connects when the host starts.
     /// </summary>
     /// <param name="builder">The program's health checks.</param>
     /// <param name="key">The name of the client, if it is one of several.</param>
@@ -52,9 +53,13 @@ public static class ZooKeeperServices
     /// <param name="tags">The tags of the check, for filtering.</param>
     public static IHealthChecksBuilder AddZooKeeper(
         this IHealthChecksBuilder builder, string? key = null, string name = "zookeeper", HealthStatus? failureStatus = null,
-        IEnumerable<string>? tags = null) =>
-        builder.Add(new HealthCheckRegistration(
+        IEnumerable<string>? tags = null)
+    {
+        // If the first check created the client, it would find the client unconnected.
+        builder.Services.AddSingleton<IHostedService>(provider => new Startup(() => provider.GetKeyedService<ZooKeeperClient>(key)));
+        return builder.Add(new HealthCheckRegistration(
             name, provider => new ZooKeeperHealthCheck(ClientOf(provider, key)), failureStatus, tags));
+    }
 
     /// <summary>Adds a service that runs on one host at a time: the leader of the election at a path. Each term has a new instance, which
     /// is cancelled when the term ends. A service that returns or fails runs again, on this host or another.</summary>
@@ -88,4 +93,15 @@ public static class ZooKeeperServices
 
     private static ZooKeeperClient ClientOf(IServiceProvider provider, string? key) =>
         key is null ? provider.GetRequiredService<ZooKeeperClient>() : provider.GetRequiredKeyedService<ZooKeeperClient>(key);
+
+    private sealed class Startup(Action start) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            start();
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
 }

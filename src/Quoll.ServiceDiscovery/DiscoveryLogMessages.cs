@@ -16,4 +16,8 @@ internal static partial class DiscoveryLogMessages
 
     [LoggerMessage(4, LogLevel.Error, "A listener for changes of {Service} threw an exception")]
     public static partial void ListenerFailed(this ILogger logger, Exception error, string service);
+
+    [LoggerMessage(5, LogLevel.Warning, "This host is not registered: it has no valid address or no TCP port. "
+        + "Set Address and Port by the argument 'adjust' of AddZooKeeperServiceInstance")]
+    public static partial void NoAddress(this ILogger logger);
 }

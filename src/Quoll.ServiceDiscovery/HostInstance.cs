@@ -11,8 +11,8 @@ namespace Quoll.ServiceDiscovery;
 /// <summary>Finds the address and the ports at which other machines reach a web host.</summary>
 internal static class HostInstance
 {
-    /// <exception cref="InvalidOperationException">The instance has no address or no port.</exception>
-    public static ServiceInstance Describe(string name, IServer? server, Func<ServiceInstance, ServiceInstance>? adjust)
+    /// <summary>Returns null if the host has no address or no port, as under ASP.NET Core's test server.</summary>
+    public static ServiceInstance? Describe(string name, IServer? server, Func<ServiceInstance, ServiceInstance>? adjust)
     {
         // An instance has one address. If the host listens on several, a loopback address is the last choice.
         var bound = (server?.Features.Get<IServerAddressesFeature>()?.Addresses ?? []).Select(BindingAddress.Parse)
@@ -28,11 +28,8 @@ internal static class HostInstance
             UriSpec = "{scheme}://{address}:{port}",
         };
         instance = adjust?.Invoke(instance) ?? instance;
-        if (Uri.CheckHostName(instance.Address) != UriHostNameType.Unknown && (instance.Port ?? instance.SslPort) is not null)
-            return instance;
-        throw new InvalidOperationException(
-            $"Cannot register this host as '{name}': it has no valid address or no TCP port. "
-            + "Set Address and Port by the argument 'adjust' of AddZooKeeperServiceInstance.");
+        var hasPort = (instance.Port ?? instance.SslPort) is not null;
+        return hasPort && Uri.CheckHostName(instance.Address) != UriHostNameType.Unknown ? instance : null;
     }
 
     // Not the machine's name: other containers often cannot resolve it.

@@ -7,7 +7,7 @@ namespace Quoll.ServiceDiscovery;
 
 /// <summary>Registers a host after its web server has started, and removes the registration before the web server stops. The host's start
 /// does not wait for ZooKeeper.</summary>
-internal sealed class HostRegistration(ZooKeeperClient client, string path, Func<ServiceInstance> describe, ILogger logger)
+internal sealed class HostRegistration(ZooKeeperClient client, string path, Func<ServiceInstance?> describe, ILogger logger)
     : IHostedLifecycleService, IDisposable
 {
     private readonly ServiceRegistry _registry = new(client, path);
@@ -16,7 +16,12 @@ internal sealed class HostRegistration(ZooKeeperClient client, string path, Func
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        var instance = describe();
+        if (describe() is not { } instance)
+        {
+            logger.NoAddress();
+            return Task.CompletedTask;
+        }
+
         _running = Repetition.UntilStoppedAsync(
             () => StayRegisteredAsync(instance), why => logger.NotRegistered(instance.Name, why), client.Options.TimeProvider, _stop.Token);
         return Task.CompletedTask;

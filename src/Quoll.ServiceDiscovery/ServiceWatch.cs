@@ -35,11 +35,11 @@ internal sealed class ServiceWatch
     {
         try
         {
-            await _firstRead.Task.WaitAsync(options.ConnectTimeout, options.TimeProvider).ConfigureAwait(false);
+            await _firstRead.Task.WaitAsync(options.RequestTimeout, options.TimeProvider).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            OnFailure($"no server of '{options.ConnectionString}' answered within {options.ConnectTimeout.TotalSeconds} s");
+            OnFailure($"no server of '{options.ConnectionString}' answered within {options.RequestTimeout.TotalSeconds} s");
         }
     }
 

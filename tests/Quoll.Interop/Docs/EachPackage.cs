@@ -16,6 +16,8 @@ internal static class EachPackage
             <PackageReference Include="Microsoft.Extensions.DependencyInjection" Version="10.0.14" />
             <PackageReference Include="Quoll.Extensions" Version="*" />
             <PackageReference Include="Quoll.Testing" Version="*" />
+            <!-- Newer versions of OpenTelemetry bring this one, which has no build of its own for .NET 8 and 9. -->
+            <PackageReference Include="System.Diagnostics.DiagnosticSource" Version="11.0.0" />
           </ItemGroup>
         </Project>
         """;

@@ -24,6 +24,10 @@ public sealed class AkkaTests : RunningSamples
 
         await oldest.FinishAsync();
         await next.ExpectAsync(Runs);
+
+        // The only registration is that of a dead node.
+        next.Kill();
+        await Start("AkkaCluster", Ensemble.Addresses).ExpectAsync(Runs);
     }
 
     private async Task<string> HolderAsync()

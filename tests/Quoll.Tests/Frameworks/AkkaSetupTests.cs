@@ -86,6 +86,18 @@ public sealed class AkkaSetupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_znode_of_an_abandoned_attempt_is_not_taken_for_another_owner()
+    {
+        var path = $"/leases/{Uri.EscapeDataString(LeaseOf("first").Settings.LeaseName)}";
+        var abandoned = await new DistributedLock(_client, path, new LockOptions { Identity = "first" }).AcquireAsync();
+        var queue = await _client.GetChildrenAndWatchAsync(path);
+        var acquiring = LeaseOf("first").Acquire();
+        await queue.Watch.Changed;
+        await abandoned.DisposeAsync();
+        Assert.True(await acquiring);
+    }
+
+    [Fact]
     public async Task A_terminated_system_releases_its_leases()
     {
         Assert.True(await LeaseOf("first").Acquire());

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;
 using Quoll.Extensions;
+using Quoll.Testing;
 
 namespace Quoll.Tests.Frameworks;
 
@@ -35,6 +36,19 @@ public sealed class AspireClientTests
         Assert.Equal("zookeeper_west", Assert.Single(checks).Name);
         Assert.Null(host.Services.GetService<TracerProvider>());
         Assert.Null(host.Services.GetService<MeterProvider>());
+    }
+
+    [Fact]
+    public async Task A_client_connects_before_its_first_health_check()
+    {
+        await using var zk = await TestEnsemble.StartAsync();
+        _builder.AddZooKeeperClient("west", settings =>
+            settings.Adjust = options => options with { ConnectionString = zk.ConnectionString, Connect = zk.ConnectAsync });
+        using var host = _builder.Build();
+        await host.StartAsync();
+
+        await zk.Faults.WaitForMessagesAsync(1).WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.NotEqual(0, zk.Faults.Messages);
     }
 
     [Fact]

@@ -98,7 +98,7 @@ public sealed class EndpointTests : IAsyncLifetime
     {
         _app.Urls.Add("http://[::]:80");
         _app.Urls.Add("https://0.0.0.0:443");
-        var instance = HostInstance.Describe("orders", _app.Services.GetRequiredService<IServer>(), adjust: null);
+        var instance = HostInstance.Describe("orders", _app.Services.GetRequiredService<IServer>(), adjust: null)!;
         Assert.Equal((80, 443), (instance.Port, instance.SslPort));
         Assert.DoesNotContain(IPAddress.Parse(instance.Address!), new[] { IPAddress.Any, IPAddress.IPv6Any });
     }
@@ -106,8 +106,8 @@ public sealed class EndpointTests : IAsyncLifetime
     [Fact]
     public void A_host_without_a_web_server_must_name_its_address()
     {
-        Assert.Throws<InvalidOperationException>(() => HostInstance.Describe("orders", server: null, adjust: null));
-        Assert.Equal("a", HostInstance.Describe("orders", server: null, found => found with { Address = "a", Port = 1 }).Address);
+        Assert.Null(HostInstance.Describe("orders", server: null, adjust: null));
+        Assert.Equal("a", HostInstance.Describe("orders", server: null, found => found with { Address = "a", Port = 1 })?.Address);
     }
 
     [Theory]
