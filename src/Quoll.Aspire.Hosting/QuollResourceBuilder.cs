@@ -1,7 +1,4 @@
 using Aspire.Hosting.ApplicationModel;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 
 namespace Aspire.Hosting;
 
@@ -11,7 +8,7 @@ public static class QuollResourceBuilder
     private const string DataKey = "dataDir";
 
     /// <summary>Adds a Quoll server for development, with a health check and a link to its console. The server listens on the loopback
-    /// address, and its data is deleted when the app host stops.</summary>
+    /// address. Each run of the app host starts with an empty tree, in a new temporary directory.</summary>
     /// <remarks>The app host runs the program <c>quoll</c> from the <c>PATH</c>; <c>WithCommand(path)</c> names another place.</remarks>
     /// <param name="builder">The app host.</param>
     /// <param name="name">The resource's name, which is also that of its connection string.</param>
@@ -27,7 +24,6 @@ public static class QuollResourceBuilder
                 $"AddQuoll runs a server for development only. In publish mode, call AddConnectionString(\"{name}\") for your ensemble.");
         }
 
-        builder.Services.TryAddSingleton<TemporaryData>();
         var resource = new QuollResource(name, builder.AppHostDirectory);
         return builder.AddResource(resource)
             .WithEndpoint(port: port, scheme: "tcp", name: QuollResource.ClientEndpointName)
@@ -61,8 +57,10 @@ public static class QuollResourceBuilder
         context.Args.Add("serve");
         Set(ReferenceExpression.Create($"clientPort={resource.ClientEndpoint.Property(EndpointProperty.TargetPort)}"));
         Set(ReferenceExpression.Create($"admin.serverPort={resource.ConsoleEndpoint.Property(EndpointProperty.TargetPort)}"));
+
+        // The app host cannot delete this directory: Aspire stops the server only after the app host has ended.
         if (!resource.Settings.ContainsKey(DataKey))
-            Set($"{DataKey}={context.ExecutionContext.Services.GetRequiredService<TemporaryData>().DirectoryOf(resource)}");
+            resource.Settings[DataKey] = Directory.CreateTempSubdirectory("quoll-aspire-").FullName;
         foreach (var (key, value) in resource.Settings)
             Set($"{key}={value}");
 
@@ -71,16 +69,5 @@ public static class QuollResourceBuilder
             context.Args.Add("--set");
             context.Args.Add(setting);
         }
-    }
-
-    /// <summary>Data directories that outlive restarts of their servers, but not the app host.</summary>
-    private sealed class TemporaryData
-    {
-        private readonly string _root = Directory.CreateTempSubdirectory("quoll-aspire-").FullName;
-
-        public TemporaryData(IHostApplicationLifetime host) =>
-            host.ApplicationStopped.Register(() => Directory.Delete(_root, recursive: true));
-
-        public string DirectoryOf(QuollResource resource) => Path.Combine(_root, resource.Name);
     }
 }

@@ -13,8 +13,6 @@ export interface Answer<T> {
 // Answers of the views that were left, so that going back shows something at once.
 const kept = new Map<string, { data: unknown; at: number }>();
 const MOST_KEPT = 40;
-const preloaded = new Set<string>();
-let hasStarted = false;
 
 onNewToken(() => kept.clear());
 
@@ -22,18 +20,6 @@ function keep(question: string, data: unknown) {
   kept.delete(question);
   kept.set(question, { data, at: Date.now() });
   if (kept.size > MOST_KEPT) kept.delete(kept.keys().next().value!);
-}
-
-/**
- * Takes the answer that index.html has preloaded, so that the first frame can show it. The request must be as plain as the preload, or the
- * browser sends another one. After a failure, useAnswer asks again and shows the reason.
- */
-export async function takePreloaded(question: string) {
-  const answer = await fetch(`/api/v1/${question}`);
-  const data = answer.ok ? await answer.json() : null;
-  if (!data || hasStarted) return;
-  keep(question, data);
-  preloaded.add(question);
 }
 
 /**
@@ -74,9 +60,7 @@ export function useAnswer<T>(question: string | null, every = 0): Answer<T> {
     };
     document.addEventListener('visibilitychange', seen);
     const forget = onNewToken(() => setTurn(n => n + 1));
-    hasStarted = true;
-    if (preloaded.delete(question)) timer = window.setTimeout(next, every);
-    else next();
+    next();
     return () => {
       left.abort();
       clearTimeout(timer);
