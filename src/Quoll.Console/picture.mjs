@@ -7,6 +7,9 @@ const page = await browser.newPage({ viewport: { width: 1280, height: 640 }, red
 for (const [name, view, seconds] of [
   ['console', 'overview', 62],
   ['console-recipes', 'recipes/locks/report', 3],
+  ['console-znodes', 'znodes/app/checkout/config', 2],
+  ['console-sessions', 'sessions', 5],
+  ['console-changes', 'changes', 2],
 ]) {
   await page.goto(`${address}/#/${view}`);
   await page.waitForTimeout(seconds * 1000);

@@ -13,6 +13,7 @@ export interface Answer<T> {
 // Answers of the views that were left, so that going back shows something at once.
 const kept = new Map<string, { data: unknown; at: number }>();
 const MOST_KEPT = 40;
+const given = new Set<string>();
 
 onNewToken(() => kept.clear());
 
@@ -20,6 +21,12 @@ function keep(question: string, data: unknown) {
   kept.delete(question);
   kept.set(question, { data, at: Date.now() });
   if (kept.size > MOST_KEPT) kept.delete(kept.keys().next().value!);
+}
+
+/** Takes an answer that came with the page, in place of the first question. */
+export function giveAnswer(question: string, data: unknown) {
+  keep(question, data);
+  given.add(question);
 }
 
 /**
@@ -60,7 +67,8 @@ export function useAnswer<T>(question: string | null, every = 0): Answer<T> {
     };
     document.addEventListener('visibilitychange', seen);
     const forget = onNewToken(() => setTurn(n => n + 1));
-    next();
+    if (given.delete(question)) timer = window.setTimeout(next, every);
+    else next();
     return () => {
       left.abort();
       clearTimeout(timer);

@@ -37,6 +37,8 @@ internal sealed class AdminServer(
             return new HttpAnswer(StatusCodes.Status200OK, "application/json", await commands.AnswerAsync(name, request.Query, loop));
         }
 
+        if (path == "/" && _settings.HasConsole && await api.TryReadOverviewAsync() is { } overview)
+            return ConsoleFiles.PageWith(overview);
         if (isForBrowsers && _settings.HasConsole)
             return ConsoleFiles.Find(path) ?? await api.AnswerAsync(request);
         return path switch

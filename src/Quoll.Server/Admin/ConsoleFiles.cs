@@ -1,4 +1,7 @@
+using System.Net;
+using System.Text.Json;
 using Microsoft.AspNetCore.Http;
+using Quoll.Server.Api;
 
 namespace Quoll.Server.Admin;
 
@@ -19,6 +22,15 @@ internal static class ConsoleFiles
 
     /// <summary>Returns a file; null for another path.</summary>
     public static HttpAnswer? Find(string path) => All.TryGetValue(path, out var answer) ? answer : null;
+
+    /// <summary>Returns the page with the overview in it, so that a browser shows its sentence before the script has run.</summary>
+    public static HttpAnswer PageWith(OverviewAnswer overview)
+    {
+        var json = WebUtility.HtmlEncode(JsonSerializer.Serialize(overview, ApiJson.Default.OverviewAnswer));
+        var sentence = WebUtility.HtmlEncode(overview.Headline.Text.TrimEnd('.'));
+        var body = $"""<body><nav></nav><main data-overview="{json}"><div class="page"><h1>{sentence}</h1></div></main>""";
+        return All["/"] with { Text = All["/"].Text.Replace("<body>", body, StringComparison.Ordinal) };
+    }
 
     private static HttpAnswer Read(string name, string type)
     {

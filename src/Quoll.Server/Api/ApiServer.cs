@@ -17,6 +17,7 @@ internal sealed class ApiServer : IAsyncDisposable
 {
     public const string Root = "/api/v1/";
     private const int MostAtOnce = 1000;
+    private static readonly TimeSpan PagePatience = TimeSpan.FromMilliseconds(100);
     private readonly PeerLoop _loop;
     private readonly SignIns _signIns;
     private readonly Overview _overview;
@@ -69,6 +70,22 @@ internal sealed class ApiServer : IAsyncDisposable
         catch (Exception e) when (e is IOException or StorageException)
         {
             return Refuse(new ApiException(StatusCodes.Status503ServiceUnavailable, "disk", e.Message));
+        }
+    }
+
+    /// <summary>Returns the overview for the console's page; null if a slow server would delay the page.</summary>
+    public async Task<OverviewAnswer?> TryReadOverviewAsync()
+    {
+        using var stop = new CancellationTokenSource();
+        try
+        {
+            return await _overview.ReadAsync(stop.Token).WaitAsync(PagePatience);
+        }
+        catch (Exception e) when (e is TimeoutException or IOException)
+        {
+            // The page asks for the overview itself, and shows the reason.
+            await stop.CancelAsync();
+            return null;
         }
     }
 

@@ -1,5 +1,6 @@
 using Quoll.Client;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Recipes;
 
@@ -34,7 +35,7 @@ public sealed class ConsoleTests : IAsyncLifetime
         var theLock = new DistributedLock(_client, "/locks/report");
         await using var held = await theLock.AcquireAsync(TestContext.Current.CancellationToken);
 
-        Assert.Contains("Serving alone. If this server fails, nobody serves", await ReadAsync("overview"), StringComparison.Ordinal);
+        Assert.Contains("If this server fails, nobody serves</h1><p>You read from", await ReadAsync("overview"), StringComparison.Ordinal);
         Assert.Contains("\"retries\": </span>3", await ReadAsync("znodes/app"), StringComparison.Ordinal);
         Assert.Contains(" holds it</h2>", await ReadAsync("recipes/locks/report"), StringComparison.Ordinal);
         Assert.Contains("1 session on this server", await ReadAsync("sessions"), StringComparison.Ordinal);
@@ -52,6 +53,24 @@ public sealed class ConsoleTests : IAsyncLifetime
         Assert.DoesNotContain("<img", page, StringComparison.Ordinal);
         Assert.DoesNotContain("<b>data", page, StringComparison.Ordinal);
         Assert.DoesNotContain("<title>changed", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_page_has_the_sentence_without_its_script_but_does_not_wait_for_a_silent_server()
+    {
+        var port = LoopbackPorts.Free();
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with
+        {
+            NamesClientPorts = true,
+            OwnSettings = number => number == 1 ? ["admin.enableServer=true", $"admin.serverPort={port}"] : [],
+        });
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+        await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "the page has the sentence", async () =>
+            (await http.GetStringAsync("/")).Contains(">Serving, and can lose one more server</h1>", StringComparison.Ordinal));
+
+        ensemble.Servers[1].Suspend();
+        Assert.DoesNotContain("<h1", await http.GetStringAsync("/"), StringComparison.Ordinal);
+        ensemble.Servers[1].Resume();
     }
 
     // The page as HTML after its scripts have run and its questions are answered.

@@ -45,7 +45,7 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
     <div class="page">
       <div class="head">
         <div>
-          <h1 elementtiming="headline">{isSilent ? `${short(data.self)} does not answer` : data.headline.text.replace(/\.$/, '')}</h1>
+          <h1 elementtiming="overview">{isSilent ? `${short(data.self)} does not answer` : data.headline.text.replace(/\.$/, '')}</h1>
           {/* An old answer must not look as if all were well now. */}
           {isSilent ? (
             <p>
