@@ -27,7 +27,10 @@ internal sealed class RawSession : IDisposable
     private const int SessionExpired = -112;
     private const int SessionMoved = -118;
     private const int Event = -1;
+    private const int PingXid = -2;
+    private const int Ping = 11;
     private const int TimeoutMs = 10_000;
+    private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(1);
 
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Lock _gate = new();
@@ -77,8 +80,7 @@ internal sealed class RawSession : IDisposable
             var stream = new NetworkStream(session._socket);
             session.Begin(await ReadFrameAsync(stream, patience.Token));
             _ = session.ReadRepliesAsync(stream);
-            if (patient.Replies is { } within)
-                _ = session.GiveUpAsync(within);
+            _ = session.WatchRepliesAsync(patient.Replies);
             return session;
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException)
@@ -218,17 +220,22 @@ internal sealed class RawSession : IDisposable
             _pending.Enqueue((reply, note));
             var request = new JuteBuilder().Int(++_xid).Int(type);
             body(request);
-            try
-            {
-                _socket.Send(request.ToFrame());
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                // The reading loop fails, too, and completes all pending requests.
-            }
+            Send(request);
         }
 
         return reply.Task;
+    }
+
+    private void Send(JuteBuilder request)
+    {
+        try
+        {
+            _socket.Send(request.ToFrame());
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The reading loop fails, too, and completes all pending requests.
+        }
     }
 
     private async Task ReadRepliesAsync(NetworkStream stream)
@@ -251,6 +258,8 @@ internal sealed class RawSession : IDisposable
         var parser = new JuteParser(frame);
         var xid = parser.Int();
         var reply = new Reply(parser.Long(), parser.Int(), frame.AsMemory(16));
+        if (xid == PingXid)
+            return;
         if (xid == Event)
         {
             Order.OnEvent(reply);
@@ -267,18 +276,22 @@ internal sealed class RawSession : IDisposable
         }
     }
 
-    // Closes the connection if a request is pending and no reply arrives in time.
-    private async Task GiveUpAsync(TimeSpan within)
+    // Closes the connection if a request is pending and no reply arrives in time. Before that, it pings as real clients do: Apache's
+    // server 3.8.0 can overlook a commit until the next request arrives (ZOOKEEPER-4537).
+    private async Task WatchRepliesAsync(TimeSpan? within)
     {
-        using var timer = new PeriodicTimer(within / 8);
+        using var timer = new PeriodicTimer(within / 8 ?? PingAfter);
         while (await timer.WaitForNextTickAsync())
         {
             lock (_gate)
             {
                 if (_isBroken)
                     return;
-                if (_pending.Count > 0 && Stopwatch.GetElapsedTime(_heard) > within)
+                var waited = _pending.Count > 0 ? Stopwatch.GetElapsedTime(_heard) : TimeSpan.Zero;
+                if (waited > within)
                     Dispose();
+                else if (waited > PingAfter)
+                    Send(new JuteBuilder().Int(PingXid).Int(Ping));
             }
         }
     }
