@@ -1,8 +1,9 @@
 """Logs in by SASL, and uses the identity; or fails to, if the last argument is "refused"."""
+import queue
 import sys
 
 from kazoo.client import KazooClient
-from kazoo.exceptions import AuthFailedError, NoAuthError
+from kazoo.exceptions import NoAuthError
 from kazoo.security import make_acl
 
 from steps import close, connect, equal, ok, refused
@@ -12,12 +13,11 @@ options = {"mechanism": "DIGEST-MD5", "username": user, "password": password}
 if sys.argv[4:] == ["refused"]:
     zk = KazooClient(hosts=address, sasl_options=options)
 
-    def use():
-        # The client may count as connected before its login has failed.
-        zk.start(timeout=30)
-        return zk.get_children("/")
-
-    refused(AuthFailedError, use)
+    # Not start(): it reports a timeout if the login fails before the calling thread has woken up.
+    states = queue.Queue()
+    zk.add_listener(lambda _: states.put(zk.client_state))
+    zk.start_async()
+    equal(["CONNECTED", "AUTH_FAILED"], [states.get(timeout=30), states.get(timeout=30)], "the states of the client")
     ok("refused")
     sys.exit()
 
