@@ -56,7 +56,7 @@ public static class ZooKeeperServices
         IEnumerable<string>? tags = null)
     {
         // If the first check created the client, it would find the client unconnected.
-        builder.Services.AddSingleton<IHostedService>(provider => new Startup(() => provider.GetKeyedService<ZooKeeperClient>(key)));
+        builder.Services.AddSingleton<IHostedService>(provider => new ClientStart(provider, key));
         return builder.Add(new HealthCheckRegistration(
             name, provider => new ZooKeeperHealthCheck(ClientOf(provider, key)), failureStatus, tags));
     }
@@ -94,11 +94,13 @@ public static class ZooKeeperServices
     private static ZooKeeperClient ClientOf(IServiceProvider provider, string? key) =>
         key is null ? provider.GetRequiredService<ZooKeeperClient>() : provider.GetRequiredKeyedService<ZooKeeperClient>(key);
 
-    private sealed class Startup(Action start) : IHostedService
+    private sealed class ClientStart(IServiceProvider provider, string? key) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
-            start();
+            // In a scope, as the check does: a program may have added a scoped client of its own.
+            using var scope = provider.CreateScope();
+            scope.ServiceProvider.GetKeyedService<ZooKeeperClient>(key);
             return Task.CompletedTask;
         }
 
