@@ -3,9 +3,8 @@
 # One kind of server only: dotnet test --project tests/Quoll.Interop --configuration Release --filter-trait server=Apache
 set -euo pipefail
 cd "$(dirname "$0")"
-install_log=$(mktemp)
-unit_log=$(mktemp)
-trap 'rm -f "$install_log" "$unit_log"' EXIT
+logs=$(mktemp --directory)
+trap 'rm -rf "$logs"' EXIT
 
 # The build compiles the server to a native program with these.
 compilers=(gcc libc6-dev)
@@ -80,31 +79,49 @@ installing=
 if [ "${#missing[@]}" -gt 0 ]; then
   # Asks for the password, if one is needed: the installation beside the build could not.
   as_root true
-  install "${missing[@]}" > "$install_log" 2>&1 &
+  install "${missing[@]}" > "$logs/install" 2>&1 &
   installing=$!
 fi
 
 # Compilers and tests live only for a minute or two: these settings save them a tenth of their time.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
-dotnet build Quoll.slnx --configuration Release
+
+# The compiler's process stays for the tests that build programs, and keeps this priority.
+nice dotnet build Quoll.slnx --configuration Release
 report "everything is built"
-[ -z "$installing" ] || wait "$installing" || { cat "$install_log"; exit 1; }
+[ -z "$installing" ] || wait "$installing" || { cat "$logs/install"; exit 1; }
 java -version
 report "all packages are installed"
 
+# Usage: run_tests NAME NICENESS PROJECT [FILTER...]
 # Under nohup, or in the background of a script, these signals are ignored, and would be by all that the tests start and end.
 run_tests() {
-  env --default-signal=HUP,INT,QUIT dotnet test --no-build --configuration Release --project "tests/$@"
+  local status=0
+  nice -n "$2" env --default-signal=HUP,INT,QUIT \
+    dotnet test --no-build --no-ansi --configuration Release --project "tests/$3" "${@:4}" > "$logs/$1.tests" 2>&1 || status=$?
+  flock "$logs" cat "$logs/$1.tests"
+  report "the $1 tests have ended"
+  return "$status"
 }
 
-# The first tests keep all processors busy. Those that must run alone do not, so the unit tests run beside them, at a lower priority.
+# By default, .NET optimizes hot code only after a pause in which no new code runs. The tests make no such pause.
+export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=0x200
+
 failed=0
-run_tests Quoll.Interop --filter-not-trait runs=alone || failed=1
-report "the tests that run beside each other have ended"
-nice -n 10 env --default-signal=HUP,INT,QUIT dotnet test --no-build --configuration Release --project tests/Quoll.Tests > "$unit_log" 2>&1 &
+run_tests parallel 0 Quoll.Interop --filter-not-trait runs=alone --filter-not-namespace Quoll.Interop.Docs || failed=1
+
+# The tests that must run alone leave the processors mostly idle. Two other parts use them meanwhile, at a lower priority.
+run_tests package 10 Quoll.Interop --filter-namespace Quoll.Interop.Docs &
+packing=$!
+run_tests unit 10 Quoll.Tests &
 unit=$!
-run_tests Quoll.Interop --filter-trait runs=alone || failed=1
+run_tests serial 0 Quoll.Interop --filter-trait runs=alone || failed=1
+wait "$packing" || failed=1
 wait "$unit" || failed=1
-cat "$unit_log"
-report "all tests have ended"
+
+# The output of servers in one failure can fill a screen, or all that a CI system shows.
+if [ "$failed" -ne 0 ]; then
+  echo "These tests failed:"
+  grep --no-filename --after-context=3 '^failed ' "$logs"/*.tests | cut --characters=-240
+fi
 exit "$failed"

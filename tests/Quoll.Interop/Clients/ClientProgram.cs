@@ -8,9 +8,6 @@ namespace Quoll.Interop.Clients;
 /// <summary>A client in its own process. It prints <c>ok step</c> after each step, and exits with 0, or prints the error.</summary>
 internal sealed class ClientProgram : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan EndsWithin = TimeSpan.FromMinutes(5);
-
     // Bounded: when it is full, reading stops, the pipe fills, and the program blocks.
     private readonly Channel<string> _lines = Channel.CreateBounded<string>(4096);
     private readonly List<string> _said = [];
@@ -29,9 +26,17 @@ internal sealed class ClientProgram : IDisposable
     /// <summary>The lines of its standard output read so far.</summary>
     public IReadOnlyList<string> Said => _said;
 
+    /// <summary>The longest time without a line.</summary>
+    private TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(90);
+
+    private TimeSpan EndsWithin => 3 * Patience;
+
     public static ClientProgram Start(string program, params string[] arguments) => new(new ProcessStartInfo(program, arguments));
 
     public static ClientProgram Start(ProcessStartInfo command) => new(command);
+
+    /// <summary>Starts a build, which prints nothing while it downloads or compiles. That takes minutes on a slow machine.</summary>
+    public static ClientProgram StartBuild(ProcessStartInfo command) => new(command) { Patience = TimeSpan.FromMinutes(15) };
 
     /// <summary>Runs a script of this repository with Debian's Python, which has kazoo.</summary>
     public static ClientProgram Python(string script, params string[] arguments) =>

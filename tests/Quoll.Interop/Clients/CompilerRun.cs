@@ -26,7 +26,7 @@ internal static class CompilerRun
 
     private static async Task RunAsync(ProcessStartInfo command)
     {
-        using var compiler = ClientProgram.Start(command);
+        using var compiler = ClientProgram.StartBuild(command);
         await compiler.FinishAsync();
     }
 }

@@ -32,5 +32,5 @@ public sealed class CompatibilityTests
         "apicompat", "--left", string.Join(',', before), "--right", string.Join(',', after), "--enable-rule-cannot-change-parameter-name");
 
     private static ClientProgram DotNet(params string[] arguments) =>
-        ClientProgram.Start(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = Root });
+        ClientProgram.StartBuild(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = Root });
 }

@@ -138,7 +138,7 @@ public sealed class NewUser : IDisposable
         if (where != _root)
             command.Environment["NUGET_PACKAGES"] = Path.Combine(_directory, "packages");
         command.Environment["MSBUILDDISABLENODEREUSE"] = "1";
-        using var run = ClientProgram.Start(command);
+        using var run = ClientProgram.StartBuild(command);
         await run.FinishAsync();
     }
 

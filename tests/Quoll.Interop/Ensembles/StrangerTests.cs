@@ -78,25 +78,32 @@ public sealed class StrangerTests
     public Task More_connections_than_any_ensemble_has_are_refused() => UnderLoadAsync(["cnxTimeout=3000"], async (ensemble, load) =>
     {
         var leader = await ensemble.LeaderAsync();
-        foreach (var port in (IPEndPoint[])[ensemble.QuorumPort(leader), ensemble.ElectionPort(leader)])
+        (IPEndPoint Port, string Why)[] all =
+        [
+            (ensemble.QuorumPort(leader), "there are 512 connections already"),
+            (ensemble.ElectionPort(leader), "512 other connections have not sent an initial message"),
+        ];
+        foreach (var (port, why) in all)
         {
             var strangers = await Task.WhenAll(Enumerable.Range(0, Many).Select(_ => TryDialAsync(port.Port)));
+            await leader.UntilSaidAsync(why);
             await load.UntilAcknowledgedAsync(Writes);
             foreach (var stranger in strangers)
                 stranger?.Dispose();
         }
 
-        await leader.UntilSaidAsync("there are 512 connections already");
-        await leader.UntilSaidAsync("512 other connections have not sent an initial message");
-
+        // Until the server has noticed that those connections are closed, it refuses some of these before it reads their numbers.
         var servers = new List<WireClient>();
-        for (var number = 100; number < 170; number++)
+        await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "it refuses the 65th server that is not in the list", async () =>
         {
-            servers.Add(await WireClient.DialAsync(ensemble.ElectionPort(leader).Port));
-            await servers[^1].SendInVainAsync(PeerWords.Greeting(number));
-        }
+            for (var i = 0; i < 10; i++)
+            {
+                servers.Add(await WireClient.DialAsync(ensemble.ElectionPort(leader).Port));
+                await servers[^1].SendInVainAsync(PeerWords.Greeting(100 + servers.Count));
+            }
 
-        await leader.UntilSaidAsync("64 others are not in the configuration");
+            return leader.Output.Contains("64 others are not in the configuration", StringComparison.Ordinal);
+        });
         await load.UntilAcknowledgedAsync(Writes);
         servers.ForEach(server => server.Dispose());
     });

@@ -38,6 +38,10 @@ internal static class ServerCommand
         "-XX:CompileThresholdScaling=10",   // most servers live only for seconds
         .. ClassArchive.Flags,
         "-Dzookeeper.admin.enableServer=false",
+
+        // Without pools of workers, a request passes through fewer threads. That saves processor time on a busy machine.
+        "-Dzookeeper.nio.numWorkerThreads=0",
+        "-Dzookeeper.commitProcessor.numWorkerThreads=0",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
         "-cp",
         string.Join(':', Jars),
