@@ -87,7 +87,7 @@ fi
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 
 # The compiler's process stays for the tests that build programs, and keeps this priority.
-nice dotnet build Quoll.slnx --configuration Release
+nice -n 5 dotnet build Quoll.slnx --configuration Release
 report "everything is built"
 [ -z "$installing" ] || wait "$installing" || { cat "$logs/install"; exit 1; }
 java -version
@@ -111,7 +111,7 @@ failed=0
 run_tests parallel 0 Quoll.Interop --filter-not-trait runs=alone --filter-not-namespace Quoll.Interop.Docs || failed=1
 
 # The tests that must run alone leave the processors mostly idle. Two other parts use them meanwhile, at a lower priority.
-run_tests package 10 Quoll.Interop --filter-namespace Quoll.Interop.Docs &
+run_tests package 5 Quoll.Interop --filter-namespace Quoll.Interop.Docs &
 packing=$!
 run_tests unit 10 Quoll.Tests &
 unit=$!

@@ -1,5 +1,5 @@
-// Measures the time from the start of a navigation until the browser has painted the overview's sentence, and the whole overview. Each
-// round has a new tab, and the server forbids caching. The floor is the plain text at /livez.
+// Measures the time from the start of a navigation until the browser has painted the overview, and then its charts. Each round has a
+// new tab, and the server forbids caching. The floor is the plain text at /livez.
 //   node first-sight.mjs http://127.0.0.1:8080
 import { launch } from './browser.mjs';
 
@@ -27,11 +27,11 @@ async function measure(path, type, name) {
   return painted;
 }
 
-const times = { floor: [], sentence: [], overview: [] };
+const times = { floor: [], overview: [], charts: [] };
 for (let round = 0; round < ROUNDS; round++) {
   times.floor.push(await measure('/livez', 'paint', 'first-contentful-paint'));
-  times.sentence.push(await measure('/', 'paint', 'first-contentful-paint')); // the page has no other content at first
   times.overview.push(await measure('/', 'element', 'overview'));
+  times.charts.push(await measure('/', 'element', 'charts'));
 }
 for (const [name, all] of Object.entries(times)) {
   all.sort((a, b) => a - b);

@@ -3,16 +3,20 @@ import { launch } from './browser.mjs';
 
 const [address, directory] = process.argv.slice(2);
 const browser = await launch();
-const page = await browser.newPage({ viewport: { width: 1280, height: 640 }, reducedMotion: 'reduce' });
+const page = await browser.newPage({ viewport: { width: 1440, height: 800 }, reducedMotion: 'reduce' });
+const { changes } = await (await fetch(`${address}/api/v1/changes?below=/app`)).json();
 for (const [name, view, seconds] of [
-  ['console', 'overview', 62],
+  ['console', 'overview', 35],
   ['console-recipes', 'recipes/locks/report', 3],
   ['console-znodes', 'znodes/app/checkout/config', 2],
   ['console-sessions', 'sessions', 5],
-  ['console-changes', 'changes', 2],
+  ['console-changes', `changes/app?since=${changes.find(change => change.kind === 'set').zxid}`, 2],
+  ['console-servers', 'servers', 2],
 ]) {
   await page.goto(`${address}/#/${view}`);
+  if (name === 'console-recipes') await page.click('text=Read it from the log');
   await page.waitForTimeout(seconds * 1000);
+  await page.mouse.move(0, 0);
   await page.screenshot({ path: `${directory}/${name}.png` });
 }
 await browser.close();

@@ -75,7 +75,10 @@ public sealed class Introspection
 
     /// <summary>True if the ACL of a znode allows this to one of the identities.</summary>
     internal bool MayUse(int node, Permissions wanted, ProvedIdentity[] identities) =>
-        new AccessControl(_replica.Database.Options).Allows(Tree.Acls[Tree[node].Acl], wanted, identities);
+        MayUse(Tree.Acls[Tree[node].Acl], wanted, identities);
+
+    internal bool MayUse(AclList acl, Permissions wanted, ProvedIdentity[] identities) =>
+        new AccessControl(_replica.Database.Options).Allows(acl, wanted, identities);
 
     /// <summary>The number of watches of a connection, up to a limit.</summary>
     internal int CountWatches(Client client, int limit) => Watches?.Data.CountOf(client, limit) ?? 0;

@@ -82,6 +82,7 @@ internal sealed class ServerHost : IAsyncDisposable
     {
         var clock = Stopwatch.StartNew();
         _logger.Starting(ServerCounters.OwnVersion, _config.File ?? "defaults");
+        _counters.Events.AddStart(PeerLoop.WallClock);
         var options = PeerSettings.Of(_config);
         _certificates = new Certificates(_config.Tls, _logger, TimeProvider.System);
         try
@@ -248,6 +249,7 @@ internal sealed class ServerHost : IAsyncDisposable
             OnSlowSync = took =>
             {
                 _counters.SlowSyncs++;
+                _counters.Events.AddSlowSync(took, PeerLoop.WallClock);
                 _logger.SlowSync((long)took.TotalMilliseconds);
             },
         };
@@ -272,6 +274,7 @@ internal sealed class ServerHost : IAsyncDisposable
     private void OnNotice(Notice notice)
     {
         _counters.AddNotice(notice.Kind);
+        _counters.Events.Add(notice, _config.Quorum.ServerId, PeerLoop.WallClock);
         if (notice is { Kind: NoticeKind.QuotaExceeded, Value: not 0, Text: { } what })
             _counters.AddQuotaRefusal(what[..what.IndexOf(':', StringComparison.Ordinal)]);
         _logger.Notice(notice);

@@ -20,6 +20,10 @@ export interface Server {
   znodes: number | null;
   dataBytes: number | null;
   watches: number | null;
+  sessions: number | null;
+  diskFreeBytes: number | null;
+  diskSizeBytes: number | null;
+  leadsForMs: number | null;
 }
 export interface Finding {
   weight: Weight;
@@ -33,6 +37,15 @@ export interface Overview {
   headline: { weight: Weight; text: string };
   findings: Finding[];
   servers: Server[];
+  votes: { voters: number[]; needed: number } | null;
+}
+export interface Events {
+  events: { at: number; weight: Weight; text: string; count: number; server: string }[];
+}
+export interface UnaskedServer {
+  server: string;
+  console: string | null;
+  why: string;
 }
 
 export type Kind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
@@ -81,6 +94,8 @@ export interface Member {
   silentMs: number | null;
   timeoutMs: number | null;
   says: string | null;
+  czxid: string;
+  server: string | null;
 }
 export interface Recipe {
   path: string;
@@ -98,6 +113,7 @@ export interface Recipes {
 export interface Session {
   id: string;
   client: string;
+  server: string;
   timeoutMs: number;
   silentMs: number;
   requests: number;
@@ -109,6 +125,7 @@ export interface Sessions {
   total: number;
   more: boolean;
   sessions: Session[];
+  unasked: UnaskedServer[];
 }
 
 export interface Change {
@@ -123,7 +140,20 @@ export interface Change {
 export interface Changes {
   reachesBack: number | null;
   more: boolean;
+  next: string | null;
   changes: Change[];
+}
+export interface ZnodeDifference {
+  path: string;
+  kind: 'created' | 'changed' | 'deleted';
+  before: string | null;
+  after: string | null;
+  hidden: string | null;
+}
+export interface Comparison {
+  from: number;
+  total: number;
+  znodes: ZnodeDifference[];
 }
 
 export interface Directory {
@@ -132,10 +162,22 @@ export interface Directory {
   totalBytes: number;
   usedBytes: number;
 }
-export interface Servers {
+export interface Files {
+  count: number;
+  bytes: number;
+  newest: number | null;
+}
+export interface Settings {
+  server: string;
   file: string | null;
   settings: { key: string; value: string; isDefault: boolean }[];
   members: string[];
   dataDir: Directory;
   logDir: Directory;
+  logs: Files;
+  snapshots: Files;
+}
+export interface Ensemble {
+  servers: Settings[];
+  unasked: UnaskedServer[];
 }

@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Overview } from './answers';
 import { ask, setServerTime, SILENT_AFTER, silence } from './api';
 import { Band } from './band';
+import { firstSight } from './firstSight';
 import { joinHistory, remember, type Sample } from './history';
 import { areKeysOn, isTyping } from './keys';
 import { Palette } from './palette';
@@ -55,7 +56,7 @@ function State({ of, isSilent }: { of: Overview | null; isSilent: boolean }) {
 }
 
 export function App() {
-  const { page, path } = usePlace();
+  const { page, path, since } = usePlace();
   // The other pages show the state of the ensemble too, and the charts go on meanwhile.
   const overview = useAnswer<Overview>('overview', page === 'overview' ? OFTEN : SELDOM);
   const [searched, search] = useState<string | null>(null),
@@ -72,13 +73,15 @@ export function App() {
     user = useUser();
   // The charts begin with what the server remembers. Without an answer they begin now.
   useEffect(() => {
-    ask<{ samples: Sample[] }>('history').then(
-      ({ samples }) => {
-        history.current = joinHistory(samples, history.current);
-        draw(samples.length);
-      },
-      () => {},
-    );
+    firstSight
+      .then(() => ask<{ samples: Sample[] }>('history'))
+      .then(
+        ({ samples }) => {
+          history.current = joinHistory(samples, history.current);
+          draw(samples.length);
+        },
+        () => {},
+      );
   }, [user.name]);
   useEffect(() => {
     document.title = `${path || PAGES.find(([id]) => id === page)![1]} – ${name}`;
@@ -142,9 +145,9 @@ export function App() {
       <main id="main" tabIndex={-1} ref={main}>
         {page === 'overview' && <OverviewPage answer={overview} history={history.current} isSilent={isSilent} />}
         {page === 'znodes' && <ZnodesPage path={path} search={search} />}
-        {page === 'recipes' && <RecipesPage path={path} />}
-        {page === 'sessions' && <SessionsPage id={path.slice(1)} />}
-        {page === 'changes' && <ChangesPage key={path} below={path} />}
+        {page === 'recipes' && <RecipesPage path={path} servers={data?.servers ?? []} />}
+        {page === 'sessions' && <SessionsPage id={path.slice(1)} servers={data?.servers ?? []} />}
+        {page === 'changes' && <ChangesPage key={path} below={path} since={since} />}
         {page === 'servers' && <ServersPage overview={data} />}
       </main>
       {user.waiting && <Switch />}

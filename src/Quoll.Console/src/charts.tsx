@@ -76,13 +76,15 @@ function Chart({
   );
 }
 
-export function Charts({ history, names, chosen }: Omit<ChartProps, 'pointed'>) {
-  const [pointed, point] = useState<number | null>(null);
+export function Charts({ history, names, chosen, marked }: Omit<ChartProps, 'pointed'> & { marked: number | null }) {
+  const [hovered, point] = useState<number | null>(null);
   const move = (event: PointerEvent) => {
     const plot = (event.target as Element).closest('.plot')?.getBoundingClientRect();
     if (plot) point(Math.min(1, Math.max(0, (event.clientX - plot.left) / plot.width)));
   };
   const span = spanOf(history),
+    age = marked === null ? Infinity : Math.max(0, (history.at(-1)?.at ?? 0) - marked),
+    pointed = hovered ?? (age <= span ? 1 - age / span : null),
     ago = pointed === null ? 0 : (1 - pointed) * span;
   return (
     <section aria-label="Numbers of the last minutes">
@@ -94,7 +96,7 @@ export function Charts({ history, names, chosen }: Omit<ChartProps, 'pointed'>) 
       <div class="axis">
         <span>{time(span)} ago</span>
         <span>{pointed === null ? '' : `${time(ago)} ago`}</span>
-        <span>now</span>
+        <span elementtiming="charts">now</span>
       </div>
     </section>
   );

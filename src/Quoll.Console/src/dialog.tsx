@@ -1,12 +1,13 @@
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Refusal } from './api';
 import { useUser } from './writing';
 
 /** Opens a dialog as long as it is drawn. Closing it gives the focus back to where it was. */
 export function useDialog() {
   const dialog = useRef<HTMLDialogElement>(null);
-  useEffect(() => {
+  // Before the next frame, so that no key that is typed meanwhile is lost.
+  useLayoutEffect(() => {
     const opened = dialog.current!;
     opened.showModal();
     return () => opened.close();

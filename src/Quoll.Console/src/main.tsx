@@ -1,6 +1,5 @@
 import { render } from 'preact';
 import { App } from './app';
-import { placeOf } from './route';
 import { giveAnswer } from './useAnswer';
 import './style/base.css';
 import './style/frame.css';
@@ -13,16 +12,9 @@ import './style/recipes.css';
 import './style/rest.css';
 import './style/screens.css';
 
-// The server puts the overview and its sentence into the page, if all servers answer at once.
-const overview = document.querySelector('main')?.dataset.overview;
+// The server puts the overview into the page, if all servers answer at once.
+const { overview } = document.body.dataset;
 if (overview) giveAnswer('overview', JSON.parse(overview));
 
-// The browser paints that sentence first. A hidden tab paints nothing, hence the time limit.
-if (overview && placeOf(location.hash).page === 'overview') {
-  await new Promise(resolve => {
-    requestAnimationFrame(() => setTimeout(resolve));
-    setTimeout(resolve, 100);
-  });
-}
 document.body.replaceChildren();
 render(<App />, document.body);

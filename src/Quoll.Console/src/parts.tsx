@@ -1,10 +1,11 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import type { UnaskedServer } from './answers';
 import type { Refusal } from './api';
 import { SignIn } from './signIn';
 import type { Answer } from './useAnswer';
-import { addressOf } from './route';
-import { clock } from './words';
+import { addressOf, type Page } from './route';
+import { clock, size } from './words';
 
 /** Draws again each second, for ages that grow. */
 export function useTick(every = 1000) {
@@ -22,6 +23,46 @@ export const Meter = ({ part, weight = '' }: { part: number; weight?: string }) 
     <i style={{ width: `${Math.min(1, Math.max(0, part)) * 100}%` }} />
   </span>
 );
+
+const NEARLY_FULL = 0.85;
+
+/** The free part of a disk. */
+export function Room({ free, total }: { free: number; total: number }) {
+  const part = 1 - free / total,
+    weight = part > NEARLY_FULL ? 'warn' : '';
+  return (
+    <span class={weight}>
+      <Meter part={part} weight={weight} />
+      {size(free)} <span class="third">of {size(total)}</span>
+    </span>
+  );
+}
+
+interface UnaskedProps {
+  servers: UnaskedServer[] | undefined;
+  what: string;
+  page: Page;
+  short: (name: string) => string;
+}
+
+/** Says which servers are missing on a page, so that it does not look complete. */
+export function Unasked({ servers, what, page, short }: UnaskedProps) {
+  if (!servers?.length) return null;
+  return (
+    <div class="second">
+      {servers.map(({ server, console, why }) => (
+        <p key={server}>
+          The {what} of {short(server)} are missing: {why}.{' '}
+          {console && (
+            <a class="link" href={`${console}/${addressOf(page)}`}>
+              Open its console
+            </a>
+          )}
+        </p>
+      ))}
+    </div>
+  );
+}
 
 export const ZnodeLink = ({ path, children }: { path: string; children?: ComponentChildren }) => (
   <a class="link" href={addressOf('znodes', path)}>

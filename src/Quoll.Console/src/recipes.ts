@@ -104,7 +104,7 @@ export function verdictOf(recipe: Recipe, now: number, known?: Known): Verdict {
 }
 
 function livenessOf(holder: Member, leads: boolean, waiting: number) {
-  if (holder.silentMs === null) return 'Its session is connected to another server, whose console tells when it was last heard.';
+  if (holder.silentMs === null) return 'Its client has lost its connection, or is connected to a server that cannot be asked.';
   const alive = `Its session is alive: heard ${time(holder.silentMs)} ago.`;
   return waiting && !leads ? `${alive} If the work does not go on, the program hangs, and not the lock.` : alive;
 }

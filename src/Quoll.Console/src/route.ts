@@ -15,6 +15,8 @@ export type Page = (typeof PAGES)[number][0];
 export interface Place {
   page: Page;
   path: string;
+  /** The zxid of the change from which the page compares. */
+  since?: string;
 }
 
 const decode = (part: string) => {
@@ -28,10 +30,11 @@ const decode = (part: string) => {
 export const encodePath = (path: string) => path.split('/').map(encodeURIComponent).join('/');
 
 export function placeOf(hash: string): Place {
-  const [, name, ...rest] = hash.replace(/^#/, '').split('/');
+  const [where = '', since] = hash.split('?since='),
+    [, name, ...rest] = where.replace(/^#/, '').split('/');
   const page = PAGES.find(([id]) => id === name)?.[0] ?? 'overview';
   const path = rest.length ? `/${rest.map(decode).join('/')}` : '';
-  return { page, path: path.length > 1 ? path.replace(/\/+$/, '') : path };
+  return { page, path: path.length > 1 ? path.replace(/\/+$/, '') : path, since };
 }
 
 export const addressOf = (page: Page, path = '') => `#/${page}${encodePath(path)}`;

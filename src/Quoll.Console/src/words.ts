@@ -66,3 +66,12 @@ export function shortNames(names: string[]): (name: string) => string {
   const differ = new Set(names.map(host)).size === names.length;
   return differ ? host : name => name;
 }
+
+export const ROLES = {
+  leader: 'leader',
+  follower: 'follower',
+  observer: 'observer',
+  standalone: 'alone',
+  none: 'serves nobody',
+  silent: 'no answer',
+};

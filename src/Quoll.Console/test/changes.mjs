@@ -228,7 +228,7 @@ async function checkDialogs({ mock, open, visit, check, screens }) {
   check('Enter alone ends no session', mock.ended.size === 0 && (await page.locator('dialog').count()) === 0);
   await choose(page, 'End this session…');
   await choose(page, 'End this session');
-  check('a session is ended', mock.ended.size === 1 && (await words(page, 'aside')).includes('not connected to this server'));
+  check('a session is ended', mock.ended.size === 1 && (await words(page, 'aside')).includes('has ended'));
 }
 
 async function checkLists({ mock, open, visit, check, screens }) {

@@ -18,6 +18,8 @@ const CLIENTS = [
   ['scheduler-b', 42, 7, 5100],
   ['scheduler-c', 43, 8, 6000],
 ];
+export const UNASKED = [{ server: 'zk3:2181', console: null, why: "it is Apache's server, which has no console" }];
+const serverOf = i => `zk${1 + (i % 2)}:2181`;
 export const sessionOf = i => `0x200a5b3c4e10e${(65 + i).toString(16)}`;
 function member(i, since, node, holds = false, isElsewhere = false) {
   const [says, address, , silentMs] = CLIENTS[i],
@@ -31,6 +33,8 @@ function member(i, since, node, holds = false, isElsewhere = false) {
     silentMs: isElsewhere ? null : silentMs,
     timeoutMs: isElsewhere ? null : timeoutMs,
     says,
+    czxid: `0x1c4d4c9a0${i}`,
+    server: isElsewhere ? null : serverOf(i),
   };
 }
 export const curator = (i, kind = 'lock') => `_c_7c1e000${i}-4d1f-9a02-61c7-${kind}-000000441${i}`;
@@ -105,6 +109,7 @@ export function sessions(query, { ended }) {
   const all = CLIENTS.map(([, address, rate, silentMs], i) => ({
     id: sessionOf(i),
     client: `10.0.4.${address}:${47000 + i}`,
+    server: serverOf(i),
     timeoutMs: i > 6 ? 20000 : 10000,
     silentMs,
     requests: 900 + Math.round(rate * seconds),
@@ -115,7 +120,7 @@ export function sessions(query, { ended }) {
     .filter(one => !ended.has(one.id))
     .sort(ORDERS[query.get('sort') ?? 'requests']);
   const found = all.filter(one => `${one.id} ${one.client}`.includes(like));
-  return { total: like ? found.length : 412, more: !like, sessions: found.slice(0, limit) };
+  return { total: like ? found.length : 412, more: !like, sessions: found.slice(0, limit), unasked: UNASKED };
 }
 
 /** More locks than a list shows at once. */

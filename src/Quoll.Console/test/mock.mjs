@@ -1,7 +1,7 @@
 // A sample ensemble that answers as docs/api.md says, for looking at the page without a server: node test/mock.mjs [port] [state]
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { curator, recipes, sessionOf, sessions } from './clients.mjs';
+import { curator, recipes, sessionOf, sessions, UNASKED } from './clients.mjs';
 import { signIns, userOf, write } from './writing.mjs';
 import { children, exportLines, planOf, Refused, znode } from './znodes.mjs';
 
@@ -9,10 +9,7 @@ const SECOND = 1000,
   MINUTE = 60 * SECOND,
   HOUR = 60 * MINUTE,
   DAY = 24 * HOUR;
-export const POLICY =
-  "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; frame-ancestors 'none'; " +
-  "base-uri 'none'; form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
-const FILES = { '/': ['index.html', 'text/html'], '/app.js': ['app.js', 'text/javascript'], '/app.css': ['app.css', 'text/css'] };
+const built = name => readFileSync(new URL(`../dist/${name}`, import.meta.url), 'utf8');
 const started = Date.now(),
   ago = ms => started - ms;
 
@@ -42,6 +39,10 @@ function overview({ state }) {
           znodes: 1404331,
           dataBytes: 412e6,
           watches: 6230,
+          sessions: 412,
+          diskFreeBytes: id === 3 ? 6e9 : 41e9,
+          diskSizeBytes: 50e9,
+          leadsForMs: id === 1 && !isLost ? 6 * DAY : null,
         },
   );
   const nothing = {
@@ -56,6 +57,10 @@ function overview({ state }) {
     znodes: null,
     dataBytes: null,
     watches: null,
+    sessions: null,
+    diskFreeBytes: null,
+    diskSizeBytes: null,
+    leadsForMs: null,
   };
   const silent = id => ({
     weight: 'fault',
@@ -66,6 +71,7 @@ function overview({ state }) {
   return {
     at,
     self: 'zk1:2181',
+    votes: { voters: [1, 2, 3], needed: 2 },
     servers: servers.map(server => ({ ...nothing, ...server })),
     headline: isLost
       ? { weight: 'fault', text: 'Nobody leads, so nothing can be changed. 1 of 3 voters answer.' }
@@ -119,6 +125,7 @@ function changes(query) {
   return {
     reachesBack: ago(5 * DAY),
     more: !before && !below,
+    next: !before && !below ? '0x1c4d4f0001' : null,
     changes: found.map(([seconds, kind, path, detail, i]) => ({
       zxid: `0x1c4d4f${(9999 - seconds).toString(16)}`,
       at: ago(seconds * SECOND + (before ? HOUR : 0)),
@@ -131,7 +138,30 @@ function changes(query) {
   };
 }
 const directory = (path, freeBytes) => ({ path, freeBytes, totalBytes: 50e9, usedBytes: 1.2e9 });
-const servers = () => ({
+const base64 = text => Buffer.from(text).toString('base64');
+const DIFFERENCE = {
+  from: ago(184 * SECOND),
+  total: 2,
+  znodes: [
+    {
+      path: '/app/checkout/config',
+      kind: 'changed',
+      before: base64('{"retries":5,"note":"<b>"}'),
+      after: base64('{"retries":3,"note":"<b>"}'),
+      hidden: null,
+    },
+    { path: '/secrets/db', kind: 'deleted', before: null, after: null, hidden: 'You could not read it then.' },
+  ],
+};
+const EVENTS = [
+  { at: ago(22 * SECOND), weight: 'warn', text: 'took 1212 ms for a disk sync', count: 41, server: 'zk3:2181' },
+  { at: ago(6 * DAY), weight: 'ok', text: 'began to follow server 1', count: 1, server: 'zk2:2181' },
+  { at: ago(6 * DAY), weight: 'ok', text: 'became the leader', count: 1, server: 'zk1:2181' },
+];
+const settings = id => ({
+  server: `zk${id}:2181`,
+  logs: { count: 14, bytes: 4.1e9, newest: ago(0) },
+  snapshots: { count: 3, bytes: 1.2e9, newest: ago(41 * MINUTE) },
   file: '/etc/quoll/zoo.cfg',
   dataDir: directory('/var/lib/quoll', 17e9),
   logDir: directory('/var/log/quoll', 4e9),
@@ -140,7 +170,7 @@ const servers = () => ({
     ['dataDir', '/var/lib/quoll', false],
     ['dataLogDir', '/var/log/quoll', false],
     ['initLimit', '10', true],
-    ['maxClientCnxns', '60', true],
+    ['maxClientCnxns', id === 1 ? '0' : '60', id !== 1],
     ['snapCount', '100000', true],
     ['superDigest', 'set', false],
     ['tickTime', '2000', true],
@@ -173,8 +203,8 @@ function answer(topic, path, query, user, mock) {
   if (state === 'empty') {
     const none = {
       recipes: { more: false, recipes: [] },
-      sessions: { total: 0, more: false, sessions: [] },
-      changes: { reachesBack: null, more: false, changes: [] },
+      sessions: { total: 0, more: false, sessions: [], unasked: [] },
+      changes: { reachesBack: null, more: false, next: null, changes: [] },
     }[topic];
     if (none) return none;
   }
@@ -189,8 +219,12 @@ function answer(topic, path, query, user, mock) {
       return sessions(query, mock);
     case 'changes':
       return changes(query);
-    case 'servers':
-      return servers();
+    case 'difference':
+      return DIFFERENCE;
+    case 'events':
+      return { events: EVENTS };
+    case 'ensemble':
+      return { servers: [1, 2].map(settings), unasked: UNASKED };
     case 'history':
       return history(mock);
     case 'delete-plan':
@@ -209,11 +243,8 @@ export async function start(port = 0, state = 'well') {
       [, topic, rest = ''] = /^\/api\/v1\/([a-z-]+)(\/.*)?$/.exec(url.pathname) ?? [];
     mock.asked.push(request.url);
     if (mock.state === 'silent') return;
-    response.setHeader('Content-Security-Policy', POLICY);
-    if (FILES[url.pathname]) {
-      const [name, type] = FILES[url.pathname];
-      return response.setHeader('Content-Type', type).end(readFileSync(new URL(`../dist/${name}`, import.meta.url)));
-    }
+    response.setHeader('Content-Security-Policy', built('policy.txt').trim());
+    if (url.pathname === '/') return response.setHeader('Content-Type', 'text/html').end(built('console.html'));
     const reply = (status, body) =>
       response.writeHead(status, { 'Content-Type': 'application/json' }).end(typeof body === 'string' ? body : JSON.stringify(body));
     let body = '';

@@ -12,6 +12,8 @@ const member = (n: number, more: Partial<Member> = {}): Member => ({
   client: '10.0.4.31:4711',
   silentMs: 40,
   timeoutMs: 10_000,
+  czxid: '0x1',
+  server: null,
   says: `report-${n}`,
   ...more,
 });
@@ -40,9 +42,9 @@ test('a silent holder is a warning, and the next one is named', () => {
   ]);
 });
 
-test('nothing is said of the silence of a session at another server', () => {
+test('nothing is said of the silence of a session whose connection is not known', () => {
   const away = recipe('election', [member(1, { silentMs: null, timeoutMs: null, client: null })]);
-  expect(verdictOf(away, NOW).text).toContain('connected to another server');
+  expect(verdictOf(away, NOW).text).toContain('a server that cannot be asked');
   expect(briefOf(away, NOW).isBad).toBe(false);
 });
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { Overview, Server } from '../src/answers';
+import type { Overview, Server, Settings } from '../src/answers';
 import { behind, joinHistory, lineOf, rate, remember, spanOf, topOf } from '../src/history';
 import { meaningOf, rightsOf } from '../src/meaning';
-import { votesOf } from '../src/quorum';
 import { addressOf, placeOf } from '../src/route';
+import { isOdd, settingsOf } from '../src/settings';
 import { above, rowsOf } from '../src/tree';
 
 const server = (more: Partial<Server>) => ({ name: 'zk1', id: 1, role: 'leader', received: null, zxid: null, ...more }) as Server;
@@ -12,6 +12,7 @@ const answer = (at: number, ...servers: Partial<Server>[]) => ({ at, servers: se
 test('a view has an address that leads back to it', () => {
   for (const path of ['/', '/app/checkout', '/a b/ü/100%/#?/<i>'])
     expect(placeOf(addressOf('znodes', path))).toEqual({ page: 'znodes', path });
+  expect(placeOf(`${addressOf('changes', '/a?since=b')}?since=0x1`)).toEqual({ page: 'changes', path: '/a?since=b', since: '0x1' });
   expect(placeOf('')).toEqual({ page: 'overview', path: '' });
   expect(placeOf('#/recipes/a%zz/')).toEqual({ page: 'recipes', path: '/a%zz' });
 });
@@ -54,17 +55,23 @@ test('the charts begin with what the server remembers', () => {
   expect(joinHistory([answer(0)], []).length).toBe(1);
 });
 
-test('votes are counted where a majority is a count', () => {
-  const lines = [
-    'server.1=a:1:2:participant;3',
-    'server.2=b:1:2:participant;3',
-    'server.3=c:1:2:participant;3',
-    'server.4=d:1:2:observer;3',
-  ];
-  const servers = [1, 2, 3, 4].map(id => server({ id, role: id === 2 ? 'silent' : 'follower' }));
-  expect(votesOf(servers, lines)).toMatchObject({ there: 2, needed: 2, voters: [{ id: 1 }, { id: 2 }, { id: 3 }] });
-  expect(votesOf(servers, [...lines, 'group.1=1:2:3'])).toBeNull();
-  expect(votesOf([server({})], [])).toBeNull();
+const running = (settings: Record<string, string>, ...members: string[]) =>
+  ({ members, settings: Object.entries(settings).map(([key, value]) => ({ key, value, isDefault: false })) }) as Settings;
+
+test('settings differ unless each server must have its own', () => {
+  const rows = settingsOf([
+    running({ tickTime: '2000', forceSync: 'yes', dataDir: '/a', clientPort: '1', snapCount: '5' }, 'server.1=a:1:2'),
+    running({ tickTime: '500', forceSync: 'Yes', dataDir: '/b', clientPort: '2' }, 'server.1=b:1:2'),
+  ]);
+  expect(rows.filter(row => row.differs).map(row => [row.key, ...row.values])).toEqual([
+    ['tickTime', '2000', '500'],
+    ['snapCount', '5', null],
+    ['server.1', 'a:1:2', 'b:1:2'],
+  ]);
+});
+
+test('a value is odd unless most servers have it', () => {
+  expect([isOdd(1, [1, 1, 2]), isOdd(2, [1, 1, 2]), isOdd(1, [1, 2]), isOdd(1, [1])]).toEqual([false, true, true, false]);
 });
 
 test('the chosen one of a million has a row, though it is not loaded', () => {

@@ -68,6 +68,27 @@ export async function checkStates({ mock, open, visit, check, screens }) {
     (await page.getAttribute('tbody .server >> nth=0', 'aria-pressed')) === 'true' && (await page.locator('path.chosen').count()) === 6,
   );
 
+  await page.hover('.lately li');
+  check('pointing at an event marks its time in all charts', (await page.locator('.cross').count()) === 6);
+  check('an event calls servers by their names', (await words(page, '.lately')).includes('zk2 began to follow zk1'));
+
+  page = await open('#/servers');
+  check(
+    'only settings that differ are shown, and a server that was not compared is named',
+    /maxClientCnxns/.test(await words(page, 'table')) &&
+      !/tickTime/.test(await words(page)) &&
+      /settings of zk3 are missing/.test(await words(page)),
+  );
+
+  page = await open('#/changes');
+  await page.click('text=Compare >> nth=4');
+  await settle(page);
+  check(
+    'a change leads to the state before it, as text',
+    (await words(page, '.minus')).includes('"retries": 5') && (await page.locator('aside b').count()) === 0,
+  );
+  await visit('comparison', new URL(page.url()).hash);
+
   await checkZnodes({ open, check });
   await checkKeys({ open, check });
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Quoll.Server.Api;
 using Quoll.Server.Config;
@@ -31,6 +32,10 @@ internal sealed class AdminPorts : IAsyncDisposable
             });
         }
 
+        var console = settings.HasConsole ? _ports.FirstOrDefault() : null;
+        var isLocal = settings.Http.Address is { } address && IPAddress.IsLoopback(address);
+        counters.Console = () =>
+            JsonSerializer.Serialize(new OwnConsole(console?.Number, isLocal, counters.Events.Read()), PeerJson.Default.OwnConsole);
         if (settings.Metrics.IsOn)
             _ports.Add(new HttpPort(settings.Metrics, "metrics (metricsProvider.httpPort)", admin.AnswerMetricsAsync, loggers, logger));
         foreach (var port in _ports)

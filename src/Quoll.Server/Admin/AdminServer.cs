@@ -15,7 +15,7 @@ internal sealed class AdminServer(
     public async Task<HttpAnswer> AnswerAsync(HttpRequest request)
     {
         var path = request.Path.Value!;
-        var isForBrowsers = path.StartsWith(ApiServer.Root, StringComparison.Ordinal) || ConsoleFiles.Find(path) is not null;
+        var isForBrowsers = path.StartsWith(ApiServer.Root, StringComparison.Ordinal) || path == "/";
         if (!IsOwnName(request.Host.Host) && (isForBrowsers || !IsOpen))
         {
             return HttpAnswer.Of(
@@ -37,10 +37,8 @@ internal sealed class AdminServer(
             return new HttpAnswer(StatusCodes.Status200OK, "application/json", await commands.AnswerAsync(name, request.Query, loop));
         }
 
-        if (path == "/" && _settings.HasConsole && await api.TryReadOverviewAsync() is { } overview)
-            return ConsoleFiles.PageWith(overview);
         if (isForBrowsers && _settings.HasConsole)
-            return ConsoleFiles.Find(path) ?? await api.AnswerAsync(request);
+            return path == "/" ? ConsolePage.With(await api.TryReadOverviewAsync()) : await api.AnswerAsync(request);
         return path switch
         {
             "/livez" or "/startupz" => HttpAnswer.Of(StatusCodes.Status200OK, await loop.AskAsync(_ => "ok\n")),

@@ -51,6 +51,9 @@ internal sealed class HttpPort(
     /// <summary>True for the paths that also take other requests than GET.</summary>
     public Func<PathString, bool> TakesChanges { get; init; } = _ => false;
 
+    /// <summary>The number of the port; null while it is not open.</summary>
+    public int? Number { get; private set; }
+
     /// <summary>Opens the port, now or later.</summary>
     public async Task StartAsync()
     {
@@ -136,7 +139,9 @@ internal sealed class HttpPort(
         }
 
         _kestrel = kestrel;
-        logger.HttpPortOpen(purpose, kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.First());
+        var opened = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.First();
+        Number = BindingAddress.Parse(opened).Port;
+        logger.HttpPortOpen(purpose, opened);
         return null;
     }
 }

@@ -14,7 +14,26 @@ internal sealed record ErrorAnswer(Fault Error)
 internal sealed record Fault(string Code, string Text);
 
 internal sealed record OverviewAnswer(
-    long At, string Self, Headline Headline, IReadOnlyList<FindingAnswer> Findings, IReadOnlyList<ServerAnswer> Servers);
+    long At, string Self, Headline Headline, IReadOnlyList<FindingAnswer> Findings, IReadOnlyList<ServerAnswer> Servers)
+{
+    /// <summary>Null for a server alone, and for groups and weights, where a quorum is not a count.</summary>
+    public VotesAnswer? Votes { get; init; }
+}
+
+internal sealed record VotesAnswer(IReadOnlyList<long> Voters, int Needed);
+
+internal sealed record EventsAnswer(IReadOnlyList<EventAnswer> Events);
+
+internal sealed record EventAnswer(long At, string Weight, string Text, int Count = 1, string Server = "");
+
+/// <summary>The answer to the word <c>cnsl</c>.</summary>
+/// <param name="Port">The port of the console; null if it is off, or not open.</param>
+/// <param name="IsLocal">Only the server's own machine can connect to it.</param>
+/// <param name="Events">The server's last events.</param>
+internal sealed record OwnConsole(int? Port, bool IsLocal, IReadOnlyList<EventAnswer> Events);
+
+/// <summary>A server whose part of an answer is missing, with the address of its console if that is known.</summary>
+internal sealed record UnaskedServer(string Server, string? Console, string Why);
 
 internal sealed record Headline(string Weight, string Text);
 
@@ -41,6 +60,10 @@ internal sealed record ServerAnswer(string Name, long? Id, bool Self, string Rol
     public double? Znodes { get; init; }
     public double? DataBytes { get; init; }
     public double? Watches { get; init; }
+    public double? Sessions { get; init; }
+    public double? DiskFreeBytes { get; init; }
+    public double? DiskSizeBytes { get; init; }
+    public double? LeadsForMs { get; init; }
 
     /// <summary>A server's answer to <c>srvr</c>.</summary>
     public static ServerAnswer Of(AskedServer asked, long? id) =>
@@ -89,10 +112,11 @@ internal sealed record ChildrenAnswer(string Path, int Total, bool More, IReadOn
 
 internal sealed record ChildAnswer(string Name, int Children, int Length, string Kind);
 
-internal sealed record SessionsAnswer(int Total, bool More, IReadOnlyList<SessionAnswer> Sessions);
+internal sealed record SessionsAnswer(int Total, bool More, IReadOnlyList<SessionAnswer> Sessions, IReadOnlyList<UnaskedServer> Unasked);
 
 internal sealed record SessionAnswer(
-    string Id, string Client, int TimeoutMs, long SilentMs, long Requests, int Watches, int Ephemerals, IReadOnlyList<string> Says);
+    string Id, string Client, string Server, int TimeoutMs, long SilentMs, long Requests, int Watches, int Ephemerals,
+    IReadOnlyList<string> Says) : ISessionNumbers;
 
 internal sealed record RecipesAnswer(bool More, IReadOnlyList<RecipeAnswer> Recipes);
 
@@ -100,18 +124,35 @@ internal sealed record RecipeAnswer(
     string Path, string Kind, string? MadeBy, string By, int Count, IReadOnlyList<RecipeMember> Members);
 
 internal sealed record RecipeMember(
-    string Node, bool Holds, long Since, string Session, string? Client, long? SilentMs, int? TimeoutMs, string? Says);
+    string Node, bool Holds, long Since, string Session, string? Client, long? SilentMs, int? TimeoutMs, string? Says)
+{
+    /// <summary>The zxid that created the znode: the holder's fencing token.</summary>
+    public required string Czxid { get; init; }
 
-internal sealed record ChangesAnswer(long? ReachesBack, bool More, IReadOnlyList<ChangeAnswer> Changes);
+    /// <summary>The server of the client's connection; null if it is not known.</summary>
+    public string? Server { get; init; }
+}
+
+internal sealed record ChangesAnswer(long? ReachesBack, bool More, string? Next, IReadOnlyList<ChangeAnswer> Changes);
 
 internal sealed record ChangeAnswer(string Zxid, long At, string Kind, string? Path, string Session, string? Client, string Detail);
 
+internal sealed record DifferenceAnswer(long From, int Total, IReadOnlyList<ZnodeDifference> Znodes);
+
+/// <summary>A znode then and now. Both data are null if <paramref name="Hidden"/> gives a reason.</summary>
+internal sealed record ZnodeDifference(string Path, string Kind, byte[]? Before, byte[]? After, string? Hidden);
+
+internal sealed record EnsembleAnswer(IReadOnlyList<SettingsAnswer> Servers, IReadOnlyList<UnaskedServer> Unasked);
+
 internal sealed record SettingsAnswer(
-    string? File, IReadOnlyList<SettingAnswer> Settings, IReadOnlyList<string> Members, DirectoryAnswer DataDir, DirectoryAnswer LogDir);
+    string Server, string? File, IReadOnlyList<SettingAnswer> Settings, IReadOnlyList<string> Members, DirectoryAnswer DataDir,
+    DirectoryAnswer LogDir, FilesAnswer Logs, FilesAnswer Snapshots);
 
 internal sealed record SettingAnswer(string Key, string Value, bool IsDefault);
 
 internal sealed record DirectoryAnswer(string Path, long FreeBytes, long TotalBytes, long UsedBytes);
+
+internal sealed record FilesAnswer(int Count, long Bytes, long? Newest);
 
 internal sealed record DeletePlanAnswer(string Path, int Znodes, int Ephemerals, int Sessions, string Zxid);
 
@@ -144,7 +185,9 @@ internal sealed record WritingBody(bool On);
 [JsonSerializable(typeof(SessionsAnswer))]
 [JsonSerializable(typeof(RecipesAnswer))]
 [JsonSerializable(typeof(ChangesAnswer))]
-[JsonSerializable(typeof(SettingsAnswer))]
+[JsonSerializable(typeof(DifferenceAnswer))]
+[JsonSerializable(typeof(EventsAnswer))]
+[JsonSerializable(typeof(EnsembleAnswer))]
 [JsonSerializable(typeof(IReadOnlyList<OwnSample>))]
 [JsonSerializable(typeof(HistoryAnswer))]
 [JsonSerializable(typeof(DeletePlanAnswer))]
@@ -159,3 +202,11 @@ internal sealed record WritingBody(bool On);
 [JsonSerializable(typeof(SignInBody))]
 [JsonSerializable(typeof(WritingBody))]
 internal sealed partial class ApiJson : JsonSerializerContext;
+
+/// <summary>The answers of other servers. One that lacks a member, as that of another version may, is refused.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(OwnConsole))]
+[JsonSerializable(typeof(SessionsAnswer))]
+[JsonSerializable(typeof(SettingsAnswer))]
+internal sealed partial class PeerJson : JsonSerializerContext;

@@ -27,7 +27,10 @@ internal sealed class ApiServer : IAsyncDisposable
     private readonly RecipeFinder _recipes;
     private readonly SessionList _sessions;
     private readonly ChangeReader _changes;
+    private readonly DifferenceReader _differences;
     private readonly SettingsReader _settings;
+    private readonly OtherServers _others;
+    private readonly RecentEvents _events;
     private readonly ChangeRequests _writer;
 
     public ApiServer(
@@ -41,10 +44,13 @@ internal sealed class ApiServer : IAsyncDisposable
         counters.History = _history.Render;
         _znodes = new ZnodeReader(loop);
         _subtrees = new SubtreeReader(_znodes);
-        _recipes = new RecipeFinder(loop);
-        _sessions = new SessionList(loop, _recipes);
-        _changes = new ChangeReader(directory, loop);
-        _settings = new SettingsReader(configuration, directory, bound);
+        _events = counters.Events;
+        _others = new OtherServers(configuration);
+        _recipes = new RecipeFinder(loop, _others, _overview);
+        _sessions = new SessionList(loop, _recipes, _others, _overview);
+        _changes = new ChangeReader(directory, loop, _others);
+        _differences = new DifferenceReader(directory, _znodes);
+        _settings = new SettingsReader(configuration, directory, _others, _overview);
         var writer = new ZnodeWriter(new LocalClients(configuration, loop), _znodes, _subtrees, loop);
         _writer = new ChangeRequests(configuration, _signIns, writer, loop);
     }
@@ -67,7 +73,7 @@ internal sealed class ApiServer : IAsyncDisposable
         {
             return Refuse(new ApiException(e.StatusCode, "bad-request", e.Message));
         }
-        catch (Exception e) when (e is IOException or StorageException)
+        catch (Exception e) when (e is IOException or StorageException or InvalidDataException)
         {
             return Refuse(new ApiException(StatusCodes.Status503ServiceUnavailable, "disk", e.Message));
         }
@@ -89,7 +95,11 @@ internal sealed class ApiServer : IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => _history.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        _others.Dispose();
+        return _history.DisposeAsync();
+    }
 
     public static HttpAnswer Answer<T>(T answer, JsonTypeInfo<T> type) => Answer(StatusCodes.Status200OK, answer, type);
 
@@ -124,19 +134,36 @@ internal sealed class ApiServer : IAsyncDisposable
         // The others belong to no znode.
         if (!await _loop.AskAsync(peer => peer.Introspection.MayUse(DataTree.Root, Permissions.Read, identities)))
             throw ApiException.NoAuth("Only those who may read the znode / see this.");
+        var below = query["below"].ToString().TrimEnd('/');
         return topic switch
         {
-            "recipes" => Answer(await _recipes.FindAsync(identities), ApiJson.Default.RecipesAnswer),
-            "sessions" => Answer(
-                await _sessions.ReadAsync(query["like"].ToString(), query["sort"], Limit(query, 50), identities),
-                ApiJson.Default.SessionsAnswer),
+            "events" => Answer(await ReadEventsAsync(), ApiJson.Default.EventsAnswer),
+            "recipes" => Answer(await _recipes.FindEverywhereAsync(identities, left), ApiJson.Default.RecipesAnswer),
+            "sessions" => Answer(await _sessions.ReadAsync(SearchIn(query), identities, left), ApiJson.Default.SessionsAnswer),
+            "clients" => Answer(await _sessions.ReadOwnAsync(SearchIn(query) with { Ids = IdsIn(query) }), ApiJson.Default.SessionsAnswer),
             "changes" => Answer(
-                await _changes.ReadAsync(query["below"].ToString(), ReadHex("before", query["before"]), Limit(query, 100)),
+                await _changes.ReadAsync(below, ReadHex("before", query["before"]), Limit(query, 100), left),
                 ApiJson.Default.ChangesAnswer),
+            "difference" => Answer(
+                await _differences.ReadAsync(below, new Zxid(ReadHex("since", query["since"].ToString())!.Value), identities, left),
+                ApiJson.Default.DifferenceAnswer),
             "servers" => Answer(_settings.Read(), ApiJson.Default.SettingsAnswer),
+            "ensemble" => Answer(await _settings.ReadAllAsync(left), ApiJson.Default.EnsembleAnswer),
             _ => throw new ApiException(StatusCodes.Status404NotFound, "no-topic", $"There is no {Root}{topic}."),
         };
     }
+
+    private async Task<EventsAnswer> ReadEventsAsync()
+    {
+        var all = (await _others.ReadEventsAsync()).Concat(_events.Read().Select(each => each with { Server = _overview.OwnName }));
+        return new EventsAnswer([.. all.OrderBy(each => each.At).Reverse()]);
+    }
+
+    private static SessionQuery SearchIn(IQueryCollection query) =>
+        new(query["like"].ToString(), (string?)query["sort"] ?? "requests", Limit(query, 50));
+
+    private static long[]? IdsIn(IQueryCollection query) =>
+        ((string?)query["ids"])?.Split(',').Select(id => ReadHex("ids", id)!.Value).ToArray();
 
     private static (string Topic, string Path) Split(string rest)
     {

@@ -1,5 +1,3 @@
-using System.Text;
-using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 using Quoll.Server.Backups;
@@ -9,28 +7,37 @@ using Quoll.Storage;
 namespace Quoll.Server.Api;
 
 /// <summary>Reads the newest changes from the log files, which needs nothing of the running server.</summary>
-internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop)
+internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, OtherServers others)
 {
     private const int MostFiles = 8;
-
-    // One at a time, because each reads whole files.
     private static readonly SemaphoreSlim One = new(1);
 
     /// <summary>Returns the newest changes below a path and before a zxid.</summary>
-    public async Task<ChangesAnswer> ReadAsync(string below, long? before, int limit)
+    public async Task<ChangesAnswer> ReadAsync(string below, long? before, int limit, CancellationToken stop)
     {
         // The end of the newest file may be half written: read only what the server has confirmed.
         var last = await loop.AskAsync(peer => peer.LastProcessed);
         var clients = (await ConnectedClients.ReadAsync(loop)).ToLookup(
-            client => client.SessionId, client => ClientReport.RemoteOf(client)[1..]);
+            client => $"0x{client.SessionId:x}", client => ClientReport.RemoteOf(client)[1..]);
         var until = Math.Min(last.Value, before - 1 ?? long.MaxValue);
-        await One.WaitAsync();
+        var read = await ReadFilesAsync(() => Read(below, until, limit, stop), stop);
+        var elsewhere = await others.FindSessionsAsync(read.Changes.Select(each => each.Session).Where(id => !clients.Contains(id)), stop);
+        return read with
+        {
+            Changes = [.. read.Changes.Select(each => each with
+            {
+                Client = clients[each.Session].FirstOrDefault() ?? elsewhere[each.Session].FirstOrDefault()?.Client,
+            })],
+        };
+    }
+
+    /// <summary>Runs one reader of whole files at a time, so that all consoles together use at most one processor for that.</summary>
+    public static async Task<T> ReadFilesAsync<T>(Func<T> read, CancellationToken stop)
+    {
+        await One.WaitAsync(stop);
         try
         {
-            var (changes, reachesBack, more) = await Task.Run(() => Read(below is "/" ? "" : below, until, limit));
-            return new ChangesAnswer(reachesBack, more, [.. changes.Select(change => new ChangeAnswer(
-                $"0x{change.Zxid:x}", change.Time, change.Kind, change.Path, $"0x{change.Session:x}",
-                clients[change.Session].FirstOrDefault(), change.Detail))]);
+            return await Task.Run(read, stop);
         }
         finally
         {
@@ -38,41 +45,39 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop)
         }
     }
 
-    private (List<LoggedChange> Changes, long? ReachesBack, bool More) Read(string below, long until, int limit)
+    private ChangesAnswer Read(string below, long until, int limit, CancellationToken stop)
     {
-        var (found, reachesBack, files) = (new List<LoggedChange>(), default(long?), 0);
-        foreach (var (first, path) in Enumerable.Reverse(DataFiles.Logs(directory.Disk, directory.Logs)))
+        var (found, reachesBack, next) = (new List<LoggedChange>(), default(long?), default(long?));
+        var files = DataFiles.Logs(directory.Disk, directory.Logs).Where(file => file.Zxid.Value <= until).Reverse().ToList();
+        for (var i = 0; i < Math.Min(files.Count, MostFiles) && found.Count < limit; i++)
         {
-            if (first.Value > until)
-                continue;
-            if (found.Count >= limit || ++files > MostFiles)
-                return ([.. found.Take(limit)], reachesBack, true);
-            var (here, oldest) = ReadFile(path, below, until, limit);
+            var (here, oldest) = ReadFile(files[i].Path, below, until, limit, stop);
             reachesBack = oldest ?? reachesBack;
-            here.Reverse();
-            found.AddRange(here);
+            found.AddRange(here.Reverse());
+            next = found.Count > limit ? found[limit - 1].Header.Zxid : i + 1 < files.Count ? files[i].Zxid.Value : null;
         }
 
-        return ([.. found.Take(limit)], reachesBack, found.Count > limit);
+        var changes = found.Take(limit).Select(each => new ChangeAnswer(
+            $"0x{each.Header.Zxid:x}", each.Header.Time, each.Kind, each.Path, $"0x{each.Header.ClientId:x}", null, each.Detail));
+        return new ChangesAnswer(reachesBack, next is not null, next is null ? null : $"0x{next:x}", [.. changes]);
     }
 
     // The newest changes of one file, oldest first: one more than the limit, to tell whether there are more.
-    private static (List<LoggedChange> Found, long? Oldest) ReadFile(string path, string below, long until, int limit)
+    private static (Queue<LoggedChange> Found, long? Oldest) ReadFile(
+        string path, string below, long until, int limit, CancellationToken stop)
     {
         var (found, oldest) = (new Queue<LoggedChange>(), default(long?));
         using var reader = new TxnLogReader(new FileDisk { IsReadOnly = true }, path, BackupSource.MaxTxn);
         while (reader.TryRead(out var txn))
         {
+            stop.ThrowIfCancellationRequested();
             var body = new JuteReader(txn);
             var header = TxnHeader.Read(ref body);
             oldest ??= header.Time;
             if (header.Zxid <= until)
             {
-                foreach (var change in LoggedChange.In(header, ref body))
-                {
-                    if (below.Length == 0 || change.Path == below || change.Path?.StartsWith(below + "/", StringComparison.Ordinal) == true)
-                        found.Enqueue(change);
-                }
+                foreach (var change in LoggedChange.In(txn).Where(change => change.IsBelow(below)))
+                    found.Enqueue(change);
             }
 
             while (found.Count > limit + 1)
@@ -81,73 +86,6 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop)
                 break;
         }
 
-        return ([.. found], oldest);
+        return (found, oldest);
     }
-}
-
-/// <summary>A change of one znode or session, from the log.</summary>
-internal sealed record LoggedChange(long Zxid, long Time, long Session, string Kind, string? Path, string Detail)
-{
-    public static List<LoggedChange> In(in TxnHeader header, ref JuteReader body)
-    {
-        var found = new List<LoggedChange>();
-        if ((OpCode)header.Type != OpCode.Multi)
-        {
-            Add(found, header, (OpCode)header.Type, ref body);
-            return found;
-        }
-
-        foreach (var part in MultiTxn.Read(ref body).Txns)
-        {
-            var reader = new JuteReader(part.Body.Span);
-            Add(found, header, (OpCode)part.Type, ref reader);
-        }
-
-        return found;
-    }
-
-    private static void Add(List<LoggedChange> found, in TxnHeader header, OpCode type, ref JuteReader body)
-    {
-        var (kind, path, detail) = Read(type, ref body);
-        if (kind.Length > 0)
-            found.Add(new LoggedChange(header.Zxid, header.Time, header.ClientId, kind, path, detail));
-
-        // The ephemerals of a session have no transactions of their own. Some servers are configured not to log their paths.
-        if (type != OpCode.CloseSession || body.Rest.IsEmpty)
-            return;
-        var close = CloseSessionTxn.Read(ref body);
-        if (body.Malformed)
-            return;
-        foreach (var gone in close.PathsToDelete)
-            found.Add(new LoggedChange(header.Zxid, header.Time, header.ClientId, "delete", Text(gone), "with its session"));
-    }
-
-    // Refused requests and checks change nothing.
-    private static (string Kind, string? Path, string Detail) Read(OpCode type, scoped ref JuteReader body)
-    {
-        switch (type)
-        {
-            // All kinds of creates begin with the path and the data.
-            case OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl:
-                var path = body.ReadBytes();
-                var data = body.ReadBytes();
-                return ("create", Text(path), $"{data.Length} bytes");
-            case OpCode.Delete or OpCode.DeleteContainer:
-                return ("delete", Text(DeleteTxn.Read(ref body).Path), "");
-            case OpCode.SetData or OpCode.Reconfig:
-                var set = SetDataTxn.Read(ref body);
-                return ("set", Text(set.Path), $"version {set.Version}, {set.Data.Length} bytes");
-            case OpCode.SetAcl:
-                var acl = SetAclTxn.Read(ref body);
-                return ("acl", Text(acl.Path), $"ACL version {acl.Version}");
-            case OpCode.CreateSession:
-                return ("session begins", null, $"timeout {CreateSessionTxn.Read(ref body).Timeout} ms");
-            case OpCode.CloseSession:
-                return ("session ends", null, "");
-            default:
-                return ("", null, "");
-        }
-    }
-
-    private static string Text(JuteBytes path) => Encoding.UTF8.GetString(path.Span);
 }

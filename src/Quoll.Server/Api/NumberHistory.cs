@@ -31,7 +31,7 @@ internal sealed class NumberHistory : IAsyncDisposable
     {
         var config = _configuration();
         var others = config.Quorum.Ensemble?.Members.Values.Where(member => member.Id != config.Quorum.ServerId) ?? [];
-        var asked = await Task.WhenAll(others.Select(member => AskAsync(Overview.AddressOf(member, config), stop)));
+        var asked = await Task.WhenAll(others.Select(member => AskAsync(Overview.AddressOfOther(member, config), stop)));
         var samples = asked.SelectMany(all => all).Concat(Own()).GroupBy(sample => sample.At).OrderBy(group => group.Key);
         return new HistoryAnswer([.. samples.Select(group => new HistorySample(group.Key, [.. group.Select(sample => sample.Server)]))]);
     }

@@ -11,12 +11,17 @@ namespace Quoll.Server.Api;
 internal sealed class Overview(
     Func<ServerConfig> configuration, ServerCounters counters, Func<IReadOnlyList<IPEndPoint>> bound, PeerLoop loop)
 {
+    public const string NoAddress = "the list of servers does not name a port without TLS";
     private const int MostCounted = 12;
     private const int FewEnded = 10;
     private readonly RecentNumbers _recent = new();
 
     /// <summary>Some servers may be missing, but the one that was asked does not know where to ask them.</summary>
     public static Headline Partly { get; } = new("ok", "Serving. Not all other servers can be asked.");
+
+    /// <summary>The name of this server in all answers.</summary>
+    public string OwnName => (configuration() is { Quorum.Ensemble: not null } config ? AddressOf(config.Quorum.Self, config) : null)
+        ?? $"localhost:{bound()[0].Port}";
 
     public async Task<OverviewAnswer> ReadAsync(CancellationToken stop)
     {
@@ -29,7 +34,12 @@ internal sealed class Overview(
         return new OverviewAnswer(
             PeerLoop.WallClock, own.Server.Name, Summarize([.. all.Select(each => each.Server)], config.Quorum.Ensemble),
             [.. findings.Select(each => new FindingAnswer(Name(each.Finding.Weight), each.Server, each.Finding.What, each.Finding.Advice))],
-            [.. all.Select(each => each.Server).OrderBy(server => server.Id)]);
+            [.. all.Select(each => each.Server).OrderBy(server => server.Id)])
+        {
+            Votes = config.Quorum.Ensemble is { IsPlain: true, Voters: { Count: > 1 } voters }
+                ? new VotesAnswer([.. voters.Order()], (voters.Count / 2) + 1)
+                : null,
+        };
     }
 
     /// <summary>Says in a sentence whether the ensemble works, and how many more voters may fail.</summary>
@@ -86,9 +96,7 @@ internal sealed class Overview(
         var status = await loop.AskAsync(peer => new ServerStatus(peer.Introspection, counters, asking: 0));
         var numbers = MonitorReport.Render(MonitorReport.Read(status, counters, config.Quorum, files));
         var role = status.Mode is "looking" or "read-only" ? "none" : status.Mode;
-        var isAlone = config.Quorum.Ensemble is null;
-        var name = isAlone ? null : AddressOf(config.Quorum.Self, config);
-        var server = new ServerAnswer(name ?? $"localhost:{bound()[0].Port}", isAlone ? null : config.Quorum.ServerId, true, role, "")
+        var server = new ServerAnswer(OwnName, config.Quorum.Ensemble is null ? null : config.Quorum.ServerId, true, role, "")
         {
             Version = ServerCounters.FullVersion.Split(',')[0], Zxid = $"{status.LastProcessed}",
         };
@@ -97,10 +105,10 @@ internal sealed class Overview(
 
     private async Task<(ServerAnswer Server, string Numbers)> AskAsync(Member member, ServerConfig config, CancellationToken stop)
     {
-        var address = AddressOf(member, config);
+        var address = AddressOfOther(member, config);
         var server = new ServerAnswer(address ?? $"server {member.Id}", member.Id, false, "silent", "");
-        if (address is null || (member.ClientPort is null && address == AddressOf(config.Quorum.Self, config)))
-            return (server with { Why = "the list of servers does not name a port without TLS", IsNotAsked = true }, "");
+        if (address is null)
+            return (server with { Why = NoAddress, IsNotAsked = true }, "");
         var asked = await AskedServer.AskAsync(address, tls: null, stop);
         if (!asked.Answers)
             return (server with { Why = asked.Why }, "");
@@ -125,6 +133,10 @@ internal sealed class Overview(
             Znodes = Number(known["zk_znode_count"]),
             DataBytes = Number(known["zk_approximate_data_size"]),
             Watches = Number(known["zk_watch_count"]),
+            Sessions = Number(known["zk_global_sessions"]),
+            DiskFreeBytes = Number(known["zk_disk_free_bytes"]),
+            DiskSizeBytes = Number(known["zk_disk_size_bytes"]),
+            LeadsForMs = Number(known["zk_leader_uptime"]),
             EndedSessions = _recent.GrowthOf(server.Name, known, now, "zk_stale_sessions_expired"),
         };
     }
@@ -154,9 +166,15 @@ internal sealed class Overview(
             yield return (server.Name, ends);
     }
 
+    /// <summary>The address of another server's port for clients; null if it is not known.</summary>
+    public static string? AddressOfOther(Member member, ServerConfig config) =>
+        AddressOf(member, config) is var address && member.ClientPort is null && address == AddressOf(config.Quorum.Self, config)
+            ? null
+            : address;
+
     // Lines without a port for clients are those of servers that have one port everywhere. A wildcard is no address to connect to. Null if
     // the server has only a port with TLS.
-    public static string? AddressOf(Member member, ServerConfig config)
+    private static string? AddressOf(Member member, ServerConfig config)
     {
         var host = member.ClientHost is null or "0.0.0.0" or "::" ? member.Addresses[0].Host : member.ClientHost;
         return (member.ClientPort ?? config.Listen.Port) is { } port ? $"{Member.InBrackets(host)}:{port}" : null;

@@ -10,7 +10,7 @@ namespace Quoll.Server.Api;
 /// Finds locks, elections, services and groups by the ephemeral znodes of which they are made. The server has these by session, so this
 /// costs as much as there are, and needs no walk through the tree.
 /// </summary>
-internal sealed class RecipeFinder(PeerLoop loop)
+internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview overview)
 {
     private const int MostZnodes = 10_000;
     private const int MostOfSession = 1000;
@@ -19,6 +19,22 @@ internal sealed class RecipeFinder(PeerLoop loop)
     private const int MostData = 1024;
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(4);
 
+    /// <summary>Returns the recipes, and asks the other servers for the clients that are connected there.</summary>
+    public async Task<RecipesAnswer> FindEverywhereAsync(ProvedIdentity[] identities, CancellationToken stop)
+    {
+        var here = await FindAsync(identities);
+
+        // If they are too many, the holders and the next in each queue matter most.
+        var missing = here.Recipes.SelectMany(recipe => recipe.Members.Index()).Where(each => each.Item.Client is null);
+        var found = await others.FindSessionsAsync(missing.OrderBy(each => each.Index).Select(each => each.Item.Session), stop);
+        return here with { Recipes = [.. here.Recipes.Select(recipe => recipe with { Members = [.. recipe.Members.Select(Complete)] })] };
+
+        RecipeMember Complete(RecipeMember member) => found[member.Session].FirstOrDefault() is { } session
+            ? member with { Client = session.Client, Server = session.Server, SilentMs = session.SilentMs, TimeoutMs = session.TimeoutMs }
+            : member;
+    }
+
+    /// <summary>Returns the recipes, with the clients that are connected to this server.</summary>
     public async Task<RecipesAnswer> FindAsync(ProvedIdentity[] identities)
     {
         var (sessions, now) = await loop.AskAsync(peer => (peer.Introspection.Tree.Owned.Sessions.ToList(), peer.Introspection.Now));
@@ -39,7 +55,7 @@ internal sealed class RecipeFinder(PeerLoop loop)
         return new RecipesAnswer(next < sessions.Count, [.. recipes]);
     }
 
-    private static RecipeAnswer Describe(string path, List<Ephemeral> znodes, ILookup<long, Core.Requests.Client> clients, long now)
+    private RecipeAnswer Describe(string path, List<Ephemeral> znodes, ILookup<long, Core.Requests.Client> clients, long now)
     {
         // Znodes with other names may be beside those of a recipe.
         var kind = znodes.Select(each => each.Kind).MaxBy(each => each.Rank)!;
@@ -50,7 +66,11 @@ internal sealed class RecipeFinder(PeerLoop loop)
             var client = clients[each.Session].FirstOrDefault();
             return new RecipeMember(
                 each.Name, place < holders, each.Since, $"0x{each.Session:x}", client is null ? null : ClientReport.RemoteOf(client)[1..],
-                client is null ? null : SessionList.SilentFor(client, now), client?.SessionTimeout, Says(each.Data));
+                client is null ? null : SessionList.SilentFor(client, now), client?.SessionTimeout, Says(each.Data))
+            {
+                Czxid = $"0x{each.Czxid:x}",
+                Server = client is null ? null : overview.OwnName,
+            };
         });
         return new RecipeAnswer(path, kind.Name, kind.MadeBy, kind.By, queue.Count, [.. members]);
     }
@@ -66,7 +86,7 @@ internal sealed class RecipeFinder(PeerLoop loop)
             for (var own = 0; node != 0 && own < MostOfSession; own++, seen++, node = tree.BranchOf(node).NextOwned)
             {
                 if (Read(about, node, identities) is { } ephemeral)
-                    found.Add(ephemeral with { Session = sessions[from] });
+                    found.Add(ephemeral with { Session = sessions[from], Czxid = tree.PersistedStatOf(node).Czxid });
             }
         }
 
@@ -99,5 +119,7 @@ internal sealed class RecipeFinder(PeerLoop loop)
     private sealed record Ephemeral(RecipeKind Kind, string Parent, string Name, long Since, byte[] Data)
     {
         public long Session { get; init; }
+
+        public long Czxid { get; init; }
     }
 }

@@ -17,6 +17,9 @@ internal sealed record ServerConfig
     /// <summary>The absolute path of the configuration file; null if there was none.</summary>
     public string? File { get; init; }
 
+    /// <summary>The settings as the operator wrote them.</summary>
+    public IReadOnlyList<Setting> Given { get; init; } = [];
+
     public ListenSettings Listen { get; init; } = new();
     public QuorumSettings Quorum { get; init; } = new();
     public LimitSettings Limits { get; init; } = new();

@@ -27,6 +27,7 @@ internal static class ServerConfigReader
 
         var config = Defaults(path);
         report.Given = Effective(settings, report);
+        config = config with { Given = report.Given };
         var members = new List<Setting>();
         foreach (var setting in report.Given)
         {

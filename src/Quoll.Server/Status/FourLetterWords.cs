@@ -22,6 +22,7 @@ internal sealed class FourLetterWords(
     /// </summary>
     private static readonly Dictionary<string, Word> All = new()
     {
+        ["cnsl"] = new((words, _) => words.Counters.Console) { NeedsService = false },
         ["conf"] = new((words, _) => words.Configuration),
         ["cons"] = new((_, asked) => Connections(asked)),
         ["crst"] = new((_, asked) => ResetConnections(asked.About)),
@@ -74,7 +75,7 @@ internal sealed class FourLetterWords(
     public async Task<ReadOnlyMemory<byte>> AnswerAsync(string word, ReadOnlySequence<byte> rest, PeerLoop loop, EndPoint? from)
     {
         Counters.Words++;
-        if (!Config.Commands.Contains(word) && !(word is "mntr" or "hist" && await _members.HasAsync(from)))
+        if (!Config.Commands.Contains(word) && !(word is "mntr" or "hist" or "cnsl" && await _members.HasAsync(from)))
             return Encoding.UTF8.GetBytes($"{word} is not executed because it is not in the whitelist.\n");
         var asked = All[word];
         var answer = await loop.AskAsync(peer => peer.Serves || !asked.NeedsService

@@ -54,6 +54,11 @@ internal sealed class ServerCounters
     /// <summary>Returns the answer to <c>hist</c>: the numbers of the last minutes, for the consoles of the other servers.</summary>
     public Func<string> History { get; set; } = () => "[]";
 
+    /// <summary>Returns the answer to <c>cnsl</c>: the console's port and the last events, for the consoles of the other servers.</summary>
+    public Func<string> Console { get; set; } = () => "null";
+
+    public RecentEvents Events { get; } = new();
+
     /// <summary>Changes that a quota refused, by the first part of their paths; used on the peer's turn only.</summary>
     public SortedDictionary<string, long> QuotaRefusals { get; } = new(StringComparer.Ordinal);
 

@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Quoll.Client;
+using Quoll.Interop.Clients;
+using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
 using Quoll.Recipes;
@@ -101,6 +103,40 @@ public sealed class ApiTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Recipes_of_Curator_and_kazoo_are_recognized_and_lookalikes_are_not()
+    {
+        await _client.CreateAsync("/held");
+        await _client.CreateAsync("/plain");
+        await _client.CreateAsync("/plain/_c_1-lock-0000000001");
+        await _client.CreateAsync("/kazoo");
+        await _client.CreateAsync("/kazoo/held");
+        using var services = CuratorProgram.Start("CuratorNeighbour.java", _server.Address);
+        using var curator = CuratorProgram.Start("CuratorLocks.java", _server.Address);
+        using var kazoo = ClientProgram.Python("kazoo_locks.py", _server.Address + "/kazoo");
+        await services.ExpectAsync("registered");
+        await _client.CreateAsync("/plain/door-lock-open", default, CreateMode.Ephemeral);
+        foreach (var (program, kinds) in new[] { (curator, "lock latch read lease"), (kazoo, "lock election read") })
+        {
+            foreach (var kind in kinds.Split(' '))
+            {
+                program.Send($"take {kind} shared");
+                await program.ExpectAsync($"ok has {kind}");
+            }
+        }
+
+        var found = (await GetAsync("recipes")).GetProperty("recipes").EnumerateArray()
+            .Select(recipe => $"{recipe.GetProperty("path")} {recipe.GetProperty("kind")}");
+
+        // kazoo's election is a lock, and has the same znodes.
+        Assert.Equal(
+            [
+                "/book read-write lock", "/election election", "/kazoo/book read-write lock", "/kazoo/election lock", "/kazoo/lock lock",
+                "/lock lock", "/semaphore semaphore", "/services/orders service",
+            ],
+            found.Where(recipe => !recipe.EndsWith(" group", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Changes_name_the_znodes_that_are_deleted_with_a_session()
     {
         await using (var other = await ZooKeeperClient.ConnectAsync(_server.Address))
@@ -136,7 +172,7 @@ public sealed class ApiTests : IAsyncLifetime
     [Fact]
     public async Task Pages_of_other_sites_can_neither_read_nor_change_nor_embed_anything()
     {
-        foreach (var path in new[] { "", "app.js", "api/v1/overview" })
+        foreach (var path in new[] { "", "api/v1/overview" })
         {
             using var foreign = new HttpRequestMessage(HttpMethod.Get, $"http://127.0.0.1:{_port}/{path}");
             foreign.Headers.Host = "evil.example";
@@ -145,7 +181,7 @@ public sealed class ApiTests : IAsyncLifetime
 
         using var page = await _http.GetAsync(new Uri($"http://127.0.0.1:{_port}/"), TestContext.Current.CancellationToken);
         var policy = page.Headers.GetValues("Content-Security-Policy").Single();
-        Assert.StartsWith("default-src 'none'; script-src 'self';", policy, StringComparison.Ordinal);
+        Assert.Matches("^default-src 'none'; script-src 'sha256-[^ ]+'; style-src 'sha256-[^ ]+';", policy);
         Assert.Contains("frame-ancestors 'none'", policy, StringComparison.Ordinal);
         Assert.False(page.Headers.Contains("Access-Control-Allow-Origin"));
     }

@@ -38,9 +38,9 @@ public sealed class ConsoleTests : IAsyncLifetime
         Assert.Contains("If this server fails, nobody serves</h1><p>You read from", await ReadAsync("overview"), StringComparison.Ordinal);
         Assert.Contains("\"retries\": </span>3", await ReadAsync("znodes/app"), StringComparison.Ordinal);
         Assert.Contains(" holds it</h2>", await ReadAsync("recipes/locks/report"), StringComparison.Ordinal);
-        Assert.Contains("1 session on this server", await ReadAsync("sessions"), StringComparison.Ordinal);
+        Assert.Contains("<h1>1 session</h1>", await ReadAsync("sessions"), StringComparison.Ordinal);
         Assert.Contains("changes below /locks", await ReadAsync("changes/locks"), StringComparison.Ordinal);
-        Assert.Contains("Settings of this server", await ReadAsync("servers"), StringComparison.Ordinal);
+        Assert.Contains("<code>maxClientCnxns</code>", await ReadAsync("servers"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class ConsoleTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_page_has_the_sentence_without_its_script_but_does_not_wait_for_a_silent_server()
+    public async Task The_page_has_the_overview_in_it_but_does_not_wait_for_a_silent_server()
     {
         var port = LoopbackPorts.Free();
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with
@@ -66,10 +66,10 @@ public sealed class ConsoleTests : IAsyncLifetime
         });
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "the page has the sentence", async () =>
-            (await http.GetStringAsync("/")).Contains(">Serving, and can lose one more server</h1>", StringComparison.Ordinal));
+            (await http.GetStringAsync("/")).Contains("&quot;Serving, and can lose one more server.&quot;", StringComparison.Ordinal));
 
         ensemble.Servers[1].Suspend();
-        Assert.DoesNotContain("<h1", await http.GetStringAsync("/"), StringComparison.Ordinal);
+        Assert.Contains("data-overview=\"\"", await http.GetStringAsync("/"), StringComparison.Ordinal);
         ensemble.Servers[1].Resume();
     }
 

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Change, Changes } from '../answers';
 import { ask, serverNow, type Refusal } from '../api';
+import { ThenAndNow } from '../comparison';
 import { Trouble, ZnodeLink } from '../parts';
 import { addressOf } from '../route';
 import { useAnswer } from '../useAnswer';
@@ -19,8 +20,8 @@ const KINDS: Record<string, string> = {
 const questionOf = (below: string, before?: string) =>
   `changes?limit=${AT_ONCE}&below=${encodeURIComponent(below)}${before ? `&before=${before}` : ''}`;
 
-/** Who did that, and when? */
-export function ChangesPage({ below }: { below: string }) {
+/** Who did that, and how was it before? */
+export function ChangesPage({ below, since }: { below: string; since?: string }) {
   const answer = useAnswer<Changes>(questionOf(below)),
     { data } = answer;
   const [typed, type] = useState(below),
@@ -36,7 +37,7 @@ export function ChangesPage({ below }: { below: string }) {
   const lookBack = async () => {
     try {
       setTrouble('');
-      const more = await ask<Changes>(questionOf(below, changes.at(-1)?.zxid));
+      const more = await ask<Changes>(questionOf(below, last?.next ?? undefined));
       add(known => [...known, more]);
     } catch (refusal) {
       setTrouble((refusal as Refusal).message);
@@ -47,51 +48,54 @@ export function ChangesPage({ below }: { below: string }) {
     answer.again();
   };
   return (
-    <div class="page">
-      <div class="head">
-        <div>
-          <h1>{data ? titleOf(changes, below) : 'Changes'}</h1>
-          <p>
-            {last?.reachesBack
-              ? `Read from this server’s log, which was searched back to ${clock(last.reachesBack)}.`
-              : 'Read from this server’s log.'}
-          </p>
+    <div class="drawer">
+      <div class="page">
+        <div class="head">
+          <div>
+            <h1>{data ? titleOf(changes, below) : 'Changes'}</h1>
+            <p>
+              {last?.reachesBack
+                ? `Read from this server’s log, which was searched back to ${clock(last.reachesBack)}.`
+                : 'Read from this server’s log.'}
+            </p>
+          </div>
+          {data && (
+            <form class="tools" onSubmit={go}>
+              <input
+                type="search"
+                placeholder="Below a path"
+                aria-label="Below a path"
+                value={typed}
+                onInput={event => type(event.currentTarget.value)}
+              />
+              <button class="button">Show</button>
+              <button class="button" type="button" onClick={renew}>
+                Read again
+              </button>
+            </form>
+          )}
         </div>
-        {data && (
-          <form class="tools" onSubmit={go}>
-            <input
-              type="search"
-              placeholder="Below a path"
-              aria-label="Below a path"
-              value={typed}
-              onInput={event => type(event.currentTarget.value)}
-            />
-            <button class="button">Show</button>
-            <button class="button" type="button" onClick={renew}>
-              Read again
+        <Trouble answer={answer} what="the log" />
+        {data && !changes.length && (
+          <div class="note">
+            <p>{below ? `Nothing below ${below} has changed in that time.` : 'The log has no changes yet.'}</p>
+          </div>
+        )}
+        {changes.length > 0 && <Table changes={changes} below={below} since={since} />}
+        {trouble && (
+          <p class="old" role="status">
+            {trouble}
+          </p>
+        )}
+        {last?.more && (
+          <p>
+            <button class="button" onClick={lookBack}>
+              Look further back
             </button>
-          </form>
+          </p>
         )}
       </div>
-      <Trouble answer={answer} what="the log" />
-      {data && !changes.length && (
-        <div class="note">
-          <p>{below ? `Nothing below ${below} has changed in that time.` : 'The log has no changes yet.'}</p>
-        </div>
-      )}
-      {changes.length > 0 && <Table changes={changes} />}
-      {trouble && (
-        <p class="old" role="status">
-          {trouble}
-        </p>
-      )}
-      {last?.more && changes.length > 0 && (
-        <p>
-          <button class="button" onClick={lookBack}>
-            Look further back
-          </button>
-        </p>
-      )}
+      {since && <ThenAndNow key={since} below={below} since={since} />}
     </div>
   );
 }
@@ -104,7 +108,7 @@ function titleOf(changes: Change[], below: string) {
   return `${plural(changes.length, 'change')}${where} in ${time(Math.max(1, serverNow() - oldest.at))}`;
 }
 
-function Table({ changes }: { changes: Change[] }) {
+function Table({ changes, below, since }: { changes: Change[]; below: string; since?: string }) {
   const now = serverNow();
   return (
     <table class="changes" aria-label="Newest changes">
@@ -114,24 +118,34 @@ function Table({ changes }: { changes: Change[] }) {
           <th scope="col">What</th>
           <th scope="col">Where</th>
           <th scope="col" class="wide">
-            Session
+            Who
           </th>
+          <th scope="col">Then</th>
         </tr>
       </thead>
       <tbody>
         {changes.map((change, i) => (
-          <tr key={`${change.zxid}-${i}`}>
+          <tr key={`${change.zxid}-${i}`} class={change.zxid === since ? 'chosen' : ''}>
             <td class="third" title={`${clock(change.at)}, ${change.zxid}`}>
               {time(Math.max(0, now - change.at))}
             </td>
             <td class="second">{KINDS[change.kind] ?? change.kind}</td>
             <td class="cut">
               {change.path ? <ZnodeLink path={change.path} /> : 'a session'}
-              {change.detail && <span class="third"> {change.detail}</span>}
+              {change.detail && <span class="third wide"> {change.detail}</span>}
             </td>
             <td class="wide cut">
               <a class="link" href={addressOf('sessions', `/${change.session}`)}>
                 {change.client ? host(change.client) : <code>{change.session}</code>}
+              </a>
+            </td>
+            <td>
+              <a
+                class="link compare"
+                href={`${addressOf('changes', below)}?since=${change.zxid}`}
+                title="Compare the state before this change with now"
+              >
+                Compare
               </a>
             </td>
           </tr>

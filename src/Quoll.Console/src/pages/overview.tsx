@@ -1,22 +1,15 @@
 import { useState } from 'preact/hooks';
-import type { Overview, Server, Servers } from '../answers';
+import type { Overview, Server } from '../answers';
 import { Charts } from '../charts';
+import { useIsSeen } from '../firstSight';
 import { behind, lineOf, rate, type Sample } from '../history';
-import { Trouble } from '../parts';
-import { votesOf } from '../quorum';
-import { useAnswer, type Answer } from '../useAnswer';
-import { clock, count, few, plural, short, shortNames, size, time } from '../words';
+import { Lately } from '../lately';
+import { Room, Trouble } from '../parts';
+import type { Answer } from '../useAnswer';
+import { clock, count, few, plural, ROLES, short, shortNames, size, time } from '../words';
 
 const SLOW_SYNC = 20,
   FAR_BEHIND = 1000;
-const ROLES = {
-  leader: 'leader',
-  follower: 'follower',
-  observer: 'observer',
-  standalone: 'alone',
-  none: 'serves nobody',
-  silent: 'no answer',
-};
 
 interface Props {
   answer: Answer<Overview>;
@@ -27,7 +20,9 @@ interface Props {
 /** Is it well, and if not, what is wrong? */
 export function OverviewPage({ answer, history, isSilent }: Props) {
   const [picked, pick] = useState(''),
-    members = useAnswer<Servers>('servers').data?.members ?? [];
+    [marked, mark] = useState<number | null>(null);
+  // The charts and the events wait for answers of their own. Their empty frames would only delay the first sight of the rest.
+  const isSeen = useIsSeen();
   const { data } = answer;
   if (!data)
     return (
@@ -53,16 +48,20 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
             </p>
           ) : (
             <p>
-              {leader && `${short(leader.name)} leads. `}You read from {short(data.self)}.
+              {leader && `${short(leader.name)} ${leader.leadsForMs === null ? 'leads' : `has led for ${time(leader.leadsForMs)}`}. `}You
+              read from {short(data.self)}.
             </p>
           )}
         </div>
-        <Quorum data={data} members={members} short={short} />
+        <Quorum data={data} short={short} />
       </div>
       <Trouble answer={answer} what="the servers" />
       <Findings data={data} />
       <ServerTable {...{ data, history, chosen, pick, short }} />
-      <Charts history={history} names={names} chosen={chosen} />
+      <div class="past">
+        {isSeen && <Charts history={history} names={names} chosen={chosen} marked={marked} />}
+        {isSeen && <Lately servers={data.servers} short={short} point={mark} />}
+      </div>
       <Figures data={data} />
     </div>
   );
@@ -70,10 +69,11 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
 
 const roleOf = (data: Overview, name: string) => data.servers.find(server => server.name === name)?.role;
 
-function Quorum({ data, members, short }: { data: Overview; members: string[]; short: (name: string) => string }) {
-  const votes = votesOf(data.servers, members);
-  if (!votes) return null;
-  const { voters, there, needed } = votes,
+function Quorum({ data, short }: { data: Overview; short: (name: string) => string }) {
+  if (!data.votes) return null;
+  const { needed, voters: ids } = data.votes,
+    voters = data.servers.filter(server => ids.includes(server.id!)),
+    there = voters.filter(server => server.role !== 'silent').length,
     spare = there - needed;
   const troubled = new Set(data.findings.map(finding => finding.server));
   const words = spare < 0 ? `${needed} needed, ${there} there` : `${needed} needed`;
@@ -148,6 +148,9 @@ function ServerTable({ data, history, chosen, pick, short }: TableProps) {
                 {name}
               </th>
             ))}
+            <th scope="col" class="room">
+              Disk free
+            </th>
           </tr>
         </thead>
         <tbody>
@@ -161,7 +164,7 @@ function ServerTable({ data, history, chosen, pick, short }: TableProps) {
               </td>
               <td class={server.role === 'silent' ? 'fault' : server.role === 'none' ? 'warn' : ''}>{ROLES[server.role]}</td>
               {server.role === 'silent' ? (
-                <td class="second" colSpan={shown.length}>
+                <td class="second" colSpan={shown.length + 1}>
                   {server.why}
                 </td>
               ) : (
@@ -172,6 +175,9 @@ function ServerTable({ data, history, chosen, pick, short }: TableProps) {
                       {text}
                     </td>
                   ))
+              )}
+              {server.role !== 'silent' && (
+                <td class="room">{server.diskSizeBytes ? <Room free={server.diskFreeBytes ?? 0} total={server.diskSizeBytes} /> : '–'}</td>
               )}
             </tr>
           ))}
@@ -203,6 +209,7 @@ function Figures({ data }: { data: Overview }) {
   const figures: [string, string | null][] = [
     ['Znodes', self.znodes === null ? null : short(self.znodes)],
     ['Their data', self.dataBytes === null ? null : size(self.dataBytes)],
+    ['Sessions', self.sessions === null ? null : count(self.sessions)],
     ['Connections', count(sum(server => server.connections))],
     ['Watches', short(sum(server => server.watches))],
     ['Last transaction', self.zxid],

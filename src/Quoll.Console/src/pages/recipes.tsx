@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Member, Recipe, Recipes } from '../answers';
+import type { Member, Recipe, Recipes, Server } from '../answers';
 import { serverNow } from '../api';
 import { hasOneHolder } from '../holds';
 import { Lanes, useHistory } from '../lanes';
@@ -7,14 +7,14 @@ import { Facts, Meter, Trouble, ZnodeLink } from '../parts';
 import { briefOf, GROUPS, isFading, isQueue, mostUrgent, nameOfMember, pathOfMember, silentPart, summaryOf, verdictOf } from '../recipes';
 import { addressOf, parentOf } from '../route';
 import { useAnswer } from '../useAnswer';
-import { count, exact, time } from '../words';
+import { count, exact, host, shortNames, time } from '../words';
 import { TakeAway } from '../write/takeAway';
 import { whenWriting } from '../writing';
 
 const MANY = 50;
 
 /** Who holds it, who waits, who is there? */
-export function RecipesPage({ path }: { path: string }) {
+export function RecipesPage({ path, servers }: { path: string; servers: Server[] }) {
   const answer = useAnswer<Recipes>('recipes', 2000),
     { data } = answer;
   const all = data?.recipes ?? [],
@@ -43,7 +43,11 @@ export function RecipesPage({ path }: { path: string }) {
         {data?.more && <p class="third">There are more than 10,000 ephemeral znodes. The list shows the recipes of the first.</p>}
       </section>
       <section class="one page" aria-label={chosen?.path ?? 'Recipe'}>
-        {chosen ? <Detail key={chosen.path} recipe={chosen} again={answer.again} /> : data && path && <Gone path={path} />}
+        {chosen ? (
+          <Detail key={chosen.path} recipe={chosen} again={answer.again} short={shortNames(servers.map(server => server.name))} />
+        ) : (
+          data && path && <Gone path={path} />
+        )}
       </section>
     </div>
   );
@@ -144,7 +148,9 @@ function Items({ recipes, chosen }: { recipes: Recipe[]; chosen: string | undefi
   );
 }
 
-function Detail({ recipe, again }: { recipe: Recipe; again: () => void }) {
+type Short = (name: string) => string;
+
+function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; short: Short }) {
   const now = serverNow(),
     { history, state, read } = useHistory(recipe),
     held = history?.holds.at(-1);
@@ -185,7 +191,7 @@ function Detail({ recipe, again }: { recipe: Recipe; again: () => void }) {
           <span />
         </li>
         {recipe.members.map((member, i) => (
-          <Row key={member.node} {...{ recipe, member, i, now }} />
+          <Row key={member.node} {...{ recipe, member, i, now, short }} />
         ))}
         {hidden > 0 && (
           <li class="hidden">
@@ -213,6 +219,14 @@ function Detail({ recipe, again }: { recipe: Recipe; again: () => void }) {
       <Facts
         of={[
           ['Kind', recipe.kind],
+          [
+            'Fencing',
+            hasOneHolder(recipe) && recipe.members[0] && (
+              <>
+                <code>{recipe.members[0].czxid}</code> created the holder’s znode. Quoll.Recipes uses it as the fencing token.
+              </>
+            ),
+          ],
           ['Made by', recipe.madeBy],
           ['Recognized', `by ${recipe.by}`],
           [
@@ -227,7 +241,7 @@ function Detail({ recipe, again }: { recipe: Recipe; again: () => void }) {
   );
 }
 
-function Row({ recipe, member, i, now }: { recipe: Recipe; member: Member; i: number; now: number }) {
+function Row({ recipe, member, i, now, short }: { recipe: Recipe; member: Member; i: number; now: number; short: Short }) {
   const holders = recipe.members.filter(one => one.holds).length,
     leads = recipe.kind === 'election',
     holds = isQueue(recipe) && member.holds;
@@ -239,7 +253,8 @@ function Row({ recipe, member, i, now }: { recipe: Recipe; member: Member; i: nu
         {nameOfMember(member)}
       </a>
       <a class="link cut" href={addressOf('sessions', `/${member.session}`)} title={`Session ${member.session}`}>
-        {member.client ?? 'on another server'}
+        {member.client ? host(member.client) : 'not known'}
+        {member.server && <span class="third"> on {short(member.server)}</span>}
       </a>
       <span>{exact(now - member.since)}</span>
       <span class={isFading(member) ? 'warn' : 'second'}>

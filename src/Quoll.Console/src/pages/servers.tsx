@@ -1,169 +1,137 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Directory, Overview, Server, Servers } from '../answers';
-import { Meter, Trouble } from '../parts';
+import type { Directory, Ensemble, Files, Overview, Server, Settings } from '../answers';
+import { serverNow } from '../api';
+import { Room, Trouble, Unasked } from '../parts';
+import { isOdd, settingsOf, type Row } from '../settings';
 import { useAnswer } from '../useAnswer';
-import { count, plural, shortNames, size, time } from '../words';
+import { count, plural, ROLES, shortNames, size, time } from '../words';
 
-const NEARLY_FULL = 0.85;
-
-/** What is different between the servers, and with which settings does this one run? */
+/** What is different between the servers? */
 export function ServersPage({ overview }: { overview: Overview | null }) {
-  const answer = useAnswer<Servers>('servers'),
-    { data } = answer,
-    servers = overview?.servers ?? [];
-  const title = servers.length ? titleOf(servers) : 'Servers';
+  const answer = useAnswer<Ensemble>('ensemble', 10_000),
+    [isOpen, open] = useState(false);
+  const servers = overview?.servers ?? [],
+    short = shortNames(servers.map(server => server.name)),
+    known = answer.data?.servers ?? [];
+  const rows = settingsOf(known),
+    differing = rows.filter(row => row.differs),
+    shown = isOpen ? rows : known.length > 1 ? differing : rows.filter(row => !row.isDefault);
+  const versions = servers.flatMap(server => server.version ?? []),
+    differences = [...(new Set(versions).size > 1 ? ['the version'] : []), ...differing.map(row => row.key)];
+  const line = (name: string, cell: (server: Server) => ComponentChildren) => <Line {...{ name, servers, cell }} />,
+    files = (name: string, cell: (of: Settings) => ComponentChildren) =>
+      line(name, server => known.filter(one => one.server === server.name).map(cell)[0]);
   return (
     <div class="page">
       <div class="head">
         <div>
-          <h1>{title}</h1>
-          {data && (
-            <p>
-              {data.file ? (
-                <>
-                  This server reads <code>{data.file}</code>.
-                </>
-              ) : (
-                'This server has no configuration file.'
-              )}
-            </p>
-          )}
+          <h1>{titleOf(servers.length, known.length, differences.length)}</h1>
+          {differences.length > 0 && <p>They differ in {new Intl.ListFormat('en').format(differences)}.</p>}
+          {servers.length === 1 && <p>A second server would protect against nothing. With three, one may fail.</p>}
         </div>
       </div>
-      {servers.length > 0 && <Compared servers={servers} />}
       <Trouble answer={answer} what="the settings" />
-      {data && <Disks of={data} />}
-      {data && <Settings of={data} />}
-    </div>
-  );
-}
-
-function titleOf(servers: Server[]) {
-  const versions = new Set(servers.flatMap(server => server.version ?? [])).size;
-  const differ = versions > 1 ? `, ${versions} versions` : servers.length > 1 ? ', one version' : '';
-  return `${plural(servers.length, 'server')}${differ}`;
-}
-
-function Compared({ servers }: { servers: Server[] }) {
-  const short = shortNames(servers.map(server => server.name));
-  const tell = (value: number | null, words: (n: number) => string) => (value === null ? '–' : words(value));
-  const versions = servers.map(server => server.version),
-    usual = versions.filter(Boolean).sort((a, b) => versions.filter(one => one === b).length - versions.filter(one => one === a).length)[0];
-  const rows: [string, (server: Server) => ComponentChildren][] = [
-    [
-      'Role',
-      server => (server.role === 'silent' ? <span class="fault">no answer</span> : server.role === 'none' ? 'serves nobody' : server.role),
-    ],
-    ['Version', server => <span class={server.version && server.version !== usual ? 'warn' : ''}>{server.version ?? '–'}</span>],
-    ['Up for', server => tell(server.uptimeMs, time)],
-    ['Znodes', server => tell(server.znodes, count)],
-    ['Their data', server => tell(server.dataBytes, size)],
-    ['Last transaction', server => <code>{server.zxid ?? '–'}</code>],
-  ];
-  return (
-    <div class="scroll" tabIndex={0} role="region" aria-label="Servers side by side">
-      <table class="matrix">
-        <thead>
-          <tr>
-            <td />
-            {servers.map(server => (
-              <th key={server.name} scope="col">
-                <b>{short(server.name)}</b>
-                {server.self && ' this server'}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map(([name, cell]) => (
-            <tr key={name}>
-              <th scope="row">{name}</th>
-              {servers.map(server => (
-                <td key={server.name}>{cell(server)}</td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  );
-}
-
-function Disks({ of }: { of: Servers }) {
-  const isOne = of.dataDir.path === of.logDir.path;
-  return (
-    <section>
-      <h2>Disks of this server</h2>
-      <table class="disks">
-        <tbody>
-          <Disk name={isOne ? 'Snapshots and log' : 'Snapshots'} of={of.dataDir} />
-          {!isOne && <Disk name="Log" of={of.logDir} />}
-        </tbody>
-      </table>
-    </section>
-  );
-}
-
-function Disk({ name, of }: { name: string; of: Directory }) {
-  const part = 1 - of.freeBytes / of.totalBytes,
-    weight = part > NEARLY_FULL ? 'warn' : '';
-  return (
-    <tr>
-      <th scope="row">{name}</th>
-      <td class="cut path">
-        <code title={of.path}>{of.path}</code>
-        <span class="third"> {size(of.usedBytes)}</span>
-      </td>
-      <td class={weight}>
-        <Meter part={part} weight={weight} />
-        {size(of.freeBytes)} free of {size(of.totalBytes)}
-      </td>
-    </tr>
-  );
-}
-
-function Settings({ of }: { of: Servers }) {
-  const [isOpen, open] = useState(false),
-    changed = of.settings.filter(setting => !setting.isDefault),
-    hidden = of.settings.length - changed.length;
-  return (
-    <section>
-      <div class="line">
-        <h2>Settings of this server</h2>
-        {hidden > 0 && (
-          <button class="link" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
-            {isOpen ? 'Hide the defaults' : `Show ${hidden} more with their defaults`}
-          </button>
-        )}
-      </div>
-      <table class="settings">
-        <tbody>
-          {(isOpen ? of.settings : changed).map(({ key, value, isDefault }) => (
-            <tr key={key}>
-              <th scope="row">
-                <code>{key}</code>
-              </th>
-              <td class={isDefault ? 'third' : ''}>
-                <code>{value || 'empty'}</code>
-              </td>
-            </tr>
-          ))}
-          {of.members.filter(Boolean).map(line => {
-            const at = line.indexOf('=');
-            return (
-              <tr key={line}>
-                <th scope="row">
-                  <code>{at < 0 ? line : line.slice(0, at)}</code>
-                </th>
-                <td>
-                  <code>{at < 0 ? '' : line.slice(at + 1)}</code>
-                </td>
+      <Unasked servers={answer.data?.unasked} what="settings" page="servers" short={short} />
+      {overview && (
+        <div class="scroll" tabIndex={0} role="region" aria-label="Servers side by side">
+          <table class="matrix">
+            <thead>
+              <tr>
+                <td />
+                {servers.map(server => (
+                  <th key={server.name} scope="col">
+                    <b>{short(server.name)}</b> <span class={server.role === 'silent' ? 'fault' : ''}>{ROLES[server.role]}</span>
+                  </th>
+                ))}
               </tr>
-            );
-          })}
-        </tbody>
-      </table>
-    </section>
+            </thead>
+            <tbody>
+              {line('Version', ({ version }) => version && <span class={isOdd(version, versions) ? 'warn' : ''}>{version}</span>)}
+              {line('Up for', ({ uptimeMs }) => (uptimeMs === null ? null : time(uptimeMs)))}
+              {line('Znodes', ({ znodes }) => (znodes === null ? null : count(znodes)))}
+              {line('Last transaction', ({ zxid }) => zxid && <code>{zxid}</code>)}
+            </tbody>
+            {known.length > 0 && (
+              <>
+                <tbody>
+                  <Title columns={servers.length}>
+                    <b>Configuration</b>
+                    <button class="link" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
+                      {isOpen ? 'Show fewer' : `Show ${rows.length - shown.length} more keys`}
+                    </button>
+                  </Title>
+                  {shown.map(row => (
+                    <Setting key={row.key} {...{ row, servers, known }} />
+                  ))}
+                </tbody>
+                <tbody>
+                  <Title columns={servers.length}>
+                    <b>Files</b>
+                  </Title>
+                  {files('Configuration', ({ file }) => (file ? <code>{file}</code> : 'none'))}
+                  {files('Disk of the snapshots', of => diskOf(of.dataDir))}
+                  {files('Disk of the logs', of => (of.logDir.path === of.dataDir.path ? 'the same directory' : diskOf(of.logDir)))}
+                  {files('Logs', of => sizeOf(of.logs))}
+                  {files('Snapshots', of => sizeOf(of.snapshots))}
+                  {files('Newest snapshot', ({ snapshots: { newest } }) => newest && `${time(serverNow() - newest)} ago`)}
+                </tbody>
+              </>
+            )}
+          </table>
+        </div>
+      )}
+      <p class="third">
+        Before you add or remove a server, <code>quoll reconfig --dry-run</code> checks whether a quorum remains.
+      </p>
+    </div>
   );
+}
+
+// The page may say that all agree only if it has compared all.
+function titleOf(servers: number, compared: number, differences: number) {
+  if (!servers) return 'Servers';
+  const verdict = differences ? `, ${plural(differences, 'difference')}` : servers > 1 && compared === servers ? ', all set up alike' : '';
+  return plural(servers, 'server') + verdict;
+}
+
+const diskOf = (of: Directory) => <Room free={of.freeBytes} total={of.totalBytes} />;
+
+const sizeOf = ({ bytes, count }: Files) => (
+  <>
+    {size(bytes)} <span class="third">in {plural(count, 'file')}</span>
+  </>
+);
+
+const Title = ({ columns, children }: { columns: number; children: ComponentChildren }) => (
+  <tr class="title">
+    <th scope="rowgroup" colSpan={columns + 1}>
+      {children}
+    </th>
+  </tr>
+);
+
+const Line = ({ name, servers, cell }: { name: ComponentChildren; servers: Server[]; cell: (server: Server) => ComponentChildren }) => (
+  <tr>
+    <th scope="row">{name}</th>
+    {servers.map(server => (
+      <td key={server.name}>{cell(server) ?? <span class="third">–</span>}</td>
+    ))}
+  </tr>
+);
+
+function Setting({ row, servers, known }: { row: Row; servers: Server[]; known: Settings[] }) {
+  const name = (
+    <>
+      <code>{row.key}</code>
+      {row.effect && <small>{row.effect}</small>}
+    </>
+  );
+  const cell = (server: Server) => {
+    const value = row.values[known.findIndex(one => one.server === server.name)];
+    if (value === undefined) return null;
+    const style = row.differs && isOdd(value, row.values) ? 'warn' : row.isDefault ? 'third' : '';
+    return <code class={style}>{value === null ? 'not set' : value || 'empty'}</code>;
+  };
+  return <Line {...{ name, servers, cell }} />;
 }

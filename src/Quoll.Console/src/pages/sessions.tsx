@@ -1,11 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Session, Sessions } from '../answers';
-import { Facts, Meter, Trouble } from '../parts';
+import type { Server, Session, Sessions } from '../answers';
+import { Facts, Meter, Trouble, Unasked } from '../parts';
 import { isFading, silentPart } from '../recipes';
 import { addressOf } from '../route';
 import { Says } from '../says';
 import { useAnswer } from '../useAnswer';
-import { count, few, host, plural, time } from '../words';
+import { count, few, host, plural, shortNames, time } from '../words';
 import { EndSession } from '../write/endSession';
 import { whenWriting } from '../writing';
 
@@ -14,6 +14,7 @@ const PAUSE = 250;
 const COLUMNS: [title: string, sort: string, style?: string][] = [
   ['Client', 'client'],
   ['What it is here', ''],
+  ['Server', ''],
   ['Requests/s', 'requests', 'num'],
   ['Watches', 'watches', 'num'],
   ['Ephemerals', 'ephemerals', 'num'],
@@ -41,7 +42,8 @@ function useRates(data: Sessions | null, at: number) {
 }
 
 /** Who is connected, what do they do, who is about to go? */
-export function SessionsPage({ id }: { id: string }) {
+export function SessionsPage({ id, servers }: { id: string; servers: Server[] }) {
+  const short = shortNames(servers.map(server => server.name));
   const [typed, type] = useState(''),
     [like, search] = useState(''),
     [sort, order] = useState('requests');
@@ -62,7 +64,7 @@ export function SessionsPage({ id }: { id: string }) {
   const chosen = sessions.find(session => session.id === id) ?? single.data?.sessions.find(session => session.id === id);
   const soon = sessions.filter(isFading),
     top = Math.max(1, ...rates.values());
-  const title = data ? titleOf(data.total, like, soon.length) : 'Sessions';
+  const title = data ? titleOf(data, like, soon.length) : 'Sessions';
   return (
     <div class="drawer">
       <div class="page">
@@ -84,12 +86,13 @@ export function SessionsPage({ id }: { id: string }) {
           )}
         </div>
         <Trouble answer={answer} what="the sessions" />
+        <Unasked servers={data?.unasked} what="sessions" page="sessions" short={short} />
         {data && !data.total && (
           <div class="note">
             <p>
               {like
-                ? 'No session on this server has that in its address or id. It may be connected to another server.'
-                : 'No client is connected to this server. Connect one with the address that stands at the top left.'}
+                ? 'No session has that in its address or id.'
+                : 'No client is connected. Connect one with the address that stands at the top left.'}
             </p>
           </div>
         )}
@@ -112,7 +115,10 @@ export function SessionsPage({ id }: { id: string }) {
               </thead>
               <tbody>
                 {sessions.map(session => (
-                  <Row key={session.id} {...{ session, rate: rates.get(session.id), top, isChosen: session === chosen }} />
+                  <Row
+                    key={session.id}
+                    {...{ session, server: short(session.server), rate: rates.get(session.id), top, isChosen: session === chosen }}
+                  />
                 ))}
               </tbody>
             </table>
@@ -133,9 +139,9 @@ export function SessionsPage({ id }: { id: string }) {
   );
 }
 
-function titleOf(total: number, like: string, soon: number) {
-  const where = like ? ` like “${like}”` : ' on this server';
-  return `${plural(total, 'session')}${where}${soon ? `, ${soon} may end soon` : ''}`;
+function titleOf({ total, unasked }: Sessions, like: string, soon: number) {
+  const where = like ? ` like “${like}”` : '';
+  return `${unasked.length ? 'At least ' : ''}${plural(total, 'session')}${where}${soon ? `, ${soon} may end soon` : ''}`;
 }
 
 const Ending = ({ session }: { session: Session }) => (
@@ -154,7 +160,15 @@ const Ending = ({ session }: { session: Session }) => (
   </p>
 );
 
-function Row({ session, rate, top, isChosen }: { session: Session; rate: number | undefined; top: number; isChosen: boolean }) {
+interface RowProps {
+  session: Session;
+  server: string;
+  rate: number | undefined;
+  top: number;
+  isChosen: boolean;
+}
+
+function Row({ session, server, rate, top, isChosen }: RowProps) {
   const weight = isFading(session) ? 'warn' : '';
   const open = (event: Event) => {
     if (!(event.target as Element).closest('a')) location.hash = addressOf('sessions', `/${session.id}`);
@@ -170,6 +184,7 @@ function Row({ session, rate, top, isChosen }: { session: Session; rate: number 
         {session.says[0] ? <Says text={session.says[0]} /> : <span class="third">{session.ephemerals ? 'keeps ephemerals' : '–'}</span>}
         {session.says.length > 1 && <span class="third"> +{session.says.length - 1}</span>}
       </td>
+      <td class="second">{server}</td>
       <td class="num">
         {rate === undefined ? '–' : few(rate)} <Meter part={(rate ?? 0) / top} />
       </td>
@@ -194,6 +209,7 @@ function Chosen({ session, rate, again }: { session: Session; rate: number | und
       </div>
       <Facts
         of={[
+          ['Server', session.server],
           ['Timeout', time(session.timeoutMs)],
           ['Last heard', `${time(session.silentMs)} ago`],
           ['Requests', `${count(session.requests)}${rate === undefined ? '' : `, ${few(rate)} a second`}`],
@@ -228,7 +244,7 @@ function Chosen({ session, rate, again }: { session: Session; rate: number | und
 const Missing = ({ id }: { id: string }) => (
   <>
     <code class="third">{id}</code>
-    <p>This session is not connected to this server. It has ended, or is connected to another one.</p>
+    <p>This session has ended, has lost its connection, or is connected to a server that cannot be asked.</p>
     <p>
       <a class="link" href={addressOf('sessions')}>
         Close

@@ -210,7 +210,7 @@ function About({ znode, changeAcl }: { znode: Znode; changeAcl: (() => void) | n
             <a class="link" href={addressOf('sessions', `/${owner.session}`)}>
               {owner.client ? host(owner.client) : owner.session}
             </a>
-            {!owner.client && ', which is connected to another server'}. The znode is deleted when the session ends.
+            {!owner.client && ', which is not connected to this server'}. The znode is deleted when the session ends.
           </p>
         </section>
       )}

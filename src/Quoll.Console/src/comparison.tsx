@@ -1,0 +1,53 @@
+import type { Comparison, ZnodeDifference } from './answers';
+import { bytesOf } from './data';
+import { linesOf } from './editing';
+import { Trouble, ZnodeLink } from './parts';
+import { addressOf } from './route';
+import { useAnswer } from './useAnswer';
+import { clock, count, plural } from './words';
+import { DifferenceView } from './write/difference';
+
+/** How were the znodes below a path before a change, and how are they now? */
+export function ThenAndNow({ below, since }: { below: string; since: string }) {
+  const answer = useAnswer<Comparison>(`difference?below=${encodeURIComponent(below)}&since=${encodeURIComponent(since)}`),
+    { data } = answer;
+  return (
+    <aside class="comparison" aria-label="Then and now">
+      <div class="head">
+        <div>
+          <h2>
+            {below || '/'}, from {data ? clock(data.from) : 'then'} to {data ? clock(answer.at) : 'now'}
+          </h2>
+          {data && (
+            <p>
+              {data.total ? `Changes to ${plural(data.total, 'znode')}.` : 'Nothing is different.'}
+              {data.total > data.znodes.length && ` These are the ${count(data.znodes.length)} that changed last.`}
+            </p>
+          )}
+        </div>
+        <a class="link" href={addressOf('changes', below)}>
+          Close
+        </a>
+      </div>
+      <Trouble answer={answer} what="the earlier state" />
+      {data?.znodes.map(znode => (
+        <section key={znode.path} class="viewer">
+          <header>
+            <span class="cut">
+              <ZnodeLink path={znode.path} />
+            </span>
+            <span class="third">{znode.kind}</span>
+          </header>
+          <Data of={znode} />
+        </section>
+      ))}
+    </aside>
+  );
+}
+
+function Data({ of: { kind, before, after, hidden } }: { of: ZnodeDifference }) {
+  if (hidden) return <p class="second">Its data is not shown. {hidden}</p>;
+  if ((before ?? '') === (after ?? '')) return <p class="second">{kind === 'changed' ? 'Its data is as it was.' : 'No data.'}</p>;
+  const lines = (data: string | null) => (data ? linesOf(bytesOf(data)) : []);
+  return <DifferenceView before={lines(before)} after={lines(after)} />;
+}

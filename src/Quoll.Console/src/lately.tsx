@@ -1,0 +1,45 @@
+import type { Events, Server } from './answers';
+import { serverNow } from './api';
+import { useAnswer } from './useAnswer';
+import { clock, count, time } from './words';
+
+const MOST = 8;
+
+interface Props {
+  servers: Server[];
+  short: (name: string) => string;
+  /** Marks a time in the charts. */
+  point: (at: number | null) => void;
+}
+
+/** What has happened on the servers that answer, newest first. */
+export function Lately({ servers, short, point }: Props) {
+  const { data, error } = useAnswer<Events>('events', 5000);
+  const named = (text: string) =>
+    text.replace(/\bserver (\d+)/g, (all, id) => {
+      const server = servers.find(one => one.id === Number(id));
+      return server ? short(server.name) : all;
+    });
+  return (
+    <section class="lately" aria-label="Lately">
+      <h2>Lately</h2>
+      {error && !data && <p class="third">{error.message}</p>}
+      <ol onPointerLeave={() => point(null)}>
+        {data?.events.slice(0, MOST).map((event, i) => (
+          <li key={i} onPointerEnter={() => point(event.at)}>
+            <span class="third" title={clock(event.at)}>
+              {time(Math.max(1000, serverNow() - event.at))}
+            </span>
+            <span>
+              {event.weight !== 'ok' && (
+                <span class={`mark ${event.weight}`} role="img" aria-label={event.weight === 'fault' ? 'Fault' : 'Warning'} />
+              )}
+              {short(event.server)} {named(event.text)}
+              {event.count > 1 && <span class="second">, {count(event.count)} times</span>}
+            </span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  );
+}

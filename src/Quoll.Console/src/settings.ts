@@ -1,0 +1,48 @@
+import type { Settings } from './answers';
+
+// Which settings differ between the servers, and what that does.
+
+/** Each server has its own addresses, ports, files and role. */
+const OWN = /^peerType$|port$|address$|host$|hosts$|dir$|file$|path$|location$/i;
+
+const EFFECTS: Record<string, string> = {
+  tickTime: 'All timeouts count in ticks, so the servers disagree about who is alive.',
+  initLimit: 'The time that a server may take to join depends on who leads.',
+  syncLimit: 'The time until a silent server is dropped depends on who leads.',
+  leaderTimeout: 'The servers give up a silent leader at different times.',
+  minSessionTimeout: 'A client gets another timeout from each server.',
+  maxSessionTimeout: 'A client gets another timeout from each server.',
+  maxClientCnxns: 'One server refuses connections that another takes.',
+  maxCnxns: 'One server refuses connections that another takes.',
+  'jute.maxbuffer': 'A server with the lower limit may be unable to read large changes of the others.',
+  forceSync: 'A server without it confirms changes that a power cut can lose.',
+  skipACL: 'A server with it lets every client read everything.',
+  extendedTypesEnabled: 'Znodes with a TTL work only while a server with it leads.',
+  reconfigEnabled: 'reconfig works only while a server with it leads.',
+  'autopurge.purgeInterval': 'A server with 0 never deletes old snapshots and logs.',
+};
+
+export interface Row {
+  key: string;
+  /** One for each server; null where the key is not set. */
+  values: (string | null)[];
+  isDefault: boolean;
+  differs: boolean;
+  effect?: string;
+}
+
+export function settingsOf(servers: Settings[]): Row[] {
+  const lists = servers.map(({ settings, members }) => [
+    ...settings,
+    ...members.filter(Boolean).map(line => ({ key: line.split('=')[0]!, value: line.slice(line.indexOf('=') + 1), isDefault: false })),
+  ]);
+  return [...new Set(lists.flat().map(({ key }) => key))].map(key => {
+    const found = lists.map(list => list.find(setting => setting.key === key)),
+      values = found.map(setting => setting?.value ?? null),
+      differs = !OWN.test(key) && new Set(values.map(value => value?.toLowerCase())).size > 1;
+    return { key, values, differs, isDefault: found.every(setting => setting?.isDefault), effect: differs ? EFFECTS[key] : undefined };
+  });
+}
+
+/** True if the values are not all equal, and this one is not that of more than half of the servers. */
+export const isOdd = <T>(value: T, all: T[]) => 2 * all.filter(other => other === value).length <= all.length;

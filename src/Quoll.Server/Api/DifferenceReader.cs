@@ -1,0 +1,99 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Quoll.Core;
+using Quoll.Core.Access;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+using Quoll.Server.Backups;
+using Quoll.Storage;
+
+namespace Quoll.Server.Api;
+
+/// <summary>Compares the znodes below a path as they were before a change with how they are now.</summary>
+internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znodes)
+{
+    private const int MostChanged = 10_000;
+    private const int MostShown = 20;
+    private const int MostData = 16 * 1024;
+
+    public async Task<DifferenceAnswer> ReadAsync(string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop)
+    {
+        // The end of the newest file may be half written, but all that the server has applied is on its disk.
+        var last = await znodes.AskAsync(about => about.LastProcessed);
+        var (from, total, shown, earlier) = await ChangeReader.ReadFilesAsync(() => Read(below, since, last, stop), stop);
+        var compared = new List<ZnodeDifference>();
+        foreach (var changed in shown)
+            compared.Add(await znodes.AskAsync(about => Compare(about, changed, earlier.Find(changed.Path), identities)));
+        return new DifferenceAnswer(from, total, compared);
+    }
+
+    // A user sees data only if the ACLs then and now allow it. After a change of the ACL, the earlier one is not certain: a snapshot of
+    // Apache's server may have the later one.
+    private static ZnodeDifference Compare(Introspection about, Changed changed, EarlierZnode? then, ProvedIdentity[] identities)
+    {
+        var node = about.Tree.Find(Encoding.UTF8.GetBytes(changed.Path));
+        var kind = node == 0 ? "deleted" : changed.Existed ? "changed" : "created";
+        var hidden = changed switch
+        {
+            _ when node != 0 && !about.MayUse(node, Permissions.Read, identities) => "You may not read it.",
+            { Existed: true, HasNewAcl: true } => "Its ACL has changed.",
+            { Existed: true } when then is not { Data: not null, Acl: not null } => "This server's files do not have its earlier data.",
+            { Existed: true } when !about.MayUse(new AclList(then!.Acl!), Permissions.Read, identities) => "You could not read it then.",
+            _ when then?.Data?.Length > MostData || (node != 0 && about.Tree[node].DataLength > MostData) => "It has more than 16 kB.",
+            _ => null,
+        };
+        if (hidden is not null)
+            return new ZnodeDifference(changed.Path, kind, null, null, hidden);
+        return new ZnodeDifference(changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null);
+    }
+
+    private (long From, int Total, List<Changed> Shown, EarlierZnodes Earlier) Read(
+        string below, Zxid since, Zxid last, CancellationToken stop)
+    {
+        var source = new BackupSource(directory.Snapshots, directory.Logs);
+        var snapshot = DataFiles.Snapshots(source.Disk, source.Snapshots).FindLast(file => file.Zxid < since);
+        if (snapshot.Path is null)
+            throw NoHistory(since);
+        var (from, all) = (default(long?), new Dictionary<string, Changed>(StringComparer.Ordinal));
+        var isWhole = source.Read(snapshot.Zxid, last, (zxid, txn) =>
+        {
+            stop.ThrowIfCancellationRequested();
+            foreach (var change in zxid < since ? [] : LoggedChange.In(txn))
+            {
+                from ??= change.Header.Time;
+                if (change.Path is not null && change.IsBelow(below))
+                    Note(all, change);
+            }
+
+            return true;
+        });
+        if (!isWhole || from is null)
+            throw NoHistory(since);
+
+        var shown = all.Values.OrderByDescending(each => each.Last).Take(MostShown).ToList();
+        var earlier = new EarlierZnodes(shown.Where(each => each.Existed).Select(each => each.Path), since, stop);
+        earlier.Read(source, snapshot.Zxid, snapshot.Path, last);
+        return (from.Value, all.Count, shown, earlier);
+    }
+
+    private static ApiException NoHistory(Zxid since) =>
+        new(StatusCodes.Status404NotFound, "no-history", $"This server's files do not have the state before {since}.");
+
+    private static void Note(Dictionary<string, Changed> all, LoggedChange change)
+    {
+        var known = all.GetValueOrDefault(change.Path!) ?? new Changed(change.Path!, Existed: change.Kind != "create");
+        if (change.Kind == "delete" && !known.Existed)
+            all.Remove(known.Path);
+        else
+            all[known.Path] = known with { Last = change.Header.Zxid, HasNewAcl = known.HasNewAcl || change.Kind == "acl" };
+        if (all.Count > MostChanged)
+        {
+            throw new ApiException(
+                StatusCodes.Status503ServiceUnavailable, "too-much",
+                "More than 10,000 znodes have changed since then. Choose a deeper path or a later change, or use quoll log.");
+        }
+    }
+
+    /// <summary>A znode that has changed, and whether it existed before.</summary>
+    private sealed record Changed(string Path, bool Existed, long Last = 0, bool HasNewAcl = false);
+}

@@ -1,0 +1,61 @@
+using Quoll.Core;
+using Quoll.Server.Api;
+
+namespace Quoll.Server.Status;
+
+/// <summary>The last events on this server that matter to an operator, for the console. The log has all events.</summary>
+internal sealed class RecentEvents
+{
+    private const int Kept = 20;
+
+    /// <summary>An event that recurs within this time (ms) is counted, so that it does not displace the others.</summary>
+    private const long Together = 5 * 60_000;
+
+    private readonly List<(string Kind, EventAnswer Event)> _all = [];
+
+    /// <summary>Returns the events, oldest first.</summary>
+    public EventAnswer[] Read()
+    {
+        lock (_all)
+            return [.. _all.Select(each => each.Event)];
+    }
+
+    public void Add(in Notice notice, long self, long now)
+    {
+        var (weight, text) = notice.Kind switch
+        {
+            NoticeKind.Leading => ("ok", "became the leader"),
+            NoticeKind.Following => ("ok", $"began to follow server {notice.Id}"),
+            NoticeKind.RoleEnded when notice.Id == self => ("warn", $"stopped leading: {notice.Text}"),
+            NoticeKind.RoleEnded => ("warn", $"lost server {notice.Id}: {notice.Text}"),
+            NoticeKind.LearnerRefused => ("warn", $"lost server {notice.Id}: {notice.Text}"),
+            NoticeKind.MembersChanged => ("ok", $"took a new list of servers: {notice.Text}"),
+            NoticeKind.SessionExpired => ("warn", "ended the session of a silent client"),
+            NoticeKind.TimePassedUnseen => ("warn", $"stood still for {notice.Value} ms"),
+            NoticeKind.DigestMismatch => ("fault", "found that its data differs from its leader's"),
+            NoticeKind.DiskFull => ("fault", "found its disk full"),
+            NoticeKind.DiskHasRoom => ("ok", "has room on its disk again"),
+            _ => default((string, string?)),
+        };
+        if (text is not null)
+            Add(notice.Kind == NoticeKind.TimePassedUnseen ? "pause" : text, new EventAnswer(now, weight, text));
+    }
+
+    public void AddStart(long now) => Add("start", new EventAnswer(now, "ok", "started"));
+
+    public void AddSlowSync(TimeSpan took, long now) =>
+        Add("sync", new EventAnswer(now, "warn", $"took {(long)took.TotalMilliseconds} ms for a disk sync"));
+
+    private void Add(string kind, EventAnswer added)
+    {
+        lock (_all)
+        {
+            var same = _all.FindLastIndex(each => each.Kind == kind && added.At - each.Event.At < Together);
+            if (same >= 0)
+                added = added with { Count = _all[same].Event.Count + 1 };
+            if (same >= 0 || _all.Count == Kept)
+                _all.RemoveAt(Math.Max(same, 0));
+            _all.Add((kind, added));
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using Quoll.Core;
+using Quoll.Server.Status;
+
+namespace Quoll.Tests.Server.Status;
+
+public sealed class RecentEventsTests
+{
+    private const long Minute = 60_000;
+    private readonly RecentEvents _events = new();
+
+    [Fact]
+    public void A_flood_of_expired_sessions_is_one_event_and_displaces_no_other()
+    {
+        _events.Add(new Notice(NoticeKind.Leading, 1, 0), self: 1, now: 0);
+        for (var session = 1; session <= 1000; session++)
+            _events.Add(new Notice(NoticeKind.SessionExpired, session, 4000), self: 1, now: session);
+
+        Assert.Equal(
+            [("became the leader", 1, 0L), ("ended the session of a silent client", 1000, 1000L)],
+            _events.Read().Select(each => (each.Text, each.Count, each.At)));
+    }
+
+    [Fact]
+    public void Only_the_newest_twenty_events_are_kept()
+    {
+        for (var i = 1; i <= 25; i++)
+            _events.AddSlowSync(TimeSpan.FromSeconds(i), now: i * 10 * Minute);
+
+        Assert.Equal(Enumerable.Range(6, 20).Select(i => $"took {i}000 ms for a disk sync"), _events.Read().Select(each => each.Text));
+    }
+
+    [Fact]
+    public void Sessions_that_begin_and_end_as_usual_are_no_events()
+    {
+        _events.Add(new Notice(NoticeKind.SessionCreated, 7, 0), self: 1, now: 0);
+        _events.Add(new Notice(NoticeKind.SessionClosed, 7, 0), self: 1, now: 0);
+
+        Assert.Empty(_events.Read());
+    }
+}
