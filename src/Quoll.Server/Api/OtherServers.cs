@@ -115,7 +115,7 @@ internal sealed class OtherServers(Func<ServerConfig> configuration) : IDisposab
             return new Found(address, "it is Apache's server, which has no console");
         var (text, why) = asked.IsQuoll ? await FourLetterWord.AskAsync(address, "cnsl", tls: null, default) : (null, asked.Why);
         var found = text is null ? new Found(address, why.Length > 0 ? why : "it serves no clients") : await ReadAsync(address, text);
-        if (Environment.TickCount64 - began >= Fresh)
+        if (Environment.TickCount64 - began > Fresh / 2)
             _known[member.Id] = (Environment.TickCount64 + Pause, Task.FromResult(found));
         return found;
     }

@@ -69,9 +69,11 @@ public sealed class DoubleBarrierTests(RecipeServers servers)
         var root = await servers.CreateRootAsync(kind);
         await using var client = await servers.ConnectAsync(kind, root);
         await using var other = await servers.ConnectAsync(kind, root);
+
+        // A dead group's mark is older than the member. A mark that is created while the member waits would be that of its own group.
+        await client.CreateAsync($"{Path}/ready", "members\nsomebody"u8.ToArray(), new CreateOptions { CreatesParents = true });
         var entering = new DoubleBarrier(client, Path, 3).TryEnterAsync(TimeSpan.FromMinutes(1)).AsTask();
         await UntilCountAsync(new DoubleBarrier(other, Path, 3), 1);
-        await client.CreateAsync($"{Path}/ready", "members\nsomebody"u8.ToArray());
         await client.SetAsync($"{Path}/ready", "members\nanother"u8.ToArray());
 
         // The mark of a dead group wakes the waiting member, and so does a member that joins and leaves. Neither lets it enter.

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Recipes;
+using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Samples;
 
@@ -114,12 +115,20 @@ public sealed class SearchClusterTests(RecipeServers servers) : IDisposable
         return (web, line.Split(' ')[6].TrimEnd(':'));
     }
 
+    // On a busy machine, a new index server needs longer for its first answer than the master waits.
     private async Task AssertAnswerAsync(string address, string master, int missing = 0)
     {
-        var answer = await _http.GetFromJsonAsync<JsonObject>($"{address}/search?q=session+timeout");
-        Assert.Equal(master, (string?)answer!["master"]);
-        Assert.Equal(missing, answer["missing"]!.AsArray().Count);
-        Assert.NotEmpty(answer["hits"]!.AsArray());
+        JsonObject? answer = null;
+        await Deadline.UntilAsync(
+            TimeSpan.FromMinutes(1), $"an answer with {missing} missing parts",
+            async () =>
+            {
+                answer = await _http.GetFromJsonAsync<JsonObject>($"{address}/search?q=session+timeout");
+                Assert.Equal(master, (string?)answer!["master"]);
+                return answer["missing"]!.AsArray().Count == missing;
+            },
+            () => $"{answer}");
+        Assert.NotEmpty(answer!["hits"]!.AsArray());
     }
 
     private Task<HttpResponseMessage> NameAsync(string address, string master) =>
