@@ -47,8 +47,10 @@ public sealed partial class AuditTests : IDisposable
 
         // Nobody reads this pipe at first, so it is like a disk that hangs.
         await using var pipe = new FileStream(AuditFile, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite, 0);
+
+        // Without the limit, a slow disk lets more requests be in progress than the queue has reserve for.
         await using var server = await ServerProcess.StartAsync(
-            ServerKind.Quoll, "audit.enable=true", $"audit.file={AuditFile}", "audit.whenFull=wait");
+            ServerKind.Quoll, "audit.enable=true", $"audit.file={AuditFile}", "audit.whenFull=wait", "globalOutstandingLimit=20");
         using var session = await RawSession.OpenAsync(server.Port);
         var path = "/" + new string('x', 100_000);
         var sending = Task.Run(() => Enumerable.Range(0, Requests).Select(_ => session.DeleteAsync(path)).ToList());

@@ -53,6 +53,11 @@ internal static class HolderProgram
 
             if (hasSlept || (refusal is null && Stopwatch.GetElapsedTime(begun) < Sleep))
                 continue;
+
+            // The suspension may have begun after a write's result had arrived. Then the token must have fired before the next result.
+            if (refusal is null && !held.Lost.IsCancellationRequested)
+                continue;
+
             hasSlept = true;
             if (!held.Lost.IsCancellationRequested)
             {
