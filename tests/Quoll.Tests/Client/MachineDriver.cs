@@ -66,6 +66,13 @@ internal sealed class MachineDriver
         return Step(machine => machine.Advance());
     }
 
+    /// <summary>Lets time pass while the process is suspended: no timer fires.</summary>
+    public MachineDriver Suspend(double seconds)
+    {
+        _clock.Advance(TimeSpan.FromSeconds(seconds));
+        return this;
+    }
+
     public MachineDriver Step(Action<SessionMachine> what)
     {
         Machine.Now = _clock.GetElapsedTime(_start);

@@ -215,6 +215,20 @@ public sealed class SessionMachineTests
     }
 
     [Fact]
+    public void A_result_that_waited_through_a_suspension_reaches_its_caller_after_the_lease_has_expired()
+    {
+        _driver.Connect().Run();
+        var lease = _driver.Machine.Session!.Lease;
+        var request = _driver.Submit(Get("/a"));
+        _driver.Answer(1, body: Znode).Suspend(8);
+        Assert.False(lease.IsCancellationRequested);
+
+        request.Execute();
+
+        Assert.True(lease.IsCancellationRequested);
+    }
+
+    [Fact]
     public void A_read_only_server_neither_ends_the_session_nor_renews_its_lease()
     {
         _driver.Connect();
