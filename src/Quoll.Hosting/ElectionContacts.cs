@@ -166,7 +166,10 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         if (!_contacts.TryGetValue(server, out var contact) || contact.Connection != connection)
             return false;
         contact.Connection = null;
-        contact.DialAt = Later(now, contact.NotBefore);
+
+        // An Apache server answers a knock by replacing its connection. If this server knocked again at once, that would never end.
+        var mayBeReplaced = now - contact.KnockedAt < LongestLogin;
+        contact.DialAt = mayBeReplaced ? now + contact.CallsBackWithin : Later(now, contact.NotBefore);
         Forget(server, contact);
         Advance(now);
         return true;
@@ -196,6 +199,8 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         if (!_contacts.TryGetValue(server, out var contact))
             return;
         contact.IsUnreached = false;
+        if (!Calls(server))
+            contact.KnockedAt = now;
         EndDial(server, contact, now);
     }
 
@@ -221,7 +226,8 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
 
         // If the other server connects now, its login takes as long as this one did. An Apache server would end that at another knock.
         var login = Calls(server) ? 0 : (int)Math.Min(2 * (now - contact.DialedAt), LongestLogin);
-        contact.DialAt = contact.HasKnocked && !wasUsed ? now : now + Math.Max(contact.Pause, login);
+        contact.CallsBackWithin = Math.Max(contact.Pause, login);
+        contact.DialAt = contact.HasKnocked && !wasUsed ? now : now + contact.CallsBackWithin;
         contact.NotBefore = wasUsed ? contact.DialAt : now;
         contact.Pause = Math.Min(contact.Pause * 2, LongestPause);
         Forget(server, contact);
@@ -273,6 +279,12 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         public bool IsDialed { get; set; }
 
         public Instant DialedAt { get; set; }
+
+        /// <summary>The end of this server's last knock; null if it never knocked there.</summary>
+        public Instant? KnockedAt { get; set; }
+
+        /// <summary>The time (ms) that the server gets to answer a knock.</summary>
+        public int CallsBackWithin { get; set; }
 
         /// <summary>True if the server has knocked since this one last dialed it.</summary>
         public bool HasKnocked { get; set; }

@@ -172,6 +172,7 @@ public sealed class ElectionContactsTests
         Assert.Equal(ElectionContacts<string>.ResolvedEvery, _contacts.Next!.Value - _now);
 
         // The pause does not delay the next attempt to connect.
+        Pass(ElectionContacts<string>.ResolvedEvery / 2);
         _contacts.OnDisconnected(3, "c", _now);
         Assert.Equal(["dial 3 at zk3:3888"], Orders());
     }
@@ -196,6 +197,31 @@ public sealed class ElectionContactsTests
         _contacts.OnDialEnded(1, _now);
         _contacts.OnKnock(1, [], _now);
         Assert.Empty(Orders());
+    }
+
+    [Theory]
+    [InlineData(5)]
+    [InlineData(300)]
+    [InlineData(2_000)]
+    public void A_server_does_not_knock_while_an_Apache_server_replaces_the_connection_for_its_last_knock(int handshake)
+    {
+        Begin();
+        _contacts.OnConnected(1, "a", _now);
+        _contacts.OnResolved(1, _now);
+        Orders();
+
+        // Server 3 connects while this server knocks. Then it reads the knock, closes its connection, and connects again.
+        Pass(handshake);
+        _contacts.OnDialEnded(3, _now);
+        _contacts.OnConnected(3, "first", _now);
+        Pass(1);
+        _contacts.OnDisconnected(3, "first", _now);
+        Pass(handshake);
+        Assert.Empty(Orders());
+
+        // If it does not, this server knocks again.
+        Pass(handshake + 20);
+        Assert.Equal(["dial 3 at zk3:3888"], Orders());
     }
 
     [Fact]
