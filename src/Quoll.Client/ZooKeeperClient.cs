@@ -80,6 +80,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     /// <exception cref="ObjectDisposedException">The client was disposed of.</exception>
     public async ValueTask<ZooKeeperSession> GetSessionAsync(CancellationToken cancellationToken = default)
     {
+        ObjectDisposedException.ThrowIf(_boundTo is null && _host.IsClosing, this);
         if (Session is { } there)
             return there;
         if (_boundTo is null)
@@ -152,7 +153,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     /// <summary>
     /// Closes the session after all earlier requests are answered, so that the server deletes its ephemeral znodes at once. Without a
     /// connection, the client reconnects to do this. After two seconds it fails all pending requests, and the session expires at its
-    /// timeout.
+    /// timeout. The session's lease and holds fire first.
     /// </summary>
     public ValueTask DisposeAsync() => _isOwner ? _host.CloseAsync() : ValueTask.CompletedTask;
 

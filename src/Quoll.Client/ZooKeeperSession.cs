@@ -49,7 +49,8 @@ public sealed class ZooKeeperSession
     /// <summary>
     /// Fires when the session may have ended without the client's knowledge: no request sent within the last <see cref="Timeout"/> less
     /// <see cref="Margin"/> was acknowledged. It fires before the next answer of a server reaches its caller, even if the process slept. If
-    /// the session turns out to exist, this property returns a new token. For locks and the like, use <see cref="Hold"/>.
+    /// the session turns out to exist, this property returns a new token. It also fires before the client asks a server to close the
+    /// session. For locks and the like, use <see cref="Hold"/>.
     /// </summary>
     public CancellationToken Lease
     {
@@ -109,7 +110,10 @@ public sealed class ZooKeeperSession
         if (!_hasLapsed || LeaseRemaining <= TimeSpan.Zero)
             return;
         lock (_gate)
-            (_lease, _hasLapsed) = (new CancellationTokenSource(), false);
+        {
+            if (!_isOver)
+                (_lease, _hasLapsed) = (new CancellationTokenSource(), false);
+        }
     }
 
     /// <summary>Fires the lease's token and all holds if the lease has run out.</summary>
@@ -143,6 +147,14 @@ public sealed class ZooKeeperSession
 
     /// <summary>Marks the session as ended; <see cref="TellEndedAsync"/> fires the tokens.</summary>
     internal void End() => _isOver = true;
+
+    /// <summary>Marks the session as ended and fires the lease's token and all holds, before a server is asked to close it.</summary>
+    internal void GiveUp()
+    {
+        lock (_gate)
+            End();
+        CheckLease();
+    }
 
     /// <summary>Fires <see cref="Ended"/>, after the lease's token and all holds.</summary>
     internal async Task TellEndedAsync()

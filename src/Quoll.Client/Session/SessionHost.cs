@@ -253,14 +253,8 @@ internal sealed class SessionHost
         using var patience = new CancellationTokenSource(FarewellPatience, Options.TimeProvider);
         var farewell = new CloseRequest { Host = this };
         farewell.WatchFor(patience.Token);
-        lock (_gate)
-        {
-            _machine.Now = Now;
-            if (!_machine.Close(farewell))
-                return;
-            Dispatch();
-        }
-
+        if (!Send(farewell))
+            return;
         try
         {
             await farewell.Done.ConfigureAwait(false);
@@ -269,6 +263,31 @@ internal sealed class SessionHost
         {
             // The server expires the session at its timeout.
             Logger.FarewellLost(e.Message);
+        }
+    }
+
+    // The server passes the session's locks on before it replies. So their holders learn of the loss before the request is sent.
+    private bool Send(CloseRequest farewell)
+    {
+        ZooKeeperSession? session = null;
+        while (true)
+        {
+            lock (_gate)
+            {
+                if (_machine.Session == session)
+                {
+                    _machine.Now = Now;
+                    if (!_machine.Close(farewell))
+                        return false;
+                    Dispatch();
+                    return true;
+                }
+
+                session = _machine.Session;
+            }
+
+            // Outside the lock, because callbacks may run here. The client may get another session meanwhile.
+            session?.GiveUp();
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 using Quoll.Recipes;
 
 namespace Quoll.Interop.Recipes;
@@ -84,5 +85,27 @@ public sealed class LockTests(RecipeServers servers)
         Assert.True(held.Lost.IsCancellationRequested);
         Assert.True(held.IsLost);
         await held.DisposeAsync();
+    }
+
+    [Theory]
+    [EachServer]
+    public async Task A_lock_is_lost_before_a_server_closes_the_session_of_a_client_that_is_disposed_of(ServerKind kind)
+    {
+        var wire = new FaultyWire();
+        var client = await wire.ConnectAsync(servers, kind, await servers.CreateRootAsync(kind));
+        await using var held = await new DistributedLock(client, "/lock").AcquireAsync();
+        var session = client.Session!;
+        (bool Lost, bool IsLost, bool Lease)? atTheReply = null;
+        wire.Deliver = (request, frame) =>
+        {
+            // The next holder may have the lock by now.
+            if (request == OpCode.CloseSession)
+                atTheReply = (held.Lost.IsCancellationRequested, held.IsLost, session.Lease.IsCancellationRequested);
+            return frame;
+        };
+
+        await client.DisposeAsync();
+
+        Assert.Equal((true, true, true), atTheReply);
     }
 }
