@@ -86,38 +86,50 @@ fi
 # Compilers and tests live only for a minute or two: these settings save them a tenth of their time.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 
-# The compiler's process stays for the tests that build programs, and keeps this priority.
-nice -n 5 dotnet build Quoll.slnx --configuration Release
-report "everything is built"
-[ -z "$installing" ] || wait "$installing" || { cat "$logs/install"; exit 1; }
-java -version
-report "all packages are installed"
+# By default, .NET optimizes hot code only after a pause in which no new code runs. Compilers and tests make no such pause.
+export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=0x400
+
+# In a batch job, a thread that wakes does not interrupt one that runs. That saves time when many servers share few processors.
+batch=(chrt --batch 0)
+"${batch[@]}" true || batch=()
 
 # Usage: run_tests NAME NICENESS PROJECT [FILTER...]
 # Under nohup, or in the background of a script, these signals are ignored, and would be by all that the tests start and end.
 run_tests() {
   local status=0
-  nice -n "$2" env --default-signal=HUP,INT,QUIT \
-    dotnet test --no-build --no-ansi --configuration Release --project "tests/$3" "${@:4}" > "$logs/$1.tests" 2>&1 || status=$?
+  "${batch[@]}" nice -n "$2" env --default-signal=HUP,INT,QUIT \
+    dotnet test --no-ansi --test-modules "artifacts/bin/$3/release/$3" "${@:4}" > "$logs/$1.tests" 2>&1 || status=$?
   flock "$logs" cat "$logs/$1.tests"
   report "the $1 tests have ended"
   return "$status"
 }
 
-# By default, .NET optimizes hot code only after a pause in which no new code runs. The tests make no such pause.
-export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=0x200
+# The compiler's process stays for the tests that build programs, and keeps this priority.
+"${batch[@]}" nice -n 5 dotnet build Quoll.slnx --configuration Release -p:Native=false
+report "all projects are built"
+
+# The native compiler leaves a quarter of the processors' time unused. The unit tests need no native program, and run meanwhile.
+dotnet publish src/Quoll.Cli --configuration Release --no-build -maxcpucount:1 > "$logs/native" 2>&1 &
+compiling=$!
+[ -z "$installing" ] || wait "$installing" || { cat "$logs/install"; wait; exit 1; }
+java -version
+report "all packages are installed"
 
 failed=0
+run_tests unit 5 Quoll.Tests || failed=1
+wait "$compiling" || { cat "$logs/native"; exit 1; }
+report "the native program is built"
+
 run_tests parallel 0 Quoll.Interop --filter-not-trait runs=alone --filter-not-namespace Quoll.Interop.Docs || failed=1
 
-# The tests that must run alone leave the processors mostly idle. Two other parts use them meanwhile, at a lower priority.
+# The tests that must run alone leave the processors mostly idle. The package tests use them meanwhile, at a lower priority.
 run_tests package 5 Quoll.Interop --filter-namespace Quoll.Interop.Docs &
 packing=$!
-run_tests unit 10 Quoll.Tests &
-unit=$!
+
+# These tests measure times, so their threads must run as soon as they wake.
+batch=()
 run_tests serial 0 Quoll.Interop --filter-trait runs=alone || failed=1
 wait "$packing" || failed=1
-wait "$unit" || failed=1
 
 # The output of servers in one failure can fill a screen, or all that a CI system shows.
 if [ "$failed" -ne 0 ]; then

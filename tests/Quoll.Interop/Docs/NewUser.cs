@@ -1,12 +1,17 @@
 using System.Diagnostics;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Docs;
+
+[assembly: AssemblyFixture(typeof(NewUser))]
 
 namespace Quoll.Interop.Docs;
 
 /// <summary>Does what a new user does with the README: builds the packages into a local feed, and a new program that uses them.</summary>
 public sealed class NewUser : IDisposable
 {
-    private readonly string _root = FindRoot();
+    // Each further process of MSBuild would load and parse the same files again.
+    private const string OneProcess = "-maxcpucount:1";
+
     private readonly string _directory = Directory.CreateTempSubdirectory("quoll-new-user-").FullName;
     private readonly Lazy<Task<string>> _feed;
     private readonly Lazy<Task<string>> _program;
@@ -18,6 +23,8 @@ public sealed class NewUser : IDisposable
         _program = new(BuildAsync);
         _trimmed = new(PublishAsync);
     }
+
+    private static string Root => FindRoot();
 
     private string Project => Path.Combine(_directory, "hold-a-lock");
 
@@ -59,7 +66,7 @@ public sealed class NewUser : IDisposable
             git -C shop -c protocol.file.allow=always submodule add "$PWD/origin" src/quoll
             touch shop/src/quoll.all-runtimes
             """;
-        using (var git = ClientProgram.Start(new ProcessStartInfo("sh", ["-euc", AddSubmodule, _root]) { WorkingDirectory = _directory }))
+        using (var git = ClientProgram.Start(new ProcessStartInfo("sh", ["-euc", AddSubmodule, Root]) { WorkingDirectory = _directory }))
             await git.FinishAsync();
         var project = WriteService(
             "shop/src/orders", "net8.0", name => $"""<ProjectReference Include="../quoll/src/{name}/{name}.csproj" />""");
@@ -71,7 +78,7 @@ public sealed class NewUser : IDisposable
     private string WriteService(string directory, string frameworks, Func<string, string> reference)
     {
         var project = Directory.CreateDirectory(Path.Combine(_directory, directory)).FullName;
-        foreach (var file in Directory.GetFiles(Path.Combine(_root, "samples/Orders"), "*.cs"))
+        foreach (var file in Directory.GetFiles(Path.Combine(Root, "samples/Orders"), "*.cs"))
             File.Copy(file, Path.Combine(project, Path.GetFileName(file)));
         File.WriteAllText(Path.Combine(project, "program.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
@@ -94,14 +101,14 @@ public sealed class NewUser : IDisposable
               </PropertyGroup>
             </Project>
             """);
-        await DotNetAsync(project, "build");
+        await DotNetAsync(project, "build", OneProcess);
         return version => Path.Combine(project, $"bin/Debug/net{version}.0/program");
     }
 
     private async Task<string> PackAsync()
     {
         var feed = Path.Combine(_directory, "feed");
-        await DotNetAsync(_root, "pack", "--configuration", "Release", "--output", feed);
+        await DotNetAsync(Root, "pack", "--configuration", "Release", "--output", feed, OneProcess);
         return feed;
     }
 
@@ -114,7 +121,7 @@ public sealed class NewUser : IDisposable
         await DotNetAsync(_directory, "new", "console", "--no-restore", "--output", Project);
         await WriteFeedAsync(Project);
         await DotNetAsync(Project, "add", "package", "Quoll.Recipes");
-        File.Copy(Path.Combine(_root, "samples/HoldALock/Program.cs"), Path.Combine(Project, "Program.cs"), overwrite: true);
+        File.Copy(Path.Combine(Root, "samples/HoldALock/Program.cs"), Path.Combine(Project, "Program.cs"), overwrite: true);
         await DotNetAsync(Project, "build", "--output", Path.Combine(_directory, "built"));
         return Path.Combine(_directory, "built", "hold-a-lock");
     }
@@ -135,9 +142,12 @@ public sealed class NewUser : IDisposable
         var command = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = where };
 
         // Programs use a new package cache: the old one may have earlier builds of the same commit.
-        if (where != _root)
+        if (where != Root)
             command.Environment["NUGET_PACKAGES"] = Path.Combine(_directory, "packages");
         command.Environment["MSBUILDDISABLENODEREUSE"] = "1";
+
+        // Builds run long enough to repay optimized code.
+        command.Environment.Remove("DOTNET_TC_CallCounting");
         using var run = ClientProgram.StartBuild(command);
         await run.FinishAsync();
     }

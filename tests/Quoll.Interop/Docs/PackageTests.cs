@@ -5,7 +5,7 @@ using Quoll.Interop.Servers;
 namespace Quoll.Interop.Docs;
 
 /// <summary>Uses the packages as a new user does.</summary>
-public sealed class PackageTests(RecipeServers servers, NewUser user) : IClassFixture<NewUser>
+public sealed class PackageTests(RecipeServers servers, NewUser user)
 {
     [Theory]
     [EachServer]
@@ -36,11 +36,7 @@ public sealed class PackageTests(RecipeServers servers, NewUser user) : IClassFi
             await PassesItsTestAsync(programFor(version), version);
     }
 
-    [Fact]
-    public async Task The_service_of_the_docs_works_with_a_submodule_on_the_oldest_runtime() =>
-        await PassesItsTestAsync(await user.ServiceFromSubmoduleAsync(), 8);
-
-    private static async Task PassesItsTestAsync(string program, int version)
+    internal static async Task PassesItsTestAsync(string program, int version)
     {
         using var run = ClientProgram.Start(program, "self-test");
         Assert.Contains($"All works on .NET {version}.", await run.FinishAsync());

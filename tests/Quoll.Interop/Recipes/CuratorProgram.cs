@@ -14,7 +14,6 @@ internal static class CuratorProgram
     public static ClientProgram Start(string source, string connectionString)
     {
         var classes = string.Join(':', Jars.Select(jar => $"/usr/share/java/{jar}.jar"));
-        return ClientProgram.Start(
-            "java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classes, ClientProgram.Source("java", source), connectionString);
+        return ClientProgram.Java("-cp", classes, ClientProgram.Source("java", source), connectionString);
     }
 }

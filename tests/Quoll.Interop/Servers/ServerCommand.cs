@@ -35,7 +35,7 @@ internal static class ServerCommand
         "-Xmx512m",
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",
-        "-XX:CompileThresholdScaling=10",   // most servers live only for seconds
+        "-XX:-UsePerfData",
         .. ClassArchive.Flags,
         "-Dzookeeper.admin.enableServer=false",
 

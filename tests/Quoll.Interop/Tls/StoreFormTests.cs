@@ -73,7 +73,7 @@ public class StoreFormTests(MadeStores stores) : IClassFixture<MadeStores>
         // All but the first two contain a private key with its chain, which Java does not trust for that.
         string[] files = ["trust.jks", "trust.p12", "java.jks", "java.p12", "legacy.p12", "both.jks", "both.p12", "both-old.p12"];
         string[] arguments = [ClientProgram.Source("java", "TrustedSubjects.java"), MadeStores.Password, .. files.Select(stores.File)];
-        using var java = ClientProgram.Start("java", arguments);
+        using var java = ClientProgram.Java(arguments);
         var expected = await java.FinishAsync();
 
         Assert.Equal("CN=friends,C=DE CN=root,C=DE", expected[0]);

@@ -45,7 +45,7 @@ public class SubjectNameTests
             return file;
         });
 
-        using var java = ClientProgram.Start("java", [ClientProgram.Source("java", "SubjectNames.java"), .. files]);
+        using var java = ClientProgram.Java([ClientProgram.Source("java", "SubjectNames.java"), .. files]);
         var lines = await java.FinishAsync();
 
         var expected = lines.Select(line => Encoding.UTF8.GetString(Convert.FromBase64String(line)));

@@ -1,0 +1,9 @@
+namespace Quoll.Interop.Docs;
+
+/// <summary>Uses the projects of a git submodule. This needs no packages, and runs while <see cref="PackageTests"/> builds them.</summary>
+public sealed class SubmoduleTests(NewUser user)
+{
+    [Fact]
+    public async Task The_service_of_the_docs_works_with_a_submodule_on_the_oldest_runtime() =>
+        await PackageTests.PassesItsTestAsync(await user.ServiceFromSubmoduleAsync(), 8);
+}
