@@ -15,9 +15,9 @@ internal static class SocketSettings
     {
         // The thread that waits for sockets processes the data itself, instead of waking another one. This halves the time of a round trip,
         // and uses less CPU. The work is short, because nothing in a server blocks.
-        const string inline = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
-        if (Environment.GetEnvironmentVariable(inline) is null)
-            Environment.SetEnvironmentVariable(inline, "1");
+        const string Inline = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
+        if (Environment.GetEnvironmentVariable(Inline) is null)
+            Environment.SetEnvironmentVariable(Inline, "1");
         UseThreads(1);
     }
 

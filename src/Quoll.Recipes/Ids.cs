@@ -4,11 +4,11 @@ namespace Quoll.Recipes;
 internal static class Ids
 {
     [ThreadStatic]
-    private static Random? t_source;
+    private static Random? _source;
 
     public static Guid New()
     {
-        if (t_source is not { } random)
+        if (_source is not { } random)
             return Guid.NewGuid();
         Span<byte> bytes = stackalloc byte[16];
         random.NextBytes(bytes);
@@ -20,12 +20,12 @@ internal static class Ids
     /// </summary>
     public static IDisposable From(int seed)
     {
-        t_source = new Random(seed);
+        _source = new Random(seed);
         return new End();
     }
 
     private sealed class End : IDisposable
     {
-        public void Dispose() => t_source = null;
+        public void Dispose() => _source = null;
     }
 }

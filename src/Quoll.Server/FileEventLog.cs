@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Hosting;
 using Quoll.Protocol;
-using Quoll.Server.Status;
 using Quoll.Server.Peers;
+using Quoll.Server.Status;
 using Quoll.Storage;
 
 namespace Quoll.Server;

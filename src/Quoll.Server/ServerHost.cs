@@ -7,11 +7,11 @@ using Quoll.Core.Quorum;
 using Quoll.Hosting;
 using Quoll.Server.Admin;
 using Quoll.Server.Audit;
-using Quoll.Server.Status;
 using Quoll.Server.Clients;
 using Quoll.Server.Config;
 using Quoll.Server.Peers;
 using Quoll.Server.Ports;
+using Quoll.Server.Status;
 using Quoll.Server.Tls;
 using Quoll.Storage;
 

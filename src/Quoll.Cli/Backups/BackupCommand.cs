@@ -17,7 +17,9 @@ internal static class BackupCommand
         var target = Target();
         var data = new Option<string?>("--data")
         {
-            Description = "The server's configuration file (zoo.cfg), or its data directory.", HelpName = "path", Required = true,
+            Description = "The server's configuration file (zoo.cfg), or its data directory.",
+            HelpName = "path",
+            Required = true,
         };
         var logs = ShellCommands.Value<string?>("--data-log", "Directory of the transaction logs, if it is another.", "directory");
         var stopped = new Option<bool>("--stopped") { Description = "The server is stopped: back up everything that is on disk." };
@@ -143,7 +145,9 @@ internal static class BackupCommand
 
     private static JsonObject ToJson(BackupRun run) => new()
     {
-        ["time"] = StatText.Utc(run.Time.ToUnixTimeMilliseconds()), ["zxid"] = $"{run.Last}",
-        ["bytes"] = run.Files.Sum(file => file.Bytes), ["snapshot"] = run.Snapshot is null ? null : $"{run.SnapshotZxid}",
+        ["time"] = StatText.Utc(run.Time.ToUnixTimeMilliseconds()),
+        ["zxid"] = $"{run.Last}",
+        ["bytes"] = run.Files.Sum(file => file.Bytes),
+        ["snapshot"] = run.Snapshot is null ? null : $"{run.SnapshotZxid}",
     };
 }

@@ -42,7 +42,8 @@ internal static class RestoreCommand
             var path = invocation.Get(subtree)!;
             var live = new SubtreeRestore(invocation, restored.State.Database.Tree, path, invocation.Get(into) ?? path)
             {
-                Overwrites = invocation.Get(overwrite), Deletes = invocation.Get(delete),
+                Overwrites = invocation.Get(overwrite),
+                Deletes = invocation.Get(delete),
             };
             await live.RunAsync();
         }, target, at, to, exact, subtree, into, overwrite, delete);

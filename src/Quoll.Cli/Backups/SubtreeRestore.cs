@@ -142,7 +142,8 @@ internal sealed class SubtreeRestore(Invocation invocation, DataTree tree, strin
             OwnerKind.Container => saved.AsCreated with { Mode = CreateMode.Container },
             OwnerKind.Ttl => saved.AsCreated with
             {
-                Mode = CreateMode.PersistentTtl, Ttl = TimeSpan.FromMilliseconds(tree.OwnerTypes.TtlOf(owner)),
+                Mode = CreateMode.PersistentTtl,
+                Ttl = TimeSpan.FromMilliseconds(tree.OwnerTypes.TtlOf(owner)),
             },
             _ => saved.AsCreated,
         };

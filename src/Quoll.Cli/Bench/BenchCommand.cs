@@ -90,7 +90,10 @@ internal static class BenchCommand
     {
         var json = new JsonObject
         {
-            ["operation"] = name, ["sessions"] = plan.Sessions, ["size"] = plan.Size, ["znodes"] = plan.Znodes,
+            ["operation"] = name,
+            ["sessions"] = plan.Sessions,
+            ["size"] = plan.Size,
+            ["znodes"] = plan.Znodes,
         };
         if (name == "mixed")
             json["writes"] = plan.Writes;
@@ -98,8 +101,10 @@ internal static class BenchCommand
         {
             json["throughput"] = new JsonObject
             {
-                ["outstanding"] = plan.Outstanding, ["perSecond"] = Math.Round(throughput.PerSecond, 1),
-                ["answered"] = throughput.Answered, ["failed"] = throughput.Failed,
+                ["outstanding"] = plan.Outstanding,
+                ["perSecond"] = Math.Round(throughput.PerSecond, 1),
+                ["answered"] = throughput.Answered,
+                ["failed"] = throughput.Failed,
             };
         }
 
@@ -110,8 +115,11 @@ internal static class BenchCommand
         microseconds["max"] = histogram.Max.TotalMicroseconds;
         json["latency"] = new JsonObject
         {
-            ["rate"] = Math.Round(latency.Rate, 1), ["perSecond"] = Math.Round(latency.PerSecond, 1),
-            ["answered"] = histogram.Count, ["failed"] = latency.Failed, ["microseconds"] = microseconds,
+            ["rate"] = Math.Round(latency.Rate, 1),
+            ["perSecond"] = Math.Round(latency.PerSecond, 1),
+            ["answered"] = histogram.Count,
+            ["failed"] = latency.Failed,
+            ["microseconds"] = microseconds,
         };
         return json;
     }

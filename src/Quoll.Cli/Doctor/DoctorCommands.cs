@@ -78,6 +78,8 @@ internal static class DoctorCommands
 
     private static JsonObject ToJson(Finding finding) => new()
     {
-        ["weight"] = finding.Weight.ToString().ToLowerInvariant(), ["what"] = finding.What, ["advice"] = finding.Advice,
+        ["weight"] = finding.Weight.ToString().ToLowerInvariant(),
+        ["what"] = finding.What,
+        ["advice"] = finding.Advice,
     };
 }

@@ -21,7 +21,8 @@ internal static class EnsembleHeadline
         var serving = asked.Where(server => server.Serves).Select(server => server.Server);
         var options = invocation.Shell.Settings.Client(invocation.Parsed) with
         {
-            ConnectionString = string.Join(',', serving), RequestTimeout = Patience,
+            ConnectionString = string.Join(',', serving),
+            RequestTimeout = Patience,
         };
         try
         {

@@ -52,4 +52,5 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
         var answers = await guide.States.AskAsync(list.Members.Values.ToArray());
         var left = pairs.Where(pair => !IsDone(list, pair)).ToArray();
         return left.Length > 0 ? left.MinBy(pair => answers.GetValueOrDefault(pair.Old)?.Mode == "leader") : null;
-    }}
+    }
+}

@@ -148,7 +148,8 @@ internal static class ArchiveCommands
             () => what.Length > 0 ? $"{sign} {path}: {what}" : $"{sign} {path}",
             () => new JsonObject
             {
-                ["path"] = path, ["difference"] = sign switch { '-' => "left only", '+' => "right only", _ => what },
+                ["path"] = path,
+                ["difference"] = sign switch { '-' => "left only", '+' => "right only", _ => what },
             });
     }
 

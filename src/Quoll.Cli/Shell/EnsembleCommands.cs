@@ -8,7 +8,7 @@ namespace Quoll.Cli.Shell;
 /// <summary>Commands for the servers of an ensemble.</summary>
 internal static class EnsembleCommands
 {
-    public static IEnumerable<Command> All(ShellContext shell) => 
+    public static IEnumerable<Command> All(ShellContext shell) =>
         [Config(shell), ReconfigCommand.Create(shell), ReplaceCommand.Create(shell)];
 
     private static Command Config(ShellContext shell)

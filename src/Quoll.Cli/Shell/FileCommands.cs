@@ -114,7 +114,10 @@ internal static class FileCommands
 
     private static JsonObject ToJson(TxnText txn) => new()
     {
-        ["zxid"] = txn.Zxid, ["time"] = StatText.Utc(txn.Time), ["session"] = $"0x{txn.Session:x}", ["what"] = txn.What,
+        ["zxid"] = txn.Zxid,
+        ["time"] = StatText.Utc(txn.Time),
+        ["session"] = $"0x{txn.Session:x}",
+        ["what"] = txn.What,
     };
 
     private static JsonObject ToJson(string path, byte[] data, StatPersisted stat) => new()

@@ -39,7 +39,9 @@ internal static class JsonAnswer
 
     public static JsonArray Acl(IEnumerable<AclEntry> entries) => Array(entries, entry => new JsonObject
     {
-        ["scheme"] = entry.Scheme, ["id"] = entry.Id, ["permissions"] = AclText.Write(entry.Permissions),
+        ["scheme"] = entry.Scheme,
+        ["id"] = entry.Id,
+        ["permissions"] = AclText.Write(entry.Permissions),
     });
 
     /// <summary>A stat as a member.</summary>

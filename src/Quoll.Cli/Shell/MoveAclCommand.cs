@@ -56,9 +56,9 @@ internal static class MoveAclCommand
         /// <summary>Shows what would change.</summary>
         public async Task ListAsync(string root)
         {
-            const SubtreeParts parts = SubtreeParts.Acl | SubtreeParts.Refused;
+            const SubtreeParts Parts = SubtreeParts.Acl | SubtreeParts.Refused;
             var read = 0;
-            await foreach (var visited in Subtree.WalkAsync(client, root, parts, invocation.Stop))
+            await foreach (var visited in Subtree.WalkAsync(client, root, Parts, invocation.Stop))
             {
                 invocation.Console.Progress(++read, "ACLs read");
                 if (Subtree.IsOfServer(visited.Path))

@@ -55,7 +55,9 @@ internal static class StatusCommands
 
     public static JsonObject ToJson(ShellConnection client) => new()
     {
-        ["server"] = client.Server, ["client"] = client.Address, ["fields"] = JsonAnswer.Fields(client.Fields),
+        ["server"] = client.Server,
+        ["client"] = client.Address,
+        ["fields"] = JsonAnswer.Fields(client.Fields),
     };
 
     /// <summary>The servers of <c>--server</c>, as host:port.</summary>

@@ -36,11 +36,11 @@ internal static class ZnodeBytes
     /// <summary>A hex dump with sixteen bytes in a line, in zkCli's frame.</summary>
     public static string Dump(byte[] data)
     {
-        const string frame = "+--------+-------------------------------------------------+----------------+";
+        const string Frame = "+--------+-------------------------------------------------+----------------+";
         var text = new StringBuilder();
         text.Append("         +-------------------------------------------------+\n");
         text.Append("         |  0  1  2  3  4  5  6  7  8  9  a  b  c  d  e  f |\n");
-        text.Append(frame);
+        text.Append(Frame);
         for (var at = 0; at < data.Length; at += 16)
         {
             var row = data.AsSpan(at, Math.Min(16, data.Length - at));
@@ -53,6 +53,6 @@ internal static class ZnodeBytes
             text.Append(' ', 16 - row.Length).Append('|');
         }
 
-        return text.Append('\n').Append(frame).ToString();
+        return text.Append('\n').Append(Frame).ToString();
     }
 }

@@ -15,16 +15,16 @@ internal static class PoolWatch
     private static readonly Lock Gate = new();
     private static readonly HashSet<SessionHost> Hosts = [];
     private static readonly Given Sample = new();
-    private static bool s_isRunning;
+    private static bool _isRunning;
 
     public static void Add(SessionHost host)
     {
         lock (Gate)
         {
             Hosts.Add(host);
-            if (s_isRunning)
+            if (_isRunning)
                 return;
-            s_isRunning = true;
+            _isRunning = true;
         }
 
         new Thread(Run) { IsBackground = true, Name = "Quoll.Client sessions" }.UnsafeStart();
@@ -73,8 +73,8 @@ internal static class PoolWatch
     {
         lock (Gate)
         {
-            s_isRunning = Hosts.Count > 0;
-            return s_isRunning ? [.. Hosts] : null;
+            _isRunning = Hosts.Count > 0;
+            return _isRunning ? [.. Hosts] : null;
         }
     }
 

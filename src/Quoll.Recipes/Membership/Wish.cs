@@ -9,10 +9,10 @@ namespace Quoll.Recipes.Membership;
 /// <param name="Pulse">Wakes the registration's loop.</param>
 internal sealed record Wish(byte[] Data, Pulse Pulse)
 {
-    private static long s_count;
+    private static long _count;
 
     /// <summary>Grows with each wish: the later one has the larger number.</summary>
-    public long Number { get; } = Interlocked.Increment(ref s_count);
+    public long Number { get; } = Interlocked.Increment(ref _count);
 }
 
 /// <summary>

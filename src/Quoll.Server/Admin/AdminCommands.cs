@@ -140,9 +140,9 @@ internal sealed class AdminCommands(
 
     private Func<Utf8JsonWriter, string?> SetTraceMask(string? text)
     {
-        const string fault = "setTraceMask requires long traceMask argument";
+        const string Fault = "setTraceMask requires long traceMask argument";
         if (!long.TryParse(text, CultureInfo.InvariantCulture, out var mask))
-            return _ => text is null ? fault : $"{fault}, got {text}";
+            return _ => text is null ? Fault : $"{Fault}, got {text}";
         counters.TraceMask = mask;
         return TraceMask;
     }

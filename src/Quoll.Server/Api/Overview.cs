@@ -98,7 +98,8 @@ internal sealed class Overview(
         var role = status.Mode is "looking" or "read-only" ? "none" : status.Mode;
         var server = new ServerAnswer(OwnName, config.Quorum.Ensemble is null ? null : config.Quorum.ServerId, true, role, "")
         {
-            Version = ServerCounters.FullVersion.Split(',')[0], Zxid = $"{status.LastProcessed}",
+            Version = ServerCounters.FullVersion.Split(',')[0],
+            Zxid = $"{status.LastProcessed}",
         };
         return (WithNumbers(server, numbers), numbers);
     }

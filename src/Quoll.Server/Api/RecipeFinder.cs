@@ -109,11 +109,11 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
     // The beginning of the data, if it is a line of text.
     private static string? Says(byte[] data)
     {
-        const int most = 60;
+        const int Most = 60;
         var text = Encoding.UTF8.GetString(data);
         if (text.Length == 0 || text.Any(letter => char.IsControl(letter) || letter == '\uFFFD'))
             return null;
-        return text.Length > most ? text[..most] + "…" : text;
+        return text.Length > Most ? text[..Most] + "…" : text;
     }
 
     private sealed record Ephemeral(RecipeKind Kind, string Parent, string Name, long Since, byte[] Data)

@@ -40,7 +40,9 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
         {
             run = run with
             {
-                SnapshotZxid = previous!.SnapshotZxid, SnapshotBytes = previous.SnapshotBytes, LogBytes = previous.LogBytes,
+                SnapshotZxid = previous!.SnapshotZxid,
+                SnapshotBytes = previous.SnapshotBytes,
+                LogBytes = previous.LogBytes,
                 After = previous.Last,
             };
         }

@@ -7,8 +7,8 @@ using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Quoll.Core;
-using Quoll.Server.Status;
 using Quoll.Server.Config;
+using Quoll.Server.Status;
 using Quoll.Server.Tls;
 
 namespace Quoll.Server.Clients;

@@ -11,7 +11,10 @@ internal static class TlsKeys
 
     private static readonly Dictionary<string, SslProtocols> Known = new(StringComparer.OrdinalIgnoreCase)
     {
-        ["TLSv1.3"] = SslProtocols.Tls13, ["TLSv1.2"] = SslProtocols.Tls12, ["TLSv1.1"] = SslProtocols.None, ["TLSv1"] = SslProtocols.None,
+        ["TLSv1.3"] = SslProtocols.Tls13,
+        ["TLSv1.2"] = SslProtocols.Tls12,
+        ["TLSv1.1"] = SslProtocols.None,
+        ["TLSv1"] = SslProtocols.None,
     };
 
     public static IReadOnlyList<ConfigKey> All { get; } =

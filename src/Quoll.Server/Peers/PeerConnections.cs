@@ -97,15 +97,15 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
             return null;
         if (secure.WasAccepted && !security.Options.ChecksCallers)
             return null;
-        const string hint = "(ssl.quorum.hostnameVerification=false turns this check off)";
+        const string Hint = "(ssl.quorum.hostnameVerification=false turns this check off)";
         string[] wanted = [.. Members.HostsOf(server)];
         if (wanted.Length == 0)
-            return $"it says it is server {server}, which is not in the list of servers {hint}";
+            return $"it says it is server {server}, which is not in the list of servers {Hint}";
         if (secure.Certificate is not { } certificate)
-            return $"it says it is server {server}, but has shown no certificate {hint}";
+            return $"it says it is server {server}, but has shown no certificate {Hint}";
         return wanted.Any(host => CertificateFacts.Names(certificate, host))
             ? null
-            : $"server {server} is {string.Join(" or ", wanted)}, but its certificate names {CertificateFacts.NamesOf(certificate)} {hint}";
+            : $"server {server} is {string.Join(" or ", wanted)}, but its certificate names {CertificateFacts.NamesOf(certificate)} {Hint}";
     }
 
     public void Dispose() => _dialer.Dispose();

@@ -19,7 +19,9 @@ public sealed class OpenTelemetryTests
         collector.Start();
         var environment = new Dictionary<string, string>
         {
-            ["OTEL_EXPORTER_OTLP_ENDPOINT"] = address, ["OTEL_SERVICE_NAME"] = "coordination", ["OTEL_METRIC_EXPORT_INTERVAL"] = "100",
+            ["OTEL_EXPORTER_OTLP_ENDPOINT"] = address,
+            ["OTEL_SERVICE_NAME"] = "coordination",
+            ["OTEL_METRIC_EXPORT_INTERVAL"] = "100",
         };
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, environment);
 

@@ -36,7 +36,7 @@ public sealed class DifferentialTests
     [Fact]
     public async Task A_single_wrong_bit_is_reported_with_the_seed_and_the_shortest_sequence_that_shows_it()
     {
-        const int sync = 9;
+        const int Sync = 9;
         await using var right = await ServerProcess.StartAsync(Servers.ServerKind.Quoll, Settings);
         await using var wrong = await ServerProcess.StartAsync(Servers.ServerKind.Quoll, Settings);
         var options = new DifferentialOptions(EndPointOf(right), EndPointOf(wrong))
@@ -45,7 +45,7 @@ public sealed class DifferentialTests
             RightIs = ServerKind.Quoll,
             Seed = 404,
             Sequences = 50,
-            CorruptRepliesTo = sync,
+            CorruptRepliesTo = Sync,
         };
 
         var report = await DifferentialRun.RunAsync(options, TestContext.Current.CancellationToken);

@@ -138,11 +138,11 @@ internal sealed class WireClient : IDisposable
     /// </summary>
     public bool TryVanish()
     {
-        const int tcp = 6;
-        const int repair = 19;
+        const int Tcp = 6;
+        const int Repair = 19;
         try
         {
-            _socket.SetRawSocketOption(tcp, repair, [1, 0, 0, 0]);
+            _socket.SetRawSocketOption(Tcp, Repair, [1, 0, 0, 0]);
         }
         catch (SocketException)
         {

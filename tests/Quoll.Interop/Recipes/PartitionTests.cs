@@ -188,31 +188,31 @@ public sealed class PartitionTests(RecipeServers servers)
     [EachServer]
     public async Task The_cost_of_a_join_grows_with_the_members_and_not_with_the_partitions(ServerKind kind)
     {
-        const int partitions = 4096;
-        const int members = 20;
+        const int Partitions = 4096;
+        const int Members = 20;
         var root = await servers.CreateRootAsync(kind);
         var addresses = await servers.AddressesAsync(kind) + root;
         await using var watching = await servers.ConnectAsync(kind, root);
-        var group = new PartitionGroup(watching, "/work", partitions);
+        var group = new PartitionGroup(watching, "/work", Partitions);
         var workers = new Workers();
         var wire = new FaultyWire();
         var clients = new List<ZooKeeperClient>();
-        for (var i = 0; i <= members; i++)
+        for (var i = 0; i <= Members; i++)
         {
-            if (i == members)
+            if (i == Members)
             {
-                await SharedAsync(group, Shares(partitions, members));
+                await SharedAsync(group, Shares(Partitions, Members));
                 wire.Sent.Clear();
             }
 
             clients.Add(await ZooKeeperClient.ConnectAsync(wire.For(addresses)));
-            _ = workers.WorkAsync(await new PartitionGroup(clients[i], "/work", partitions).JoinAsync($"worker {i}"));
+            _ = workers.WorkAsync(await new PartitionGroup(clients[i], "/work", Partitions).JoinAsync($"worker {i}"));
         }
 
-        await SharedAsync(group, Shares(partitions, members + 1));
+        await SharedAsync(group, Shares(Partitions, Members + 1));
         var requests = wire.Sent.Where(sent => sent.Key != OpCode.Ping).Sum(sent => sent.Value);
         TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", wire.Sent));
-        Assert.InRange(requests, members, 15 * members);
+        Assert.InRange(requests, Members, 15 * Members);
         foreach (var client in clients)
             await client.DisposeAsync();
         Assert.Empty(workers.Wrongs);

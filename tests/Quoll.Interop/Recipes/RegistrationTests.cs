@@ -65,10 +65,10 @@ public sealed class RegistrationTests(RecipeServers servers)
         var updated = registration.UpdateAsync(Bytes("new")).AsTask();
         Assert.False(updated.IsCompleted);
         await using (await ZooKeeperClient.ConnectAsync(client.Options with
-                     {
-                         Connect = null,
-                         ResumeSession = (client.Session!.Id, client.Session.Password),
-                     }))
+        {
+            Connect = null,
+            ResumeSession = (client.Session!.Id, client.Session.Password),
+        }))
         {
         }
 

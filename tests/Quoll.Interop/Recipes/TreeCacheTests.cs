@@ -240,10 +240,10 @@ public sealed class TreeCacheTests(RecipeServers servers)
     [Trait("server", nameof(ServerKind.Quoll))]
     public async Task A_hundred_thousand_children_are_listed_and_cached_CURATOR_690()
     {
-        const int count = 100_000;
+        const int Count = 100_000;
         await using var client = await servers.ConnectAsync(ServerKind.Quoll, await servers.CreateRootAsync(ServerKind.Quoll));
         await client.CreateAsync("/a");
-        await Parallel.ForAsync(0, count / 1000, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (block, _) =>
+        await Parallel.ForAsync(0, Count / 1000, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (block, _) =>
         {
             var thousand = new Transaction();
             for (var i = block * 1000; i < (block + 1) * 1000; i++)
@@ -255,8 +255,8 @@ public sealed class TreeCacheTests(RecipeServers servers)
         await using var cache = new TreeCache(client, "/a");
         await cache.Ready.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
 
-        TestContext.Current.TestOutputHelper?.WriteLine($"{count} were read in {Stopwatch.GetElapsedTime(started)}");
-        Assert.Equal(count + 1, cache.Snapshot.Count);
+        TestContext.Current.TestOutputHelper?.WriteLine($"{Count} were read in {Stopwatch.GetElapsedTime(started)}");
+        Assert.Equal(Count + 1, cache.Snapshot.Count);
         await client.SetAsync("/a/099999", Bytes("last"));
         await UntilAsync("the last is changed", () => cache.Snapshot.Find("/a/099999")!.Data.Length > 0);
     }

@@ -74,8 +74,8 @@ public sealed class TlsEnsembleTests : IDisposable
             ensemble.Configure(third, "sslQuorum=true", $"ssl.quorum.keyStore.location={client}");
             third.Begin();
 
-            const string why = "server 3 is 127.0.0.1, but its certificate names client.example";
-            await Task.WhenAny(ensemble.Servers[0].UntilSaidAsync(why), ensemble.Servers[1].UntilSaidAsync(why));
+            const string Why = "server 3 is 127.0.0.1, but its certificate names client.example";
+            await Task.WhenAny(ensemble.Servers[0].UntilSaidAsync(Why), ensemble.Servers[1].UntilSaidAsync(Why));
             await ensemble.AgreeAsync([ensemble.Servers[0], ensemble.Servers[1]]);
             Assert.DoesNotContain("Mode:", await third.AskAsync("srvr"), StringComparison.Ordinal);
         });

@@ -96,19 +96,19 @@ public sealed class MoveAclTests(RecipeServers servers)
     [EachServer]
     public async Task Changes_of_other_clients_are_kept_and_deleted_znodes_are_no_fault(ServerKind kind)
     {
-        const int count = 2000;
+        const int Count = 2000;
         var root = await servers.CreateRootAsync(kind);
         var shell = new QuollShell(await servers.AddressesAsync(kind) + root);
         await using var client = await servers.ConnectAsync(kind, root);
         var stop = TestContext.Current.CancellationToken;
-        await Task.WhenAll(Enumerable.Range(0, count).Select(i => client.CreateAsync($"/{i:d4}", cancellationToken: stop).AsTask()));
+        await Task.WhenAll(Enumerable.Range(0, Count).Select(i => client.CreateAsync($"/{i:d4}", cancellationToken: stop).AsTask()));
 
         using var moving = shell.Start("moveacl", "--apply", "--yes", "/", "world:anyone", "ip:127.0.0.1");
         while ((await client.GetAclAsync("/0000", stop)).Stat.Aversion == 0)
             Assert.False(stop.IsCancellationRequested);
 
         // The command changes the znodes in the order of their names. This client meets it from the other end.
-        for (var i = count - 1; i >= count - 300; i--)
+        for (var i = Count - 1; i >= Count - 300; i--)
         {
             if (i % 10 == 0)
                 await client.DeleteAsync($"/{i:d4}", cancellationToken: stop);
@@ -120,7 +120,7 @@ public sealed class MoveAclTests(RecipeServers servers)
         foreach (var name in (await client.GetChildrenAsync("/", stop)).Names)
         {
             var ids = (await client.GetAclAsync($"/{name}", stop)).Entries.Select(entry => entry.Id).Order(StringComparer.Ordinal);
-            Assert.Equal(string.CompareOrdinal(name, $"{count - 300}") < 0 ? ["127.0.0.1"] : ["10.0.0.1", "127.0.0.1"], ids);
+            Assert.Equal(string.CompareOrdinal(name, $"{Count - 300}") < 0 ? ["127.0.0.1"] : ["10.0.0.1", "127.0.0.1"], ids);
         }
     }
 

@@ -46,8 +46,8 @@ internal sealed class QuollShell(string address)
     /// <summary>Gets a znode's data with the standard output redirected to a file.</summary>
     public async Task GetToFileAsync(string path, string file)
     {
-        const string script = "exec \"$0\" get \"$1\" --server \"$2\" > \"$3\"";
-        using var program = ClientProgram.Start("/bin/sh", "-c", script, ServerCommand.QuollProgram, path, address, file);
+        const string Script = "exec \"$0\" get \"$1\" --server \"$2\" > \"$3\"";
+        using var program = ClientProgram.Start("/bin/sh", "-c", Script, ServerCommand.QuollProgram, path, address, file);
         await program.FinishAsync();
     }
 

@@ -73,8 +73,8 @@ public sealed class ScriptTests(RecipeServers servers)
         var shell = await OpenAsync(kind);
         foreach (var ends in (Action<Clients.ClientProgram>[])[program => program.Interrupt(), program => program.Terminate()])
         {
-            const string program = "sleep 1000 & trap \"echo told; kill $!; exit 3\" TERM; echo held; wait";
-            using var holder = shell.Start("lock", "/l", "--", "sh", "-c", program);
+            const string Program = "sleep 1000 & trap \"echo told; kill $!; exit 3\" TERM; echo held; wait";
+            using var holder = shell.Start("lock", "/l", "--", "sh", "-c", Program);
             await holder.ExpectAsync("held");
             ends(holder);
             await holder.ExpectAsync("told");

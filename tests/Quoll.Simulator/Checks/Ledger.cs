@@ -1,5 +1,5 @@
-using Quoll.Core.Quorum;
 using Quoll.Core.Election;
+using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;

@@ -181,7 +181,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
         (_session, _password, _open) = (session, password, true);
         Heard.Add(new Heard.Connected(_asked == 0, session, _lastZxid));
         if (!Watches.IsEmpty)
-            Send(new Operation(OpCode.SetWatches, "") );
+            Send(new Operation(OpCode.SetWatches, ""));
         if (_asked == 0 && !OnlyReads)
             Send(new Operation(OpCode.Create, Workload.Directory) { Value = "" });
     }

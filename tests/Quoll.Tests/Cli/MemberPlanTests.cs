@@ -38,8 +38,8 @@ public sealed class MemberPlanTests
     [Fact]
     public void With_groups_a_quorum_is_a_majority_of_weight_in_a_majority_of_groups()
     {
-        const string groups = "\ngroup.1=1:2\ngroup.2=3\ngroup.3=4\nweight.1=1\nweight.2=0\nweight.3=1\nweight.4=1";
-        var list = EnsembleConfig.Parse(Lines("1 2 3 4") + groups)!;
+        const string Groups = "\ngroup.1=1:2\ngroup.2=3\ngroup.3=4\nweight.1=1\nweight.2=0\nweight.3=1\nweight.4=1";
+        var list = EnsembleConfig.Parse(Lines("1 2 3 4") + Groups)!;
 
         Assert.Null(new MemberPlan(list, list, new HashSet<long> { 2, 4 }).Obstacle);
         Assert.NotNull(new MemberPlan(list, list, new HashSet<long> { 1, 4 }).Obstacle);

@@ -59,12 +59,12 @@ public sealed class TopViewTests
     [Fact]
     public void The_list_of_a_servers_clients_is_parsed()
     {
-        const string told = """
+        const string Told = """
              /127.0.0.1:51248[0](queued=0,recved=1,sent=0)
              /[0:0:0:0:0:0:0:1]:51262[1](queued=2,recved=20,sid=0x1000a2b3c4d0001,lop=GETD,est=1700000000000,to=10000,maxlat=2)
 
             """;
-        var clients = ShellConnection.Parse("zk:2181", told).ToList();
+        var clients = ShellConnection.Parse("zk:2181", Told).ToList();
         Assert.Equal(["127.0.0.1:51248", "[0:0:0:0:0:0:0:1]:51262"], clients.Select(client => client.Address));
         Assert.Equal(["", "0x1000a2b3c4d0001"], clients.Select(client => client.Session));
         Assert.Equal((20, 2, "GETD"), (clients[1].Received, clients[1].Queued, clients[1].Field("lop")));

@@ -35,15 +35,15 @@ public sealed class QuantilesTests
     [Fact]
     public void Values_are_forgotten_after_ten_minutes()
     {
-        const int minute = 60_000;
+        const int Minute = 60_000;
         var quantiles = new Quantiles();
-        Assert.Empty(quantiles.At(Shares, new Instant(10 * minute)));
+        Assert.Empty(quantiles.At(Shares, new Instant(10 * Minute)));
         quantiles.Add(7);
 
-        Assert.Equal([7, 7, 7, 7], quantiles.At(Shares, new Instant(16 * minute)));
+        Assert.Equal([7, 7, 7, 7], quantiles.At(Shares, new Instant(16 * Minute)));
         quantiles.Add(9);
-        Assert.Equal([7, 9, 9, 9], quantiles.At(Shares, new Instant(17 * minute)));
-        Assert.Equal([9, 9, 9, 9], quantiles.At(Shares, new Instant(22 * minute)));
-        Assert.Empty(quantiles.At(Shares, new Instant(28 * minute)));
+        Assert.Equal([7, 9, 9, 9], quantiles.At(Shares, new Instant(17 * Minute)));
+        Assert.Equal([9, 9, 9, 9], quantiles.At(Shares, new Instant(22 * Minute)));
+        Assert.Empty(quantiles.At(Shares, new Instant(28 * Minute)));
     }
 }

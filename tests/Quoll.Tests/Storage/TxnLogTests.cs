@@ -22,12 +22,12 @@ public class TxnLogTests
             log.Sync();
         }
 
-        const string expected =
+        const string Expected =
             "5A4B4C47" + "00000002" + "0000000000000000"
             + "0000000011E60398" + "00000009" + "57696B697065646961" + "42"
             + "0000000000620062" + "00000001" + "61" + "42";
         Assert.Equal(["log.1000000ab"], _disk.List(Directory));
-        Assert.Equal(expected, Convert.ToHexString(_disk.Get($"{Directory}/log.1000000ab")));
+        Assert.Equal(Expected, Convert.ToHexString(_disk.Get($"{Directory}/log.1000000ab")));
     }
 
     [Fact]

@@ -22,14 +22,14 @@ public sealed class DigestTests
     [Fact]
     public void The_digests_after_changes_are_the_same_as_Apaches()
     {
-        const long first = 0x1_0000_0001;
-        const long session = 0x01000014f8940000;
+        const long First = 0x1_0000_0001;
+        const long Session = 0x01000014f8940000;
         var state = new RecoveredState(new PeerOptions());
-        state.Replay(Txn(session, first, 0x1a202347b27, -10, new Bytes().Int(10_000)));
-        state.Replay(Txn(session, first + 1, 0x1a202347b36, 1, Create("/a", "hello", ephemeral: false)));
+        state.Replay(Txn(Session, First, 0x1a202347b27, -10, new Bytes().Int(10_000)));
+        state.Replay(Txn(Session, First + 1, 0x1a202347b36, 1, Create("/a", "hello", ephemeral: false)));
         Assert.Equal(0x18f369a52ul, state.Digest);
 
-        state.Replay(Txn(session, first + 2, 0x1a202347b3f, 1, Create("/a/e", "x", ephemeral: true)));
+        state.Replay(Txn(Session, First + 2, 0x1a202347b3f, 1, Create("/a/e", "x", ephemeral: true)));
         Assert.Equal(0x1b519cf28ul, state.Digest);
     }
 

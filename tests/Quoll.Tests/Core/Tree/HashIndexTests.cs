@@ -43,24 +43,24 @@ public sealed class HashIndexTests
     [InlineData(ulong.MaxValue)]
     public void Similar_names_are_spread_evenly(ulong seed)
     {
-        const int names = 65_536;
+        const int Names = 65_536;
         var used = new HashSet<uint>();
-        for (var i = 0; i < names; i++)
-            used.Add(HashIndex.Hash(seed, 1, System.Text.Encoding.ASCII.GetBytes($"node-{i:D10}")) & (names - 1));
+        for (var i = 0; i < Names; i++)
+            used.Add(HashIndex.Hash(seed, 1, System.Text.Encoding.ASCII.GetBytes($"node-{i:D10}")) & (Names - 1));
 
         // With as many places as names, a random spread uses 63 % of the places.
-        Assert.InRange(used.Count, names * 60 / 100, names * 66 / 100);
+        Assert.InRange(used.Count, Names * 60 / 100, Names * 66 / 100);
     }
 
     [Fact]
     public void Numbers_are_spread_evenly_too()
     {
-        const int names = 65_536;
+        const int Names = 65_536;
         var used = new HashSet<uint>();
-        for (var i = 0; i < names; i++)
-            used.Add(HashIndex.Hash(42 ^ (ulong)(i % 256), i / 256, default) & (names - 1));
+        for (var i = 0; i < Names; i++)
+            used.Add(HashIndex.Hash(42 ^ (ulong)(i % 256), i / 256, default) & (Names - 1));
 
-        Assert.InRange(used.Count, names * 60 / 100, names * 66 / 100);
+        Assert.InRange(used.Count, Names * 60 / 100, Names * 66 / 100);
     }
 
     [Fact]

@@ -59,7 +59,10 @@ public sealed class CommitRuleTests
         {
             set.Add(new LearnerHandler(new Link(null))
             {
-                Server = observer, IsObserver = true, State = HandlerState.Active, Acked = Z.Of(1, 9),
+                Server = observer,
+                IsObserver = true,
+                State = HandlerState.Active,
+                Acked = Z.Of(1, 9),
             });
         }
 

@@ -1,5 +1,5 @@
-using Quoll.Core.Election;
 using Quoll.Core;
+using Quoll.Core.Election;
 using Quoll.Core.Zab;
 using Quoll.Protocol.Records;
 
@@ -213,7 +213,9 @@ public sealed class LeaderTests
         var ensemble = new Ensemble(
             1, SteppedServer.Members(SteppedServer.Config(1)), new Epochs(0, 0, lane), new History(last), new PeerLane(), lane, [])
         {
-            TickTime = 1, InitTime = 1, SyncTime = 1,
+            TickTime = 1,
+            InitTime = 1,
+            SyncTime = 1,
         };
         var leader = new Leader(ensemble, null!, null, new Instant(0));
         ensemble.Epochs.OnSaved();

@@ -240,9 +240,9 @@ public sealed class OtherConfigTests
     public void A_server_does_not_discard_its_history_for_a_leader_of_another_ensemble(PacketType takes)
     {
         using var server = Server();
-        const string strange = "server.1=search1:1:2:participant\nserver.2=search2:1:2:participant\nserver.3=search3:3:4:participant";
+        const string Strange = "server.1=search1:1:2:participant\nserver.2=search2:1:2:participant\nserver.3=search3:3:4:participant";
         foreach (var (from, state) in ((long, ServerState)[])[(3, ServerState.Following), (2, ServerState.Leading)])
-            server.Do(peer => peer.OnNotification(from, Notifications.Of(state, 2, Z.Of(2, 1), 7, 3, Encoding.UTF8.GetBytes(strange))));
+            server.Do(peer => peer.OnNotification(from, Notifications.Of(state, 2, Z.Of(2, 1), 7, 3, Encoding.UTF8.GetBytes(Strange))));
         var leader = new ScriptedLeader(server, 3);
         leader.Greet();
 

@@ -170,9 +170,9 @@ public sealed class ReconfigTests : IDisposable
 
         learner.Request(0x200000000000001, 1, OpCode.Reconfig, Ask.Reconfig(joining: Line(4, "observer")).Body);
 
-        const int header = 32;
+        const int Header = 32;
         var txn = learner.Wire.Take(PacketType.Proposal, Z.Of(2, 2)).Data!;
-        Assert.Equal((int)ErrorCode.NoAuth, BinaryPrimitives.ReadInt32BigEndian(txn.AsSpan(header)));
+        Assert.Equal((int)ErrorCode.NoAuth, BinaryPrimitives.ReadInt32BigEndian(txn.AsSpan(Header)));
     }
 
     [Fact]

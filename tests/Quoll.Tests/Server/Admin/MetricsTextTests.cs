@@ -8,7 +8,7 @@ public sealed class MetricsTextTests
     [Fact]
     public void Only_the_names_of_counters_end_in_total_on_request_and_only_once()
     {
-        const string bare = """
+        const string Bare = """
             # TYPE znode_count gauge
             znode_count 5
             # TYPE looking_count counter
@@ -36,6 +36,6 @@ public sealed class MetricsTextTests
             # TYPE fsynctime summary
             fsynctime_count 3
 
-            """, MetricsText.WithTotals(bare));
+            """, MetricsText.WithTotals(Bare));
     }
 }

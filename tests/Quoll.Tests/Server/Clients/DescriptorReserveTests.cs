@@ -1,8 +1,8 @@
-using Quoll.Server.Ports;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quoll.Server.Ports;
 
 namespace Quoll.Tests.Server.Clients;
 

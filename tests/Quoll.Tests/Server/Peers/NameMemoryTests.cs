@@ -1,6 +1,6 @@
-using Quoll.Server.Ports;
 using System.Net;
 using System.Net.Sockets;
+using Quoll.Server.Ports;
 
 namespace Quoll.Tests.Server.Peers;
 

@@ -1,10 +1,10 @@
-using Quoll.Server.Ports;
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Server.Peers;
+using Quoll.Server.Ports;
 using Quoll.Tests.Server.Clients;
 
 namespace Quoll.Tests.Server.Peers;
