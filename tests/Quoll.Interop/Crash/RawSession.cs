@@ -35,7 +35,7 @@ internal sealed class RawSession : IDisposable
     private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
     private readonly Lock _gate = new();
     private readonly Queue<(TaskCompletionSource<Reply> Reply, Action<Reply>? Note)> _pending = [];
-    private bool _isBroken;
+    private Exception? _brokenBy;
     private long _heard;
     private int _xid;
 
@@ -212,8 +212,8 @@ internal sealed class RawSession : IDisposable
         var reply = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            if (_isBroken)
-                throw new IOException("the connection is broken");
+            if (_brokenBy is not null)
+                throw new IOException("the connection is broken", _brokenBy);
 
             if (_pending.Count == 0)
                 _heard = Stopwatch.GetTimestamp();
@@ -285,7 +285,7 @@ internal sealed class RawSession : IDisposable
         {
             lock (_gate)
             {
-                if (_isBroken)
+                if (_brokenBy is not null)
                     return;
                 var waited = _pending.Count > 0 ? Stopwatch.GetElapsedTime(_heard) : TimeSpan.Zero;
                 if (waited > within)
@@ -300,7 +300,7 @@ internal sealed class RawSession : IDisposable
     {
         lock (_gate)
         {
-            _isBroken = true;
+            _brokenBy = reason;
             while (_pending.TryDequeue(out var waiting))
                 waiting.Reply.SetException(reason);
         }

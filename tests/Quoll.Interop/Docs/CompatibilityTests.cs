@@ -6,13 +6,11 @@ namespace Quoll.Interop.Docs;
 /// <summary>Compares the libraries with those of the last release, by Microsoft's ApiCompat.</summary>
 public sealed class CompatibilityTests
 {
-    private static readonly string Root = NewUser.FindRoot();
-
     [Fact]
     public async Task The_libraries_are_compatible_with_sources_and_binaries_written_for_the_release()
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
-        var released = Directory.GetFiles(Path.Combine(Root, "tests/released"), "*.dll");
+        var released = Directory.GetFiles(Path.Combine(NewUser.Root, "tests/released"), "*.dll");
         string[] current =
             [.. released.Select(Path.GetFileNameWithoutExtension).Select(name => $"artifacts/bin/{name}/{configuration}/{name}.dll")];
         using var restore = DotNet("tool", "restore");
@@ -32,5 +30,5 @@ public sealed class CompatibilityTests
         "apicompat", "--left", string.Join(',', before), "--right", string.Join(',', after), "--enable-rule-cannot-change-parameter-name");
 
     private static ClientProgram DotNet(params string[] arguments) =>
-        ClientProgram.StartBuild(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = Root });
+        ClientProgram.StartBuild(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = NewUser.Root });
 }

@@ -24,7 +24,8 @@ public sealed class NewUser : IDisposable
         _trimmed = new(PublishAsync);
     }
 
-    private static string Root => FindRoot();
+    /// <summary>The repository's directory.</summary>
+    internal static string Root => field ??= FindRoot();
 
     private string Project => Path.Combine(_directory, "hold-a-lock");
 
@@ -152,8 +153,7 @@ public sealed class NewUser : IDisposable
         await run.FinishAsync();
     }
 
-    /// <summary>The repository's directory.</summary>
-    internal static string FindRoot()
+    private static string FindRoot()
     {
         var directory = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(directory.FullName, "Quoll.slnx")))

@@ -20,6 +20,18 @@ public sealed class StoppedServerTests
     public async Task A_server_that_is_suspended_for_ten_seconds_loses_no_session_and_neither_loses_nor_reorders_writes()
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "tickTime=1000", "maxSessionTimeout=4000");
+        try
+        {
+            await SuspendUnderLoadAsync(server);
+        }
+        catch (IOException e)
+        {
+            throw new InvalidOperationException($"{e.Message}\n{server.Output}", e);
+        }
+    }
+
+    private static async Task SuspendUnderLoadAsync(ServerProcess server)
+    {
         using var done = new CancellationTokenSource();
         var sessions = new List<RawSession>();
         var idlers = new List<Task>();

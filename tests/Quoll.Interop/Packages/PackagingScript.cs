@@ -10,7 +10,7 @@ internal sealed record PackagingScript(int ExitCode, string Output, string Error
     private static readonly TimeSpan EndsWithin = TimeSpan.FromMinutes(5);
 
     /// <summary>The repository's directory.</summary>
-    public static string Source { get; } = NewUser.FindRoot();
+    public static string Source { get; } = NewUser.Root;
 
     /// <param name="script">The script, below <c>packaging</c>.</param>
     /// <param name="configuration">The directory of <c>zoo.cfg</c>.</param>

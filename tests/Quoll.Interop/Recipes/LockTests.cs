@@ -108,4 +108,28 @@ public sealed class LockTests(RecipeServers servers)
 
         Assert.Equal((true, true, true), atTheReply);
     }
+
+    [Theory]
+    [EachServer]
+    public async Task A_candidate_learns_that_its_client_is_disposed_of_while_the_session_is_still_closing(ServerKind kind)
+    {
+        var wire = new FaultyWire();
+        var client = await wire.ConnectAsync(servers, kind, await servers.CreateRootAsync(kind));
+        var leads = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var standing = new LeaderElection(client, "/election").RunAsync((_, lost) =>
+        {
+            leads.SetResult();
+            return Task.Delay(Timeout.Infinite, lost);
+        });
+        await leads.Task;
+
+        // Without a connection, the client waits for a server at which to close its session.
+        wire.Cut();
+        var closing = client.DisposeAsync();
+
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await client.GetSessionAsync());
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => standing);
+        wire.Mend();
+        await closing;
+    }
 }
