@@ -244,6 +244,8 @@ internal sealed class MemoryDisk : IDisk
     private sealed class Content
     {
         private readonly HashSet<int> _dirty = [];
+
+        // Only zeros follow the file's end.
         private byte[] _bytes = [];
         private byte[] _synced = [];
         private int _syncedLength;
@@ -266,7 +268,8 @@ internal sealed class MemoryDisk : IDisk
         {
             if (_bytes.Length < length)
                 Array.Resize(ref _bytes, Math.Max(length, _bytes.Length * 2));
-            _bytes.AsSpan(Math.Min(length, Length)).Clear();
+            if (length < Length)
+                _bytes.AsSpan(length..Length).Clear();
             MarkDirty(Math.Min(length, Length), Math.Max(length, Length));
             Length = length;
         }

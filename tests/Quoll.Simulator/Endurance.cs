@@ -36,7 +36,7 @@ internal sealed class Endurance(Simulation simulation, Func<int> answered)
         simulation.Run(Watched);
         if (simulation.Complaints.Count > 0)
             return;
-        if (what == AddressFaults.Moved && !simulation.Traits.HistoryIsSlow && ailing.Peer is not { Serves: true })
+        if (what == AddressFaults.Moved && !simulation.Traits.HistoryIsSlow && !ailing.ServesChanges)
             simulation.Complain($"server {ailing.Id} does not serve {Notice + Watched} ms after it moved to an address that it announces");
         if (answered() == answers)
             simulation.Complain($"no client gets a reply for {Watched} ms, though only server {ailing.Id} has trouble: {what}");
@@ -50,9 +50,9 @@ internal sealed class Endurance(Simulation simulation, Func<int> answered)
         end();
     }
 
-    // Without a leader, servers may serve reads. On a slow line, a server may serve long before it has all changes.
+    // On a slow line, a server may serve long before it has all changes.
     private bool IsWhole(long committed) => simulation.Servers.Any(Leads) && simulation.Servers.All(
-        server => server.Peer is { Serves: true } peer && simulation.Ledger.LastOf(peer.LastProcessed.Value) >= committed);
+        server => server.ServesChanges && simulation.Ledger.LastOf(server.Peer!.LastProcessed.Value) >= committed);
 
     private static bool Leads(SimServer server) => server.Peer is { State: ServerState.Leading or null };
 

@@ -133,7 +133,7 @@ public sealed class Scenario
             Mend();
         }
 
-        if (!_simulation.RunUntil(() => _simulation.Servers.All(server => server.Peer is { Serves: true }), Patience))
+        if (!_simulation.RunUntil(() => _simulation.Servers.All(server => server.ServesChanges), Patience))
             _simulation.Complain($"not all servers serve {Patience} ms after the last fault");
 
         // On a slow line, a server may serve long before it has all changes, and its clients wait for these.
@@ -154,7 +154,7 @@ public sealed class Scenario
         _simulation.Run(Aftermath);
         if (_simulation.Complaints.Count > 0)
             return;
-        foreach (var server in _simulation.Servers.Where(server => server.Peer is not { Serves: true }))
+        foreach (var server in _simulation.Servers.Where(server => !server.ServesChanges))
             _simulation.Complain($"server {server.Id} no longer serves, though there are no faults");
         if (!_simulation.RunUntil(AllEndAlike, Patience))
             _simulation.Complain($"servers end at {string.Join(", ", _simulation.Servers.Select(server => server.Peer!.LastProcessed))}");

@@ -15,8 +15,6 @@ internal sealed class SimServer
     public const int MaxTxn = 1024 * 1024;
     private const int PreallocatedLog = 64 * 1024;
 
-    /// <summary>At every eighth election of a server, its disk is read as a start would read it.</summary>
-
     private readonly Simulation _simulation;
     private readonly List<SimLinkEnd> _parked = [];
     private readonly List<SimConnection> _unread = [];
@@ -74,6 +72,9 @@ internal sealed class SimServer
 
     /// <summary>Null while it is down.</summary>
     public QuorumPeer? Peer { get; private set; }
+
+    /// <summary>The server leads or follows, and serves clients. Without a leader it may serve reads, which does not count.</summary>
+    public bool ServesChanges => Peer is { Serves: true, Introspection.IsReadOnly: false };
 
     /// <summary>Increases with each start and each stop. Events of an earlier life are discarded.</summary>
     public int Life { get; private set; }

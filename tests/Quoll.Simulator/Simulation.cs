@@ -11,7 +11,7 @@ namespace Quoll.Simulator;
 internal sealed class Simulation
 {
     private const int MostComplaints = 20;
-    private readonly PriorityQueue<Action, (long Time, long Sequence)> _events = new();
+    private readonly PriorityQueue<Event, (long Time, long Sequence)> _events = new();
     private readonly List<string> _complaints = [];
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private long _sequence;
@@ -138,7 +138,7 @@ internal sealed class Simulation
     {
         if (Environment.CurrentManagedThreadId != _thread)
             Environment.FailFast($"Simulated code runs on another thread, so the run is not repeatable.\n{Environment.StackTrace}");
-        _events.Enqueue(what, (Now + microseconds, _sequence++));
+        _events.Enqueue(new Event(what), (Now + microseconds, _sequence++));
     }
 
     public long Between(int least, int most) => Random.Next(least, most + 1);
@@ -151,9 +151,8 @@ internal sealed class Simulation
         var end = Now + (milliseconds * 1000L);
         while (_complaints.Count == 0 && _events.TryPeek(out _, out var next) && next.Time <= end)
         {
-            var what = _events.Dequeue();
             Now = next.Time;
-            what();
+            _events.Dequeue().Happen();
         }
 
         Now = end;
@@ -166,4 +165,7 @@ internal sealed class Simulation
             Run(10);
         return isSo();
     }
+
+    // .NET compiles a queue of structures for its exact types, which makes its comparisons faster.
+    private readonly record struct Event(Action Happen);
 }

@@ -64,7 +64,8 @@ internal sealed class Linearizability
     private readonly bool[] _knownDone;
     private readonly bool[] _unknownDone;
     private readonly HashSet<(ulong, int, string?)> _seen = [];
-    private readonly Func<Operation, long> _hint;
+    private readonly long[] _knownHints;
+    private readonly long[] _unknownHints;
     private int _first;
     private Step? _next;
 
@@ -72,11 +73,12 @@ internal sealed class Linearizability
     /// <param name="hint">The expected place of each operation in the order.</param>
     public Linearizability(IEnumerable<Step> steps, Func<Operation, long> hint)
     {
-        _hint = hint;
         var all = steps.OrderBy(step => step.Call).ToList();
         _known = all.FindAll(step => step.IsKnown);
         _unknown = all.FindAll(step => !step.IsKnown && step.Operation.Op is not (OpCode.GetData or OpCode.Check));
         _observed = [.. _known.Where(step => step.Operation.Op == OpCode.GetData).Select(step => step.Operation.Value).OfType<string>()];
+        _knownHints = [.. _known.Select(step => hint(step.Source))];
+        _unknownHints = [.. _unknown.Select(step => hint(step.Source))];
         _knownDone = new bool[_known.Count];
         _unknownDone = new bool[_unknown.Count];
     }
@@ -182,7 +184,7 @@ internal sealed class Linearizability
 
     // At the same zxid, a read comes after the change that it saw.
     private (long, bool, long) HintOf(int move) =>
-        StepOf(move) is var step ? (_hint(step.Source), step.Operation.Op == OpCode.GetData, step.Return) : default;
+        (move >= 0 ? _knownHints[move] : _unknownHints[~move], StepOf(move).Operation.Op == OpCode.GetData, StepOf(move).Return);
 
     private Step StepOf(int move) => move >= 0 ? _known[move] : _unknown[~move];
 

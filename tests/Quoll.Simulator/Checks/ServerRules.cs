@@ -67,7 +67,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     {
         var peer = server.Peer!;
         var applied = peer.LastProcessed.Value;
-        if (!peer.Serves || peer.Introspection.IsReadOnly)
+        if (!server.ServesChanges)
         {
             _served = false;
             return;

@@ -33,6 +33,10 @@ public sealed class SimulationTests
     public void An_ensemble_keeps_its_promises_with_the_basic_election(int seed, int servers, int observers) =>
         Run(seed, servers, observers, ElectionAlgorithm.Basic);
 
+    // After the last fault of this seed, a server serves reads without a leader, and then receives its history over a slow line.
+    [Fact]
+    public void The_last_checks_wait_for_a_server_that_only_serves_reads() => Assert.Empty(new Scenario(185).RunSafely(10_000));
+
     [Theory]
     [InlineData(ElectionAlgorithm.Fast)]
     [InlineData(ElectionAlgorithm.Basic)]
