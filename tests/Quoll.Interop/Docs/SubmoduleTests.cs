@@ -5,5 +5,5 @@ public sealed class SubmoduleTests(NewUser user)
 {
     [Fact]
     public async Task The_service_of_the_docs_works_with_a_submodule_on_the_oldest_runtime() =>
-        await PackageTests.PassesItsTestAsync(await user.ServiceFromSubmoduleAsync(), 8);
+        await RuntimeTests.PassesItsTestAsync(await user.ServiceFromSubmoduleAsync(), 8);
 }
