@@ -206,6 +206,12 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             else if (heard.State != ServerState.Observing)
                 OnSettled(from, heard);
         }
+        else if (Elected is null && heard.State == ServerState.Looking && heard.Round > Round && !IsLost)
+        {
+            // A new member that does not know of its vote yet names no leader, and ignores the votes of older rounds.
+            Round = heard.Round;
+            BeginRound(_initial);
+        }
     }
 
     private void OnLooking(long from, in Notification heard)

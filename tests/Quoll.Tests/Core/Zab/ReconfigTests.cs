@@ -246,6 +246,25 @@ public sealed class ReconfigTests : IDisposable
         Assert.Equal("participants 1, 2, 3, 4", ListOf(_ensemble.Client(1)));
     }
 
+    // Server 4 is needed for a quorum of the new list, which it does not know. Its round is newer than that of the restarted servers.
+    [Fact]
+    public void Restarted_voters_get_the_vote_of_a_new_member_that_does_not_know_of_the_change()
+    {
+        var client = Begin();
+        _ensemble.Run();
+        _ensemble[3].DiskWaits = true;
+        client.Send(Ask.Reconfig(joining: Line(4)));
+        _ensemble.DeliverProposals(from: 3, to: [1, 2]);
+        _ensemble.Crash(1, 2, 3);
+        _ensemble.Run(1_000);
+
+        _ensemble.Start(1, 2);
+        _ensemble.Run(20_000);
+
+        Assert.Equal(3, _ensemble.Serving(1, 2, 4).Count());
+        Assert.Equal("participants 1, 2, 3, 4", ListOf(_ensemble.Client(1)));
+    }
+
     // The list of a file gets a version from the first leader, except at a server that does not know reconfig.
     [Fact]
     public void A_server_without_reconfig_can_lead_those_that_have_it()
