@@ -83,7 +83,7 @@ internal sealed class SimServer
     /// Within one tenure, a server knows of all changes that it has forwarded. A lost connection to its leader ends the tenure: the leader
     /// may have received a change before, and propose it only when this server is in sync again.
     /// </summary>
-    public int Tenure => Rules.Roles;
+    public int Tenure { get; private set; }
 
     /// <summary>The end of the current or the last pause.</summary>
     public long PausedUntil { get; private set; }
@@ -289,6 +289,7 @@ internal sealed class SimServer
     {
         Peer = null;
         Life++;
+        Tenure++;
         _parked.Clear();
         _unread.Clear();
         _waiting.Clear();
@@ -320,6 +321,8 @@ internal sealed class SimServer
             _simulation.Say($"{Id} {notice.Kind} {notice.Id:x} {notice.Text}");
             if (notice.Kind == NoticeKind.Looking)
                 Rules.OnLooking();
+            else if (notice.Kind == NoticeKind.RoleEnded)
+                Tenure++;
             else if (notice.Kind == NoticeKind.DigestMismatch)
                 _simulation.ComplainOfStep($"server {Id}: the digest after 0x{notice.Id:x} differs from the leader's");
             if (Moments.Of(notice.Kind) is { } moment)

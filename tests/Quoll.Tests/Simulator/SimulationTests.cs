@@ -37,6 +37,11 @@ public sealed class SimulationTests
     [Fact]
     public void The_last_checks_wait_for_a_server_that_only_serves_reads() => Assert.Empty(new Scenario(185).RunSafely(10_000));
 
+    // A follower becomes an observer without an election, and forgets the changes that it has forwarded.
+    [Fact]
+    public void A_read_need_not_see_an_unanswered_change_if_its_server_has_changed_its_role() =>
+        Assert.Empty(new Scenario(1_301_310, changesMembers: true).RunSafely(10_000));
+
     [Theory]
     [InlineData(ElectionAlgorithm.Fast)]
     [InlineData(ElectionAlgorithm.Basic)]
