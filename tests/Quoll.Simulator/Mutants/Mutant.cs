@@ -2,7 +2,7 @@ namespace Quoll.Simulator.Mutants;
 
 /// <summary>
 /// A change that breaks the sources, and that the simulator must notice. The first line of its file describes it. The second line has
-/// the simulator's arguments, if its usual runs do not show the mutant. Then follow, for each place, a line
+/// the simulator's arguments or the unit tests to run, if the usual runs do not show the mutant. Then follow, for each place, a line
 /// <c>&gt;&gt;&gt;</c> with the source file, the text to replace, a line <c>=== put</c>, the new text, and a line <c>&lt;&lt;&lt;</c>.
 /// </summary>
 public sealed record Mutant(string Name, string Why, string Arguments, IReadOnlyList<(string File, string Find, string Put)> Places)

@@ -1,15 +1,15 @@
 using System.Diagnostics;
-using System.Globalization;
 
 namespace Quoll.Simulator.Mutants;
 
 /// <summary>
 /// Tests the simulator: applies each mutant to a copy of the sources, builds it, and runs seeds until one has complaints. A mutant that is
-/// not caught shows a gap in the checks.
+/// not caught shows a gap in the checks. A mutant that few seeds show names unit tests instead.
 /// </summary>
 internal sealed class MutantRun(string root, int seeds, int seconds)
 {
     private const int ProgramSeconds = 60;
+    private const string Tests = "tests ";
     private static readonly string[] NotCopied = [".git", "artifacts", "bin", "obj"];
     private readonly string _scratch = Path.Combine(Path.GetTempPath(), "quoll-mutants");
 
@@ -28,15 +28,15 @@ internal sealed class MutantRun(string root, int seeds, int seconds)
             Directory.Delete(_scratch, recursive: true);
         Copy(root, _scratch);
         var missed = 0;
-        Console.WriteLine("| mutant | caught at seed | by |");
-        Console.WriteLine("|---|--:|---|");
+        Console.WriteLine("| mutant | caught by | complaint |");
+        Console.WriteLine("|---|---|---|");
         foreach (var mutant in mutants)
         {
             var restore = mutant.Apply(_scratch);
-            var (seed, complaint) = Judge(mutant.Arguments);
+            var (catcher, complaint) = Judge(mutant.Arguments);
             restore();
-            Console.WriteLine($"| {mutant.Name.Replace('-', ' ')} | {seed?.ToString(CultureInfo.InvariantCulture) ?? "-"} | {complaint} |");
-            missed += seed is null ? 1 : 0;
+            Console.WriteLine($"| {mutant.Name.Replace('-', ' ')} | {catcher ?? "-"} | {complaint} |");
+            missed += catcher is null ? 1 : 0;
         }
 
         return missed;
@@ -51,22 +51,34 @@ internal sealed class MutantRun(string root, int seeds, int seconds)
             Copy(directory, Path.Combine(to, Path.GetFileName(directory)));
     }
 
-    private (int? Seed, string Complaint) Judge(string arguments)
+    private (string? Catcher, string Complaint) Judge(string arguments)
     {
-        var (built, said) = Start(
-            "dotnet", "build -c Release tests/Quoll.Simulator -v q -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false");
+        var needsTests = arguments.StartsWith(Tests, StringComparison.Ordinal);
+        var project = needsTests ? "tests/Quoll.Tests" : "tests/Quoll.Simulator";
+        var (built, said) = Start("dotnet", $"build -c Release {project} -v q -p:RunAnalyzers=false -p:TreatWarningsAsErrors=false");
         if (!built)
             return (null, $"does not build: {said.Find(line => line.Contains("error", StringComparison.Ordinal))}");
 
+        if (needsTests)
+            return RunTests(arguments[Tests.Length..]);
         if (arguments.Length > 0)
             return RunSeeds(arguments, ProgramSeconds);
 
         // Some mutants show only with five servers, of which two are no quorum.
         var found = RunSeeds("--servers 3", seconds);
-        return found.Seed is null ? RunSeeds("--servers 5 --observers 1", seconds) : found;
+        return found.Catcher is null ? RunSeeds("--servers 5 --observers 1", seconds) : found;
     }
 
-    private (int? Seed, string Complaint) RunSeeds(string what, int length)
+    private (string? Catcher, string Complaint) RunTests(string classes)
+    {
+        const string Failed = " [FAIL]";
+        var program = Path.Combine(_scratch, "artifacts/bin/Quoll.Tests/release/Quoll.Tests");
+        var (_, lines) = Start(program, $"-noColor -stopOnFail -class Quoll.Tests.{classes}");
+        var failure = lines.Find(line => line.EndsWith(Failed, StringComparison.Ordinal));
+        return failure is null ? (null, "nothing") : ("a test", failure[..^Failed.Length].Trim());
+    }
+
+    private (string? Catcher, string Complaint) RunSeeds(string what, int length)
     {
         var program = Path.Combine(_scratch, "artifacts/bin/Quoll.Simulator/release/Quoll.Simulator");
         var time = what.Contains("--seconds", StringComparison.Ordinal) ? "" : $"--seconds {length} ";
@@ -74,8 +86,7 @@ internal sealed class MutantRun(string root, int seeds, int seconds)
         var last = lines.FindLastIndex(line => line.StartsWith("seed ", StringComparison.Ordinal));
         if (passed || last < 0)
             return (null, passed ? "nothing" : string.Join(' ', lines.TakeLast(3)));
-        var seed = int.Parse(lines[last]["seed ".Length..lines[last].IndexOf(':', StringComparison.Ordinal)], CultureInfo.InvariantCulture);
-        return (seed, $"{lines.Skip(last + 1).FirstOrDefault() ?? "no complaint"} ({what})");
+        return (lines[last].Split(':')[0], $"{lines.Skip(last + 1).FirstOrDefault() ?? "no complaint"} ({what})");
     }
 
     private (bool Succeeded, List<string> Output) Start(string program, string arguments)

@@ -215,6 +215,20 @@ public sealed class SessionMachineTests
     }
 
     [Fact]
+    public void The_lease_runs_from_a_request_and_not_from_its_answer()
+    {
+        _driver.Connect().Run();
+        var session = _driver.Machine.Session!;
+        var whole = session.LeaseRemaining;
+        _driver.Pass(1).Run();
+        _driver.Submit(Get("/a"));
+
+        _driver.Pass(2).Answer(1, body: Znode).Run();
+
+        Assert.Equal(whole - TimeSpan.FromSeconds(2), session.LeaseRemaining);
+    }
+
+    [Fact]
     public void A_result_that_waited_through_a_suspension_reaches_its_caller_after_the_lease_has_expired()
     {
         _driver.Connect().Run();

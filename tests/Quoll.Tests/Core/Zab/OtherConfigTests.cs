@@ -151,13 +151,19 @@ public sealed class OtherConfigTests
     public void A_server_promises_no_epoch_to_a_leader_that_may_use_the_replaced_list()
     {
         using var server = Grown(replaced: true);
-        var leader = ElectByFive(server);
+        var list = Encoding.UTF8.GetBytes(SteppedServer.Config(5).ToString());
+        foreach (var other in (long[])[3, 4, 5])
+            server.Do(peer => peer.OnNotification(other, Notifications.Of(ServerState.Looking, ScriptedLeader.Id, Z.Of(1, 3), 7, 2, list)));
+        server.Pass(200);
+        var leader = new ScriptedLeader(server, 3);
 
         leader.OfferEpoch(Ensemble.QuollMark);
+        server.RunDisk();
 
         Assert.Empty(leader.Wire.Said);
         Assert.True(leader.Wire.Closed);
-        Assert.Equal(ServerState.Looking, server.Peer.State);
+        var end = Assert.Single(server.Notices, notice => notice.Kind == NoticeKind.RoleEnded);
+        Assert.Equal("it has not sent its list of servers yet", end.Text);
     }
 
     [Fact]
