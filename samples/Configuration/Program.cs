@@ -31,6 +31,8 @@ static async Task DemonstrateAsync(SampleRun run)
     }
     finally
     {
+        // The apps write to the directory until they have ended.
+        await run.Fleet.DisposeAsync();
         directory.Delete(recursive: true);
     }
 }

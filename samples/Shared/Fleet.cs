@@ -31,7 +31,13 @@ public sealed class Fleet : IAsyncDisposable
     }
 
     /// <summary>Ends all processes, and waits until they have closed their sessions.</summary>
-    public async ValueTask DisposeAsync() => await Task.WhenAll(_actors.Select(actor => actor.EndAsync()));
+    public async ValueTask DisposeAsync()
+    {
+        var ending = new List<Task>();
+        while (_actors.TryTake(out var actor))
+            ending.Add(actor.EndAsync());
+        await Task.WhenAll(ending);
+    }
 }
 
 /// <summary>A process in a role.</summary>
