@@ -144,8 +144,9 @@ public sealed class Scenario
             return;
         if (!_simulation.RunUntil(() => _clients.TrueForAll(client => client.IsServed) && _reader is not { IsServed: false }, Patience))
             _simulation.Complain($"not all clients are connected {Patience} ms after all servers serve");
-        // A disk may have hung until just now.
-        _simulation.Run(2_000);
+
+        // A disk may have hung until just now, and the last write of a slow one takes up to three seconds.
+        _simulation.Run(3_100);
         _clients.ForEach(client => client.MustBeAnswered = true);
         _simulation.Run(3_000);
         _reader?.Stop();

@@ -84,7 +84,9 @@ internal sealed class DiskMirror(Simulation simulation, long server)
         _log.RemoveAll(each => each > zxid);
 
         // A server reads the epoch of its last transaction, if that is newer than the one in the file.
-        CurrentEpoch = Math.Min(CurrentEpoch, Math.Max(_savedEpoch, new Zxid(zxid).Epoch));
+
+        // E|0 is no transaction: the last one that stays may be of an older epoch.
+        CurrentEpoch = Math.Min(CurrentEpoch, Math.Max(_savedEpoch, new Zxid(Math.Min(zxid, Last)).Epoch));
         _synced = Math.Min(_synced, _log.Count);
 
         // No transaction has the zxid E|0: the last one before it is known when the disk is read, at once.

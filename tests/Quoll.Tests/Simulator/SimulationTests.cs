@@ -33,14 +33,13 @@ public sealed class SimulationTests
     public void An_ensemble_keeps_its_promises_with_the_basic_election(int seed, int servers, int observers) =>
         Run(seed, servers, observers, ElectionAlgorithm.Basic);
 
-    // After the last fault of this seed, a server serves reads without a leader, and then receives its history over a slow line.
-    [Fact]
-    public void The_last_checks_wait_for_a_server_that_only_serves_reads() => Assert.Empty(new Scenario(185).RunSafely(10_000));
-
-    // A follower becomes an observer without an election, and forgets the changes that it has forwarded.
-    [Fact]
-    public void A_read_need_not_see_an_unanswered_change_if_its_server_has_changed_its_role() =>
-        Assert.Empty(new Scenario(1_301_310, changesMembers: true).RunSafely(10_000));
+    [Theory]
+    [InlineData(185, 10, false)] // After the last fault, a server only serves reads, and then receives its history over a slow line.
+    [InlineData(1_301_310, 10, true)] // A follower becomes an observer without an election, and forgets the changes that it forwarded.
+    [InlineData(1_412_873, 5, true)] // The last write of a slow disk ends seconds after the last fault.
+    [InlineData(1_415_421, 5, true)] // A truncation removes all transactions of an epoch that the server has not saved.
+    public void The_checks_accept_rare_runs_that_are_right(int seed, int seconds, bool changesMembers) =>
+        Assert.Empty(new Scenario(seed, changesMembers: changesMembers).RunSafely(seconds * 1000));
 
     [Theory]
     [InlineData(ElectionAlgorithm.Fast)]
