@@ -70,9 +70,10 @@ internal sealed class SimNetwork
 
     public void OnStarted(SimServer server)
     {
-        Names.OnStarted(server);
         if (_simulation.Election == ElectionAlgorithm.Fast)
             _election.OnStarted(server);
+        else
+            _datagrams.KeepLookingUp(server, server.Life);
     }
 
     public void OnStopped(SimServer server)

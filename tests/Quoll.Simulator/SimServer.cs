@@ -264,6 +264,7 @@ internal sealed class SimServer
         OnRead(state);
         PausedUntil = 0;
         Rules.OnStarted();
+        _simulation.Network.Names.OnStarted(this);
 
         // An election by datagrams numbers its questions from the seed. Each life has a new seed, so that no late answer fits.
         var basic = Options.ElectionAlg == ElectionAlgorithm.Basic;

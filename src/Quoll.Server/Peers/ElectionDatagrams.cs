@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Server.Config;
+using Quoll.Server.Ports;
 using Member = Quoll.Core.Quorum.Member;
 
 namespace Quoll.Server.Peers;
@@ -11,7 +12,7 @@ namespace Quoll.Server.Peers;
 /// The datagrams by which servers elect a leader with <c>electionAlg=0</c>. As in Apache's server, they are sent to the UDP port with the
 /// number of the quorum port. The peer receives one datagram at a time; others wait in the socket, and are lost when its buffer is full.
 /// </summary>
-internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, ILogger logger) : IElectionPort
+internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, NameMemory names, ILogger logger) : IElectionPort
 {
     private const int LargestDatagram = 65536;
 
@@ -23,11 +24,15 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
     /// </summary>
     private const int AwakeFor = 3_000;
 
+    /// <summary>The interval (ms) at which names are looked up, so that their addresses are recent when name servers fail.</summary>
+    private const int LookUpEvery = 60_000;
+
     private readonly List<Socket> _sockets = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _unreachable = [];
     private readonly Lock _gate = new();
     private Timer? _wake;
+    private Timer? _lookUp;
     private Instant _lastQuestion;
 
     /// <summary>Opens the port.</summary>
@@ -62,6 +67,7 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
             _wake = new Timer(_ => Wake(), null, WakeEvery, WakeEvery);
         }
 
+        _lookUp = new Timer(_ => LookUp(), null, LookUpEvery, LookUpEvery);
         foreach (var socket in _sockets)
             _ = ReceiveAsync(socket);
     }
@@ -94,8 +100,16 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
         await _stop.CancelAsync();
         if (_wake is not null)
             await _wake.DisposeAsync();
+        if (_lookUp is not null)
+            await _lookUp.DisposeAsync();
         foreach (var socket in _sockets)
             socket.Dispose();
+    }
+
+    private void LookUp()
+    {
+        foreach (var address in settings.Ensemble!.Members.Values.SelectMany(member => member.Addresses))
+            _ = names.RecallAsync(address.Host, _stop.Token);
     }
 
     private void Wake()
@@ -143,10 +157,14 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
         {
             try
             {
-                foreach (var at in await ResolveAsync(address.Host))
+                // A round of the election is too short to wait for name servers.
+                var found = await names.RecallAsync(address.Host, _stop.Token);
+                if (found.Length == 0)
+                    why = $"the name {address.Host} can't be resolved";
+                foreach (var at in found)
                     sent |= await SendAsync(at, address.QuorumPort, question);
             }
-            catch (Exception e) when (e is SocketException or ArgumentException)
+            catch (SocketException e)
             {
                 why = $"{address.Host}:{address.QuorumPort}: {e.Message}";
             }
@@ -156,7 +174,8 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
             }
         }
 
-        OnAsked(member.Id, sent ? null : why ?? $"{member.Addresses[0].Host} has no address of this server's family (IPv4, IPv6)");
+        if (!_stop.IsCancellationRequested)
+            OnAsked(member.Id, sent ? null : why ?? $"{member.Addresses[0].Host} has no address of this server's family (IPv4, IPv6)");
     }
 
     private async Task<bool> SendAsync(IPAddress to, int port, byte[] question)
@@ -167,9 +186,6 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
         await socket.SendToAsync(question, SocketFlags.None, new IPEndPoint(to, port), _stop.Token);
         return true;
     }
-
-    private async Task<IPAddress[]> ResolveAsync(string host) =>
-        IPAddress.TryParse(host, out var address) ? [address] : await Dns.GetHostAddressesAsync(host, _stop.Token);
 
     // Logs only the first of several failures in a row.
     private void OnAsked(long server, string? why)

@@ -108,6 +108,9 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
             : $"server {server} is {string.Join(" or ", wanted)}, but its certificate names {CertificateFacts.NamesOf(certificate)} {Hint}";
     }
 
+    /// <summary>The addresses of the other servers' names.</summary>
+    public NameMemory Names => _dialer.Names;
+
     public void Dispose() => _dialer.Dispose();
 
     private async Task<ConnectionContext?> AcceptAsync(ConnectionContext connection)

@@ -37,7 +37,7 @@ internal sealed class PeerPorts : IAsyncDisposable
         _self = _settings.Self;
         _connections = new PeerConnections(config, new MemberList(config.Quorum), security, _logger);
         _election = _settings.ElectionAlg == ElectionAlgorithm.Basic
-            ? new ElectionDatagrams(_settings, loop, _logger)
+            ? new ElectionDatagrams(_settings, loop, _connections.Names, _logger)
             : new ElectionPort(_settings, loop, _connections, _logger);
         _beat = new Timer(_ => loop.Tell(_ => { }));
         _beatInterval = config.Peer.LeaderTimeout / BeatsInTimeout;

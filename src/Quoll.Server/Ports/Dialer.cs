@@ -8,7 +8,8 @@ namespace Quoll.Server.Ports;
 internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
 {
     private readonly SocketBufferPool _buffers = new();
-    private readonly NameMemory _names = new(Dns.GetHostAddressesAsync);
+
+    public NameMemory Names { get; } = new(Dns.GetHostAddressesAsync);
 
     /// <summary>The connection, or why there is none.</summary>
     public async Task<(ConnectionContext? Connection, string Why)> ConnectAsync(IEnumerable<(string Host, int Port)> addresses)
@@ -46,7 +47,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
     public async Task<bool> KnowsAsync(IEnumerable<(string Host, int Port)> addresses)
     {
         using var patience = new CancellationTokenSource(timeout);
-        var found = await Task.WhenAll(addresses.Select(address => _names.FindAsync(address.Host, patience.Token)));
+        var found = await Task.WhenAll(addresses.Select(address => Names.FindAsync(address.Host, patience.Token)));
         return Array.TrueForAll(found, known => known.Length > 0);
     }
 
@@ -59,7 +60,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
         {
             if (keepAlive)
                 socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            var found = await _names.FindAsync(host, patience);
+            var found = await Names.FindAsync(host, patience);
             if (found.Length > 0)
             {
                 await socket.ConnectAsync(found, port, patience);

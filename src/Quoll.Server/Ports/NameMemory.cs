@@ -15,7 +15,12 @@ internal sealed class NameMemory(Func<string, Task<IPAddress[]>> resolve)
     private readonly Dictionary<string, Task> _asked = [];
 
     /// <summary>Returns the addresses of a name; none if it was never resolved.</summary>
-    public async Task<IPAddress[]> FindAsync(string host, CancellationToken stop)
+    public Task<IPAddress[]> FindAsync(string host, CancellationToken stop) => FindAsync(host, Patience, stop);
+
+    /// <summary>Returns the last addresses of a known name at once. The lookup updates them for later calls.</summary>
+    public Task<IPAddress[]> RecallAsync(string host, CancellationToken stop) => FindAsync(host, TimeSpan.Zero, stop);
+
+    private async Task<IPAddress[]> FindAsync(string host, TimeSpan patience, CancellationToken stop)
     {
         if (IPAddress.TryParse(host, out var address))
             return [address];
@@ -29,7 +34,7 @@ internal sealed class NameMemory(Func<string, Task<IPAddress[]>> resolve)
             isKnown = _known.Of(host).Length > 0;
         }
 
-        await Task.WhenAny(answer, Task.Delay(isKnown ? Patience : Timeout.InfiniteTimeSpan, stop));
+        await Task.WhenAny(answer, Task.Delay(isKnown ? patience : Timeout.InfiniteTimeSpan, stop));
         lock (_gate)
             return _known.Of(host);
     }

@@ -34,6 +34,12 @@ public sealed class SimulationTests
         Run(seed, servers, observers, ElectionAlgorithm.Basic);
 
     [Theory]
+    [InlineData(1_601_742)]
+    [InlineData(1_601_708)] // The next leader has moved since the last election.
+    public void The_basic_election_finds_a_leader_while_no_name_server_answers(int seed) =>
+        Assert.Empty(new Scenario(seed, election: ElectionAlgorithm.Basic).RunSafely(5_000));
+
+    [Theory]
     [InlineData(185, 10, false)] // After the last fault, a server only serves reads, and then receives its history over a slow line.
     [InlineData(1_301_310, 10, true)] // A follower becomes an observer without an election, and forgets the changes that it forwarded.
     [InlineData(1_412_873, 5, true)] // The last write of a slow disk ends seconds after the last fault.

@@ -33,6 +33,19 @@ public sealed class NameMemoryTests
     }
 
     [Fact]
+    public async Task A_known_name_is_recalled_without_waiting_for_the_name_servers()
+    {
+        var names = new NameMemory(_ => _answer());
+        Assert.Equal(First, await names.RecallAsync("zk1", Stop));
+        _answer = () => new TaskCompletionSource<IPAddress[]>().Task;
+
+        var recalled = names.RecallAsync("zk1", Stop);
+
+        Assert.True(recalled.IsCompleted);
+        Assert.Equal(First, await recalled);
+    }
+
+    [Fact]
     public async Task An_IP_address_is_not_looked_up()
     {
         var names = new NameMemory(_ => throw new InvalidOperationException("the address was looked up"));
