@@ -31,6 +31,8 @@ internal static class LostFiles
     /// <summary>Deletes files of a stopped server.</summary>
     public static void Delete(this SimServer server, string directory, Func<string, bool> which)
     {
+        // A fault that waits for the server's next start must not stop this deletion.
+        server.Disk.SyncsLeft = server.Disk.NamesLeft = null;
         foreach (var name in server.Disk.List(directory).Where(which))
             server.Disk.Delete(Path.Combine(directory, name));
         server.Disk.SyncDirectory(directory);

@@ -41,6 +41,7 @@ public sealed class SimulationTests
 
     [Theory]
     [InlineData(185, 10, false)] // After the last fault, a server only serves reads, and then receives its history over a slow line.
+    [InlineData(1_239_334, 5, false)] // A disk is replaced while a fault of it is pending.
     [InlineData(1_301_310, 10, true)] // A follower becomes an observer without an election, and forgets the changes that it forwarded.
     [InlineData(1_412_873, 5, true)] // The last write of a slow disk ends seconds after the last fault.
     [InlineData(1_415_421, 5, true)] // A truncation removes all transactions of an epoch that the server has not saved.
