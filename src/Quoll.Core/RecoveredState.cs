@@ -68,6 +68,9 @@ public sealed class RecoveredState
     /// <summary>The list of a <c>reconfig</c> that was logged and not known to be committed; null without one.</summary>
     internal EnsembleConfig? NextMembers { get; set; }
 
+    /// <summary>The list that was the next one until a leader announced <see cref="NextMembers"/>; null without one.</summary>
+    internal EnsembleConfig? DisplacedMembers { get; set; }
+
     /// <summary>
     /// The disk has no data, although this server is not new: it does not know what it has acknowledged. So it does not vote, neither for a
     /// leader nor for an epoch, until a leader has sent it a history.

@@ -28,7 +28,9 @@ internal static class DirectoryReader
             var text = members.Read();
             state.Members = ParseMembers(text, files, MembersFile.Name);
             state.ReplacedMembers = Membership.ReplacedIn(text ?? "");
-            state.NextMembers = ParseMembers(members.ReadNext(), files, MembersFile.NextName);
+            var next = members.ReadNext();
+            state.NextMembers = ParseMembers(next, files, MembersFile.NextName);
+            state.DisplacedMembers = Membership.ReplacedIn(next ?? "");
             state.IsLost = missing is not null
                 || (report.Empty && state.Members is not null && options.Ensemble is { Voters.Count: > 1 });
         }

@@ -46,7 +46,6 @@ internal sealed class Simulation
             : new EnsembleConfig(members);
         if (Traits.ListGrows && servers == 5 && election == ElectionAlgorithm.Fast)
             OldConfig = new EnsembleConfig(Config.Members.Values.Where(member => member.Id <= 3));
-        Voters = Config.Voters;
         Ledger = new Ledger(this);
         Network = new SimNetwork(this);
         Servers = [.. Config.Members.Keys.Order().Select(id => new SimServer(this, id))];
@@ -65,8 +64,11 @@ internal sealed class Simulation
     /// <summary>An operator changes the members while the servers run.</summary>
     public bool MembersChange => Traits.MembersChange && Election == ElectionAlgorithm.Fast;
 
+    /// <summary>The list of the newest committed <c>reconfig</c>; null before the first.</summary>
+    public EnsembleConfig? Reconfigured { get; set; }
+
     /// <summary>The numbers of the participants, by the newest committed list.</summary>
-    public IReadOnlySet<long> Voters { get; set; }
+    public IReadOnlySet<long> Voters => (Reconfigured ?? Config).Voters;
 
     public ElectionAlgorithm Election { get; }
 

@@ -25,6 +25,9 @@ internal sealed class Membership
     /// <summary>The last replaced list with which this server follows no leader any more. It may still count in quorums.</summary>
     private EnsembleConfig? _replaced;
 
+    /// <summary>The next list before a leader announced another. It counts again if the leader's tree does not reach this disk.</summary>
+    private EnsembleConfig? _displaced;
+
     /// <summary>This server has not served yet since it would follow no leader with the replaced list.</summary>
     private bool _followsReplaced = true;
     private long[] _changed = [];
@@ -77,22 +80,24 @@ internal sealed class Membership
     /// Takes the lists that were saved on disk. A list of a <c>reconfig</c> is newer than an older one in the configuration file. If a
     /// person has edited the file, both lists count until enough servers use the new one.
     /// </summary>
-    /// <param name="saved">The list that this server last used; null if it is unknown.</param>
-    /// <param name="next">The list of a <c>reconfig</c> that was not known to be committed.</param>
-    /// <param name="replaced">The list that a new one in the configuration file had replaced.</param>
+    /// <param name="recovered">The data directory.</param>
     /// <param name="mayChange">Members can change while the servers run.</param>
-    public void Begin(EnsembleConfig? saved, EnsembleConfig? next, EnsembleConfig? replaced, bool mayChange)
+    public void Begin(RecoveredState recovered, bool mayChange)
     {
-        _replaced = replaced;
+        var (saved, next, replaced) = (recovered.Members, recovered.NextMembers, recovered.ReplacedMembers);
+        (_replaced, _displaced) = (replaced, recovered.DisplacedMembers);
         MayChange = mayChange;
         if (mayChange)
             Current = Newer(Current, saved);
-        if (next?.Version > Current.Version && Current.DifferenceTo(next) is not null)
+
+        // A server that cannot carry out a change is done with it once its file has the same members.
+        if (next?.Version > Current.Version && (mayChange || Current.DifferenceTo(next) is not null))
             Next = next;
         Agree(mayChange && saved?.Version < Current.Version ? null : saved);
         if (replaced is not null && _before is not null && _before.DifferenceTo(replaced) is null)
             (_replaced, _followsReplaced) = (_before, false);
         OnChanged();
+        OnCut(recovered.LastZxid);
     }
 
     /// <summary>
@@ -218,7 +223,7 @@ internal sealed class Membership
         if (Current.DifferenceTo(announced) is null)
             LeaveReplaced();
         if (MayChange)
-            SetNext(announced.Version > Current.Version ? announced : null);
+            SetNext(announced.Version > Current.Version ? announced : null, displaced: Next);
         OnChanged();
     }
 
@@ -234,12 +239,18 @@ internal sealed class Membership
         SaveAgreed(_before);
     }
 
-    /// <summary>The log now ends here: a list that was logged after that never existed.</summary>
+    /// <summary>The history now ends here: a list after that never existed, and one that it has counts.</summary>
     public void OnCut(Zxid last)
     {
-        if (Next?.Version <= last.Value || Next is null)
+        if (Next?.Version <= last.Value)
             return;
-        SetNext(null);
+
+        // If the leader had no newer list, its history lacks the displaced one: it ends before that list, or in a later epoch.
+        var isLogged = _displaced is { } list && list.Version > Current.Version && list.Version <= last.Value
+            && (Next is not null || new Zxid(list.Version).Epoch == last.Epoch);
+        if (Next is null && !isLogged)
+            return;
+        SetNext(isLogged ? _displaced : null);
         OnChanged();
     }
 
@@ -300,12 +311,13 @@ internal sealed class Membership
         _before = list is not null && Current.DifferenceTo(list) is not null ? list : null;
     }
 
-    private void SetNext(EnsembleConfig? next)
+    private void SetNext(EnsembleConfig? next, EnsembleConfig? displaced = null)
     {
         if (next?.Version == Next?.Version)
             return;
-        Next = next;
-        _outbox.Disk.Add(DiskEffectKind.SaveNextMembers, default, Encoding.UTF8.GetBytes(next?.ToString() ?? ""));
+        (Next, _displaced) = (next, displaced);
+        var text = next is null && displaced is null ? [] : TextOf(next ?? Current, displaced);
+        _outbox.Disk.Add(DiskEffectKind.SaveNextMembers, default, text);
     }
 
     private void OnChanged()

@@ -44,8 +44,7 @@ internal sealed class RoleChanges : ILearnerHost
         if (options.ElectionAlg != ElectionAlgorithm.Basic)
         {
             Members = members;
-            members.Begin(recovered.Members, recovered.NextMembers, recovered.ReplacedMembers, options.ReconfigEnabled);
-            members.OnCut(recovered.LastZxid);
+            members.Begin(recovered, options.ReconfigEnabled);
         }
 
         members.Changed = () => _masters = null;

@@ -88,6 +88,8 @@ internal static class EndChecker
                 simulation.Complain($"server {server.Id} ends at {state.LastZxid}, not at 0x{simulation.Ledger.LastCommitted:x}");
             if (state.Digest != server.Peer!.Introspection.Digest)
                 simulation.Complain($"server {server.Id} has a different tree in memory than on disk at the end");
+            if (simulation.Reconfigured is { } list && state.Members?.ToString() != list.ToString())
+                simulation.Complain($"server {server.Id} ends with the list\n{state.Members}\ninstead of\n{list}");
             var whole = StateDump.Of(state);
             if (first.Length > 0 && whole != first)
                 simulation.Complain($"the trees of servers {simulation.Servers[0].Id} and {server.Id} differ at {state.LastZxid}");

@@ -372,7 +372,11 @@ public sealed class ElectionTests
             _lane.SetMembers(config, null, System.Text.Encoding.UTF8.GetBytes(config.ToString()));
             var members = new Membership(id, config, new Outbox());
             if (next is not null)
-                members.Begin(config, next, null, mayChange: true);
+            {
+                members.Begin(new RecoveredState(new PeerOptions()) { Members = config }, mayChange: true);
+                members.Propose(next);
+            }
+
             return new FastLeaderElection(id, members, _lane);
         }
     }

@@ -122,6 +122,34 @@ public sealed class ReconfigTests : IDisposable
         Assert.Equal("participants 1, 2, 3, 4", ListOf(_ensemble.Client(1)));
     }
 
+    // The list has the same voters as the one before it. Only the leader knows that it is committed.
+    [Theory]
+    [InlineData("server.1=host1:2888:3888:participant;0.0.0.0:2182")]
+    [InlineData("server.1=host1:4888:3888:participant;0.0.0.0:2181")]
+    [InlineData("server.1=host1:2888:3888:participant;0.0.0.0:2181")]
+    public void An_acknowledged_change_of_an_address_survives_a_restart_of_the_followers(string line)
+    {
+        var client = Begin();
+        _ensemble.Run();
+        client.Send(Ask.Reconfig(joining: line));
+        _ensemble.DeliverProposals(from: 3, to: [1, 2]);
+        _ensemble.Mute(3, 1);
+        _ensemble.Mute(3, 2);
+        _ensemble.Run(100);
+        var acknowledged = Encoding.UTF8.GetString(client.Replies[^1].Read().Buffer()!);
+        Assert.Contains(line, acknowledged, StringComparison.Ordinal);
+
+        _ensemble.Crash(1, 2, 3, 4, 5);
+        _ensemble.Heal();
+        _ensemble.Start(1, 2);
+        _ensemble.Run(20_000);
+        Assert.Equal(acknowledged, TextOf(_ensemble.Client(1)));
+        _ensemble.Start(3);
+        _ensemble.Run(20_000);
+
+        _ensemble.AssertSame();
+    }
+
     [Theory]
     [InlineData(null, "x", null, -1, ErrorCode.BadArguments)]
     [InlineData("server.4=host4:2888:3888", null, null, -1, ErrorCode.BadArguments)]
@@ -331,9 +359,11 @@ public sealed class ReconfigTests : IDisposable
     private int Elections() => _ensemble.Serving(1, 2, 3, 4)
         .Sum(server => server.Notices.Count(notice => notice.Kind == NoticeKind.Looking));
 
-    private string ListOf(TestClient client)
+    private string ListOf(TestClient client) => EnsembleConfig.Parse(TextOf(client))!.Summary;
+
+    private string TextOf(TestClient client)
     {
         Assert.Equal(ErrorCode.Ok, _ensemble.Ask(client, Ask.GetData("/zookeeper/config")));
-        return EnsembleConfig.Parse(Encoding.UTF8.GetString(client.Replies[^1].Read().Buffer()!))!.Summary;
+        return Encoding.UTF8.GetString(client.Replies[^1].Read().Buffer()!);
     }
 }
