@@ -351,11 +351,14 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         Tell();
     }
 
-    // Voters answer each message of an observer. If it answered too, the exchange would not end.
+    // Voters answer each message of an observer. If it answered too, the exchange would not end. But a server with an outdated list may ask
+    // only servers that no longer vote, and gets the new list with their answers.
     // A server that has another list of servers may answer each vote, so the same answer is not sent again at once.
     private void Answer(long to)
     {
-        if (!Votes || (_answers.TryGetValue(to, out var last) && (last.Vote, last.Round) == (_vote, Round) && _now - last.At < FirstResend))
+        if (!Votes && !(members.MayChange && members.Others.ListOf(to)?.Version < members.Current.Version))
+            return;
+        if (_answers.TryGetValue(to, out var last) && (last.Vote, last.Round) == (_vote, Round) && _now - last.At < FirstResend)
             return;
         _answers[to] = (_vote, Round, _now);
         Send(to, _vote);

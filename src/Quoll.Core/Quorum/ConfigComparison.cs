@@ -12,6 +12,9 @@ internal sealed class ConfigComparison
     /// <summary>A line behind the list of a server that would still follow a leader with the list before an edit.</summary>
     public const string FollowsReplaced = "#follows-replaced";
 
+    /// <summary>Begins a line behind the list, with the numbers of the observers that vote in the next list.</summary>
+    public const string VoteNext = "#vote-next";
+
     /// <summary>Servers whose text is kept; those beyond are not compared.</summary>
     private const int MostServers = 256;
     private const int LongestList = 1_000;
@@ -46,6 +49,11 @@ internal sealed class ConfigComparison
 
     /// <summary>Those of them that have not said that they would still follow a leader with the list before an edit.</summary>
     public IEnumerable<long> Decided => Agreeing.Where(server => !Encoding.UTF8.GetString(_told[server]).Contains(FollowsReplaced));
+
+    /// <summary>True if a server has said that this observer votes in its next list.</summary>
+    public bool CountsOn(long server, long observer) => _told.TryGetValue(server, out var text)
+        && Encoding.UTF8.GetString(text).Split('\n').Select(line => line.Split(' '))
+            .Any(words => words[0] == VoteNext && words.Contains(observer.ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>The list that this server's data was agreed on with, which may have other hosts; null if it is unknown.</summary>
     public EnsembleConfig? Agreed { get; set; }

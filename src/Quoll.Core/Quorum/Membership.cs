@@ -325,6 +325,8 @@ internal sealed class Membership
         Others.Own = Current;
         _voters = [.. Current.Voters, .. Next?.Voters ?? new HashSet<long>()];
         var text = _before is not null && _followsReplaced ? $"{Current}\n{ConfigComparison.FollowsReplaced}" : Current.ToString();
+        if (_voters.Where(id => Current.Members.GetValueOrDefault(id) is { IsObserver: true }).Order().ToList() is [_, ..] observers)
+            text += $"\n{ConfigComparison.VoteNext} {string.Join(' ', observers)}";
         _outbox.Peers.SetMembers(Current, Next, Encoding.UTF8.GetBytes(text));
         Changed();
     }

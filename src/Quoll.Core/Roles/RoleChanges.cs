@@ -255,16 +255,10 @@ internal sealed class RoleChanges : ILearnerHost
         }
         else
         {
-            var observes = Ensemble.Members.Observes;
-            Election.Settle(observes ? ServerState.Observing : ServerState.Following, vote);
-            if (observes && _options.FollowersServeObservers)
-                _masters ??= new ObserverMasters(Ensemble, new Prng(_options.Seed));
+            Election.Settle(Ensemble.Members.Observes ? ServerState.Observing : ServerState.Following, vote);
             foreach (var link in _early)
                 _outbox.Peers.Close(link);
-            Learner = new Learner(Ensemble, this, _relayed, _masters?.Next(vote.Leader) ?? new MasterPort(vote.Leader, false), _now)
-            {
-                MasterIsAppointed = _isAppointed,
-            };
+            Learner = new Learner(Ensemble, this, _relayed, MasterUnder(vote.Leader), _now) { MasterIsAppointed = _isAppointed };
             if (_options.FollowersServeObservers && Ensemble.Votes)
                 Observers = new ObserverMaster(Ensemble, _relayed, Learner, _now);
             Learn(Learner);
@@ -273,6 +267,12 @@ internal sealed class RoleChanges : ILearnerHost
         _early.Clear();
         _isAppointed = false;
     }
+
+    // A leader with an unfinished change may have no quorum without an observer that the change gives a vote. No follower serves before.
+    private MasterPort MasterUnder(long leader) =>
+        Ensemble.Members.Observes && _options.FollowersServeObservers && !Ensemble.Members.Others.CountsOn(leader, Ensemble.Self)
+            ? (_masters ??= new ObserverMasters(Ensemble, new Prng(_options.Seed))).Next(leader)
+            : new MasterPort(leader, ForObservers: false);
 
     private void Lead(Leader leader)
     {

@@ -1,3 +1,4 @@
+using Quoll.Core.Election;
 using Quoll.Protocol;
 
 namespace Quoll.Tests.Core.Zab;
@@ -125,6 +126,26 @@ public sealed class ObserversOfFollowersTests
 
         Assert.Equal(1, ensemble[2].Peer.Introspection.Follows);
         Assert.Equal(ErrorCode.Ok, ensemble.Ask(ensemble.Client(2), Ask.Create("/a")));
+    }
+
+    // The observer has not got the change. Without the old leader, the new list has no quorum unless the observer counts.
+    [Fact]
+    public void An_observer_that_an_unfinished_change_gives_a_vote_connects_to_the_next_leader()
+    {
+        using var ensemble = new SteppedEnsemble(
+            SteppedServer.Config(3, observers: 1),
+            options => options with { FollowersServeObservers = true, ReconfigEnabled = true, SkipAcl = true });
+        ensemble.Run();
+        var client = ensemble.Client(Leader);
+        ensemble[Leader].DiskWaits = true;
+        client.Send(Ask.Reconfig(joining: "server.4=host4:2888:3888:participant;2181"));
+        ensemble.DeliverProposals(from: Leader, to: [1, 2]);
+
+        ensemble.Crash(Leader);
+        ensemble.Run(30_000);
+
+        ensemble.AssertSame();
+        Assert.NotEqual(ServerState.Observing, ensemble[Observer].Peer.State);
     }
 
     private static long MasterOf(SteppedEnsemble ensemble) => ensemble[Observer].Peer.Introspection.Follows ?? 0;

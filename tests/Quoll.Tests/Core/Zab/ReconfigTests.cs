@@ -293,6 +293,23 @@ public sealed class ReconfigTests : IDisposable
         Assert.Equal("participants 1, 2, 3, 4", ListOf(_ensemble.Client(1)));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_server_that_was_down_gets_the_new_list_from_servers_that_no_longer_vote(bool theyObserve)
+    {
+        var client = Begin();
+        _ensemble.Crash(1);
+        var observers = theyObserve ? $",{Line(2, "observer")},{Line(3, "observer")}" : "";
+        Assert.Equal(ErrorCode.Ok, _ensemble.Ask(client, Ask.Reconfig(members: $"{Line(1, "observer")},{Line(4)},{Line(5)}{observers}")));
+        _ensemble.Run();
+
+        _ensemble.Start(1);
+        _ensemble.Run(20_000);
+
+        Assert.Equal((ServerState.Observing, true), (_ensemble[1].Peer.State, _ensemble[1].Peer.Serves));
+    }
+
     // The list of a file gets a version from the first leader, except at a server that does not know reconfig.
     [Fact]
     public void A_server_without_reconfig_can_lead_those_that_have_it()
