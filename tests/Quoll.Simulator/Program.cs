@@ -16,12 +16,13 @@ var election = new Option<ElectionAlgorithm>("--election")
     DefaultValueFactory = _ => ElectionAlgorithm.Fast,
 };
 var reconfig = new Option<bool>("--reconfig") { Description = "change the members in all runs whose other traits allow it" };
+var hectic = new Option<bool>("--hectic") { Description = "shorten the pauses between faults, and between changes of the members" };
 var trace = new Option<bool>("--trace") { Description = "print the trace" };
 var brief = new Option<bool>("--brief") { Description = "print no trace, even of a run with complaints" };
 var all = new Option<bool>("--all") { Description = "continue after a run with complaints" };
 var root = new RootCommand("Runs whole ensembles of Quoll servers on a simulated network, disks and clock, driven by a seed.")
 {
-    seed, runs, seconds, servers, observers, election, reconfig, trace, brief, all,
+    seed, runs, seconds, servers, observers, election, reconfig, hectic, trace, brief, all,
 };
 root.SetAction(parsed =>
 {
@@ -31,7 +32,8 @@ root.SetAction(parsed =>
     {
         var number = parsed.GetValue(seed) + i;
         var scenario = new Scenario(
-            number, parsed.GetValue(servers), parsed.GetValue(observers), parsed.GetValue(election), parsed.GetValue(reconfig));
+            number, parsed.GetValue(servers), parsed.GetValue(observers), parsed.GetValue(election), parsed.GetValue(reconfig),
+            parsed.GetValue(hectic));
         var complaints = scenario.RunSafely(parsed.GetValue(seconds) * 1000);
         if ((complaints.Count > 0 && !parsed.GetValue(brief)) || parsed.GetValue(trace))
             Console.WriteLine(string.Join(Environment.NewLine, scenario.Trace));

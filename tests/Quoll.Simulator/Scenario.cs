@@ -18,15 +18,19 @@ public sealed class Scenario
     private readonly Faults _faults;
     private readonly SimAsker? _reader;
     private readonly SimAsker? _operator;
+    private readonly bool _isHectic;
 
     public Scenario(
-        int seed, int servers = 3, int observers = 0, ElectionAlgorithm election = ElectionAlgorithm.Fast, bool changesMembers = false)
+        int seed, int servers = 3, int observers = 0, ElectionAlgorithm election = ElectionAlgorithm.Fast, bool changesMembers = false,
+        bool isHectic = false)
     {
+        _isHectic = isHectic;
         _simulation = new Simulation(seed, servers, observers, election, withOptions: true, changesMembers);
         _clients = [.. Enumerable.Range(0, Clients).Select(number => new SimClient(_simulation, number))];
         _faults = new Faults(_simulation, _clients);
         _reader = _simulation.Traits.ServesReadOnly ? new SimAsker(_simulation, 200, xid => Wire.Read(xid, "/r0")) : null;
-        _operator = _simulation.MembersChange ? new SimAsker(_simulation, 3_000, xid => Wire.Reconfig(xid, AnyMembers())) : null;
+        var pause = !isHectic ? 3_000 : seed % 2 == 0 ? 100 : 600;
+        _operator = _simulation.MembersChange ? new SimAsker(_simulation, pause, xid => Wire.Reconfig(xid, AnyMembers())) : null;
         foreach (var client in _simulation.Traits.ClientsTellEachOther ? _clients : [])
             client.OnWritten = operation => Tell(operation.Path);
     }
@@ -58,7 +62,7 @@ public sealed class Scenario
         var end = _simulation.Now + (milliseconds * 1000L);
         while (_simulation.Now < end && _simulation.Complaints.Count == 0)
         {
-            _simulation.Run(_simulation.Random.Next(50, 2000));
+            _simulation.Run(_isHectic ? _simulation.Random.Next(20, 600) : _simulation.Random.Next(50, 2000));
             _faults.Inject();
         }
 

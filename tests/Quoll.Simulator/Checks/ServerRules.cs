@@ -18,6 +18,8 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     private bool _served;
     private long _applied;
     private long _mustHave;
+    private (ServerState? State, long Applied) _beforeStep;
+    private (ServerState? State, long Applied) _afterStep;
 
     /// <summary>The number of roles that the server has begun.</summary>
     public int Roles { get; private set; }
@@ -67,6 +69,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     {
         var peer = server.Peer!;
         var applied = peer.LastProcessed.Value;
+        (_beforeStep, _afterStep) = (_afterStep, (peer.State, applied));
         if (!server.ServesChanges)
         {
             _served = false;
@@ -202,18 +205,18 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     }
 
     // An epoch has one leader, in one role. When a learner starts to serve, it has all that its master had applied when it sent NEWLEADER
-    // (I9).
+    // (I9). A follower may send it to an observer between two commits of one step, and may even leave its role in that step.
     private void OnNewLeader(SimServer to, long epoch)
     {
         var epochs = simulation.Ledger.Epochs;
-        var follows = server.Peer!.State == ServerState.Following;
+        var follows = _beforeStep.State == ServerState.Following;
         if (!epochs.TryGetValue(epoch, out var led) && !follows)
             epochs.Add(epoch, led = (Role, simulation.Ledger.LastOf(Mirror.LastSynced)));
         if (led.Role != Role && !follows)
             simulation.ComplainOfStep($"epoch {epoch} is led by {Role}, and was led by {led.Role}");
         if (Mirror.CurrentEpoch != epoch)
             simulation.ComplainOfStep($"server {server.Id} sends NEWLEADER for epoch {epoch}, but has {Mirror.CurrentEpoch} on disk");
-        to.Rules._mustHave = Math.Max(led.Initial, simulation.Ledger.LastOf(server.Peer.LastProcessed.Value));
+        to.Rules._mustHave = Math.Max(led.Initial, simulation.Ledger.LastOf((follows ? _beforeStep : _afterStep).Applied));
         simulation.Happens(server, Moment.HistorySent);
     }
 }

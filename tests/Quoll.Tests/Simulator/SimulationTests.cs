@@ -49,6 +49,12 @@ public sealed class SimulationTests
         Assert.Empty(new Scenario(seed, changesMembers: changesMembers).RunSafely(seconds * 1000));
 
     [Theory]
+    [InlineData(101_278)]
+    [InlineData(101_502)]
+    public void An_ensemble_keeps_its_promises_while_its_members_change_in_quick_succession(int seed) =>
+        Assert.Empty(new Scenario(seed, servers: 5, observers: 1, changesMembers: true, isHectic: true).RunSafely(5_000));
+
+    [Theory]
     [InlineData(ElectionAlgorithm.Fast)]
     [InlineData(ElectionAlgorithm.Basic)]
     public void The_same_seed_gives_the_same_run(ElectionAlgorithm election)
