@@ -19,6 +19,9 @@ public sealed record PeerOptions
     /// <summary>The servers of the ensemble, this one among them; null for a server that stands alone.</summary>
     public EnsembleConfig? Ensemble { get; init; }
 
+    /// <summary>This server's line, if <see cref="Ensemble"/> lacks it: the server is about to join, or was removed.</summary>
+    internal Member? OwnLine { get; init; }
+
     /// <summary>The algorithm by which the ensemble elects its leader; the same on all of its servers.</summary>
     public ElectionAlgorithm ElectionAlg { get; init; } = ElectionAlgorithm.Fast;
 

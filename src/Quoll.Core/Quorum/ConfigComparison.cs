@@ -58,6 +58,9 @@ internal sealed class ConfigComparison
     /// <summary>The list that this server's data was agreed on with, which may have other hosts; null if it is unknown.</summary>
     public EnsembleConfig? Agreed { get; set; }
 
+    /// <summary>This server's line, which its list lacks before it joins; null if it is unknown.</summary>
+    public Member? Self { get; set; }
+
     /// <summary>
     /// True if a server's list has no host in common with this server's. Either the names differ, or it belongs to another ensemble and has
     /// an address that a server of this one had before.
@@ -102,10 +105,10 @@ internal sealed class ConfigComparison
     }
 
     private bool IsStrange(EnsembleConfig other) =>
-        !HostsOf(other).Intersect(HostsOf(Own).Concat(Agreed is null ? [] : HostsOf(Agreed))).Any();
+        !HostsOf(other.Members.Values).Intersect(HostsOf([Self, .. Own.Members.Values, .. Agreed?.Members.Values ?? []])).Any();
 
-    private static IEnumerable<string> HostsOf(EnsembleConfig config) =>
-        config.Members.Values.SelectMany(member => member.Addresses).Select(address => address.Host.ToLowerInvariant());
+    private static IEnumerable<string> HostsOf(IEnumerable<Member?> members) =>
+        members.SelectMany(member => member?.Addresses ?? []).Select(address => address.Host.ToLowerInvariant());
 
     private static string List(IEnumerable<string> facts)
     {

@@ -33,6 +33,7 @@ internal sealed class RoleChanges : ILearnerHost
         _now = now;
         var epochs = new Epochs(recovered.AcceptedEpoch, recovered.CurrentEpoch, outbox.Disk);
         var members = new Membership(options.ServerId, options.Ensemble!, outbox);
+        members.Others.Self = options.Ensemble!.Members.GetValueOrDefault(options.ServerId) ?? options.OwnLine;
         Ensemble = new Ensemble(options.ServerId, members, epochs, replica.History, outbox.Peers, outbox.Disk, outbox.Notices)
         {
             TickTime = options.TickTime,
@@ -259,7 +260,9 @@ internal sealed class RoleChanges : ILearnerHost
             foreach (var link in _early)
                 _outbox.Peers.Close(link);
             Learner = new Learner(Ensemble, this, _relayed, MasterUnder(vote.Leader), _now) { MasterIsAppointed = _isAppointed };
-            if (_options.FollowersServeObservers && Ensemble.Votes)
+
+            // Also a server that is not in the list: it may get a vote while it follows.
+            if (_options.FollowersServeObservers && !Ensemble.Members.Observes)
                 Observers = new ObserverMaster(Ensemble, _relayed, Learner, _now);
             Learn(Learner);
         }

@@ -10,6 +10,7 @@ internal static class PeerSettings
     {
         Seed = BitConverter.ToUInt64(Guid.NewGuid().ToByteArray()),
         Ensemble = config.Quorum.Ensemble,
+        OwnLine = config.Quorum.OwnLine,
         ServerId = config.Quorum.Ensemble is null ? 1 : config.Quorum.ServerId,
         LocalSessions = config.Quorum.HasLocalSessions,
         ElectionAlg = config.Quorum.ElectionAlg,

@@ -1,0 +1,58 @@
+using Quoll.Core.Election;
+using Quoll.Protocol;
+
+namespace Quoll.Tests.Core.Zab;
+
+/// <summary>Servers 4 and 5 follow servers 1 to 3 without being in their list, until a <c>reconfig</c> adds them.</summary>
+public sealed class JoinedServerTests : IDisposable
+{
+    private readonly SteppedEnsemble _ensemble = new(
+        SteppedServer.Config(5),
+        options => options with
+        {
+            Ensemble = SteppedServer.Config(3),
+            OwnLine = options.Ensemble!.Members[options.ServerId],
+            ReconfigEnabled = true,
+            SkipAcl = true,
+            FollowersServeObservers = true,
+        });
+
+    private readonly TestClient _client;
+
+    public JoinedServerTests()
+    {
+        _ensemble.Elect(3);
+        _ensemble.Run();
+        _client = _ensemble.Client(3);
+    }
+
+    [Fact]
+    public void A_server_that_missed_the_commit_follows_a_leader_whose_list_has_only_new_hosts()
+    {
+        _client.Send(Ask.Reconfig(members: $"{Line(4)},{Line(5)}"));
+        _ensemble.DeliverProposals(from: 3, to: [4]);
+        _ensemble.Mute(3, 4);
+        _ensemble.Run(100);
+        Assert.Equal(ErrorCode.Ok, _client.Replies[^1].Error);
+
+        _ensemble.Crash(1, 2, 3, 4);
+        _ensemble.Start(4);
+        _ensemble.Run(30_000);
+
+        _ensemble.AssertSame();
+    }
+
+    [Fact]
+    public void A_server_that_gets_a_vote_while_it_follows_serves_observers()
+    {
+        Assert.Equal(ErrorCode.Ok, _ensemble.Ask(_client, Ask.Reconfig(members: $"{Line(1, "observer")},{Line(3)},{Line(4)}")));
+        _ensemble.Run(20_000);
+
+        var observer = _ensemble[1].Peer;
+        Assert.Equal((ServerState.Observing, true, 4L), (observer.State, observer.Serves, observer.Introspection.Follows));
+    }
+
+    public void Dispose() => _ensemble.Dispose();
+
+    private static string Line(long id, string role = "participant") => $"server.{id}=host{id}:2888:3888:{role};2181";
+}
