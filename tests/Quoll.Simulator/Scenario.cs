@@ -122,8 +122,8 @@ public sealed class Scenario
     private bool AllEndAlike() =>
         _simulation.Servers.Select(server => _simulation.Ledger.LastOf(server.Peer!.LastProcessed.Value)).Distinct().Count() == 1;
 
-    private bool Has(SimServer server, long committed) =>
-        server.Peer is { } peer && _simulation.Ledger.LastOf(peer.LastProcessed.Value) >= committed;
+    private bool AllHave(long committed) => _simulation.Servers.All(
+        server => server.ServesChanges && _simulation.Ledger.LastOf(server.Peer!.LastProcessed.Value) >= committed);
 
     private void Finish()
     {
@@ -142,7 +142,7 @@ public sealed class Scenario
 
         // On a slow line, a server may serve long before it has all changes, and its clients wait for these.
         var committed = _simulation.Ledger.LastCommitted;
-        if (!_simulation.RunUntil(() => _simulation.Servers.All(server => Has(server, committed)), Patience))
+        if (!_simulation.RunUntil(() => AllHave(committed) && !_simulation.Network.CarriesHistory, Patience))
             _simulation.Complain($"not all servers have all changes {Patience} ms after they serve");
         if (_simulation.Complaints.Count > 0)
             return;

@@ -60,6 +60,9 @@ internal sealed class SimNetwork
         _otherMakes = new OtherMakes(simulation, _history);
     }
 
+    /// <summary>True while a server sends another a part of its history.</summary>
+    public bool CarriesHistory => _ends.Exists(end => end is { IsReading: true, Closed: false } && end.Life == end.Server.Life);
+
     public SimNames Names { get; }
 
     /// <summary>A learner is being sent a part of the history.</summary>
