@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.NetworkInformation;
 using Quoll.Interop.Clients;
 
 namespace Quoll.Interop.Servers;
@@ -120,6 +121,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         Begin();
         await UntilServingAsync();
+        await UntilSecurePortListensAsync();
         await UntilAdminServesAsync();
     }
 
@@ -251,6 +253,16 @@ internal sealed class ServerProcess : IAsyncDisposable
         Kill();
         _home.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    // Both kinds open it after the plain port. A connection to it would count as a failed handshake.
+    private async Task UntilSecurePortListensAsync()
+    {
+        if (File.ReadLines(ConfigFile).FirstOrDefault(line => line.StartsWith("secureClientPort=", StringComparison.Ordinal)) is { } secure)
+        {
+            await UntilAsync($"it listens on {secure}", () => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
+                .Any(listener => secure == $"secureClientPort={listener.Port}"));
+        }
     }
 
     private async Task<bool> IsServingAsync()
