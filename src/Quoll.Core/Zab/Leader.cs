@@ -193,7 +193,9 @@ internal sealed class Leader : LearnerMaster
         _nextCheck = now + Ensemble.TickTime;
         foreach (var slow in Learners.Where(learner => learner.IsTooSlow(Proposals.Last, now, Ensemble.SyncTime)).ToList())
             Refuse(slow, $"it has acknowledged nothing after {slow.Acked} for {Ensemble.SyncTime} ms");
-        if (!Set.HasQuorum(learner => learner.IsLive))
+
+        // An observer acknowledges nothing, even if an uncommitted change gives it a vote. A new epoch can finish that change with it.
+        if (!Set.HasQuorum(learner => learner is { IsLive: true, IsObserver: false }))
             Ended = "it has lost its quorum";
         CheckOwnDisk();
     }

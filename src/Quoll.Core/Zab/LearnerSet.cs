@@ -85,8 +85,11 @@ internal sealed class LearnerSet(long self, Membership members)
 
     /// <summary>True if this server and its voters that are in sync are a quorum of another list.</summary>
     public bool HasQuorumOf(EnsembleConfig next) =>
-        next.Verifier.IsQuorum(
-            [self, .. _learners.Where(learner => learner is { IsLive: true, IsObserver: false }).Select(learner => learner.Server)]);
+        next.Verifier.IsQuorum([self, .. _learners.Where(StaysFollower).Select(learner => learner.Server)]);
+
+    // A follower that the last change has made an observer may not have left yet.
+    private bool StaysFollower(LearnerHandler learner) => learner is { IsLive: true, IsObserver: false }
+        && members.Current.Members.GetValueOrDefault(learner.Server) is not { IsObserver: true };
 
     /// <summary>The last transaction that a quorum has on disk: the newest such that the voters that have it are a quorum.</summary>
     public Zxid HeldByQuorum(Zxid own)
