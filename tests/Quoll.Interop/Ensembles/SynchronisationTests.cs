@@ -17,7 +17,12 @@ public sealed class SynchronisationTests
     [Theory, MemberData(nameof(Pairs))]
     public async Task A_server_gets_what_it_missed_and_everything_if_it_lost_its_disk(ServerKind leads, ServerKind follows)
     {
-        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(follows, leads, leads) { Leader = 3 });
+        // A snapshot that Apache's server writes while it applies a long history may be several changes ahead of its own digest.
+        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(follows, leads, leads)
+        {
+            Leader = 3,
+            OwnSettings = number => number == 1 && follows == ServerKind.Apache ? ["snapCount=20000"] : [],
+        });
         await ensemble.ExplainAsync(async () =>
         {
             var away = ensemble.Servers[0];

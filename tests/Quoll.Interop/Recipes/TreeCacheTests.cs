@@ -191,7 +191,7 @@ public sealed class TreeCacheTests(RecipeServers servers)
         var wire = new FaultyWire { Deliver = (answered, frame) => answered is null ? WithPath(frame, $"{root}/a") : frame };
         await using var other = await servers.ConnectAsync(kind, root);
         await using var client = await ZooKeeperClient.ConnectAsync(wire.For(await servers.AddressesAsync(kind) + root));
-        await other.CommitAsync(new Transaction().Create("/a").Create("/a/b", Bytes("1")));
+        await client.CommitAsync(new Transaction().Create("/a").Create("/a/b", Bytes("1")));
         await using var cache = new TreeCache(client, "/a");
         await cache.Ready;
         for (var i = 0; i < 5; i++)
