@@ -76,7 +76,6 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _own = new Vote(self, lastZxid, peerEpoch);
         _initial = !Votes ? new Vote(long.MinValue, new Zxid(long.MinValue), long.MinValue)
             : mayLead ? _own : new Vote(self, new Zxid(-1), 0);
-        _resendAfter = FirstResend;
         _paused = false;
         BeginRound(_initial);
         foreach (var (from, heard) in _heardEarly.ToList())
@@ -276,10 +275,17 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         var leads = leader == self
             ? inRound
             : _settled.TryGetValue(leader, out var its) && its.State == ServerState.Leading;
-        if (!leads || !members.IsBehindLeader(supporters[..count]))
-            return;
-        Round = heard.Round;
-        Elected = _vote = heard.Vote;
+        if (leads && members.IsBehindLeader(supporters[..count]))
+        {
+            Round = heard.Round;
+            Elected = _vote = heard.Vote;
+        }
+        else if (inRound)
+        {
+            // The sender may have decided before its vote was sent here.
+            _looking[from] = heard.Vote;
+            Tally();
+        }
     }
 
     private bool IsNew(long server) => members.Next is not null && !members.Current.Voters.Contains(server);
@@ -292,7 +298,6 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             Avoid(_vote.Leader, _now + AvoidsNewFor);
         if (IsNew(self))
             _initial = new Vote(self, new Zxid(-1), 0);
-        _resendAfter = FirstResend;
         Round++;
         BeginRound(_initial);
     }
@@ -315,6 +320,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     {
         _vote = vote;
         _decideAt = null;
+        _resendAfter = FirstResend;
         Broadcast();
         Tally();
     }

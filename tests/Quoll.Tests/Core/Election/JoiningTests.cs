@@ -183,6 +183,34 @@ public sealed class JoiningTests
         Assert.Equal(ServerState.Leading, server.Peer.State);
     }
 
+    // Only the newest message to a server is sent. And a voter that lacks the next list only answers a server that this list adds.
+    [Theory]
+    [InlineData(1, ServerState.Following)]
+    [InlineData(2, ServerState.Looking)]
+    public void The_vote_of_a_server_that_already_follows_counts_in_its_round(int round, ServerState then)
+    {
+        using var server = new SteppedServer(SteppedServer.Options(1, SteppedServer.Config(5)));
+        Hear(server, 3, ServerState.Looking, 3, default, round: 1, epoch: 0);
+
+        Hear(server, 2, ServerState.Following, 3, default, round, epoch: 0);
+
+        Assert.Equal(then, server.Peer.State);
+    }
+
+    // Others may elect a leader that fails without this server, again and again. Each of their rounds would postpone a long pause.
+    [Fact]
+    public void A_server_that_has_looked_for_a_long_time_repeats_a_new_vote_after_200_ms()
+    {
+        using var server = Looking();
+        server.Pass(100_000);
+        Hear(server, 2, ServerState.Looking, 2, new Zxid(0), round: 5, epoch: -1);
+        server.Votes.Clear();
+
+        server.Pass(200);
+
+        Assert.Equal([(2, 5), (3, 5)], Told(server).Select(told => (told.To, told.What.Round)));
+    }
+
     private static SteppedServer Looking() => new(SteppedServer.Options(1, SteppedServer.Config(3)));
 
     private static SteppedServer Follower()
