@@ -111,13 +111,13 @@ public sealed class PeerLane
     /// </summary>
     internal (EnsembleConfig List, IReadOnlyDictionary<long, Member> Reachable)? Members { get; private set; }
 
-    /// <summary>Sets the list of servers; notifications contain its text.</summary>
-    internal void SetMembers(EnsembleConfig current, EnsembleConfig? next, byte[] text)
+    /// <summary>Sets the list of servers, and the further servers that the host must reach. Notifications contain the text.</summary>
+    internal void SetMembers(EnsembleConfig current, IEnumerable<Member> further, byte[] text)
     {
         _config = text;
         var reachable = current.Members.ToDictionary();
-        foreach (var (id, member) in next?.Members ?? current.Members)
-            reachable.TryAdd(id, member);
+        foreach (var member in further)
+            reachable.TryAdd(member.Id, member);
         Members = (current, reachable);
     }
 

@@ -18,7 +18,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private const int FirstResend = 200;
     private const int LastResend = 60_000;
 
-    /// <summary>How long a server that only the next list has is not voted for, if the voters do not agree on it.</summary>
+    /// <summary>How long the voters try to agree on a server that only the next list has, and how long they then avoid it.</summary>
     private const int AvoidsNewFor = 3_000;
 
     /// <summary>An observer, or a server that lost its disk, learns of a leader only from answers: it must ask more often.</summary>
@@ -37,6 +37,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private Instant _resendAt;
     private int _resendAfter;
     private Instant? _decideAt;
+    private Instant? _avoidsNewAt;
+    private bool _mayLead;
     private bool _paused;
     private bool _returns;
 
@@ -74,8 +76,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             Round++;
         _now = now;
         _own = new Vote(self, lastZxid, peerEpoch);
-        _initial = !Votes ? new Vote(long.MinValue, new Zxid(long.MinValue), long.MinValue)
-            : mayLead ? _own : new Vote(self, new Zxid(-1), 0);
+        (_mayLead, _avoidsNewAt) = (mayLead, null);
+        _initial = FirstVote(mayLead);
         _paused = false;
         BeginRound(_initial);
         foreach (var (from, heard) in _heardEarly.ToList())
@@ -133,7 +135,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         else if (now >= _resendAt)
         {
             _resendAfter = Math.Min(_resendAfter * 2, Votes && !IsLost ? LastResend : LastResendOfNobody);
-            if (_resendAfter > LastResendOfNobody && IsNew(_vote.Leader))
+            if (now >= _avoidsNewAt && IsNew(_vote.Leader))
                 AvoidNew();
             else
                 Broadcast();
@@ -183,6 +185,9 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             return;
         }
 
+        if (State == ServerState.Looking)
+            members.TakeNomineesOf(from);
+
         // A server's first vote is for itself, and contains how far its history reaches.
         if (heard.State == ServerState.Looking && heard.Vote.Leader == from)
             _histories[from] = heard.Vote;
@@ -198,7 +203,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             else
                 _elsewhere[from] = heard;
         }
-        else if (Elected is null && members.Voters.Contains(heard.Vote.Leader))
+        else if (Elected is null && (members.Voters.Contains(heard.Vote.Leader) || members.Nominees.Contains(heard.Vote.Leader)))
         {
             if (heard.State == ServerState.Looking)
                 OnLooking(from, heard);
@@ -288,16 +293,20 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         }
     }
 
+    private Vote FirstVote(bool mayLead) => !Votes ? new Vote(long.MinValue, new Zxid(long.MinValue), long.MinValue)
+        : mayLead ? _own : new Vote(self, new Zxid(-1), 0);
+
     private bool IsNew(long server) => members.Next is not null && !members.Current.Voters.Contains(server);
 
-    // A change of the list began before the last leader was lost. Voters that do not have the change ignore votes for a server that is only
-    // in the next list. Any quorum of the current list has a server that can lead instead.
+    // Apache's voters without an uncommitted change ignore votes for a server that only this change adds. But that server may be the only
+    // one that can lead. So it withdraws and stands again in turn.
     private void AvoidNew()
     {
         if (_vote.Leader != self)
             Avoid(_vote.Leader, _now + AvoidsNewFor);
         if (IsNew(self))
-            _initial = new Vote(self, new Zxid(-1), 0);
+            _initial = FirstVote(_mayLead && OnlySupports);
+        _avoidsNewAt = null;
         Round++;
         BeginRound(_initial);
     }
@@ -321,12 +330,15 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _vote = vote;
         _decideAt = null;
         _resendAfter = FirstResend;
+        if (Votes && !IsLost && IsNew(vote.Leader))
+            _avoidsNewAt ??= _now + AvoidsNewFor;
         Broadcast();
         Tally();
     }
 
     /// <summary>
-    /// Counts the votes. With a quorum for this server's vote, waits for a better one, unless all reachable voters have the same.
+    /// Counts the votes. With a quorum for this server's vote, waits for a better one, unless all reachable voters have the same. They may
+    /// still change to a nominee.
     /// </summary>
     private void Tally()
     {
@@ -334,7 +346,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             return;
         Span<long> supporters = stackalloc long[members.Voters.Count];
         var count = 0;
-        var silent = false;
+        var silent = members.Nominees.Count > 0;
         foreach (var voter in members.Voters)
         {
             if (voter == self || (_looking.TryGetValue(voter, out var vote) && vote == _vote))
@@ -355,6 +367,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     {
         _resendAt = _now + _resendAfter;
         Tell();
+        if (members.Nominees.Contains(_vote.Leader))
+            Send(_vote.Leader, _vote);
     }
 
     // Voters answer each message of an observer. If it answered too, the exchange would not end. But a server with an outdated list may ask

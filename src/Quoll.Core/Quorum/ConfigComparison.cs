@@ -12,8 +12,8 @@ internal sealed class ConfigComparison
     /// <summary>A line behind the list of a server that would still follow a leader with the list before an edit.</summary>
     public const string FollowsReplaced = "#follows-replaced";
 
-    /// <summary>Begins a line behind the list, with the numbers of the observers that vote in the next list.</summary>
-    public const string VoteNext = "#vote-next";
+    /// <summary>Begins the line of a server that votes only in the next list. Such lines follow the current list.</summary>
+    public const string NewVoter = "#next ";
 
     /// <summary>Servers whose text is kept; those beyond are not compared.</summary>
     private const int MostServers = 256;
@@ -50,10 +50,13 @@ internal sealed class ConfigComparison
     /// <summary>Those of them that have not said that they would still follow a leader with the list before an edit.</summary>
     public IEnumerable<long> Decided => Agreeing.Where(server => !Encoding.UTF8.GetString(_told[server]).Contains(FollowsReplaced));
 
-    /// <summary>True if a server has said that this observer votes in its next list.</summary>
-    public bool CountsOn(long server, long observer) => _told.TryGetValue(server, out var text)
-        && Encoding.UTF8.GetString(text).Split('\n').Select(line => line.Split(' '))
-            .Any(words => words[0] == VoteNext && words.Contains(observer.ToString(CultureInfo.InvariantCulture)));
+    /// <summary>The servers that vote only in another server's next list; null if it has named none.</summary>
+    public EnsembleConfig? NewVotersOf(long server) =>
+        _told.TryGetValue(server, out var text) ? ListInComments(Encoding.UTF8.GetString(text), NewVoter) : null;
+
+    /// <summary>The list in those lines of a text that begin with a prefix; null if there is none.</summary>
+    public static EnsembleConfig? ListInComments(string text, string prefix) => EnsembleConfig.Parse(string.Join('\n', text.Split('\n')
+        .Where(line => line.StartsWith(prefix, StringComparison.Ordinal)).Select(line => line[prefix.Length..])));
 
     /// <summary>The list that this server's data was agreed on with, which may have other hosts; null if it is unknown.</summary>
     public EnsembleConfig? Agreed { get; set; }

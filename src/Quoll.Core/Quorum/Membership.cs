@@ -15,6 +15,7 @@ internal sealed class Membership
 
     private readonly long _self;
     private readonly Outbox _outbox;
+    private readonly Dictionary<long, Member> _nominees = [];
 
     /// <summary>The list that this server's data was agreed on with; null if it is unknown.</summary>
     private EnsembleConfig? _agreed;
@@ -65,6 +66,9 @@ internal sealed class Membership
 
     /// <summary>The participants of both lists.</summary>
     public IReadOnlySet<long> Voters => _voters;
+
+    /// <summary>The new voters of a change that this server lacks. It may vote for them, but does not count their votes.</summary>
+    public IReadOnlyCollection<long> Nominees => _nominees.Keys;
 
     public bool Votes => _voters.Contains(_self);
 
@@ -121,7 +125,23 @@ internal sealed class Membership
         && (_before is null || _before.Verifier.IsQuorum(servers) || _before.Verifier.IsQuorum(_changed));
 
     /// <inheritdoc cref="QuorumVerifier.WeightOf"/>
-    public long WeightOf(long server) => (Current.Voters.Contains(server) ? Current : Next ?? Current).Verifier.WeightOf(server);
+    public long WeightOf(long server) =>
+        _nominees.ContainsKey(server) ? 1 : (Current.Voters.Contains(server) ? Current : Next ?? Current).Verifier.WeightOf(server);
+
+    /// <summary>
+    /// While this server looks for a leader, takes the new voters of another voter's next list as nominees. One of them may have more
+    /// history than all others, and then nobody else can lead.
+    /// </summary>
+    public void TakeNomineesOf(long voter)
+    {
+        if (!MayChange || Others.NewVotersOf(voter) is not { } list || Others.ListOf(voter)?.Version != Current.Version)
+            return;
+        var known = _nominees.Count;
+        foreach (var member in list.Members.Values.Where(member => member.Id != _self && !_voters.Contains(member.Id)))
+            _nominees[member.Id] = member;
+        if (_nominees.Count > known)
+            OnChanged();
+    }
 
     /// <summary>Another server has sent the list that it uses.</summary>
     public void OnTold()
@@ -143,6 +163,12 @@ internal sealed class Membership
     /// </summary>
     public bool OnServing(long leader)
     {
+        if (_nominees.Count > 0)
+        {
+            _nominees.Clear();
+            OnChanged();
+        }
+
         if (!Votes || (_agreed is not null && _before is null))
             return false;
 
@@ -207,8 +233,7 @@ internal sealed class Membership
     public byte[] Describe(EnsembleConfig list) => TextOf(list, _before);
 
     /// <summary>The replaced list in a text; null if there is none.</summary>
-    public static EnsembleConfig? ReplacedIn(string text) => EnsembleConfig.Parse(string.Join('\n', text.Split('\n')
-        .Where(line => line.StartsWith(Was, StringComparison.Ordinal)).Select(line => line[Was.Length..])));
+    public static EnsembleConfig? ReplacedIn(string text) => ConfigComparison.ListInComments(text, Was);
 
     /// <summary>
     /// The new leader's epoch begins with this list. A list that was logged before, and that the leader does not know, was never committed.
@@ -288,6 +313,7 @@ internal sealed class Membership
     private void Use(EnsembleConfig list)
     {
         Current = list;
+        _nominees.Clear();
         SaveAgreed(list);
     }
 
@@ -316,6 +342,7 @@ internal sealed class Membership
         if (next?.Version == Next?.Version)
             return;
         (Next, _displaced) = (next, displaced);
+        _nominees.Clear();
         var text = next is null && displaced is null ? [] : TextOf(next ?? Current, displaced);
         _outbox.Disk.Add(DiskEffectKind.SaveNextMembers, default, text);
     }
@@ -325,9 +352,9 @@ internal sealed class Membership
         Others.Own = Current;
         _voters = [.. Current.Voters, .. Next?.Voters ?? new HashSet<long>()];
         var text = _before is not null && _followsReplaced ? $"{Current}\n{ConfigComparison.FollowsReplaced}" : Current.ToString();
-        if (_voters.Where(id => Current.Members.GetValueOrDefault(id) is { IsObserver: true }).Order().ToList() is [_, ..] observers)
-            text += $"\n{ConfigComparison.VoteNext} {string.Join(' ', observers)}";
-        _outbox.Peers.SetMembers(Current, Next, Encoding.UTF8.GetBytes(text));
+        foreach (var server in _voters.Except(Current.Voters).Order())
+            text += $"\n{ConfigComparison.NewVoter}server.{server}={Next!.Members[server]}";
+        _outbox.Peers.SetMembers(Current, [.. Next?.Members.Values ?? [], .. _nominees.Values], Encoding.UTF8.GetBytes(text));
         Changed();
     }
 }

@@ -273,7 +273,8 @@ internal sealed class RoleChanges : ILearnerHost
 
     // A leader with an unfinished change may have no quorum without an observer that the change gives a vote. No follower serves before.
     private MasterPort MasterUnder(long leader) =>
-        Ensemble.Members.Observes && _options.FollowersServeObservers && !Ensemble.Members.Others.CountsOn(leader, Ensemble.Self)
+        Ensemble.Members.Observes && _options.FollowersServeObservers
+        && Ensemble.Members.Others.NewVotersOf(leader)?.Voters.Contains(Ensemble.Self) != true
             ? (_masters ??= new ObserverMasters(Ensemble, new Prng(_options.Seed))).Next(leader)
             : new MasterPort(leader, ForObservers: false);
 

@@ -9,7 +9,7 @@ namespace Quoll.Tests.Core.Election;
 /// <summary>The rules of fast leader election, as in Apache's <c>FastLeaderElection</c>.</summary>
 public sealed class ElectionTests
 {
-    private static readonly Zxid Has = Z.Of(2, 5);
+    private static readonly Zxid Has = Voter.Has;
     private Voter _one = new(1, SteppedServer.Config(3));
 
     [Theory]
@@ -307,77 +307,5 @@ public sealed class ElectionTests
         _one.Told.Clear();
         _one.Hear(1, new Vote(1, Has, 2));
         Assert.Empty(_one.Told);
-    }
-
-    /// <summary>The election of one server, and the notifications that it sends.</summary>
-    // A quorum of the next list may have confirmed its last change, if the reconfig was committed without its knowledge.
-    [Fact]
-    public void A_new_member_that_is_not_voted_for_supports_only_servers_with_all_that_it_has()
-    {
-        var four = new Voter(4, SteppedServer.Config(3), next: SteppedServer.Config(4).WithVersion(1));
-        four.Look();
-        for (var resend = 200; resend <= 3200; resend *= 2)
-            four.Pass(resend);
-        Assert.Equal(new Zxid(-1), four.Election.Vote.Zxid);
-
-        four.Hear(1, new Vote(1, Z.Of(2, 4), 2), four.Election.Round);
-        Assert.Equal(4, four.Election.Vote.Leader);
-        four.Hear(2, new Vote(2, Has, 2), four.Election.Round);
-        Assert.Equal(2, four.Election.Vote.Leader);
-    }
-
-    private sealed class Voter(long id, EnsembleConfig config, EnsembleConfig? next = null)
-    {
-        private readonly PeerLane _lane = new();
-        private long _now = 1_000;
-        private FastLeaderElection? _election;
-
-        public FastLeaderElection Election => _election ??= Begin();
-
-        public List<(long To, Notification What)> Told { get; } = [];
-
-        public void Look(Zxid? last = null)
-        {
-            Election.Look(last ?? Has, 2, new Instant(_now));
-            Take();
-        }
-
-        public void Hear(long from, Vote vote, long round = 1, ServerState state = ServerState.Looking)
-        {
-            Election.OnNotification(from, new Notification(state, vote, round, 2));
-            Take();
-        }
-
-        public void Pass(int milliseconds)
-        {
-            _now += milliseconds;
-            Election.Advance(new Instant(_now));
-            Take();
-        }
-
-        public List<(long To, Notification What)> Take()
-        {
-            foreach (var effect in _lane.Effects)
-            {
-                Assert.True(Notification.TryRead(_lane.Bytes.Written.Slice(effect.Offset, effect.Length), out var what));
-                Told.Add((effect.Server, what));
-            }
-
-            _lane.Clear();
-            return Told;
-        }
-
-        private FastLeaderElection Begin()
-        {
-            _lane.SetMembers(config, null, System.Text.Encoding.UTF8.GetBytes(config.ToString()));
-            var members = new Membership(id, config, new Outbox());
-            if (next is not null)
-            {
-                members.Begin(new RecoveredState(new PeerOptions()) { Members = config }, mayChange: true);
-                members.Propose(next);
-            }
-
-            return new FastLeaderElection(id, members, _lane);
-        }
     }
 }

@@ -1,5 +1,6 @@
 using Quoll.Core.Election;
 using Quoll.Protocol;
+using static Quoll.Tests.Core.Zab.ServerLines;
 
 namespace Quoll.Tests.Core.Zab;
 
@@ -52,7 +53,22 @@ public sealed class JoinedServerTests : IDisposable
         Assert.Equal((ServerState.Observing, true, 4L), (observer.State, observer.Serves, observer.Introspection.Follows));
     }
 
-    public void Dispose() => _ensemble.Dispose();
+    // Only server 4 can lead: the next list needs it, and it has a change that the others lack. Server 2 lacks the reconfig too.
+    [Fact]
+    public void A_voter_without_an_uncommitted_change_elects_a_new_server_that_has_the_longest_history()
+    {
+        _ensemble[3].DiskWaits = true;
+        _client.Send(Ask.Reconfig(members: $"{Line(2)},{Line(4)}"));
+        _ensemble.DeliverProposals(from: 3, to: [1]);
+        _client.Send(Ask.Create("/a"));
+        _ensemble.DeliverProposals(from: 3, to: [4]);
+        _ensemble.Crash(3);
 
-    private static string Line(long id, string role = "participant") => $"server.{id}=host{id}:2888:3888:{role};2181";
+        _ensemble.Run(1_000);
+
+        Assert.Equal((ServerState.Leading, true), (_ensemble[4].Peer.State, _ensemble[4].Peer.Serves));
+        Assert.Equal(ErrorCode.NodeExists, _ensemble.Ask(_ensemble.Client(2), Ask.Create("/a")));
+    }
+
+    public void Dispose() => _ensemble.Dispose();
 }

@@ -1,5 +1,6 @@
 using Quoll.Core.Election;
 using Quoll.Protocol;
+using static Quoll.Tests.Core.Zab.ServerLines;
 
 namespace Quoll.Tests.Core.Zab;
 
@@ -39,6 +40,4 @@ public sealed class PromotedObserverTests : IDisposable
     }
 
     public void Dispose() => _ensemble.Dispose();
-
-    private static string Line(long id, string role = "participant") => $"server.{id}=host{id}:2888:3888:{role};2181";
 }

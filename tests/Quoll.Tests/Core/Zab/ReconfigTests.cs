@@ -5,6 +5,7 @@ using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
+using static Quoll.Tests.Core.Zab.ServerLines;
 
 namespace Quoll.Tests.Core.Zab;
 
@@ -258,9 +259,9 @@ public sealed class ReconfigTests : IDisposable
         Assert.Equal(ErrorCode.BadArguments, _ensemble.Ask(client, Ask.Reconfig(joining: Line(4))));
     }
 
-    // Server 2 ignores votes for server 4, which it does not know yet.
+    // The best vote is for server 4, which server 2 does not know yet.
     [Fact]
-    public void Voters_agree_on_a_leader_of_the_old_list_if_only_some_have_a_change_that_was_not_committed()
+    public void Voters_agree_on_a_leader_if_only_some_have_a_change_that_was_not_committed()
     {
         var client = Begin();
         _ensemble.Run();
@@ -363,8 +364,6 @@ public sealed class ReconfigTests : IDisposable
     }
 
     public void Dispose() => _ensemble.Dispose();
-
-    private static string Line(long id, string role = "participant") => $"server.{id}=host{id}:2888:3888:{role};2181";
 
     private TestClient Begin()
     {
