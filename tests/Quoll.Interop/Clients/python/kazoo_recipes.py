@@ -101,6 +101,7 @@ def barriers(crew):
 
     inside, most = set(), []
     gate = threading.Lock()
+    entered = threading.Barrier(CLIENTS)
 
     def enter_and_leave(rank, client):
         double = DoubleBarrier(client, "/double", CLIENTS, identifier=str(rank))
@@ -109,6 +110,8 @@ def barriers(crew):
         double.enter()
         holds(len(inside) == CLIENTS, "a client entered before all had arrived")
         most.append(len(first.get_children("/double")))
+        # In kazoo's recipe, a client waits for ever if another one leaves between its create and its count of the children.
+        entered.wait(PATIENCE)
         double.leave()
 
     crew.run(enter_and_leave)
