@@ -151,7 +151,7 @@ public sealed class TestEnsemble : IAsyncDisposable
     /// </summary>
     /// <param name="sessionId">The session's id.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the expiry.</param>
-    /// <exception cref="InvalidOperationException">There is no leader, or the session does not exist.</exception>
+    /// <exception cref="InvalidOperationException">There is no leader, it is frozen, or the session does not exist.</exception>
     /// <exception cref="OperationCanceledException">The token was cancelled, or the ensemble was disposed of during the wait.</exception>
     /// <exception cref="ObjectDisposedException">The ensemble was disposed.</exception>
     public async Task ExpireSessionAsync(long sessionId, CancellationToken cancellationToken = default)
@@ -168,8 +168,8 @@ public sealed class TestEnsemble : IAsyncDisposable
     /// <param name="parent">The path of the parent, which must exist.</param>
     /// <param name="next">The number; not less than the current one.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
-    /// <exception cref="InvalidOperationException">There is no leader, the parent does not exist, its number is already higher, or it
-    /// cannot have children.</exception>
+    /// <exception cref="InvalidOperationException">There is no leader or it is frozen, the parent does not exist, its number is already
+    /// higher, or it cannot have children.</exception>
     /// <exception cref="OperationCanceledException">The token was cancelled, or the ensemble was disposed of during the wait.</exception>
     /// <exception cref="ObjectDisposedException">The ensemble was disposed.</exception>
     public async Task SetSequenceAsync(string parent, int next, CancellationToken cancellationToken = default)
@@ -281,7 +281,12 @@ public sealed class TestEnsemble : IAsyncDisposable
             if (Leader?.Process is not { Peer: { } peer } process)
                 return;
             asked = new LeaderAsked(process, peer);
-            process.Do(_ => wrong = what(peer));
+
+            // The leader first sees the current time, and may give up at that moment.
+            if (process.IsFrozen)
+                wrong = "the leader is frozen";
+            else
+                process.Do(_ => wrong = process.IsLeading ? what(peer) : wrong);
         });
         return wrong is null ? asked : throw new InvalidOperationException(wrong);
     }

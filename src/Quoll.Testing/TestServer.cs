@@ -49,8 +49,8 @@ public sealed class TestServer
 
     internal LoopbackPort? Port { get; set; }
 
-    /// <summary>Starts the server from the data on its disk. Has no effect if it is running. If nothing is delayed and enough other servers
-    /// run, it serves clients when this completes. Otherwise, call <see cref="WaitUntilServingAsync"/>.</summary>
+    /// <summary>Starts the server from the data on its disk. Has no effect if it is running. If nothing is delayed and the other servers
+    /// have a quorum, it serves clients when this completes. Otherwise, call <see cref="WaitUntilServingAsync"/>.</summary>
     /// <exception cref="ObjectDisposedException">The ensemble was disposed.</exception>
     public Task StartAsync() => _ensemble.DoAsync(Process.Start);
 

@@ -20,7 +20,6 @@ internal sealed class ServerProcess
     private readonly List<MemoryConnection> _clients = [];
     private readonly List<IParked> _parked = [];
     private readonly Queue<Action<QuorumPeer>> _waiting = new();
-    private bool _frozen;
     private long _lastWallClock;
 
     public ServerProcess(EventLoop loop, PeerNetwork network, PeerOptions options, Action<string> log)
@@ -60,6 +59,8 @@ internal sealed class ServerProcess
     public bool IsServing => Peer is { Serves: true };
 
     public bool IsLeading => Peer is { Serves: true, State: null or Core.Election.ServerState.Leading };
+
+    public bool IsFrozen { get; private set; }
 
     /// <summary>True if the server is disconnected from all others and from clients.</summary>
     public bool IsIsolated { get; set; }
@@ -109,11 +110,11 @@ internal sealed class ServerProcess
     }
 
     /// <summary>Suspends the server. Its inputs wait.</summary>
-    public void Freeze() => _frozen = true;
+    public void Freeze() => IsFrozen = true;
 
     public void Thaw()
     {
-        _frozen = false;
+        IsFrozen = false;
         while (_waiting.TryDequeue(out var input))
             Do(input);
     }
@@ -123,7 +124,7 @@ internal sealed class ServerProcess
     {
         if (Peer is null)
             return;
-        if (_frozen)
+        if (IsFrozen)
             _waiting.Enqueue(input);
         else
             Step(input);
@@ -131,7 +132,7 @@ internal sealed class ServerProcess
 
     public void Tick()
     {
-        if (!_frozen)
+        if (!IsFrozen)
             Do(_ => { });
     }
 
@@ -187,7 +188,7 @@ internal sealed class ServerProcess
     {
         Peer = null;
         Life++;
-        _frozen = false;
+        IsFrozen = false;
         _waiting.Clear();
         _parked.Clear();
         foreach (var connection in _clients.ToList())

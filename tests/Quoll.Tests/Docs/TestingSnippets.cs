@@ -28,6 +28,7 @@ public sealed class TestingSnippets
         await zk.Leader!.StopAsync();                     // another server takes over; acknowledged changes stay
         await zk.Servers[0].CrashAsync();                 // as a power failure: its disk loses what was not synced
         await zk.Servers[0].StartAsync();                 // restarts with the data on its disk
+        await zk.Servers[0].WaitUntilServingAsync();      // the two servers need a moment for a new election
 
         await zk.ExpireSessionAsync(sessionId);           // as if its timeout had passed, on all servers
         await zk.SetSequenceAsync("/locks", 2147483645);  // the next sequential znode below /locks gets this number

@@ -104,6 +104,43 @@ public sealed class TestEnsembleTests
         await Assert.ThrowsAsync<InvalidOperationException>(() => zk.ExpireSessionAsync(4711, TestContext.Current.CancellationToken));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_call_that_finds_the_leader_giving_up_says_that_there_is_no_leader(bool expires)
+    {
+        var clock = new TestClock();
+        await using var zk = await Ensembles.StartAsync(Three with { TimeProvider = clock });
+        var step = TimeSpan.FromMilliseconds(1);
+
+        // The new leader's ticks fall between those of the ensemble, so one of the calls below makes it give up.
+        clock.Advance(step);
+        await zk.Leader!.StopAsync();
+        await zk.Servers.First(server => server.IsRunning && !server.IsLeader).CrashAsync();
+        var said = new List<string>();
+        while (zk.Leader is not null && said.Count < 1000)
+        {
+            clock.Advance(step);
+            said.Add((await Assert.ThrowsAsync<InvalidOperationException>(
+                () => expires ? zk.ExpireSessionAsync(4711) : zk.SetSequenceAsync("/absent", 1))).Message);
+        }
+
+        Assert.Equal([expires ? "there is no session 0x1267" : "there is no znode /absent", "there is no leader"], said.Distinct());
+    }
+
+    [Fact]
+    public async Task A_frozen_leader_refuses_to_expire_a_session_and_does_not_do_it_later()
+    {
+        await using var zk = await Ensembles.StartAsync(Three);
+        using var client = await RawClient.ConnectAsync(zk.Leader!);
+        zk.Faults.Freeze(zk.Leader!);
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => zk.ExpireSessionAsync(client.SessionId));
+        zk.Faults.Heal();
+
+        Assert.True(await client.SeesAsync("/zookeeper"));
+        Assert.Equal("the leader is frozen", refusal.Message);
+    }
+
     [Fact]
     public async Task A_sequence_continues_from_the_given_number_on_every_server_and_after_a_restart()
     {
