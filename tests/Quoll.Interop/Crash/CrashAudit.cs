@@ -6,9 +6,6 @@ namespace Quoll.Interop.Crash;
 /// <summary>Checks that a restarted server has everything that it acknowledged before.</summary>
 internal static class CrashAudit
 {
-    // Reads in flight at once: enough to be quick, few enough that neither side's buffers fill.
-    private const int Batch = 200;
-
     public static async Task RunAsync(IPEndPoint at, RawSession session, Ledger ledger)
     {
         // Another server of the ensemble may have acknowledged the writes.
@@ -55,7 +52,7 @@ internal static class CrashAudit
 
     private static async Task CheckCreatedAsync(RawSession session, Ledger ledger)
     {
-        foreach (var (path, state) in await ReadAsync(session, ledger.Created.Keys))
+        foreach (var (path, state) in await session.GetManyAsync(ledger.Created.Keys))
         {
             Assert.True(state is not null, $"{path} was acknowledged and is gone");
             Assert.True(
@@ -65,13 +62,13 @@ internal static class CrashAudit
 
     private static async Task CheckDeletedAsync(RawSession session, Ledger ledger)
     {
-        foreach (var (path, state) in await ReadAsync(session, ledger.Deleted))
+        foreach (var (path, state) in await session.GetManyAsync(ledger.Deleted))
             Assert.True(state is null, $"{path} was deleted, acknowledged, and is back");
     }
 
     private static async Task CheckCountersAsync(RawSession session, Ledger ledger)
     {
-        foreach (var (path, state) in await ReadAsync(session, ledger.Counters.Keys))
+        foreach (var (path, state) in await session.GetManyAsync(ledger.Counters.Keys))
         {
             var (value, zxid) = ledger.Counters[path];
             Assert.Equal(state!.Version.ToString(CultureInfo.InvariantCulture), state.Data);
@@ -84,7 +81,7 @@ internal static class CrashAudit
     private static async Task CheckPairsAsync(RawSession session)
     {
         var names = await session.ChildrenAsync(Loader.Pairs);
-        var states = await ReadAsync(session, names.Select(name => $"{Loader.Pairs}/{name}"));
+        var states = await session.GetManyAsync(names.Select(name => $"{Loader.Pairs}/{name}"));
         var halves = states.GroupBy(node => node.Path[$"{Loader.Pairs}/a".Length..]);
         foreach (var pair in halves)
         {
@@ -98,7 +95,7 @@ internal static class CrashAudit
         var names = await session.ChildrenAsync(Loader.Sequential);
         Array.Sort(names, StringComparer.Ordinal);
         var last = 0L;
-        foreach (var (path, state) in await ReadAsync(session, names.Select(name => $"{Loader.Sequential}/{name}")))
+        foreach (var (path, state) in await session.GetManyAsync(names.Select(name => $"{Loader.Sequential}/{name}")))
         {
             Assert.True(state!.CreatedAt > last, $"{path} has the czxid {state.CreatedAt:x}, but the one before it has {last:x}");
             last = state.CreatedAt;
@@ -112,7 +109,7 @@ internal static class CrashAudit
         foreach (var parent in (string[])[Loader.Singles, Loader.Sequential, Loader.Pairs])
         {
             var names = await session.ChildrenAsync(parent);
-            foreach (var (path, state) in await ReadAsync(session, names.Select(name => $"{parent}/{name}")))
+            foreach (var (path, state) in await session.GetManyAsync(names.Select(name => $"{parent}/{name}")))
             {
                 var owner = parent == Loader.Pairs ? path[$"{parent}/a".Length..] : path;
                 Assert.True(
@@ -122,19 +119,7 @@ internal static class CrashAudit
         }
 
         var counters = (await session.ChildrenAsync("/crash")).Where(name => name.StartsWith("counter-", StringComparison.Ordinal));
-        foreach (var (path, state) in await ReadAsync(session, counters.Select(name => $"/crash/{name}")))
+        foreach (var (path, state) in await session.GetManyAsync(counters.Select(name => $"/crash/{name}")))
             Assert.True(owners.TryAdd(state!.ModifiedAt, path), $"{path} and {owners[state.ModifiedAt]} are both of {state.ModifiedAt:x}");
-    }
-
-    private static async Task<List<(string Path, ZnodeState? State)>> ReadAsync(RawSession session, IEnumerable<string> paths)
-    {
-        var read = new List<(string, ZnodeState?)>();
-        foreach (var batch in paths.Chunk(Batch))
-        {
-            var states = await Task.WhenAll(batch.Select(session.GetAsync));
-            read.AddRange(batch.Zip(states));
-        }
-
-        return read;
     }
 }

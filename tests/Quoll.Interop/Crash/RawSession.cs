@@ -77,7 +77,7 @@ internal sealed class RawSession : IDisposable
             var request = new JuteBuilder().Int(0).Long(session.Order.LastZxid).Int(timeoutMs).Long(of?.Id ?? 0);
             request.Buffer(of?.Password ?? new byte[16]).Bool(false);
             await session._socket.SendAsync(request.ToFrame(), patience.Token);
-            var stream = new NetworkStream(session._socket);
+            var stream = new BufferedStream(new NetworkStream(session._socket));
             session.Begin(await ReadFrameAsync(stream, patience.Token));
             _ = session.ReadRepliesAsync(stream);
             _ = session.WatchRepliesAsync(patient.Replies);
@@ -100,6 +100,20 @@ internal sealed class RawSession : IDisposable
 
     /// <summary>Sends a request of any type.</summary>
     public Task<Reply> AskAsync(int type, Action<JuteBuilder> body) => SendAsync(type, body);
+
+    /// <summary>Sends a request for each path, all in one write to the socket.</summary>
+    public Task<Reply[]> AskEachAsync(int type, IEnumerable<string> paths)
+    {
+        var (frames, replies) = (new JuteBuilder(), new List<Task<Reply>>());
+        lock (_gate)
+        {
+            foreach (var path in paths)
+                replies.Add(AddRequest(frames, type, body => body.String(path), note: null));
+            Send(frames.ToPayload());
+        }
+
+        return Task.WhenAll(replies);
+    }
 
     public Task<Reply> DeleteAsync(string path) => SendAsync(2, body => body.String(path).Int(-1));
 
@@ -143,6 +157,14 @@ internal sealed class RawSession : IDisposable
         return await ReadAsync(path, watches: false);
     }
 
+    /// <summary>Reads many znodes; the state of one that does not exist is null.</summary>
+    public async Task<List<(string Path, ZnodeState? State)>> GetManyAsync(IEnumerable<string> paths)
+    {
+        var all = paths.ToList();
+        var replies = await this.ReadManyAsync(MultiRead.Data, all);
+        return [.. all.Zip(replies, (path, reply) => (path, NoteRead(path, reply, watches: false)))];
+    }
+
     /// <summary>Reads the znode and watches it: an event must arrive before any newer data is read.</summary>
     public async Task<ZnodeState?> WatchAsync(string path) => await ReadAsync(path, watches: true);
 
@@ -163,28 +185,25 @@ internal sealed class RawSession : IDisposable
 
     private async Task<ZnodeState?> ReadAsync(string path, bool watches)
     {
-        var reply = await SendAsync(4, body => body.String(path).Bool(watches), Note);
+        // The note is made in the order of the replies, so that no event can come in between.
+        ZnodeState? state = null;
+        var reply = await SendAsync(
+            4, body => body.String(path).Bool(watches), read => state = read.Error == 0 ? NoteRead(path, read, watches) : null);
+        ThrowIfGone(reply);
+        Assert.True(reply.Error is 0 or NoNode, $"{path}: error {reply.Error}");
+        return state;
+    }
+
+    private ZnodeState? NoteRead(string path, Reply reply, bool watches)
+    {
         if (reply.Error == NoNode)
             return null;
-        ThrowIfGone(reply);
-
         Assert.Equal(0, reply.Error);
-        return State(reply.Body.Span);
-
-        static ZnodeState State(ReadOnlySpan<byte> body)
-        {
-            var parser = new JuteParser(body);
-            var data = parser.String();
-            var (created, modified, _, _) = (parser.Long(), parser.Long(), parser.Long(), parser.Long());
-            return new ZnodeState(created, modified, parser.Int(), data);
-        }
-
-        // Runs in the order of the replies, so that no event can come in between.
-        void Note(Reply read)
-        {
-            if (read.Error == 0)
-                Order.OnRead(path, State(read.Body.Span).ModifiedAt, watches);
-        }
+        var parser = new JuteParser(reply.Body.Span);
+        var data = parser.String();
+        var (created, modified, _, _) = (parser.Long(), parser.Long(), parser.Long(), parser.Long());
+        Order.OnRead(path, modified, watches);
+        return new ZnodeState(created, modified, parser.Int(), data);
     }
 
     /// <summary>Throws if the session has expired or moved to another connection, as if this connection had broken.</summary>
@@ -209,28 +228,35 @@ internal sealed class RawSession : IDisposable
 
     private Task<Reply> SendAsync(int type, Action<JuteBuilder> body, Action<Reply>? note = null)
     {
-        var reply = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var frame = new JuteBuilder();
         lock (_gate)
         {
-            if (_brokenBy is not null)
-                throw new IOException("the connection is broken", _brokenBy);
-
-            if (_pending.Count == 0)
-                _heard = Stopwatch.GetTimestamp();
-            _pending.Enqueue((reply, note));
-            var request = new JuteBuilder().Int(++_xid).Int(type);
-            body(request);
-            Send(request);
+            var reply = AddRequest(frame, type, body, note);
+            Send(frame.ToPayload());
+            return reply;
         }
+    }
 
+    private Task<Reply> AddRequest(JuteBuilder frames, int type, Action<JuteBuilder> body, Action<Reply>? note)
+    {
+        if (_brokenBy is not null)
+            throw new IOException("the connection is broken", _brokenBy);
+
+        if (_pending.Count == 0)
+            _heard = Stopwatch.GetTimestamp();
+        var reply = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _pending.Enqueue((reply, note));
+        var request = new JuteBuilder().Int(++_xid).Int(type);
+        body(request);
+        frames.Buffer(request.ToPayload());
         return reply.Task;
     }
 
-    private void Send(JuteBuilder request)
+    private void Send(byte[] frames)
     {
         try
         {
-            _socket.Send(request.ToFrame());
+            _socket.Send(frames);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
@@ -238,7 +264,7 @@ internal sealed class RawSession : IDisposable
         }
     }
 
-    private async Task ReadRepliesAsync(NetworkStream stream)
+    private async Task ReadRepliesAsync(Stream stream)
     {
         await using var _ = stream;
         try
@@ -291,7 +317,7 @@ internal sealed class RawSession : IDisposable
                 if (waited > within)
                     Dispose();
                 else if (waited > PingAfter)
-                    Send(new JuteBuilder().Int(PingXid).Int(Ping));
+                    Send(new JuteBuilder().Int(PingXid).Int(Ping).ToFrame());
             }
         }
     }
@@ -306,7 +332,7 @@ internal sealed class RawSession : IDisposable
         }
     }
 
-    private static async Task<byte[]> ReadFrameAsync(NetworkStream stream, CancellationToken cancel)
+    private static async Task<byte[]> ReadFrameAsync(Stream stream, CancellationToken cancel)
     {
         var length = new byte[4];
         await stream.ReadExactlyAsync(length, cancel);

@@ -9,6 +9,7 @@ namespace Quoll.Interop.Exchange;
 internal static class TreeDump
 {
     private const int AtOnce = 200;
+    private const int GetAcl = 6;
     private const int NoNode = -101;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -36,8 +37,11 @@ internal static class TreeDump
         using var session = await RawSession.OpenAsync(server.EndPoint);
         Done(await session.AskAsync(100, body => body.Int(0).String("digest").String($"super:{ServerProcess.SuperPassword}")));
         var paths = (await PathsAsync(session)).Except(leftOut).ToList();
-        var data = await AllAsync(paths, path => session.AskAsync(4, body => body.String(path).Bool(false)));
-        var acls = await AllAsync(paths, path => session.AskAsync(6, body => body.String(path)));
+        var data = await ReadManyAsync(session, MultiRead.Data, paths);
+        var acls = new List<Reply>();
+        foreach (var some in paths.Chunk(AtOnce))
+            acls.AddRange(await session.AskEachAsync(GetAcl, some));
+        acls.ForEach(Done);
         Done(await session.CloseAsync());
         return [.. paths.Select((path, i) => $"{path} {Describe(data[i], acls[i])}")];
     }
@@ -49,18 +53,16 @@ internal static class TreeDump
         for (List<string> level = ["/"]; level.Count > 0;)
         {
             paths.AddRange(level);
-            var children = await AllAsync(level, path => session.AskAsync(8, body => body.String(path).Bool(false)));
+            var children = await ReadManyAsync(session, MultiRead.Children, level);
             level = [.. level.SelectMany((parent, i) => Names(children[i]).Select(name => $"{parent.TrimEnd('/')}/{name}"))];
         }
 
         return paths;
     }
 
-    private static async Task<List<Reply>> AllAsync(IEnumerable<string> paths, Func<string, Task<Reply>> ask)
+    private static async Task<List<Reply>> ReadManyAsync(RawSession session, int type, List<string> paths)
     {
-        var answers = new List<Reply>();
-        foreach (var some in paths.Chunk(AtOnce))
-            answers.AddRange(await Task.WhenAll(some.Select(ask)));
+        var answers = await session.ReadManyAsync(type, paths);
         answers.ForEach(Done);
         return answers;
     }
