@@ -29,7 +29,7 @@ public class S3StoreTests
     [Fact]
     public async Task Files_are_written_listed_read_and_deleted()
     {
-        using var bucket = new Bucket();
+        await using var bucket = new Bucket();
         var store = bucket.Open("s3://quoll/zk");
         var names = Enumerable.Range(0, 5).Select(number => $"2026.{number}.gz").ToList();
         foreach (var name in names)
@@ -45,7 +45,7 @@ public class S3StoreTests
     [Fact]
     public async Task A_refusal_is_reported_with_its_reason()
     {
-        using var bucket = new Bucket { Refusal = "Access Denied" };
+        await using var bucket = new Bucket { Refusal = "Access Denied" };
         var refused = await Assert.ThrowsAsync<IOException>(() => bucket.Open("s3://quoll").ListAsync(Stop));
         Assert.EndsWith("403 Forbidden Access Denied", refused.Message, StringComparison.Ordinal);
     }
@@ -58,11 +58,13 @@ public class S3StoreTests
     }
 
     /// <summary>A store with the requests of S3 that backups use. It lists two files at a time.</summary>
-    private sealed class Bucket : IDisposable
+    private sealed class Bucket : IAsyncDisposable
     {
         private readonly HttpListener _listener = new();
         private readonly ConcurrentDictionary<string, byte[]> _files = new();
         private readonly string _address;
+        private readonly Task _serving;
+        private volatile bool _hasEnded;
 
         public Bucket()
         {
@@ -74,7 +76,7 @@ public class S3StoreTests
 
             _listener.Prefixes.Add(_address);
             _listener.Start();
-            _ = ServeAsync();
+            _serving = ServeAsync();
         }
 
         public string? Refusal { get; init; }
@@ -87,7 +89,12 @@ public class S3StoreTests
             _ => null,
         });
 
-        public void Dispose() => _listener.Close();
+        public async ValueTask DisposeAsync()
+        {
+            _hasEnded = true;
+            _listener.Close();
+            await _serving;
+        }
 
         private async Task ServeAsync()
         {
@@ -98,13 +105,22 @@ public class S3StoreTests
                     var context = await _listener.GetContextAsync();
                     var (status, answer) = await AnswerAsync(context.Request);
                     context.Response.StatusCode = status;
-                    await context.Response.OutputStream.WriteAsync(answer);
+
+                    // Without a length, HttpListener ends an empty answer twice, which breaks the next request on the connection.
+                    context.Response.ContentLength64 = answer.Length;
+                    if (answer.Length > 0)
+                        await context.Response.OutputStream.WriteAsync(answer);
                     context.Response.Close();
                 }
             }
-            catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
+            catch (Exception e) when (_hasEnded && e is HttpListenerException or ObjectDisposedException or InvalidOperationException)
             {
                 // The test has ended.
+            }
+            finally
+            {
+                // After a failure, the store would wait half an hour for an answer.
+                _listener.Abort();
             }
         }
 
