@@ -1,13 +1,14 @@
 #!/bin/bash
 # Make a container image from the published program, without a container engine: build.sh [DIRECTORY [PROGRAM]].
 # Its base layer is made of Debian's packages, with apt-get, and kept for the next time. The result is an OCI archive, which docker load,
-# podman load and skopeo read. The script prints its name.
+# podman load and skopeo read. The script prints its name. COMPRESSION is the level of gzip, from 1 to 9.
 set -euo pipefail
 here=$(dirname "$(readlink -f "$0")")
 source=$(readlink -f "$here/../..")
 target=${1:-$source/artifacts/package}
 program=${2:-$source/artifacts/publish/Quoll.Cli/release/quoll}
 kept=$source/artifacts/image
+level=${COMPRESSION:-6}
 
 # What quoll needs, and what charts call in their probes and scripts.
 packages=(
@@ -65,13 +66,13 @@ make_base() {
   # Container engines replace the first of these files with their own.
   printf '127.0.0.1 localhost\n::1 localhost ip6-localhost\n' > "$root/etc/hosts"
   echo "hosts: files dns" > "$root/etc/nsswitch.conf"
-  pack "$root" | gzip -n
+  pack "$root" | gzip -n "-$level"
 }
 
 # Without a cache, because apt-get does not list what is there.
 mkdir -p "$work/empty/partial"
 files=$(download --option Dir::Cache::Archives="$work/empty" --yes --print-uris | sed -n "s/^'[^']*' \([^ ]*\) .*/\1/p")
-base=$kept/base-$(sha256sum - "$0" <<< "$files" | sha256sum | head -c 16).tar.gz
+base=$kept/base-$(sha256sum - "$0" <<< "$files $level" | sha256sum | head -c 16).tar.gz
 if [ ! -f "$base" ]; then
   download --yes --quiet --quiet --download-only > /dev/null
   rm -f "$kept"/base-*.tar.gz
@@ -102,7 +103,7 @@ tar --append --file="$work/layer.tar" --directory="$root" --numeric-owner --owne
   --mtime="@$SOURCE_DATE_EPOCH" ./conf ./data ./datalog ./logs
 tar --append --file="$work/layer.tar" --directory="$root" --numeric-owner --owner=1001 --group=0 --mode=g+w \
   --mtime="@$SOURCE_DATE_EPOCH" ./bitnami ./opt/bitnami/zookeeper
-gzip -n "$work/layer.tar"
+gzip -n "-$level" "$work/layer.tar"
 
 # Store a file under its check sum, and print its description for a manifest.
 store() {

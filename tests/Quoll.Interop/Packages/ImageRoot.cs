@@ -29,6 +29,7 @@ public sealed class ImageRoot : IDisposable
     {
         var build = new ProcessStartInfo(
             System.IO.Path.Combine(PackagingScript.Source, "packaging/image/build.sh"), [_files.Path, ServerCommand.QuollProgram]);
+        build.Environment["COMPRESSION"] = "1";
         var archive = (await PackagingScript.RunAsync(build)).Success().Trim();
         await UnpackAsync(archive, _files.File("image"));
         var index = JsonDocument.Parse(await File.ReadAllBytesAsync(_files.File("image/index.json"))).RootElement;
