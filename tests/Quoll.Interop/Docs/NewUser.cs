@@ -13,6 +13,10 @@ public sealed class NewUser : IDisposable
     private const string OneProcess = "-maxcpucount:1";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("quoll-new-user-").FullName;
+
+    // The programs use the machine's package cache, and so download the runtimes only once. The cache may have other builds of this
+    // commit, so these packages get a minor version of their own.
+    private readonly int _minorVersion = Random.Shared.Next(1000, ushort.MaxValue);
     private readonly Lazy<Task<string>> _feed;
     private readonly Lazy<Task<string>> _program;
     private readonly Lazy<Task<string>> _trimmed;
@@ -74,7 +78,15 @@ public sealed class NewUser : IDisposable
         return (await BuildWithRuntimesAsync(project))(8);
     }
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose()
+    {
+        Directory.Delete(_directory, recursive: true);
+        if (!_feed.IsValueCreated)
+            return;
+        var packages = Directory.GetDirectories((string)AppContext.GetData("Quoll.Interop.PackageCache")!, "quoll.*");
+        foreach (var version in packages.SelectMany(package => Directory.GetDirectories(package, $"0.{_minorVersion}.*")))
+            Directory.Delete(version, recursive: true);
+    }
 
     private string WriteService(string directory, string frameworks, Func<string, string> reference)
     {
@@ -91,7 +103,7 @@ public sealed class NewUser : IDisposable
     }
 
     // The machine may have only the newest .NET, so each program gets a copy of its runtime.
-    private async Task<Func<int, string>> BuildWithRuntimesAsync(string project)
+    private static async Task<Func<int, string>> BuildWithRuntimesAsync(string project)
     {
         await File.WriteAllTextAsync(Path.Combine(project, "Directory.Build.props"), """
             <Project>
@@ -109,7 +121,7 @@ public sealed class NewUser : IDisposable
     private async Task<string> PackAsync()
     {
         var feed = Path.Combine(_directory, "feed");
-        await DotNetAsync(Root, "pack", "--configuration", "Release", "--output", feed, OneProcess);
+        await DotNetAsync(Root, "pack", "--configuration", "Release", "--output", feed, $"-p:Version=0.{_minorVersion}.0", OneProcess);
         return feed;
     }
 
@@ -138,13 +150,9 @@ public sealed class NewUser : IDisposable
         return Path.Combine(published, "hold-a-lock");
     }
 
-    private async Task DotNetAsync(string where, params string[] arguments)
+    private static async Task DotNetAsync(string where, params string[] arguments)
     {
         var command = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = where };
-
-        // Programs use a new package cache: the old one may have earlier builds of the same commit.
-        if (where != Root)
-            command.Environment["NUGET_PACKAGES"] = Path.Combine(_directory, "packages");
         command.Environment["MSBUILDDISABLENODEREUSE"] = "1";
 
         // Builds run long enough to repay optimized code.

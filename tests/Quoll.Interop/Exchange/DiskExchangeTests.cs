@@ -15,7 +15,7 @@ public sealed class DiskExchangeTests
     {
         await using var server = await ServerProcess.StartAsync(writer, form.Settings());
         var written = await WriteAsync(server, form);
-        await CheckDigestAsync(server);
+        await DigestCheck.RunAsync(server);
         var before = await DumpAsync(server, form);
 
         await server.StopAsync();
@@ -25,7 +25,7 @@ public sealed class DiskExchangeTests
 
         using (var resume = ClientProgram.Python("exchange_resume.py", [server.Address, .. written.Sessions]))
             await resume.FinishWithStepsAsync("resumed");
-        await CheckDigestAsync(server);
+        await DigestCheck.RunAsync(server);
 
         before = await DumpAsync(server, form);
         await server.HandOverToAsync(writer);
@@ -45,12 +45,6 @@ public sealed class DiskExchangeTests
     // A snapshot without its log is older than the filler's last changes.
     private static Task<string[]> DumpAsync(ServerProcess server, ExchangeForm form) =>
         TreeDump.OfAsync(server, form.HasLog() ? [] : [Filler]);
-
-    private static async Task CheckDigestAsync(ServerProcess server)
-    {
-        using var check = ClientProgram.Python("check_digest.py", server.Address);
-        await check.FinishWithStepsAsync("digest");
-    }
 
     private static void AssertSame(string[] before, string[] after, ServerProcess server)
     {

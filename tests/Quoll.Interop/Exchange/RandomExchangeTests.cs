@@ -44,7 +44,7 @@ public sealed class RandomExchangeTests
 
             sessions.AddRange(await WriteAsync(server, seed, hop));
             if (random.Next(3) == 0)
-                await CheckDigestAsync(server);
+                await DigestCheck.RunAsync(server);
             left = await ServerView.OfAsync(server);
             if (random.Next(2) == 0)
                 server.Kill();
@@ -52,7 +52,7 @@ public sealed class RandomExchangeTests
 
         await TakeOverAsync(server, Other(kind), left!, $"seed {seed}, last hop");
         await ResumeAsync(server, sessions, left!);
-        await CheckDigestAsync(server);
+        await DigestCheck.RunAsync(server);
     }
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class RandomExchangeTests
         one.AssertSameAs(two, $"seed {seed}, {other.Output}");
         Assert.Equal(two.DigestMismatches, one.DigestMismatches);
         one.AssertDigestsFit(killed.Kind, other.Output);
-        await CheckDigestAsync(other);
+        await DigestCheck.RunAsync(other);
     }
 
     private static async Task TakeOverAsync(ServerProcess server, ServerKind kind, ServerView left, string where)
@@ -106,11 +106,5 @@ public sealed class RandomExchangeTests
         string[] arguments = [server.Address, .. sessions.SelectMany(words => words.Append($"{view.EphemeralsOf(words[0])}"))];
         using var resume = ClientProgram.Python("exchange_resume.py", arguments);
         await resume.FinishWithStepsAsync("resumed");
-    }
-
-    private static async Task CheckDigestAsync(ServerProcess server)
-    {
-        using var check = ClientProgram.Python("check_digest.py", server.Address);
-        await check.FinishWithStepsAsync("digest");
     }
 }

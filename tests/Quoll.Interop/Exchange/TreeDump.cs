@@ -32,22 +32,16 @@ internal static class TreeDump
         },
         () => server.Output);
 
-    private static async Task<string[]> ReadAsync(ServerProcess server, string[] leftOut)
+    /// <summary>Opens a session with all permissions.</summary>
+    public static async Task<RawSession> OpenAsSuperAsync(ServerProcess server)
     {
-        using var session = await RawSession.OpenAsync(server.EndPoint);
+        var session = await RawSession.OpenAsync(server.EndPoint);
         Done(await session.AskAsync(100, body => body.Int(0).String("digest").String($"super:{ServerProcess.SuperPassword}")));
-        var paths = (await PathsAsync(session)).Except(leftOut).ToList();
-        var data = await ReadManyAsync(session, MultiRead.Data, paths);
-        var acls = new List<Reply>();
-        foreach (var some in paths.Chunk(AtOnce))
-            acls.AddRange(await session.AskEachAsync(GetAcl, some));
-        acls.ForEach(Done);
-        Done(await session.CloseAsync());
-        return [.. paths.Select((path, i) => $"{path} {Describe(data[i], acls[i])}")];
+        return session;
     }
 
-    // Parents before their children.
-    private static async Task<List<string>> PathsAsync(RawSession session)
+    /// <summary>Returns all paths, parents before their children.</summary>
+    public static async Task<List<string>> PathsAsync(RawSession session)
     {
         var paths = new List<string>();
         for (List<string> level = ["/"]; level.Count > 0;)
@@ -58,6 +52,19 @@ internal static class TreeDump
         }
 
         return paths;
+    }
+
+    private static async Task<string[]> ReadAsync(ServerProcess server, string[] leftOut)
+    {
+        using var session = await OpenAsSuperAsync(server);
+        var paths = (await PathsAsync(session)).Except(leftOut).ToList();
+        var data = await ReadManyAsync(session, MultiRead.Data, paths);
+        var acls = new List<Reply>();
+        foreach (var some in paths.Chunk(AtOnce))
+            acls.AddRange(await session.AskEachAsync(GetAcl, some));
+        acls.ForEach(Done);
+        Done(await session.CloseAsync());
+        return [.. paths.Select((path, i) => $"{path} {Describe(data[i], acls[i])}")];
     }
 
     private static async Task<List<Reply>> ReadManyAsync(RawSession session, int type, List<string> paths)

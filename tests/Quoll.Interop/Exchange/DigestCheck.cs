@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.IO.Hashing;
+using System.Text;
+using System.Text.RegularExpressions;
+using Quoll.Interop.Crash;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Exchange;
+
+/// <summary>Compares a server's digest with one that is computed from what a client reads, without any of the server's code.</summary>
+internal static partial class DigestCheck
+{
+    private const int StoredEvery = 128;
+    private const long ContainerOwner = long.MinValue;
+    private const long TtlMark = 0xFFL << 56;
+
+    /// <summary>Writes until the server stores a digest for its latest zxid, and checks that digest.</summary>
+    public static async Task RunAsync(ServerProcess server)
+    {
+        using var session = await TreeDump.OpenAsSuperAsync(server);
+        Reply written;
+        do
+        {
+            written = await session.SetAsync("/filler", $"{session.Order.LastZxid}", -1);
+            Assert.Equal(0, written.Error);
+        }
+        while (written.Zxid % StoredEvery != 0);
+
+        var stored = await server.AskAsync("hash");
+        var paths = (await TreeDump.PathsAsync(session)).FindAll(path => !path.StartsWith("/zookeeper/", StringComparison.Ordinal));
+        var digest = paths.Zip(await session.ReadManyAsync(MultiRead.Data, paths), DigestOf).Sum();
+        Assert.Contains($"{written.Zxid:x}: {digest}", stored.Split('\n'));
+        Assert.Equal(0, (await session.CloseAsync()).Error);
+    }
+
+    // The CRC-32 of the path, the data and the stat.
+    private static long DigestOf(string path, Reply read)
+    {
+        Assert.Equal(0, read.Error);
+        var parser = new JuteParser(read.Body.Span);
+        var data = parser.Buffer();
+        var (czxid, mzxid, ctime, mtime) = (parser.Long(), parser.Long(), parser.Long(), parser.Long());
+        var (version, cversion, aversion, owner) = (parser.Int(), parser.Int(), parser.Int(), parser.Long());
+        var (_, children, pzxid) = (parser.Int(), parser.Int(), parser.Long());
+
+        // The server stores how many children were ever created; the cversion that it reports also counts deletions.
+        var creations = (cversion + children) / 2;
+        return Crc32.HashToUInt32(new JuteBuilder().Raw(Encoding.UTF8.GetBytes(path == "/" ? "" : path)).Raw(data)
+            .Long(czxid).Long(mzxid).Long(pzxid).Long(ctime).Long(mtime)
+            .Int(version).Int(creations).Int(aversion).Long(StoredOwner(path) ?? owner).ToPayload());
+    }
+
+    // The server does not report the owner of containers and of znodes with a TTL, so the tests put it into their names.
+    private static long? StoredOwner(string path) => SpecialName().Match(path) switch
+    {
+        { Success: false } => null,
+        var name when name.Groups["ttl"] is { Success: true } ttl => TtlMark | long.Parse(ttl.Value, CultureInfo.InvariantCulture),
+        _ => ContainerOwner,
+    };
+
+    [GeneratedRegex(@"/(container|ttl-(?<ttl>\d+))[^/]*$")]
+    private static partial Regex SpecialName();
+}
