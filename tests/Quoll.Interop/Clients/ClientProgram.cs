@@ -42,9 +42,7 @@ internal sealed class ClientProgram : IDisposable
     public static ClientProgram Python(string script, params string[] arguments) =>
         Start("/usr/bin/python3", ["-B", "-u", Source("python", script), .. arguments]);
 
-    /// <summary>Runs Java without its optimizing compiler, which a short program does not repay.</summary>
-    public static ClientProgram Java(params string[] arguments) =>
-        Start("java", ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", .. arguments]);
+    public static ClientProgram Java(params string[] arguments) => Start("java", [.. Servers.Java.Flags, .. arguments]);
 
     /// <summary>Returns the path to which the build copied a client program's source.</summary>
     public static string Source(params string[] parts) => Path.Combine([AppContext.BaseDirectory, "Clients", .. parts]);

@@ -29,11 +29,13 @@ internal sealed partial class ShellSession : IDisposable
 
     /// <summary>Opens Apache's shell with TLS, whose libraries <c>zkCli.sh</c> does not load.</summary>
     public static Task<ShellSession> OpenWithTlsAsync(string address, string key, string trust) => BeginAsync(
-        "java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+    [
+        "java", "-Xmx128m", .. Java.Flags,
         "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty", "-Dzookeeper.client.secure=true",
         $"-Dzookeeper.ssl.keyStore.location={key}", $"-Dzookeeper.ssl.trustStore.location={trust}",
         "-cp", string.Join(':', TlsJars.Select(jar => $"/usr/share/java/{jar}.jar")),
-        "org.apache.zookeeper.ZooKeeperMain", "-server", address, "-timeout", "10000");
+        "org.apache.zookeeper.ZooKeeperMain", "-server", address, "-timeout", "10000",
+    ]);
 
     private static async Task<ShellSession> BeginAsync(params string[] command)
     {
@@ -109,7 +111,7 @@ internal sealed partial class ShellSession : IDisposable
     {
         // One pipe for output and errors, so that their order is kept.
         var command = new ProcessStartInfo("/bin/sh", ["-c", "exec \"$0\" \"$@\" 2>&1", .. arguments]);
-        command.Environment["CLIENT_JVMFLAGS"] = "-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1";
+        command.Environment["CLIENT_JVMFLAGS"] = "-Xmx128m " + string.Join(' ', Java.Flags);
 
         // A time zone whose abbreviation changes in summer.
         command.Environment["TZ"] = "Europe/Berlin";

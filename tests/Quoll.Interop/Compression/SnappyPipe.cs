@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Compression;
 
@@ -15,7 +16,8 @@ public sealed class SnappyPipe : IAsyncLifetime
         if (File.Exists(Jar))
         {
             var source = Path.Combine(AppContext.BaseDirectory, "Clients", "java", "SnappyPipe.java");
-            await RunAsync(new ProcessStartInfo("javac", ["-cp", Jar, "-d", _classes, source]), []);
+            string[] arguments = [.. Java.Flags.Select(flag => "-J" + flag), "-cp", Jar, "-d", _classes, source];
+            await RunAsync(new ProcessStartInfo("javac", arguments), []);
         }
     }
 
@@ -31,7 +33,7 @@ public sealed class SnappyPipe : IAsyncLifetime
     public Task<byte[]> RunAsync(string direction, byte[] input)
     {
         Assert.SkipUnless(File.Exists(Jar), $"needs {Jar}");
-        string[] arguments = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", $"{Jar}:{_classes}", "SnappyPipe", direction];
+        string[] arguments = [.. Java.Flags, "-cp", $"{Jar}:{_classes}", "SnappyPipe", direction];
         return RunAsync(new ProcessStartInfo("java", arguments), input);
     }
 

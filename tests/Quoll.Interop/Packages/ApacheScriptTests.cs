@@ -131,7 +131,7 @@ public sealed class ApacheScriptTests : IDisposable
         var jars = ((string[])["zookeeper", "slf4j-api", "commons-cli", "netty-codec", "snappy-java", "jackson-core", "jackson-databind"])
             .Select(name => $"/usr/share/java/{name}.jar");
         var command = new ProcessStartInfo(
-            "java", ["-XX:TieredStopAtLevel=1", "-cp", string.Join(':', jars), $"org.apache.zookeeper.server.{tool}", .. arguments]);
+            "java", [.. Java.Flags, "-cp", string.Join(':', jars), $"org.apache.zookeeper.server.{tool}", .. arguments]);
         return (await PackagingScript.RunAsync(command)).Success();
     }
 }

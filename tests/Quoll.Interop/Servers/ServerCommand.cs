@@ -33,9 +33,7 @@ internal static class ServerCommand
     private static ProcessStartInfo Apache(string configFile) => new("java",
     [
         "-Xmx512m",
-        "-XX:+UseSerialGC",
-        "-XX:TieredStopAtLevel=1",
-        "-XX:-UsePerfData",
+        .. Java.Flags,
         .. ClassArchive.Flags,
         "-Dzookeeper.admin.enableServer=false",
 
