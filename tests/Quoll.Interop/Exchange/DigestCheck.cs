@@ -17,7 +17,8 @@ internal static partial class DigestCheck
     /// <summary>Writes until the server stores a digest for its latest zxid, and checks that digest.</summary>
     public static async Task RunAsync(ServerProcess server)
     {
-        using var session = await TreeDump.OpenAsSuperAsync(server);
+        using var session = await RawSession.OpenAsync(server.EndPoint);
+        await TreeDump.LogInAsSuperAsync(session);
         Reply written;
         do
         {

@@ -32,13 +32,9 @@ internal static class TreeDump
         },
         () => server.Output);
 
-    /// <summary>Opens a session with all permissions.</summary>
-    public static async Task<RawSession> OpenAsSuperAsync(ServerProcess server)
-    {
-        var session = await RawSession.OpenAsync(server.EndPoint);
+    /// <summary>Gives a session all permissions.</summary>
+    public static async Task LogInAsSuperAsync(RawSession session) =>
         Done(await session.AskAsync(100, body => body.Int(0).String("digest").String($"super:{ServerProcess.SuperPassword}")));
-        return session;
-    }
 
     /// <summary>Returns all paths, parents before their children.</summary>
     public static async Task<List<string>> PathsAsync(RawSession session)
@@ -56,7 +52,8 @@ internal static class TreeDump
 
     private static async Task<string[]> ReadAsync(ServerProcess server, string[] leftOut)
     {
-        using var session = await OpenAsSuperAsync(server);
+        using var session = await RawSession.OpenAsync(server.EndPoint);
+        await LogInAsSuperAsync(session);
         var paths = (await PathsAsync(session)).Except(leftOut).ToList();
         var data = await ReadManyAsync(session, MultiRead.Data, paths);
         var acls = new List<Reply>();
