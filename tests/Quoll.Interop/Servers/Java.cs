@@ -1,9 +1,8 @@
 namespace Quoll.Interop.Servers;
 
-/// <summary>What the Java processes of the tests have in common.</summary>
+/// <summary>The settings that the tests give to every Java process.</summary>
 internal static class Java
 {
-    /// <summary>Flags for a process that lives only for seconds: the quick compiler alone translates only the hottest methods.</summary>
-    public static readonly string[] Flags =
-        ["-XX:+UseSerialGC", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=2.5"];
+    /// <summary>These processes live only for seconds, and do not repay the optimizing compiler.</summary>
+    public static readonly string[] Flags = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"];
 }
