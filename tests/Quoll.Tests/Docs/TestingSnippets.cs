@@ -6,7 +6,7 @@ namespace Quoll.Tests.Docs;
 public sealed class TestingSnippets
 {
     [Fact]
-    public async Task An_ensemble_starts_at_once()
+    public async Task An_ensemble_of_three_stores_a_znode()
     {
         await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { Servers = 3 });
         await using var client = zk.CreateClient();

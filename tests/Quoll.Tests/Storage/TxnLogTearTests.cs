@@ -198,7 +198,7 @@ public class TxnLogTearTests
     }
 
     [Fact]
-    public void Data_that_looks_like_many_records_is_checked_quickly()
+    public void A_damaged_record_whose_data_looks_like_many_records_is_refused()
     {
         // At many places, a long record could begin, but none is complete.
         var random = new Random(20260406);

@@ -23,7 +23,7 @@ public sealed class TestEnsembleTests
     }
 
     [Fact]
-    public async Task Three_servers_elect_a_leader_at_once_and_each_returns_data_written_to_another()
+    public async Task Three_servers_elect_a_leader_and_each_returns_data_written_to_another()
     {
         await using var zk = await Ensembles.StartAsync(Three);
         Assert.Equal("server-1:2181,server-2:2181,server-3:2181", zk.ConnectionString);

@@ -172,7 +172,7 @@ public sealed class AccessTests
     }
 
     [Fact]
-    public void A_very_long_acl_is_processed_quickly()
+    public void A_very_long_acl_is_stored_without_its_duplicates()
     {
         var lines = Enumerable.Range(0, 40_000).Select(i => new AclLine(i, "world", "anyone")).ToArray();
 

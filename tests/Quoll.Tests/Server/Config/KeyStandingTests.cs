@@ -61,7 +61,8 @@ public class KeyStandingTests : ConfigScratch
         Assert.Equal(7, Good("connectionMaxTokens=7").Peer.Admission.Tokens);
 
     [Fact]
-    public void A_very_long_unknown_key_is_processed_quickly() => OnlyWarning(new string('k', 500_000) + "=1");
+    public void A_very_long_unknown_key_is_a_warning_without_a_nearest_name() =>
+        Assert.EndsWith("no effect", OnlyWarning(new string('k', 500_000) + "=1").Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("snapCount=1", "2 is used")]
