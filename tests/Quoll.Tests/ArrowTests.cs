@@ -20,11 +20,11 @@ namespace Quoll.Tests;
 public class ArrowTests
 {
     /// <summary>Each of these connects Quoll with a framework, and so depends on that framework's packages.</summary>
-    internal static readonly string[] Integrations =
+    private static readonly string[] Integrations =
         ["DistributedLock", "ServiceDiscovery", "Orleans", "Aspire.Hosting", "Aspire.Client", "OpenTelemetry", "Polly", "Akka"];
 
-    private static readonly string[] Everything =
-        ["Protocol", "Core", "Storage", "Hosting", "Server", "Client", "Recipes", "Extensions", "Testing", "Cli", .. Integrations];
+    private static readonly string[] Product =
+        ["Protocol", "Core", "Storage", "Hosting", "Server", "Client", "Recipes", "Extensions", "Testing", "Cli"];
 
     private static readonly Dictionary<string, string[]> Arrows = new()
     {
@@ -69,7 +69,8 @@ public class ArrowTests
         ["Queues"] = ["Shared"],
         ["RunOnce"] = ["Shared"],
         ["Simulator"] = ["Hosting", "Core", "Storage", "Client", "Recipes", "Protocol"],
-        ["Tests"] = [.. Everything, "Fuzz", "Simulator"],
+        ["Tests"] = [.. Product, "DistributedLock", "Fuzz", "Simulator"],
+        ["Integrations.Tests"] = [.. Integrations, "Testing"],
         ["Fuzz"] = ["Hosting", "Core", "Storage", "Server", "Protocol"],
         ["Interop"] = ["Server", "Client", "Recipes", "Extensions", "DistributedLock", "Cli", "Differential", "AspireHost"],
         ["Differential"] = [],

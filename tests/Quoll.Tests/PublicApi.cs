@@ -7,6 +7,8 @@ namespace Quoll.Tests;
 /// <summary>The public types and members of an assembly as sorted lines, close to how C# writes them.</summary>
 internal static class PublicApi
 {
+    private const string AcceptVariable = "QUOLL_ACCEPT_PUBLIC_API";
+
     private const BindingFlags Declared =
         BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Instance | BindingFlags.Static | BindingFlags.DeclaredOnly;
 
@@ -24,7 +26,28 @@ internal static class PublicApi
         [typeof(double)] = "double",
     };
 
-    public static IEnumerable<string> Of(Assembly assembly) =>
+    /// <summary>Fails unless the API of a library is the one in its file, in a directory of the repository.</summary>
+    public static void AssertApproved(string library, string directory)
+    {
+        var path = Path.Combine(SourceRoot.Directory, directory, $"{library}.txt");
+        var actual = Of(Assembly.Load(library)).ToList();
+        if (Environment.GetEnvironmentVariable(AcceptVariable) == "1")
+        {
+            File.WriteAllLines(path, actual);
+            return;
+        }
+
+        var approved = File.Exists(path) ? File.ReadAllLines(path) : [];
+        var gone = approved.Except(actual).Select(line => "- " + line);
+        var added = actual.Except(approved).Select(line => "+ " + line);
+        var changes = gone.Concat(added).ToList();
+        Assert.True(
+            changes.Count == 0,
+            $"the public API of {library} differs from {path}:\n{string.Join('\n', changes)}\n"
+            + $"to accept it, run these tests with {AcceptVariable}=1 and commit the file");
+    }
+
+    private static IEnumerable<string> Of(Assembly assembly) =>
         assembly.GetExportedTypes().SelectMany(Lines).Order(StringComparer.Ordinal).Distinct();
 
     private static IEnumerable<string> Lines(Type type)

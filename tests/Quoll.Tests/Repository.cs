@@ -19,7 +19,7 @@ internal static class Repository
     private static readonly string[] NotOurs = [".git", "artifacts", "bin", "node_modules", "obj", "quoll-data", "TestResults"];
     private static readonly string[] TextKinds = [".cs", ".csproj", ".props", ".slnx", ".md", ".sh", ".py", ".go", ".c", ".java", ".txt"];
 
-    public static string Root { get; } = FindRoot();
+    public static string Root => SourceRoot.Directory;
 
     public static IReadOnlyList<SourceFile> Files { get; } = [.. Walk(Root).OrderBy(file => file.Path, StringComparer.Ordinal)];
 
@@ -39,18 +39,6 @@ internal static class Repository
     {
         var list = offences.ToList();
         Assert.True(list.Count == 0, $"{list.Count}:\n{string.Join('\n', list)}");
-    }
-
-    private static string FindRoot()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(directory.FullName, "Quoll.slnx")))
-        {
-            directory = directory.Parent
-                ?? throw new InvalidOperationException($"Quoll.slnx is not above {AppContext.BaseDirectory}: the tests need their sources");
-        }
-
-        return directory.FullName;
     }
 
     private static IEnumerable<SourceFile> Walk(string directory)

@@ -16,6 +16,8 @@ public class TidyTests
     /// <summary>Attributes whose code generators add a part to the type.</summary>
     private static readonly string[] Generating = ["JuteRecord", "LoggerMessage", "LibraryImport", "GeneratedRegex", "JsonSerializable"];
 
+    private static readonly string[] UnitTestProjects = ["tests/Quoll.Tests", "tests/Quoll.Integrations.Tests"];
+
     [Fact]
     public void A_file_has_at_most_400_lines() =>
         Repository.AssertNone(
@@ -110,7 +112,7 @@ public class TidyTests
     [Fact]
     public void No_unit_test_sleeps() =>
         Repository.AssertNone(
-            from access in Nodes<MemberAccessExpressionSyntax>(Repository.CodeBelow("tests/Quoll.Tests"))
+            from access in Nodes<MemberAccessExpressionSyntax>(UnitTestProjects.SelectMany(Repository.CodeBelow))
             where access.Node.ToString() is "Thread.Sleep" or "Task.Delay"
             select At(access));
 

@@ -7,7 +7,7 @@ using Quoll.Client;
 using Quoll.Recipes;
 using Quoll.Testing;
 
-namespace Quoll.Tests.Frameworks;
+namespace Quoll.Integrations.Tests;
 
 /// <summary>The contracts of Akka's lease and discovery.</summary>
 public sealed class AkkaSetupTests : IAsyncLifetime

@@ -3,7 +3,7 @@ using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Tests.Docs;
 
-namespace Quoll.Tests.Frameworks;
+namespace Quoll.Integrations.Tests;
 
 /// <summary>The failures that a pipeline of Polly retries.</summary>
 public sealed class RetryPipelineTests : SnippetHost

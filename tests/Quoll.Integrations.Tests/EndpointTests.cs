@@ -9,7 +9,7 @@ using Quoll.Recipes;
 using Quoll.ServiceDiscovery;
 using Quoll.Testing;
 
-namespace Quoll.Tests.Frameworks;
+namespace Quoll.Integrations.Tests;
 
 /// <summary>Registration and resolution by .NET's service discovery.</summary>
 public sealed class EndpointTests : IAsyncLifetime

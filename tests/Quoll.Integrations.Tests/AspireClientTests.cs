@@ -7,7 +7,7 @@ using OpenTelemetry.Trace;
 using Quoll.Extensions;
 using Quoll.Testing;
 
-namespace Quoll.Tests.Frameworks;
+namespace Quoll.Integrations.Tests;
 
 /// <summary>The configuration of Aspire's client integration.</summary>
 public sealed class AspireClientTests

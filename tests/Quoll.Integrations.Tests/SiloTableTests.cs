@@ -7,7 +7,7 @@ using Quoll.Tests.Docs;
 using ErrorCode = Quoll.Protocol.ErrorCode;
 using OpCode = Quoll.Protocol.OpCode;
 
-namespace Quoll.Tests.Frameworks;
+namespace Quoll.Integrations.Tests;
 
 /// <summary>The contract of Orleans' membership table.</summary>
 public sealed class SiloTableTests : SnippetHost
