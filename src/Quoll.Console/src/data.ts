@@ -16,6 +16,7 @@ export const bytesOf = (base64: string) => Uint8Array.from(atob(base64), letter 
 export function textOf(bytes: Uint8Array): string | null {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
+    // oxlint-disable-next-line no-control-regex -- Control characters tell binary data from text.
     return /[\0-\x08\x0e-\x1f]/.test(text) ? null : text;
   } catch {
     return null;

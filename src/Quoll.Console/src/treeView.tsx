@@ -77,9 +77,15 @@ export function Tree({ chosen, renewed }: { chosen: string; renewed: number }) {
       go(rows[next]!.path);
     }
     if (!row || row.path === '/') return;
-    if (event.key === 'ArrowRight' && hasChildren(row))
-      opened.has(row.path) ? rows[at + 1]?.kind === 'znode' && rows[at + 1]!.level > row.level && go(rows[at + 1]!.path) : turn(row.path);
-    if (event.key === 'ArrowLeft') opened.has(row.path) && hasChildren(row) ? turn(row.path) : go(parentOf(row.path));
+    const next = rows[at + 1];
+    if (event.key === 'ArrowRight' && hasChildren(row)) {
+      if (!opened.has(row.path)) turn(row.path);
+      else if (next?.kind === 'znode' && next.level > row.level) go(next.path);
+    }
+    if (event.key === 'ArrowLeft') {
+      if (opened.has(row.path) && hasChildren(row)) turn(row.path);
+      else go(parentOf(row.path));
+    }
   };
   const top = box.current?.scrollTop ?? 0,
     first = Math.max(0, Math.floor(top / ROW) - SPARE);
