@@ -10,17 +10,14 @@ namespace Quoll.Interop.Admin;
 [Trait("server", "Quoll")]
 public sealed class ConsoleBuildTests(ConsoleCopy copy) : IClassFixture<ConsoleCopy>
 {
-    private const string Build = """
-        cd "$0"
-        npm run build
-        npm test
-        """;
+    [Fact]
+    public async Task The_sources_pass_the_type_checker_the_linter_and_the_formatter() => await copy.NpmAsync("run", "lint");
 
     [Fact]
     public async Task The_built_files_are_those_of_the_sources_whose_own_tests_pass()
     {
-        copy.SkipWithoutTools();
-        (await ConsoleCopy.RunAsync(Build, copy.Path)).Success();
+        await copy.NpmAsync("run", "build");
+        await copy.NpmAsync("test");
         foreach (var file in Directory.GetFiles(Path.Combine(ConsoleCopy.Source, "dist")))
         {
             var built = Path.Combine(copy.Path, "dist", Path.GetFileName(file));
@@ -33,7 +30,8 @@ public sealed class ConsoleBuildTests(ConsoleCopy copy) : IClassFixture<ConsoleC
     [Fact]
     public async Task An_open_page_says_what_happens_when_the_leader_is_killed()
     {
-        copy.SkipWithoutTools();
+        Prerequisites.Require("chromium");
+        await copy.InstallAsync();
         int[] ports = [LoopbackPorts.Free(), LoopbackPorts.Free(), LoopbackPorts.Free()];
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with
         {
@@ -60,7 +58,7 @@ public sealed class ConsoleBuildTests(ConsoleCopy copy) : IClassFixture<ConsoleC
 }
 
 /// <summary>A copy of the console's sources, with the packages that they need.</summary>
-public sealed class ConsoleCopy : IAsyncLifetime
+public sealed class ConsoleCopy : IDisposable
 {
     private const string Install = """
         cd "$0"
@@ -69,23 +67,35 @@ public sealed class ConsoleCopy : IAsyncLifetime
         """;
 
     private readonly TempDirectory _directory = new();
-    private PackagingScript? _installed;
+    private readonly Lazy<Task> _installation;
+
+    public ConsoleCopy() => _installation = new(InstallOnceAsync);
 
     public static string Source => System.IO.Path.Combine(PackagingScript.Source, "src/Quoll.Console");
 
     public string Path => _directory.Path;
 
-    public async ValueTask InitializeAsync() => _installed = await RunAsync(Install, Path, Source);
+    /// <summary>Makes the copy, unless that is done. If npm cannot install the packages, the test fails.</summary>
+    public Task InstallAsync() => _installation.Value;
 
-    public ValueTask DisposeAsync()
+    /// <summary>Runs a command of npm, which must succeed.</summary>
+    public async Task NpmAsync(params string[] arguments)
     {
-        _directory.Dispose();
-        return ValueTask.CompletedTask;
+        await InstallAsync();
+        await RunAsync("cd \"$0\" && exec npm \"$@\"", [Path, .. arguments]);
     }
 
-    public void SkipWithoutTools() =>
-        Assert.SkipUnless(_installed!.ExitCode == 0, $"npm cannot install what the console needs: {_installed.Errors}");
+    public void Dispose() => _directory.Dispose();
 
-    internal static Task<PackagingScript> RunAsync(string script, params string[] arguments) =>
-        PackagingScript.RunAsync(new ProcessStartInfo("/bin/sh", ["-euc", script, .. arguments]));
+    private static async Task<string> RunAsync(string script, params string[] arguments) =>
+        (await PackagingScript.RunAsync(new ProcessStartInfo("/bin/sh", ["-euc", script, .. arguments]))).Success();
+
+    private async Task InstallOnceAsync()
+    {
+        Prerequisites.Require("node", "npm");
+        var node = Version.Parse(await RunAsync("node --print process.versions.node"));
+        var isSupported = node is { Major: 20, Minor: >= 19 } || node >= new Version(22, 12);
+        Assert.SkipUnless(isSupported, $"the console's tools need Node 20.19, or 22.12 or newer; this machine has {node}");
+        await RunAsync(Install, Path, Source);
+    }
 }

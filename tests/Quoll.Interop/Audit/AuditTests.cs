@@ -82,10 +82,11 @@ public sealed partial class AuditTests : IDisposable
         var logback = _home.File("logback.xml");
         var logging = LogbackXml.Replace("AUDIT_FILE", file, StringComparison.Ordinal);
         await File.WriteAllTextAsync(logback, logging, TestContext.Current.CancellationToken);
-        var jars = string.Join(':', new[] { "slf4j-api", "logback-core", "logback-classic" }.Select(jar => $"/usr/share/java/{jar}.jar"));
+        var jars = Array.ConvertAll(["slf4j-api", "logback-core", "logback-classic"], Prerequisites.Jar);
+        Prerequisites.Require(kind == ServerKind.Apache ? jars : []);
         var environment = new Dictionary<string, string>
         {
-            ["JAVA_TOOL_OPTIONS"] = $"-Xbootclasspath/a:{jars} -Dlogback.configurationFile={logback}",
+            ["JAVA_TOOL_OPTIONS"] = $"-Xbootclasspath/a:{string.Join(':', jars)} -Dlogback.configurationFile={logback}",
         };
         string[] settings = kind == ServerKind.Quoll ? ["audit.enable=true", $"audit.file={file}"] : ["audit.enable=true"];
         await using var server = await ServerProcess.StartAsync(kind, environment, settings);

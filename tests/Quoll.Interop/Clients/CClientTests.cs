@@ -25,6 +25,7 @@ public sealed class CClientTests
     [Theory, EachServer]
     public async Task The_C_shell_creates_reads_watches_and_deletes(ServerKind kind)
     {
+        Prerequisites.Require(Shell);
         await using var server = await ServerProcess.StartAsync(kind);
         using var shell = ClientProgram.Start(new ProcessStartInfo("/bin/sh", ["-c", "exec \"$0\" \"$1\" 2>&1", Shell, server.Address]));
         await shell.ExpectAsync("Watcher SESSION_EVENT state = CONNECTED_STATE");

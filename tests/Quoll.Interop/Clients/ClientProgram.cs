@@ -16,6 +16,9 @@ internal sealed class ClientProgram : IDisposable
 
     private ClientProgram(ProcessStartInfo command)
     {
+        // The tests build the other programs themselves, so the lack of one is a failure.
+        if (!Path.IsPathRooted(command.FileName) || command.FileName.StartsWith("/usr/", StringComparison.Ordinal))
+            Prerequisites.Require(command.FileName);
         command.RedirectStandardInput = true;
         command.RedirectStandardOutput = true;
         command.RedirectStandardError = true;
@@ -39,10 +42,18 @@ internal sealed class ClientProgram : IDisposable
     public static ClientProgram StartBuild(ProcessStartInfo command) => new(command) { Patience = TimeSpan.FromMinutes(15) };
 
     /// <summary>Runs a script of this repository with Debian's Python, which has kazoo.</summary>
-    public static ClientProgram Python(string script, params string[] arguments) =>
-        Start("/usr/bin/python3", ["-B", "-u", Source("python", script), .. arguments]);
+    public static ClientProgram Python(string script, params string[] arguments)
+    {
+        Prerequisites.Require(Prerequisites.PythonPackage("kazoo"), Prerequisites.PythonPackage("puresasl"));
+        return Start("/usr/bin/python3", ["-B", "-u", Source("python", script), .. arguments]);
+    }
 
-    public static ClientProgram Java(params string[] arguments) => Start("java", [.. Servers.Java.Flags, .. arguments]);
+    /// <summary>Runs a Java program from its source.</summary>
+    public static ClientProgram Java(params string[] arguments)
+    {
+        Prerequisites.Require("javac");
+        return Start("java", [.. Servers.Java.Flags, .. arguments]);
+    }
 
     /// <summary>Returns the path to which the build copied a client program's source.</summary>
     public static string Source(params string[] parts) => Path.Combine([AppContext.BaseDirectory, "Clients", .. parts]);

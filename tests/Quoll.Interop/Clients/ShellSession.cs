@@ -21,6 +21,8 @@ internal sealed partial class ShellSession : IDisposable
         "netty-transport-native-unix-common", "netty-transport-native-epoll",
     ];
 
+    private static readonly Prerequisites ApacheShell = new(Program, "java", "/usr/share/zoneinfo/Europe/Berlin");
+
     private readonly ClientProgram _shell;
 
     private ShellSession(ClientProgram shell) => _shell = shell;
@@ -33,12 +35,13 @@ internal sealed partial class ShellSession : IDisposable
         "java", "-Xmx128m", .. Java.Flags,
         "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty", "-Dzookeeper.client.secure=true",
         $"-Dzookeeper.ssl.keyStore.location={key}", $"-Dzookeeper.ssl.trustStore.location={trust}",
-        "-cp", string.Join(':', TlsJars.Select(jar => $"/usr/share/java/{jar}.jar")),
+        "-cp", string.Join(':', TlsJars.Select(Prerequisites.Jar)),
         "org.apache.zookeeper.ZooKeeperMain", "-server", address, "-timeout", "10000",
     ]);
 
     private static async Task<ShellSession> BeginAsync(params string[] command)
     {
+        ApacheShell.Require();
         var session = new ShellSession(ClientProgram.Start(Command(command)));
         await session._shell.ExpectAsync("WatchedEvent state:SyncConnected type:None path:null");
         await session.RunAsync(string.Empty);
@@ -56,6 +59,7 @@ internal sealed partial class ShellSession : IDisposable
     /// <summary>Does the same with a flag for Java.</summary>
     public static async Task<(int Code, IReadOnlyList<string> Output)> OnceWithAsync(string flag, string address, params string[] command)
     {
+        ApacheShell.Require();
         var start = Command([Program, "-server", address, .. command]);
         start.Environment["CLIENT_JVMFLAGS"] += " " + flag;
         using var shell = ClientProgram.Start(start);

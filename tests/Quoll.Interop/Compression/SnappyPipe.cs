@@ -6,14 +6,14 @@ namespace Quoll.Interop.Compression;
 /// <summary>Runs Clients/java/SnappyPipe.java, which is compiled once for all tests of a class.</summary>
 public sealed class SnappyPipe : IAsyncLifetime
 {
-    // The path in Debian's package libsnappy-java.
-    private const string Jar = "/usr/share/java/snappy-java.jar";
+    private static readonly string Jar = Prerequisites.Jar("snappy-java");
+    private static readonly Prerequisites Tools = new(Jar, "javac", "java");
 
     private readonly string _classes = Directory.CreateTempSubdirectory("snappy-pipe-").FullName;
 
     public async ValueTask InitializeAsync()
     {
-        if (File.Exists(Jar))
+        if (Tools.AreMet)
         {
             var source = Path.Combine(AppContext.BaseDirectory, "Clients", "java", "SnappyPipe.java");
             string[] arguments = [.. Java.Flags.Select(flag => "-J" + flag), "-cp", Jar, "-d", _classes, source];
@@ -32,7 +32,7 @@ public sealed class SnappyPipe : IAsyncLifetime
     /// <param name="input">All of its standard input.</param>
     public Task<byte[]> RunAsync(string direction, byte[] input)
     {
-        Assert.SkipUnless(File.Exists(Jar), $"needs {Jar}");
+        Tools.Require();
         string[] arguments = [.. Java.Flags, "-cp", $"{Jar}:{_classes}", "SnappyPipe", direction];
         return RunAsync(new ProcessStartInfo("java", arguments), input);
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Disk;
 
@@ -66,6 +67,8 @@ internal sealed class Mount : IDisposable
 
     private static Mount Make(Action<Mount> attach)
     {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "mounting a file system needs root");
+        Prerequisites.Require("mkfs.ext4");
         var mount = new Mount();
         try
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Docs;
+using Quoll.Interop.Servers;
 
 [assembly: AssemblyFixture(typeof(NewUser))]
 
@@ -71,6 +72,7 @@ public sealed class NewUser : IDisposable
             git -C shop -c protocol.file.allow=always submodule add "$PWD/origin" src/quoll
             touch shop/src/quoll.all-runtimes
             """;
+        Prerequisites.Require("git");
         using (var git = ClientProgram.Start(new ProcessStartInfo("sh", ["-euc", AddSubmodule, Root]) { WorkingDirectory = _directory }))
             await git.FinishAsync();
         var project = WriteService(

@@ -163,7 +163,7 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
         {
             await test();
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not Xunit.Sdk.SkipException)
         {
             throw new InvalidOperationException($"{e.Message}\n{Output}", e);
         }

@@ -29,6 +29,8 @@ internal sealed partial class Lan : IDisposable
     /// <summary>Creates a network, or skips the test if that is not possible.</summary>
     public static Lan Create(int places)
     {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "network namespaces need root");
+        Prerequisites.Require("ip");
         RemoveLeftovers();
         var lan = new Lan(places);
         try
@@ -39,7 +41,7 @@ internal sealed partial class Lan : IDisposable
         catch (Exception e)
         {
             lan.Dispose();
-            Assert.SkipWhen(e is NoNetworkException, $"network namespaces need root, and the package iproute2: {e.Message}");
+            Assert.SkipWhen(e is NoNetworkException, $"this machine refuses network namespaces: {e.Message}");
             throw;
         }
     }
@@ -92,6 +94,7 @@ internal sealed partial class Lan : IDisposable
 
     private void Drop(int number, string what)
     {
+        Prerequisites.Require("nft");
         foreach (var rule in (string[])
             ["add table ip quoll", "add chain ip quoll in { type filter hook input priority 0; }", $"add rule ip quoll in {what} drop"])
             Ip("netns", "exec", NamespaceOf(number), "nft", rule);

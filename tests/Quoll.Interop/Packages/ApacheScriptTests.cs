@@ -129,7 +129,8 @@ public sealed class ApacheScriptTests : IDisposable
     private static async Task<string> AskApacheAsync(string tool, params string[] arguments)
     {
         var jars = ((string[])["zookeeper", "slf4j-api", "commons-cli", "netty-codec", "snappy-java", "jackson-core", "jackson-databind"])
-            .Select(name => $"/usr/share/java/{name}.jar");
+            .Select(Prerequisites.Jar).ToArray();
+        Prerequisites.Require([.. jars, "java"]);
         var command = new ProcessStartInfo(
             "java", [.. Java.Flags, "-cp", string.Join(':', jars), $"org.apache.zookeeper.server.{tool}", .. arguments]);
         return (await PackagingScript.RunAsync(command)).Success();

@@ -9,6 +9,13 @@ internal static class CleanRoot
     /// <summary>The exit code of <c>container.sh</c> if the machine does not allow it to make the copy.</summary>
     private const int NotPermitted = 90;
 
+    /// <summary>Skips the test without root rights, without the compiler of the native program, or without these programs.</summary>
+    public static void Require(params string[] programs)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "packages are installed in a copy of a root directory, which needs root");
+        Prerequisites.Require(["gcc", "ip", .. programs]);
+    }
+
     /// <summary>The command that runs a command in a copy of a root directory.</summary>
     /// <param name="root">The root directory.</param>
     /// <param name="point">An empty directory, where the copy is mounted.</param>

@@ -9,6 +9,7 @@ public sealed class DebianPackageTests
     [Fact]
     public async Task The_commands_of_the_page_install_a_server_which_an_upgrade_does_not_restart_and_a_purge_deletes()
     {
+        CleanRoot.Require("dpkg-deb", "systemd-analyze");
         using var files = new TempDirectory();
         var package = files.File("artifacts/package");
         var build = new ProcessStartInfo(

@@ -27,6 +27,7 @@ public sealed class ImageRoot : IDisposable
 
     private async Task<JsonElement> BuildAsync()
     {
+        CleanRoot.Require("apt-get");
         var build = new ProcessStartInfo(
             System.IO.Path.Combine(PackagingScript.Source, "packaging/image/build.sh"), [_files.Path, ServerCommand.QuollProgram]);
         build.Environment["COMPRESSION"] = "1";

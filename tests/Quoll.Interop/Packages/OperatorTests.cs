@@ -36,6 +36,7 @@ public sealed class OperatorTests(ImageRoot image)
         await File.WriteAllLinesAsync(files.File("hosts"), ["127.0.0.1 localhost", .. hosts]);
         var (key, certificate) = (files.File("ca.key"), files.File("ca.pem"));
         string[] authority = ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=CA", "-keyout", key, "-out", certificate];
+        Prerequisites.Require("openssl");
         (await PackagingScript.RunAsync(new ProcessStartInfo("openssl", authority))).Success();
         var containers = new List<Container>();
         try

@@ -1,4 +1,5 @@
 using Quoll.Interop.Clients;
+using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Recipes;
 
@@ -13,7 +14,8 @@ internal static class CuratorProgram
 
     public static ClientProgram Start(string source, string connectionString)
     {
-        var classes = string.Join(':', Jars.Select(jar => $"/usr/share/java/{jar}.jar"));
-        return ClientProgram.Java("-cp", classes, ClientProgram.Source("java", source), connectionString);
+        string[] jars = [.. Jars.Select(Prerequisites.Jar)];
+        Prerequisites.Require(jars);
+        return ClientProgram.Java("-cp", string.Join(':', jars), ClientProgram.Source("java", source), connectionString);
     }
 }

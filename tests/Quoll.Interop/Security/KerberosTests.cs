@@ -14,6 +14,9 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
     [Theory, EachServer]
     public async Task All_clients_log_in_and_share_ACLs(ServerKind kind)
     {
+        Prerequisites.Require(Array.ConvertAll(["kazoo", "puresasl"], Prerequisites.PythonPackage));
+        var modules = Directory.EnumerateFiles(Prerequisites.PythonPackage("."), "kerberos.*");
+        Assert.SkipUnless(modules.Any(), "this machine lacks Python's module kerberos");
         await using var server = await StartAsync(kind, "");
         using var kazoo = Start(
             "/usr/bin/python3", "-B", "-u", ClientProgram.Source("python", "kazoo_kerberos.py"), Address(server), Alice);

@@ -12,6 +12,8 @@ public sealed class TestRealm : IAsyncLifetime
     private static readonly string[] Principals =
         ["alice", "zookeeper/localhost", "zookeeper/elsewhere", "zkquorum/127.0.0.1", "zkquorum/10.1.2.3"];
 
+    private static readonly Prerequisites Tools = new("/usr/sbin/krb5kdc", "/usr/sbin/kadmin.local", "/usr/bin/kinit");
+
     private readonly TempDirectory _home = new();
     private readonly OutputTail _output = new();
     private Process? _server;
@@ -29,7 +31,11 @@ public sealed class TestRealm : IAsyncLifetime
     /// <summary>The flag that tells Java of this realm.</summary>
     public string JavaFlag => "-Djava.security.krb5.conf=" + File("krb5.conf");
 
-    public string File(string name) => _home.File(name);
+    public string File(string name)
+    {
+        Tools.Require();
+        return _home.File(name);
+    }
 
     /// <summary>The file with the keys of a principal.</summary>
     public string KeysOf(string principal) => File(principal.Replace('/', '.') + ".keys");
@@ -50,6 +56,8 @@ public sealed class TestRealm : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        if (!Tools.AreMet)
+            return;
         var port = LoopbackPorts.Free();
         Write("krb5.conf", $$"""
             [libdefaults]

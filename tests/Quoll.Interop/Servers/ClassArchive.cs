@@ -17,7 +17,7 @@ public sealed class ClassArchive : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        if (System.IO.File.Exists(File) || !ServerCommand.HasApache)
+        if (System.IO.File.Exists(File) || !ServerCommand.ForApache.AreMet)
             return;
         await using var server = ServerProcess.Create(
             ServerKind.Apache, environment: new Dictionary<string, string> { ["JDK_JAVA_OPTIONS"] = $"-XX:ArchiveClassesAtExit={File}" });

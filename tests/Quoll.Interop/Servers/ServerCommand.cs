@@ -7,7 +7,7 @@ internal static class ServerCommand
 {
     private static readonly string[] Jars =
     [
-        .. ((string[])["zookeeper", "slf4j-simple", "netty-codec", .. ForAdminServer]).Select(name => $"/usr/share/java/{name}.jar"),
+        .. ((string[])["zookeeper", "slf4j-simple", "netty-codec", .. ForAdminServer]).Select(Prerequisites.Jar),
     ];
 
     private static string[] ForAdminServer =>
@@ -16,15 +16,16 @@ internal static class ServerCommand
         "jackson-databind", "jackson-core", "jackson-annotations",
     ];
 
-    /// <summary>False on a machine that can only run the tests without Apache's server.</summary>
-    public static bool HasApache => File.Exists(Jars[0]);
+    /// <summary>Java and the libraries of Apache's server.</summary>
+    public static Prerequisites ForApache { get; } = new([.. Jars, "java"]);
 
-    public static ProcessStartInfo For(ServerKind kind, string configFile) => kind switch
+    public static ProcessStartInfo For(ServerKind kind, string configFile)
     {
-        ServerKind.Apache => Apache(configFile),
-        ServerKind.Quoll => new ProcessStartInfo(QuollProgram, ["serve", configFile]),
-        _ => throw new UnreachableException(),
-    };
+        if (kind == ServerKind.Quoll)
+            return new ProcessStartInfo(QuollProgram, ["serve", configFile]);
+        ForApache.Require();
+        return Apache(configFile);
+    }
 
     /// <summary>The program as the build of the tests has published it: in <c>publish</c>, next to the tests' <c>bin</c>.</summary>
     public static string QuollProgram { get; } = Path.GetFullPath(Path.Combine(

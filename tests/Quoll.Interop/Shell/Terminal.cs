@@ -8,10 +8,14 @@ internal sealed class Terminal : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly string _socket = $"quoll-{Guid.NewGuid():N}";
-    private readonly TempDirectory _home = new();
+    private readonly TempDirectory _home;
 
-    public Terminal(int columns, int rows, params string[] command) => Run(
-        ["-f", "/dev/null", "new-session", "-d", "-x", $"{columns}", "-y", $"{rows}", "-e", $"HOME={_home.Path}", .. command]);
+    public Terminal(int columns, int rows, params string[] command)
+    {
+        Prerequisites.Require("tmux");
+        _home = new TempDirectory();
+        Run(["-f", "/dev/null", "new-session", "-d", "-x", $"{columns}", "-y", $"{rows}", "-e", $"HOME={_home.Path}", .. command]);
+    }
 
     public string Home => _home.Path;
 

@@ -69,6 +69,7 @@ public sealed class TerminalTests(RecipeServers servers)
     [InlineData("fish", "--no-config", "quoll completion fish | source")]
     public async Task Other_shells_complete_commands_and_paths(string program, string plain, string setUp)
     {
+        Prerequisites.Require(program);
         var (address, path) = (await OpenAsync(ServerKind.Quoll), Path.GetDirectoryName(ServerCommand.QuollProgram));
         using var terminal = new Terminal(
             100, 30, "env", $"PATH={path}:{Environment.GetEnvironmentVariable("PATH")}", $"QUOLL_SERVER={address}", program, plain);

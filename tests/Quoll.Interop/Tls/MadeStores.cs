@@ -9,10 +9,14 @@ public sealed class MadeStores : IAsyncLifetime
 {
     public const string Password = "secret1";
 
+    private static readonly Prerequisites Tools = new("openssl", "keytool");
+
     private readonly TempDirectory _directory = new();
 
     public async ValueTask InitializeAsync()
     {
+        if (!Tools.AreMet)
+            return;
         using var script = ClientProgram.Start("bash", Path.Combine(AppContext.BaseDirectory, "Tls", "stores.sh"), _directory.Path);
         await script.FinishAsync();
     }
@@ -23,7 +27,11 @@ public sealed class MadeStores : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    public string File(string name) => _directory.File(name);
+    public string File(string name)
+    {
+        Tools.Require();
+        return _directory.File(name);
+    }
 
     internal TlsMaterial LoadKey(string name, string password = Password) =>
         Load(new StoreSettings("ssl.") { KeyPath = File(name), KeyPassword = password });
