@@ -3,7 +3,7 @@ using Quoll.Simulator.Mutants;
 namespace Quoll.Tests.Simulator;
 
 /// <summary>
-/// The source changes that the simulator must notice (<c>tests/Quoll.Simulator/Mutants</c>). Running them takes minutes, by hand.
+/// The source changes that the simulator must notice (<c>tests/Quoll.Simulator/Mutants</c>). <c>./test.sh nightly</c> runs them.
 /// </summary>
 public sealed class MutantTests
 {
