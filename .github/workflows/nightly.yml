@@ -1,0 +1,34 @@
+name: nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+    inputs:
+      minutes:
+        description: The budget of time, at most 300 minutes
+        default: '90'
+
+permissions:
+  contents: read
+
+jobs:
+  nightly:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 330
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: ./test.sh nightly --minutes "$MINUTES"
+        env:
+          MINUTES: ${{ inputs.minutes || '90' }}
+      # The fuzzers save their findings in tests/corpus.
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: nightly
+          path: |
+            artifacts/nightly
+            tests/corpus

@@ -1,0 +1,47 @@
+# GitHub sets CI=true, so a tier fails if it leaves anything out.
+name: tests
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  quick:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: ./test.sh quick
+
+  full:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    # The tests use Debian's packages. They mount file systems and create network namespaces.
+    container:
+      image: debian:12
+      options: --privileged --init --volume /tmp --volume /dev:/dev
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72
+      - uses: actions/checkout@v5
+        with:
+          # The version of the packages counts the commits.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - run: .ci/run

@@ -1,0 +1,73 @@
+# shellcheck shell=bash
+# Functions of all tiers. They run parts of the tests, record what failed and what was left out, and print the summary.
+# Parts may run in the background, so the records are files.
+logs=$(mktemp -d)
+trap 'rm -rf "$logs"' EXIT
+touch "$logs/failed" "$logs/left-out"
+
+# Compilers and tests live only for a minute or two: these settings save them a tenth of their time.
+export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
+
+# By default, .NET optimizes hot code only after a pause in which no new code runs. Compilers and tests make no such pause.
+export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=0x400
+
+report() { printf '%d:%02d after the start: %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
+
+record_failure() { printf '%s\n' "$@" >> "$logs/failed"; }
+
+leave_out() { printf '%s\n' "$@" >> "$logs/left-out"; }
+
+# Usage: run_part NAME COMMAND...
+# Prints the output when the command has ended, so that parts beside each other do not mix their lines.
+run_part() {
+  local name=$1 log=$logs/$1.log status=0
+  shift
+  "$@" > "$log" 2>&1 || status=$?
+  cat "$log"
+  report "the part '$name' has ended"
+  [ "$status" -ne 0 ] || return 0
+
+  # The output of servers in one failure can fill a screen, or all that a CI system shows.
+  record_failure "the part '$name' ended with exit code $status" \
+    "$({ grep -A 3 '^failed ' "$log" || tail -n 10 "$log"; } | cut -c -240 | sed 's/^/  /')"
+}
+
+# Usage: test_project PROJECT [FILTER...]
+test_project() {
+  # Under nohup, or in the background of a script, these signals are ignored, and would be by all that the tests start and end.
+  local command=(env --default-signal=HUP --default-signal=INT --default-signal=QUIT)
+  "${command[@]}" true 2> /dev/null || command=(env)
+  "${command[@]}" dotnet test --no-ansi --test-modules "artifacts/bin/$1/release/$1.dll" "${@:2}"
+}
+
+# Prints each reason for which tests were skipped, and below it their classes.
+skipped_tests() {
+  find "$logs" -name '*.log' -exec cat {} + | awk '
+    /^skipped / { class = $2; sub(/\(.*/, "", class); sub(/\.[^.]*$/, "", class); getline; sub(/^ +/, ""); print $0 "\t" class }
+  ' | sort | uniq -c | awk -F '\t' '
+    { count = $1 + 0; reason = $1; sub(/^ *[0-9]+ /, "", reason) }
+    reason != last { print reason; last = reason }
+    { print "  " count " in " $2 }
+  '
+}
+
+# Prints the summary, and ends the script.
+finish() {
+  skipped_tests >> "$logs/left-out"
+  if [ -s "$logs/left-out" ]; then
+    printf '\nLeft out:\n'
+    sed 's/^/  /' "$logs/left-out"
+    [ "${CI:-}" != true ] || record_failure "with CI=true, nothing may be left out"
+  fi
+  if [ -s "$logs/failed" ]; then
+    printf '\nFailed:\n'
+    sed 's/^/  /' "$logs/failed"
+    exit 1
+  fi
+  if [ -s "$logs/left-out" ]; then
+    printf '\nAll that ran has passed, but the run is partial.\n'
+  else
+    printf '\nAll has passed, and nothing was left out.\n'
+  fi
+  exit 0
+}

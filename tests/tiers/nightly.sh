@@ -1,0 +1,85 @@
+# shellcheck shell=bash
+# The nightly tier: all mutants, new seeds of the simulator, and the fuzzers, within a budget of time. It needs only the SDK.
+minutes=60
+
+# The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
+seed=$(($(date +%s) % 2000000000))
+while [ $# -gt 0 ]; do
+  [[ $1 == --minutes || $1 == --seed ]] || refuse "the nightly tier has no option '$1'"
+  [[ ${2:-} =~ ^[1-9][0-9]{0,9}$ && $2 -le 2000000000 ]] || refuse "$1 needs a number from 1 to 2000000000"
+  if [ "$1" = --minutes ]; then minutes=$2; else seed=$2; fi
+  shift 2
+done
+[ "$minutes" -le 10080 ] || refuse "--minutes is limited to 10080, which is a week"
+
+simulator=artifacts/bin/Quoll.Simulator/release/Quoll.Simulator
+fuzzer=artifacts/bin/Quoll.Fuzz/release/Quoll.Fuzz
+results=artifacts/nightly
+
+# The basic election is missing here, because a few of its seeds show a known limit (docs/zab.md).
+simulations=(
+  "--seconds 30"
+  "--seconds 2 --hectic"
+  "--seconds 10 --servers 5 --observers 1"
+  "--seconds 5 --hectic --reconfig --observers 2"
+  "--seconds 5 --hectic --reconfig --servers 5 --observers 1"
+  "apart"
+  "silence"
+  "program each"
+  "program chaos"
+)
+readers=(frames records snapshot log config)
+parts_left=$((${#simulations[@]} + ${#readers[@]}))
+
+seconds_left() { echo $((minutes * 60 - SECONDS)); }
+
+covered() {
+  report "$1"
+  echo "$1" >> "$logs/covered"
+}
+
+# The mutants may take all but a tenth of the time. Their number decides how much of it they need.
+run_mutants() {
+  local status=0 limit=$(($(seconds_left) * 9 / 10))
+  "$simulator" mutants --time-limit $((limit > 0 ? limit : 0)) 2>&1 | tee "$results/mutants.md" || status=$?
+  covered "mutants: $(tail -n 1 "$results/mutants.md")"
+  case $status in
+    0) ;;
+    3) leave_out "$(grep -c '| NOT RUN |' "$results/mutants.md") mutants" "  because the time ran out; $results/mutants.md names them" ;;
+    *) record_failure "mutants:" "$({ grep '| MISSED |' "$results/mutants.md" || tail -n 5 "$results/mutants.md"; } | sed 's/^/  /')" ;;
+  esac
+}
+
+# Usage: run_share NAME REPLAY COMMAND...
+# Appends an equal share of the remaining seconds to the command, and runs it. Its last line says what it has covered.
+run_share() {
+  local name=$1 replay=$2 share=$(($(seconds_left) / parts_left)) file
+  shift 2
+  parts_left=$((parts_left - 1))
+  file=$results/$(echo "$name" | tr -cs 'a-z0-9\n' -).txt
+  if [ "$share" -le 0 ]; then
+    leave_out "$name" "  because the time ran out"
+  elif "$@" "$share" > "$file" 2>&1; then
+    covered "$name: $(tail -n 1 "$file")"
+  else
+    covered "$name: failed"
+    record_failure "$name; all output is in $file" "$(tail -n 8 "$file" | cut -c -240 | sed 's/^/  /')" "  replay: $replay"
+  fi
+}
+
+rm -rf "$results"
+dotnet build tests/Quoll.Simulator --configuration Release
+dotnet build tests/Quoll.Fuzz --configuration Release
+mkdir -p "$results"
+run_mutants
+for simulation in "${simulations[@]}"; do
+  read -r -a options <<< "$simulation"
+  run_share "simulator $simulation" "$simulator $simulation --seed SEED" \
+    "$simulator" "${options[@]}" --brief --seed "$seed" --time-limit
+done
+for reader in "${readers[@]}"; do
+  run_share "fuzzer $reader" "$fuzzer $reader --replay FILE" "$fuzzer" "$reader" --guided --seed "$seed" --seconds
+done
+
+printf '\nCovered in %d of %d minutes:\n' $(((SECONDS + 30) / 60)) "$minutes"
+sed 's/^/  /' "$logs/covered"

@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# The Debian packages of the full tier, and functions that install them.
+
+# The build compiles the server to a native program with these.
+compilers=(gcc libc6-dev)
+
+packages=(
+  # Apache's server and shells, and their logging and compression
+  zookeeper zookeeper-bin libslf4j-java liblogback-java libsnappy-java default-jdk-headless
+  # The clients of C, Python and Go, and Curator
+  libzookeeper-mt-dev python3-kazoo python3-pure-sasl golang-go golang-github-samuel-go-zookeeper-dev
+  libcurator-discovery-java libcurator-recipes-java libjackson2-databind-java
+  # TLS and Kerberos
+  openssl libgssapi-krb5-2 krb5-kdc krb5-admin-server krb5-user python3-kerberos
+  # Networks that can fall apart
+  iproute2 nftables
+  # A terminal, and the shells that complete commands in it
+  tmux fish zsh
+  # File systems that fill up, and the check of the package's services
+  e2fsprogs systemd
+  prometheus chromium git procps tzdata
+)
+
+# The tests build the console again, to compare it.
+command -v npm > /dev/null || packages+=(npm)
+
+as_root() {
+  if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi
+}
+
+missing_of() {
+  local package
+  for package; do
+    [ "$(dpkg-query --show --showformat='${db:Status-Status}' "$package" 2> /dev/null)" = installed ] || echo "$package"
+  done
+}
+
+# Prints the reason if this user cannot install packages here. In a terminal, sudo may ask for a password.
+why_no_installation() {
+  if ! command -v apt-get > /dev/null; then
+    echo "this system has no apt-get"
+  elif [ "$(id -u)" -ne 0 ] && ! { sudo -n true || { [ -t 0 ] && sudo true; }; } 2> /dev/null; then
+    echo "this user has no root rights"
+  fi
+}
+
+# Installs those of the packages that are missing. If that fails, the tests that need them skip, and say so.
+install() {
+  local missing command
+  missing=$(missing_of "$@" | tr '\n' ' ')
+  [ -n "$missing" ] || return 0
+  read -r -a command <<< "env DEBIAN_FRONTEND=noninteractive apt-get install --yes --quiet --no-install-recommends $missing"
+
+  # The lists of packages may be absent or too old to find the files that they name.
+  if ! { as_root "${command[@]}" || { as_root apt-get update --quiet && as_root "${command[@]}"; }; } > "$logs/apt" 2>&1; then
+    leave_out "the installation of ${missing% }" "  because apt-get failed: $(tail -n 1 "$logs/apt")"
+  fi
+}
