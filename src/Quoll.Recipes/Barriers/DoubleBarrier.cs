@@ -14,7 +14,9 @@ namespace Quoll.Recipes;
 /// belongs to its session: if that ends, the others consider the member gone.</para>
 /// <para>Curator's <c>DistributedDoubleBarrier</c> and kazoo's <c>DoubleBarrier</c> can take part on the same path, with two weaknesses. If
 /// a dead group has left its mark, the znode that shows that a group is complete, they enter at once. And when the first of kazoo's members
-/// leaves, it deletes the mark: a member that has no connection from before the mark's creation until then misses it.</para>
+/// leaves, it deletes the mark: a member that has no connection from before the mark's creation until then misses it.
+/// If the mark comes and goes while a member joins, the member notices it only with an unbroken connection to
+/// ZooKeeper 3.6 or later.</para>
 /// </remarks>
 public sealed class DoubleBarrier
 {

@@ -29,12 +29,19 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
         {
             ZooKeeperSession? session = null;
             GatheringMember? member = null;
+            MarkWitness? witness = null;
             try
             {
                 session = await client.GetSessionAsync(either.Token).ConfigureAwait(false);
-                using var unmarked = await WatchMissingMarkAsync(client.InSession(session), either.Token).ConfigureAwait(false);
-                member = new GatheringMember(client, session, plan.Path, data);
-                if (await WaitAsync(member, unmarked, either.Token).ConfigureAwait(false) is { } entry)
+                var name = GatheringMember.NewName();
+
+                // A queue needs no witness: its mark stays until all members have gone.
+                witness = plan.IsLimit
+                    ? null
+                    : await MarkWitness.StartAsync(client.InSession(session), plan, name, either.Token)
+                        .ConfigureAwait(false);
+                member = new GatheringMember(client, session, plan.Path, name, data);
+                if (await WaitAsync(member, witness, either.Token).ConfigureAwait(false) is { } entry)
                     return entry;
             }
             catch (SessionExpiredException) when (session is not null && client.Session != session)
@@ -49,6 +56,11 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
             {
                 member?.Leave();
                 throw;
+            }
+            finally
+            {
+                if (witness is not null)
+                    await witness.DisposeAsync().ConfigureAwait(false);
             }
         }
     }
@@ -106,11 +118,10 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
     public async ValueTask<int> CountAsync(CancellationToken cancellation) =>
         plan.MembersOf((await client.TryGetChildrenAsync(plan.Path, cancellation).ConfigureAwait(false))?.Names ?? []).Length;
 
-    private async ValueTask<Entry?> WaitAsync(GatheringMember member, Watch? unmarked, CancellationToken cancellation)
+    private async ValueTask<Entry?> WaitAsync(
+        GatheringMember member, MarkWitness? witness, CancellationToken cancellation)
     {
-        var created = await member.UntilMadeAsync(cancellation).ConfigureAwait(false);
-        var tellsOfLater = unmarked is { IsOver: false };
-        var wasMarked = false;
+        await member.UntilMadeAsync(cancellation).ConfigureAwait(false);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
@@ -119,21 +130,14 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
             // do meanwhile.
             var members = await MembersAsync(member.Client, cancellation).ConfigureAwait(false);
             var marked = await WatchMarkAsync(member.Client, cancellation).ConfigureAwait(false);
-            using var watch = marked.Watch;
+            var wasMarked = marked.Value is null && witness is not null
+                && await witness.SawMarkAsync(marked.Watch).ConfigureAwait(false);
+            using var watch = witness?.Keeps(marked.Watch) == true ? null : marked.Watch;
             var mark = marked.Value is null ? null : await ReadMarkAsync(member.Client, cancellation).ConfigureAwait(false);
             var roster = mark is { } read ? Roster.Decode(read.Data) : null;
 
-            // kazoo's members delete the mark when the first of them leaves. It is enough that the mark was created after this member.
-            if (mark is null && unmarked is { IsOver: true })
-            {
-                var first = await unmarked.Changed.ConfigureAwait(false);
-                wasMarked |= first.Kind == WatchEventKind.Created && (tellsOfLater || first.Zxid > created);
-            }
-
-            if (wasMarked && mark is null && !plan.IsLimit)
-                return new Entry(member, null);
-
-            var step = plan.Decide(members, member.Name, mark is not null, roster);
+            // A mark that is gone has no roster, and so applies to all members.
+            var step = plan.Decide(members, member.Name, mark is not null || wasMarked, roster);
             switch (step.Move)
             {
                 case GatheringMove.JoinAnew:
@@ -149,11 +153,11 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
                         return new Entry(member, complete);
                     break;
                 case GatheringMove.WaitForMember:
-                    await UntilGoneAsync(member.Client, step.Other!, watch.Changed, cancellation).ConfigureAwait(false);
+                    await UntilGoneAsync(member.Client, step.Other!, marked.Watch.Changed, cancellation)
+                        .ConfigureAwait(false);
                     break;
                 default:
-                    var change = await watch.Changed.WaitAsync(cancellation).ConfigureAwait(false);
-                    wasMarked = change.Kind == WatchEventKind.Created;
+                    await marked.Watch.Changed.WaitAsync(cancellation).ConfigureAwait(false);
                     break;
             }
         }
@@ -201,19 +205,6 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
             return;
         using (watched.Watch)
             await Task.WhenAny(watched.Watch.Changed, other ?? watched.Watch.Changed).WaitAsync(cancellation).ConfigureAwait(false);
-    }
-
-    // Set before the member exists, so that no mark that counts it can be created and deleted unseen. Null if there is a mark, and for
-    // queues, whose marks stay until all members have gone.
-    private async ValueTask<Watch?> WatchMissingMarkAsync(ZooKeeperClient bound, CancellationToken cancellation)
-    {
-        if (plan.IsLimit)
-            return null;
-        var marked = await WatchMarkAsync(bound, cancellation).ConfigureAwait(false);
-        if (marked.Value is null)
-            return marked.Watch;
-        marked.Watch.Dispose();
-        return null;
     }
 
     private ValueTask<Watched<Stat?>> WatchMarkAsync(ZooKeeperClient bound, CancellationToken cancellation) =>

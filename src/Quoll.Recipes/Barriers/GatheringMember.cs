@@ -16,9 +16,10 @@ internal sealed class GatheringMember
     private readonly Task<CreateResult> _made;
     private int _left;
 
-    public GatheringMember(ZooKeeperClient client, ZooKeeperSession session, string parent, ReadOnlyMemory<byte> data)
+    public GatheringMember(
+        ZooKeeperClient client, ZooKeeperSession session, string parent, string name, ReadOnlyMemory<byte> data)
     {
-        (Client, Session, Name) = (client.InSession(session), session, $"{First}{Ids.New():N}");
+        (Client, Session, Name) = (client.InSession(session), session, name);
         Path = $"{parent}/{Name}";
         _made = MakeAsync(parent, data);
     }
@@ -32,10 +33,10 @@ internal sealed class GatheringMember
 
     public string Path { get; }
 
+    public static string NewName() => $"{First}{Ids.New():N}";
+
     /// <summary>Waits until the znode exists.</summary>
-    /// <returns>The zxid of its creation.</returns>
-    public async Task<long> UntilMadeAsync(CancellationToken cancellation) =>
-        (await _made.WaitAsync(cancellation).ConfigureAwait(false)).Stat.Czxid;
+    public Task UntilMadeAsync(CancellationToken cancellation) => _made.WaitAsync(cancellation);
 
     /// <summary>Removes the znode in the background.</summary>
     public void Leave() => _ = LeaveAsync();
