@@ -59,7 +59,7 @@ internal sealed class QueueReader : IAsyncDisposable
         }
     }
 
-    /// <summary>Applies what a consumer learned about an item before the event arrived.</summary>
+    /// <summary>Applies what a consumer knows or expects of an item, before the event arrives.</summary>
     public void Correct(Action<QueueView> correction)
     {
         lock (_gate)

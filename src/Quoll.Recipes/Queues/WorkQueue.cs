@@ -191,6 +191,10 @@ public sealed class WorkQueue
     private async Task<WorkItem?> ClaimAsync(ItemName name, ZooKeeperSession session, QueueReader reader)
     {
         var (path, claim) = ($"{_paths.Items}/{name.Name}", $"{_paths.Taken}/{name.Name}");
+
+        // Mark the item as taken before the request. After the answer, the view may already know that the claim is
+        // gone again, and no further event would offer the item.
+        reader.Correct(view => view.Take(name.Name));
         try
         {
             await _receipts.CommitAsync(
@@ -199,19 +203,24 @@ public sealed class WorkQueue
         }
         catch (TransactionFailedException e) when (e.Error == ErrorCode.NodeExists)
         {
-            reader.Correct(view => view.Take(name.Name));
+            // The end of the other consumer's claim offers the item again.
             return null;
         }
         catch (TransactionFailedException e) when (e.Error == ErrorCode.NoNode)
         {
+            reader.Correct(view => view.GiveBack(name.Name));
             if (e.FailedIndex == 0)
                 reader.Correct(view => view.Remove(name.Name));
             else
                 await _paths.CreateAsync(_client, CancellationToken.None).ConfigureAwait(false);
             return null;
         }
+        catch
+        {
+            reader.Correct(view => view.GiveBack(name.Name));
+            throw;
+        }
 
-        reader.Correct(view => view.Take(name.Name));
         var bound = _client.InSession(session);
         var read = await bound.RepeatAsync(token => bound.TryGetAsync(path, token)).ConfigureAwait(false);
         var item = new WorkItem(name, read ?? default, _paths, session, _receipts);
