@@ -17,7 +17,11 @@ internal sealed class Traits
         ClocksDiffer = random.Next(3) == 0;
         HistoryIsSlow = random.Next(5) == 0;
         if (!withOptions)
+        {
+            EventsLackZxids = random.Next(2) == 0;
             return;
+        }
+
         LocalSessions = random.Next(4) == 0;
         NumbersAsApache = OtherMakes;
         ServesReadOnly = random.Next(4) == 0;
@@ -44,6 +48,9 @@ internal sealed class Traits
 
     /// <summary>Leaders put the same zxids into their replies as Apache's do.</summary>
     public bool NumbersAsApache { get; }
+
+    /// <summary>Programs receive watch events with the zxid -1, as from Apache's servers before 3.9.</summary>
+    public bool EventsLackZxids { get; }
 
     /// <summary>Transactions between two snapshots.</summary>
     public int SnapCount { get; }

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quoll.Protocol;
 using Quoll.Simulator.Clients;
 
 namespace Quoll.Simulator.Programs;
@@ -11,6 +12,7 @@ internal sealed class SimStream : Stream, ISimClient
 {
     private readonly SimProcess _process;
     private readonly SimConnection _connection;
+    private readonly bool _eventsLackZxids;
     private readonly List<byte> _sent = [];
     private readonly Queue<byte> _received = new();
     private TaskCompletionSource? _reader;
@@ -20,6 +22,7 @@ internal sealed class SimStream : Stream, ISimClient
     public SimStream(Simulation simulation, SimServer server, SimProcess process)
     {
         _process = process;
+        _eventsLackZxids = simulation.Traits.EventsLackZxids;
         _connection = new SimConnection(simulation, server, this);
     }
 
@@ -56,7 +59,7 @@ internal sealed class SimStream : Stream, ISimClient
         BinaryPrimitives.WriteInt32BigEndian(length, frame.Length);
         foreach (var part in length)
             _received.Enqueue(part);
-        foreach (var part in frame)
+        foreach (var part in _eventsLackZxids ? WithoutEventZxid(frame) : frame)
             _received.Enqueue(part);
         Wake();
     });
@@ -115,6 +118,16 @@ internal sealed class SimStream : Stream, ISimClient
     {
         Break();
         base.Dispose(disposing);
+    }
+
+    // Changes a copy, because the simulation's checks may keep the frame.
+    private static byte[] WithoutEventZxid(byte[] frame)
+    {
+        if (BinaryPrimitives.ReadInt32BigEndian(frame) != ReservedXid.Notification)
+            return frame;
+        byte[] copy = [.. frame];
+        BinaryPrimitives.WriteInt64BigEndian(copy.AsSpan(4), -1);
+        return copy;
     }
 
     private int Length32() => BinaryPrimitives.ReadInt32BigEndian(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_sent));

@@ -8,6 +8,7 @@ namespace Quoll.Tests.Recipes;
 
 /// <summary>
 /// Runs each recipe, and the client alone, with the connection broken at each message, and with the call cancelled after each.
+/// Both sweeps also run with watch events that have no zxid.
 /// </summary>
 public sealed class EachMessageTests
 {
@@ -99,26 +100,29 @@ public sealed class EachMessageTests
 
     public static TheoryData<string> Names => [.. All.Keys];
 
+    public static MatrixTheoryData<string, bool> Sweeps => new(All.Keys, [true, false]);
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [MemberData(nameof(Names))]
-    public async Task A_recipe_completes_wherever_its_connection_breaks_and_leaves_nothing_behind(string recipe)
+    [MemberData(nameof(Sweeps))]
+    public async Task A_recipe_completes_wherever_its_connection_breaks_and_leaves_nothing_behind(
+        string recipe, bool eventsHaveZxids)
     {
-        var messages = await RunAsync(recipe, _ => { });
+        var messages = await RunAsync(recipe, eventsHaveZxids, _ => { });
         for (var number = 1; number <= messages; number++)
-            await RunAsync(recipe, zk => zk.Faults.BreakAtMessage(number));
+            await RunAsync(recipe, eventsHaveZxids, zk => zk.Faults.BreakAtMessage(number));
     }
 
     [Theory]
-    [MemberData(nameof(Names))]
-    public async Task A_recipe_that_is_cancelled_at_any_time_does_not_block_others(string recipe)
+    [MemberData(nameof(Sweeps))]
+    public async Task A_recipe_that_is_cancelled_at_any_time_does_not_block_others(string recipe, bool eventsHaveZxids)
     {
-        var messages = await RunAsync(recipe, _ => { });
+        var messages = await RunAsync(recipe, eventsHaveZxids, _ => { });
         for (var number = 1; number <= messages; number++)
         {
             await using var zk = await Ensembles.StartAsync();
-            await using var client = Connect(zk);
+            await using var client = Connect(zk, eventsHaveZxids);
             await client.GetSessionAsync(Token);
             using var stop = new CancellationTokenSource();
             var using_ = All[recipe](client, stop.Token);
@@ -134,7 +138,7 @@ public sealed class EachMessageTests
             }
 
             // The first client keeps running, so its session does not end: the recipe itself must have removed its znodes.
-            await using var other = Connect(zk);
+            await using var other = Connect(zk, eventsHaveZxids);
             await All[recipe](other, Token).WaitAsync(Patience, Token);
         }
     }
@@ -144,7 +148,7 @@ public sealed class EachMessageTests
     public async Task A_missing_root_of_the_connection_string_is_created(string recipe)
     {
         await using var zk = await Ensembles.StartAsync();
-        await using var client = Connect(zk, "/not/there");
+        await using var client = Connect(zk, eventsHaveZxids: true, "/not/there");
         await All[recipe](client, Token).WaitAsync(Patience, Token);
     }
 
@@ -161,11 +165,11 @@ public sealed class EachMessageTests
         }
     }
 
-    private static async Task<long> RunAsync(string recipe, Action<TestEnsemble> disturb)
+    private static async Task<long> RunAsync(string recipe, bool eventsHaveZxids, Action<TestEnsemble> disturb)
     {
         await using var zk = await Ensembles.StartAsync();
         long messages;
-        await using (var client = Connect(zk))
+        await using (var client = Connect(zk, eventsHaveZxids))
         {
             await client.GetSessionAsync(Token);
             var before = zk.Faults.Messages;
@@ -174,7 +178,7 @@ public sealed class EachMessageTests
             messages = zk.Faults.Messages - before;
         }
 
-        await using var other = Connect(zk);
+        await using var other = Connect(zk, eventsHaveZxids);
         Assert.Empty(await EphemeralsAsync(other, "/"));
         await All[recipe](other, Token).WaitAsync(Patience, Token);
         return messages;
@@ -195,6 +199,12 @@ public sealed class EachMessageTests
     }
 
     // As in a program, callers continue on the thread pool.
-    private static ZooKeeperClient Connect(TestEnsemble zk, string root = "") =>
-        new(new ZooKeeperClientOptions { ConnectionString = zk.ConnectionString + root, Connect = zk.ConnectAsync });
+    private static ZooKeeperClient Connect(TestEnsemble zk, bool eventsHaveZxids, string root = "") =>
+        new(ScriptedLine.OptionsFor(zk, eventsHaveZxids) with
+        {
+            ConnectionString = zk.ConnectionString + root,
+
+            // One sweep with the pause before a reconnection is enough, and the pauses take most of its time.
+            ReconnectsAtOnce = !eventsHaveZxids,
+        });
 }

@@ -7,16 +7,22 @@ using Quoll.Tests.Testing;
 namespace Quoll.Tests.Recipes;
 
 /// <summary>Recipes with servers that refuse requests, with missing servers, and with duplicate registrations.</summary>
-public sealed class RecipeFaultTests : IAsyncLifetime
+public class RecipeFaultTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private TestEnsemble _zk = null!;
+
+    protected virtual bool EventsHaveZxids => true;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync() => _zk = await Ensembles.StartAsync();
 
-    public ValueTask DisposeAsync() => _zk.DisposeAsync();
+    public ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return _zk.DisposeAsync();
+    }
 
     [Fact]
     public async Task A_client_that_may_not_list_a_queue_leaves_nothing_in_it()
@@ -167,7 +173,13 @@ public sealed class RecipeFaultTests : IAsyncLifetime
 
     private ZooKeeperClient Connect(Func<ZooKeeperClientOptions, ZooKeeperClientOptions>? configure = null)
     {
-        var options = new ZooKeeperClientOptions { ConnectionString = _zk.ConnectionString, Connect = _zk.ConnectAsync };
+        var options = ScriptedLine.OptionsFor(_zk, EventsHaveZxids);
         return new ZooKeeperClient(configure?.Invoke(options) ?? options);
     }
+}
+
+/// <summary>The same, with watch events that have no zxid, like those of Apache's servers before 3.9.</summary>
+public sealed class RecipeFaultWithoutZxidsTests : RecipeFaultTests
+{
+    protected override bool EventsHaveZxids => false;
 }
