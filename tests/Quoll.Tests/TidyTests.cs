@@ -64,6 +64,17 @@ public class TidyTests
             where type.Node.Modifiers.Any(SyntaxKind.PartialKeyword) && !AttributesIn(type.Node).Intersect(Generating).Any()
             select $"{At(type)}: {type.Node.Identifier.Text}");
 
+    // The formatter sorts them, but neither the build nor its quick check of the layout looks at their order.
+    [Fact]
+    public void Imports_are_sorted_with_those_of_System_first() =>
+        Repository.AssertNone(
+            from unit in Nodes<CompilationUnitSyntax>(Repository.Code)
+            let names = unit.Node.Usings.Where(import => import.Alias is null && import.StaticKeyword == default)
+                .Select(import => import.NamespaceOrType.ToString())
+            let sorted = names.OrderBy(name => name.Split('.')[0] != "System").ThenBy(name => name, StringComparer.OrdinalIgnoreCase)
+            where !names.SequenceEqual(sorted)
+            select unit.File.Path);
+
     [Fact]
     public void The_core_uses_no_tasks() =>
         Repository.AssertNone(
