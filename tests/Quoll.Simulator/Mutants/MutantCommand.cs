@@ -19,7 +19,7 @@ internal static class MutantCommand
         var seeds = new Option<int>("--seeds")
         {
             Description = "seeds to run before a mutant counts as missed",
-            DefaultValueFactory = _ => 250,
+            DefaultValueFactory = _ => 1000,
         };
         var source = new Option<string>("--source")
         {
