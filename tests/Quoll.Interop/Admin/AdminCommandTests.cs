@@ -134,9 +134,12 @@ public sealed partial class AdminCommandTests : IAsyncLifetime
     [Fact, Trait("server", "Quoll")]
     public async Task A_server_whose_admin_port_is_taken_serves_clients()
     {
-        await using var second = await ServerProcess.StartAsync(
-            ServerKind.Quoll, "admin.enableServer=true", $"admin.serverPort={_ports[ServerKind.Quoll]}");
+        await using var second = ServerProcess.Create(ServerKind.Quoll);
+        second.Configure(["admin.enableServer=true", $"admin.serverPort={_ports[ServerKind.Quoll]}"]);
 
+        second.Begin();
+
+        await second.UntilAnswersAsync();
         await second.UntilSaidAsync("the port for operators and the console (admin.serverPort) is not open");
     }
 

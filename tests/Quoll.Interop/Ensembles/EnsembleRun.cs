@@ -98,15 +98,23 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
         throw new InvalidOperationException($"there is no leader\n{Output}");
     }
 
-    /// <summary>Waits until one of these servers leads, and all of them serve. The other servers do not matter.</summary>
-    public Task AgreeAsync(IReadOnlyList<ServerProcess> some) => Deadline.UntilAsync(
-        AgreesWithin, "one leader among these, and the others in sync with it",
-        async () =>
-        {
-            var modes = await Task.WhenAll(some.Select(ModeAsync));
-            return modes.Count(mode => mode == "leader") == 1 && Array.TrueForAll(modes, mode => mode.Length > 0);
-        },
-        () => Output);
+    /// <summary>
+    /// Waits until one of these servers leads, and all of them serve and have opened their ports. The other servers do
+    /// not matter.
+    /// </summary>
+    public async Task AgreeAsync(IReadOnlyList<ServerProcess> some)
+    {
+        await Deadline.UntilAsync(
+            AgreesWithin, "one leader among these, and the others in sync with it",
+            async () =>
+            {
+                var modes = await Task.WhenAll(some.Select(ModeAsync));
+                return modes.Count(mode => mode == "leader") == 1 && Array.TrueForAll(modes, mode => mode.Length > 0);
+            },
+            () => Output);
+        foreach (var server in some)
+            await server.UntilPortsAreOpenAsync();
+    }
 
     /// <summary>Returns the server that an observer follows.</summary>
     public async Task<ServerProcess> MasterOfAsync(ServerProcess observer) =>
@@ -194,8 +202,16 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
 
         _servers.FindAll(server => !server.Runs).ForEach(server => server.Begin());
         await AgreeAsync();
+
+        // A server can join before it listens for the others. The leader's port is open, since it has followers.
+        // An election by datagrams uses the number of the quorum port.
+        var byDatagrams = _plan.Settings.Contains("electionAlg=0");
         foreach (var server in _servers)
-            await server.UntilAdminServesAsync();
+        {
+            await server.UntilPortsAreOpenAsync((byDatagrams ? QuorumPort(server) : ElectionPort(server)).Port);
+            if (_plan.FollowersServeObservers && await ModeAsync(server) == "follower")
+                await server.UntilPortsAreOpenAsync(_observerPort);
+        }
     }
 
     private void Configure()

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
@@ -9,11 +10,9 @@ namespace Quoll.Interop.Servers;
 /// </summary>
 internal static class LoopbackPorts
 {
-    // Below the system's range for outgoing connections. Otherwise a client that connects to the port of a stopped server could get this
-    // port as its own, connect to itself, and keep the server from starting again.
     private const int First = 20_000;
-    private const int Blocks = 120;
     private const int BlockSize = 100;
+    private const string OutgoingRange = "/proc/sys/net/ipv4/ip_local_port_range";
 
     private static readonly List<TcpListener> Claims = [];
     private static readonly Queue<int> Unused = [];
@@ -27,8 +26,7 @@ internal static class LoopbackPorts
                 if (Unused.Count == 0)
                     ClaimBlock();
                 var port = Unused.Dequeue();
-                using var probe = TryListen(port);
-                if (probe is not null)
+                if (IsFree(port))
                     return port;
             }
         }
@@ -36,7 +34,7 @@ internal static class LoopbackPorts
 
     private static void ClaimBlock()
     {
-        for (var first = First; first < First + (Blocks * BlockSize); first += BlockSize)
+        foreach (var first in Blocks())
         {
             if (TryListen(first) is not { } claim)
                 continue;
@@ -47,6 +45,35 @@ internal static class LoopbackPorts
         }
 
         throw new InvalidOperationException("no free port on loopback");
+    }
+
+    // Blocks in the system's range for outgoing connections come last. Any connection can get such a port as its own,
+    // and keep a server from starting.
+    private static IEnumerable<int> Blocks()
+    {
+        var range = File.ReadAllText(OutgoingRange).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+        var low = int.Parse(range[0], CultureInfo.InvariantCulture);
+        var high = int.Parse(range[1], CultureInfo.InvariantCulture);
+        return Enumerable.Range(0, (IPEndPoint.MaxPort - First) / BlockSize)
+            .Select(block => First + (block * BlockSize))
+            .OrderBy(first => first + BlockSize > low && first <= high);
+    }
+
+    // The probe binds but does not listen. A child process that another thread is just starting holds a copy of each
+    // socket for a moment, and the copy of a listener would block the port. The probe covers all addresses, because
+    // some servers use other ones than 127.0.0.1.
+    private static bool IsFree(int port)
+    {
+        using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            probe.Bind(new IPEndPoint(IPAddress.Any, port));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
     }
 
     private static TcpListener? TryListen(int port)

@@ -17,6 +17,33 @@ internal static class ProcFiles
         return count;
     }
 
+    /// <summary>
+    /// Returns the ports on which a process accepts connections or datagrams, in its own network namespace. A trial
+    /// connection would not show who listens, and the server would count it as a failed handshake.
+    /// </summary>
+    public static HashSet<int> ListeningPorts(int process)
+    {
+        const string Listening = "0A";
+        var own = new DirectoryInfo($"/proc/{process}/fd").EnumerateFileSystemInfos().Select(TargetOf).ToHashSet();
+
+        // The kernel lists listeners before connections, of which there may be thousands.
+        var streams = ((string[])["tcp", "tcp6"]).SelectMany(name => Rows(name).TakeWhile(row => row[3] == Listening));
+        return
+        [
+            .. streams.Concat(Rows("udp")).Concat(Rows("udp6"))
+                .Where(row => own.Contains($"socket:[{row[9]}]"))
+                .Select(row => Convert.ToInt32(row[1].Split(':')[1], 16)),
+        ];
+
+        // A row has the local address in column 1, the state in column 3, and the inode in column 9.
+        IEnumerable<string[]> Rows(string table)
+        {
+            var path = $"/proc/{process}/net/{table}";
+            var lines = File.Exists(path) ? File.ReadLines(path).Skip(1) : [];
+            return lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        }
+    }
+
     public static long ResidentBytes(int process)
     {
         var line = File.ReadLines($"/proc/{process}/status").Single(line => line.StartsWith("VmRSS:", StringComparison.Ordinal));

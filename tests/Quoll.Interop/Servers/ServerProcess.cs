@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.NetworkInformation;
 using Quoll.Interop.Clients;
 
 namespace Quoll.Interop.Servers;
@@ -20,6 +19,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     private readonly TempDirectory _home = new();
     private readonly OutputTail _output = new();
     private Process? _process;
+    private int[] _furtherPorts = [];
 
     private readonly IReadOnlyDictionary<string, string> _environment;
 
@@ -121,19 +121,27 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         Begin();
         await UntilServingAsync();
-        await UntilSecurePortListensAsync();
-        await UntilAdminServesAsync();
     }
 
-    /// <summary>Waits for the admin port, if there is one: Quoll opens it after the port for clients.</summary>
-    public async Task UntilAdminServesAsync()
+    /// <summary>Waits until the server answers clients and has opened all its ports.</summary>
+    public async Task UntilServingAsync()
     {
-        if (Kind == ServerKind.Quoll && File.ReadAllText(ConfigFile).Contains("admin.enableServer=true", StringComparison.Ordinal))
-            await UntilSaidAsync("(admin.serverPort)");
+        await UntilAnswersAsync();
+        await UntilPortsAreOpenAsync();
     }
 
-    public Task UntilServingAsync() =>
+    /// <summary>Waits until the server answers clients. It may not have opened its other ports yet.</summary>
+    public Task UntilAnswersAsync() =>
         Deadline.UntilAsync(StartsWithin, $"{Kind} answers on {Address}", IsServingAsync, () => Output);
+
+    /// <summary>Waits until the process listens on the <see cref="FurtherPorts"/> and on the given ones.</summary>
+    public Task UntilPortsAreOpenAsync(params int[] more)
+    {
+        int[] ports = [.. _furtherPorts, .. more];
+        return ports.Length == 0 ? Task.CompletedTask : UntilAsync(
+            $"it listens on the ports {string.Join(", ", ports)}",
+            () => ProcFiles.ListeningPorts(_process!.Id).IsSupersetOf(ports));
+    }
 
     /// <summary>Starts the process without waiting until it serves.</summary>
     public void Begin()
@@ -143,6 +151,7 @@ internal sealed class ServerProcess : IAsyncDisposable
 
         if (Kind == ServerKind.Apache)
             RemoveEmptyLogs();
+        _furtherPorts = FurtherPorts.In(File.ReadLines(ConfigFile));
         var command = Place.Enter(ServerCommand.For(Kind, _home.File("zoo.cfg")));
         command.RedirectStandardOutput = true;
         command.RedirectStandardError = true;
@@ -253,16 +262,6 @@ internal sealed class ServerProcess : IAsyncDisposable
         Kill();
         _home.Dispose();
         return ValueTask.CompletedTask;
-    }
-
-    // Both kinds open it after the plain port. A connection to it would count as a failed handshake.
-    private async Task UntilSecurePortListensAsync()
-    {
-        if (File.ReadLines(ConfigFile).FirstOrDefault(line => line.StartsWith("secureClientPort=", StringComparison.Ordinal)) is { } secure)
-        {
-            await UntilAsync($"it listens on {secure}", () => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
-                .Any(listener => secure == $"secureClientPort={listener.Port}"));
-        }
     }
 
     private async Task<bool> IsServingAsync()
