@@ -157,7 +157,8 @@ public sealed class DoubleBarrierTests(RecipeServers servers)
         var root = await servers.CreateRootAsync(kind);
         var faults = new FaultyWire();
         await using var client = await faults.ConnectAsync(servers, kind, root);
-        await using var other = await servers.ConnectAsync(kind, root);
+        var wire = new FaultyWire();
+        await using var other = await wire.ConnectAsync(servers, kind, root);
         await other.CreateAsync(Path);
         await client.SyncAsync(Path);
         var (one, two) = (new DoubleBarrier(client, Path, 2), new DoubleBarrier(other, Path, 2));
@@ -174,7 +175,11 @@ public sealed class DoubleBarrierTests(RecipeServers servers)
         faults.LoseNextAnswerTo(OpCode.Multi);
         await Within(Task.WhenAll((await waiting).LeaveAsync().AsTask(), (await second).LeaveAsync().AsTask()));
         await UntilCountAsync(two, 0);
+        var lists = wire.Sent[OpCode.GetChildren2];
         second = two.EnterAsync().AsTask();
+
+        // The other member must find itself alone. Otherwise it could complete the group, and no reply would be lost.
+        await Faults.UntilAsync("the other lists the members", () => wire.Sent[OpCode.GetChildren2] > lists);
         await UntilCountAsync(two, 1);
         await using var last = await Within(one.EnterAsync().AsTask());
         await using var both = await Within(second);

@@ -43,7 +43,7 @@ public sealed class ElectionTests(RecipeServers servers)
             terms.Add(leadership.Session);
             if (terms.Count == 2)
                 return;
-            await servers.EndSessionAsync(kind, leadership.Session);
+            await Faults.EndSessionAsync(client);
             await Task.Delay(Timeout.Infinite, lost);
         });
 

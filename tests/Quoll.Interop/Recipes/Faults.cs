@@ -1,14 +1,12 @@
-using System.Globalization;
 using System.Net;
 using System.Text;
-using System.Text.RegularExpressions;
 using Quoll.Client;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Faults and functions that several tests of recipes share.</summary>
-internal static partial class Faults
+internal static class Faults
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
@@ -17,6 +15,11 @@ internal static partial class Faults
     public static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
     public static Task UntilAsync(string what, Func<bool> holds) => Deadline.UntilAsync(Patience, what, () => Task.FromResult(holds()));
+
+    /// <summary>Waits until a client sees this many contenders for a lock.</summary>
+    public static Task UntilQueuedAsync(ZooKeeperClient client, string path, int count) => Deadline.UntilAsync(
+        Patience, $"{count} contend for {path}",
+        async () => (await client.TryGetChildrenAsync(path))?.Names.Length == count);
 
     /// <summary>Ends a client's session without notifying the client: another connection resumes the session and closes it. Tries again if
     /// the client has reconnected in between.</summary>
@@ -32,32 +35,13 @@ internal static partial class Faults
         });
     }
 
-    /// <summary>Returns the number of watches at these servers.</summary>
-    public static async Task<int> WatchesAsync(string addresses)
-    {
-        var count = 0;
-        foreach (var address in addresses.Split(','))
-        {
-            var answer = await Handshake.AskAsync(IPEndPoint.Parse(address), "wchs");
-            count += int.Parse(Total().Match(answer).Groups["count"].Value, CultureInfo.InvariantCulture);
-        }
+    /// <summary>Returns how many sessions watch a path, summed over the servers.</summary>
+    public static Task<int> WatchesAsync(string addresses, string path) =>
+        WatchesAsync(addresses, watched => watched == path);
 
-        return count;
-    }
-
-    /// <summary>Returns how many sessions watch a path, summed over the servers. The total of all watches would include those of other
-    /// tests and of dead sessions.</summary>
-    public static async Task<int> WatchesAsync(string addresses, string path)
-    {
-        var count = 0;
-        foreach (var address in addresses.Split(','))
-        {
-            var lines = (await Handshake.AskAsync(IPEndPoint.Parse(address), "wchp")).Split('\n');
-            count += lines.SkipWhile(line => line != path).Skip(1).TakeWhile(line => line.StartsWith('\t')).Count();
-        }
-
-        return count;
-    }
+    /// <summary>Returns the number of watches below a test's znode, summed over the servers.</summary>
+    public static Task<int> WatchesBelowAsync(string addresses, string root) =>
+        WatchesAsync(addresses, watched => watched.StartsWith($"{root}/", StringComparison.Ordinal));
 
     /// <summary>Returns the next element of a stream.</summary>
     public static async Task<T> NextAsync<T>(this IAsyncEnumerator<T> stream)
@@ -76,6 +60,22 @@ internal static partial class Faults
         return all;
     }
 
-    [GeneratedRegex(@"Total watches:\s*(?<count>\d+)")]
-    private static partial Regex Total();
+    // The total of all watches would include those of other tests and of dead sessions.
+    private static async Task<int> WatchesAsync(string addresses, Func<string, bool> isWanted)
+    {
+        var (count, isCounting) = (0, false);
+        foreach (var address in addresses.Split(','))
+        {
+            // The server lists each path, and then its sessions in indented lines.
+            foreach (var line in (await Handshake.AskAsync(IPEndPoint.Parse(address), "wchp")).Split('\n'))
+            {
+                if (!line.StartsWith('\t'))
+                    isCounting = isWanted(line);
+                else if (isCounting)
+                    count++;
+            }
+        }
+
+        return count;
+    }
 }

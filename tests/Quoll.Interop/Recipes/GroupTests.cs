@@ -43,6 +43,7 @@ public sealed class GroupTests(RecipeServers servers)
         await using var first = await servers.ConnectAsync(kind, root);
         await using var second = await servers.ConnectAsync(kind, root);
         var before = await new GroupMembership(first, "/group").JoinAsync("same");
+        await second.SyncAsync();
         var group = new GroupMembership(second, "/group");
         using var patience = new CancellationTokenSource();
         var giving = group.JoinAsync("same", default, patience.Token).AsTask();

@@ -25,6 +25,7 @@ public sealed class HolderFaultTests(RecipeServers servers)
         var held = await new DistributedLock(holder, "/lock").AcquireAsync();
         await held.Fenced.SetAsync("/data", Bytes("first"));
         var waiting = new DistributedLock(other, "/lock").AcquireAsync().AsTask();
+        await UntilQueuedAsync(other, "/lock", 2);
 
         wire.Cut();
         await using var next = await waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
@@ -53,6 +54,7 @@ public sealed class HolderFaultTests(RecipeServers servers)
             $"{SessionTimeout.TotalSeconds}");
         await holder.ExpectAsync("ok holds");
         var waiting = new DistributedLock(other, "/lock").AcquireAsync().AsTask();
+        await UntilQueuedAsync(other, "/lock", 2);
         await UntilWrittenAsync(other, 10);
 
         holder.Suspend();

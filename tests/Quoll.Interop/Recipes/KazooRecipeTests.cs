@@ -45,6 +45,7 @@ public sealed class KazooRecipeTests(RecipeServers servers)
 
         var queue = new WorkQueue(client, "/queue");
         await kazoo.ExpectAsync("put");
+        await client.SyncAsync("/queue");
         await using var item = await Within(queue.TakeAsync().AsTask());
         Assert.Equal("from kazoo", Encoding.UTF8.GetString(item.Data.Span));
         await queue.EnqueueAsync("from quoll"u8.ToArray());

@@ -27,6 +27,7 @@ public sealed class LeaderCutOffTests
             var held = await new DistributedLock(holder, "/lock").AcquireAsync();
             await held.Fenced.SetAsync("/data", Bytes("before"));
             var waiting = new DistributedLock(other, "/lock").AcquireAsync().AsTask();
+            await UntilQueuedAsync(other, "/lock", 2);
             var lostAt = 0L;
             await using var onLoss = held.Lost.Register(() => lostAt = Stopwatch.GetTimestamp());
 

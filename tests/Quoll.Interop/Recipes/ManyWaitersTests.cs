@@ -27,7 +27,6 @@ public sealed class ManyWaitersTests(RecipeServers servers)
         var root = await servers.CreateRootAsync(kind);
         var addresses = await servers.AddressesAsync(kind);
         await using var witness = await servers.ConnectAsync(kind, root);
-        var watchesBefore = await WatchesAsync(addresses);
         for (var session = 0; session < Sessions; session++)
         {
             var wire = new FaultyWire { Deliver = CountEvents };
@@ -42,13 +41,13 @@ public sealed class ManyWaitersTests(RecipeServers servers)
         var waiters = Enumerable.Range(1, Waiters - 1)
             .Select(number => new DistributedLock(_clients[number % Sessions], "/lock").AcquireAsync(stop.Token).AsTask()).ToList();
         await Deadline.UntilAsync(Bound, "all have asked", () => Task.FromResult(Sent(OpCode.GetData) >= Waiters - 1));
-        await Deadline.UntilAsync(Bound, "all wait", async () => await WatchesAsync(addresses) - watchesBefore >= Waiters - 1);
+        await Deadline.UntilAsync(Bound, "all wait", async () => await WatchesBelowAsync(addresses, root) >= Waiters - 1);
         var queued = Stopwatch.GetElapsedTime(begun);
         await witness.SyncAsync();
         Assert.Equal(Waiters, (await witness.GetChildrenAsync("/lock")).Names.Length);
 
         // One watch for each waiter. The holder and the next waiter also watch their own znodes.
-        Assert.InRange(await WatchesAsync(addresses) - watchesBefore, Waiters - 1, Waiters + 1);
+        Assert.InRange(await WatchesBelowAsync(addresses, root), Waiters - 1, Waiters + 1);
         Assert.Equal(0, _events);
         var lists = Sent(OpCode.GetChildren2);
 

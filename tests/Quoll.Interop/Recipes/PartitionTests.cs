@@ -3,6 +3,7 @@ using Quoll.Interop.Servers;
 using Quoll.Protocol;
 using Quoll.Recipes;
 using static Quoll.Interop.Recipes.Faults;
+using static Quoll.Interop.Recipes.PartitionOwners;
 
 namespace Quoll.Interop.Recipes;
 
@@ -22,23 +23,24 @@ public sealed class PartitionTests(RecipeServers servers)
         var workers = new Workers();
         await using var first = await group.JoinAsync("a");
         _ = workers.WorkAsync(first);
-        await SharedAsync(group, 12);
+        await SharedAsync(one, group, 12);
+        await UntilAsync("12 were taken in all", () => workers.Taken == 12);
 
         var second = await new PartitionGroup(two, "/work", 12).JoinAsync("b");
         _ = workers.WorkAsync(second);
-        await SharedAsync(group, 6, 6);
+        await SharedAsync(one, group, 6, 6);
         await UntilAsync("18 were taken in all", () => workers.Taken == 18);
         var third = await new PartitionGroup(three, "/work", 12).JoinAsync("c");
         _ = workers.WorkAsync(third);
-        await SharedAsync(group, 4, 4, 4);
+        await SharedAsync(one, group, 4, 4, 4);
         await UntilAsync("22 were taken in all", () => workers.Taken == 22);
 
         // One leaves, one dies.
         await second.DisposeAsync();
-        await SharedAsync(group, 6, 6);
+        await SharedAsync(one, group, 6, 6);
         await UntilAsync("26 were taken in all", () => workers.Taken == 26);
         await three.DisposeAsync();
-        await SharedAsync(group, 12);
+        await SharedAsync(one, group, 12);
         await UntilAsync("all are worked on", () => workers.Count == 12);
         await UntilAsync("32 were taken in all", () => workers.Taken == 32);
         Assert.Empty(workers.Wrongs);
@@ -95,13 +97,14 @@ public sealed class PartitionTests(RecipeServers servers)
         await lease.DisposeAsync();
         var again = await ofFirst.NextAsync();
         Assert.True(again.FencingToken > lease.FencingToken);
+        await two.SyncAsync();
         Assert.DoesNotContain(await group.GetOwnersAsync(), owner => owner.SessionId == before);
 
         var member = (await one.GetChildrenAsync("/work/members")).Names.Single(name => name.EndsWith("-a", StringComparison.Ordinal));
         await two.DeleteAsync($"/work/members/{member}");
         await UntilAsync("the partition is lost again", () => again.Lost.IsCancellationRequested);
         await again.DisposeAsync();
-        await SharedAsync(group, 3, 3);
+        await SharedAsync(two, group, 3, 3);
         Assert.Empty(workers.Wrongs);
     }
 
@@ -120,13 +123,13 @@ public sealed class PartitionTests(RecipeServers servers)
         _ = workers.WorkAsync(first);
         await using var second = await group.JoinAsync("b");
         _ = workers.WorkAsync(second);
-        await SharedAsync(group, 3, 3);
+        await SharedAsync(two, group, 3, 3);
 
         wire.Cut();
-        await SharedAsync(group, 6);
+        await SharedAsync(two, group, 6);
         await UntilAsync("all are worked on by the other", () => workers.Count == 6);
         wire.Mend();
-        await SharedAsync(group, 3, 3);
+        await SharedAsync(two, group, 3, 3);
         await UntilAsync("all are worked on by both", () => workers.Count == 6);
         Assert.Empty(workers.Wrongs);
     }
@@ -153,11 +156,11 @@ public sealed class PartitionTests(RecipeServers servers)
             clients.Add((client, wire, member));
         }
 
-        await SharedAsync(group, 200, 200, 200, 200, 200);
+        await SharedAsync(watching, group, 200, 200, 200, 200, 200);
         await workers.EndSessionAsync(clients[0].Client);
         await clients[1].Client.DisposeAsync();
         await clients[2].Member.DisposeAsync();
-        await SharedAsync(group, 334, 333, 333);
+        await SharedAsync(watching, group, 334, 333, 333);
         await UntilAsync("all are worked on", () => workers.Count == 1000);
         foreach (var (client, _, member) in clients)
         {
@@ -179,7 +182,7 @@ public sealed class PartitionTests(RecipeServers servers)
         await Assert.ThrowsAsync<InvalidOperationException>(async () => await other.JoinAsync("b"));
         await first.DisposeAsync();
         await using var second = await other.JoinAsync("b");
-        await SharedAsync(other, 20);
+        await SharedAsync(client, other, 20);
         Assert.Throws<ArgumentOutOfRangeException>(() => new PartitionGroup(client, "/work", 0));
         Assert.Equal(other.PartitionOf("account 7"), new PartitionGroup(client, "/other", 20).PartitionOf("account 7"));
     }
@@ -201,7 +204,7 @@ public sealed class PartitionTests(RecipeServers servers)
         {
             if (i == Members)
             {
-                await SharedAsync(group, Shares(Partitions, Members));
+                await SharedAsync(watching, group, Shares(Partitions, Members));
                 wire.Sent.Clear();
             }
 
@@ -209,7 +212,7 @@ public sealed class PartitionTests(RecipeServers servers)
             _ = workers.WorkAsync(await new PartitionGroup(clients[i], "/work", Partitions).JoinAsync($"worker {i}"));
         }
 
-        await SharedAsync(group, Shares(Partitions, Members + 1));
+        await SharedAsync(watching, group, Shares(Partitions, Members + 1));
         var requests = wire.Sent.Where(sent => sent.Key != OpCode.Ping).Sum(sent => sent.Value);
         TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", wire.Sent));
         Assert.InRange(requests, Members, 15 * Members);
@@ -220,16 +223,4 @@ public sealed class PartitionTests(RecipeServers servers)
 
     private static int[] Shares(int partitions, int members) =>
         [.. Enumerable.Range(0, members).Select(i => (partitions / members) + (i < partitions % members ? 1 : 0))];
-
-    private static Task SharedAsync(PartitionGroup group, params int[] counts)
-    {
-        var all = counts.Sum();
-        return Deadline.UntilAsync(Patience, $"they have {string.Join(", ", counts)}", async () =>
-        {
-            var owners = await group.GetOwnersAsync();
-            Assert.Equal(
-                owners.Sum(owner => owner.Partitions.Count), owners.SelectMany(owner => owner.Partitions).Distinct().Count());
-            return owners.Select(owner => owner.Partitions.Count).OrderDescending().SequenceEqual(counts);
-        });
-    }
 }

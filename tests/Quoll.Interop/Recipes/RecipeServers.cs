@@ -17,7 +17,10 @@ public sealed class RecipeServers : IAsyncDisposable
         new(() => EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]));
     private int _roots;
 
-    /// <summary>Connects a new client whose paths are below a test's own znode.</summary>
+    /// <summary>
+    /// Connects a new client whose paths are below a test's own znode. It chooses any of the servers, and that one may
+    /// lag behind the others. So a test must sync this client before it reads what another client has written since.
+    /// </summary>
     public async Task<ZooKeeperClient> ConnectAsync(ServerKind kind, string root)
     {
         var client = await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions
@@ -54,7 +57,10 @@ public sealed class RecipeServers : IAsyncDisposable
         return root;
     }
 
-    /// <summary>Ends a session by resuming and closing it. Its client is notified by the next reply of a server.</summary>
+    /// <summary>
+    /// Ends a session by resuming and closing it. Its own client must be unable to connect, or it could take the
+    /// session back in between. For other clients, use <see cref="Faults.EndSessionAsync"/>.
+    /// </summary>
     public async Task EndSessionAsync(ServerKind kind, ZooKeeperSession session)
     {
         var thief = await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions

@@ -134,6 +134,7 @@ public sealed class RegistrationTests(RecipeServers servers)
         await using var client = await servers.ConnectAsync(kind, root);
         await using var other = await servers.ConnectAsync(kind, root);
         await other.CreateAsync("/a", Bytes("theirs"), CreateMode.Ephemeral);
+        await client.SyncAsync();
         await using var registration = new EphemeralRegistration(client, "/a", Bytes("mine"));
         await using var states = registration.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator();
         await states.UpToAsync(state => state == RegistrationState.Taken);

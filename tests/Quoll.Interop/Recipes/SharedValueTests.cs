@@ -115,6 +115,7 @@ public sealed class SharedValueTests(RecipeServers servers)
         await using var other = await servers.ConnectAsync(kind, root);
         var value = new SharedValue(client, Path);
         await value.TrySetAsync(Bytes("a"), (await value.GetAsync()).Stat.Version);
+        await other.SyncAsync(Path);
         var session = client.Session!;
         faults.Hold();
         faults.LoseNextAnswerTo(OpCode.Multi);

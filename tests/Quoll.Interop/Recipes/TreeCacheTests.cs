@@ -125,6 +125,7 @@ public sealed class TreeCacheTests(RecipeServers servers)
             await using var other = await servers.ConnectAsync(kind, root);
             await using var client = await servers.ConnectAsync(kind, root);
             await other.CommitAsync(new Transaction().Create("/a").Create("/a/b"));
+            await client.SyncAsync();
             await using var cache = new TreeCache(client, "/a", new() { UsesRecursiveWatch = isRecursive });
             await cache.Ready;
 

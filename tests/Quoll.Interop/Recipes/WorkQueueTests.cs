@@ -73,6 +73,7 @@ public sealed class WorkQueueTests(RecipeServers servers)
         await item.AbandonAsync();
         var again = await Within(waiting);
         Assert.Equal("work", Encoding.UTF8.GetString(again.Data.Span));
+        await client.SyncAsync();
         waiting = queue.TakeAsync().AsTask();
         await UntilLinedUpAsync(client, 1);
         await Faults.EndSessionAsync(other);

@@ -26,6 +26,7 @@ public sealed class WatchStormTests(RecipeServers servers)
         });
         for (var znode = 0; znode < Znodes; znode++)
             await writer.CreateAsync($"/{znode}");
+        await client.SyncAsync();
         await using var events = await client.WatchAsync("/", WatchMode.PersistentRecursive);
 
         for (var round = 0; round < Rounds; round++)
