@@ -3,7 +3,6 @@ using Quoll.Recipes;
 
 namespace Quoll.Interop.Recipes;
 
-[Collection(nameof(Undisturbed))]
 public sealed class BarrierTests(RecipeServers servers)
 {
     [Theory]

@@ -4,7 +4,6 @@ using Quoll.Recipes;
 
 namespace Quoll.Interop.Recipes;
 
-[Collection(nameof(Undisturbed))]
 public sealed class CounterTests(RecipeServers servers)
 {
     private const string Path = "/counters/a";

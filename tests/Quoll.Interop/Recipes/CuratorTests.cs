@@ -5,7 +5,6 @@ using static Quoll.Interop.Recipes.Faults;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Curator and Quoll's recipes on the same znodes.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class CuratorTests(RecipeServers servers)
 {
     [Theory]

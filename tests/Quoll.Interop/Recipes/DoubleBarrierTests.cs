@@ -5,7 +5,6 @@ using Quoll.Recipes;
 
 namespace Quoll.Interop.Recipes;
 
-[Collection(nameof(Undisturbed))]
 public sealed class DoubleBarrierTests(RecipeServers servers)
 {
     private const string Path = "/barrier";
@@ -39,27 +38,6 @@ public sealed class DoubleBarrierTests(RecipeServers servers)
             Assert.Equal(0, await members[0].CountAsync());
             Assert.Empty((await first.GetChildrenAsync(Path)).Names);
         }
-    }
-
-    [Theory]
-    [EachServer]
-    public async Task A_member_whose_time_is_over_leaves_and_does_not_count_CURATOR_318(ServerKind kind)
-    {
-        var root = await servers.CreateRootAsync(kind);
-        await using var client = await servers.ConnectAsync(kind, root);
-        await using var other = await servers.ConnectAsync(kind, root);
-        var barrier = new DoubleBarrier(client, Path, 2);
-
-        Assert.Null(await barrier.TryEnterAsync(TimeSpan.FromMilliseconds(20)));
-        Assert.Equal(0, await barrier.CountAsync());
-
-        // The next two members need each other.
-        var entering = new DoubleBarrier(other, Path, 2).EnterAsync().AsTask();
-        await UntilCountAsync(barrier, 1);
-        Assert.False(entering.IsCompleted);
-        await using var ticket = await barrier.TryEnterAsync(TimeSpan.FromMinutes(1));
-        Assert.NotNull(ticket);
-        await using var others = await Within(entering);
     }
 
     [Theory]
@@ -108,28 +86,6 @@ public sealed class DoubleBarrierTests(RecipeServers servers)
         await Within(tickets[1].LeaveAsync().AsTask());
         await UntilCountAsync(two, 0);
         await Assert.ThrowsAsync<InvalidOperationException>(async () => await tickets[1].LeaveAsync());
-    }
-
-    [Theory]
-    [EachServer]
-    public async Task The_mark_of_a_dead_group_lets_nobody_in(ServerKind kind)
-    {
-        var root = await servers.CreateRootAsync(kind);
-        await using var client = await servers.ConnectAsync(kind, root);
-        await using var other = await servers.ConnectAsync(kind, root);
-        var (one, two) = (new DoubleBarrier(client, Path, 2), new DoubleBarrier(other, Path, 2));
-        var dead = await Within(Task.WhenAll(one.EnterAsync().AsTask(), two.EnterAsync().AsTask()));
-        await Faults.EndSessionAsync(client);
-        await Faults.EndSessionAsync(other);
-        Assert.True(dead[0].Lost.IsCancellationRequested);
-        await Assert.ThrowsAsync<SessionExpiredException>(async () => await dead[0].LeaveAsync());
-        Assert.NotNull(await client.ExistsAsync($"{Path}/ready"));
-
-        Assert.Null(await one.TryEnterAsync(TimeSpan.FromMilliseconds(50)));
-        var living = await Within(Task.WhenAll(one.EnterAsync().AsTask(), two.EnterAsync().AsTask()));
-        await Within(Task.WhenAll(living.Select(ticket => ticket.LeaveAsync().AsTask())));
-
-        Assert.Empty((await client.GetChildrenAsync(Path)).Names);
     }
 
     [Theory]

@@ -5,10 +5,9 @@ using Quoll.Recipes;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Elections on both kinds of servers.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class ElectionTests(RecipeServers servers)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = Faults.Patience;
 
     [Theory]
     [EachServer]

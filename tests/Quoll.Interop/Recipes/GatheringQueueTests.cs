@@ -5,7 +5,6 @@ using Quoll.Recipes;
 
 namespace Quoll.Interop.Recipes;
 
-[Collection(nameof(Undisturbed))]
 public sealed class GatheringQueueTests(RecipeServers servers)
 {
     private const string Path = "/queue";

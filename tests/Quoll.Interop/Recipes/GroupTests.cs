@@ -6,7 +6,6 @@ using static Quoll.Interop.Recipes.Faults;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Groups and their members.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class GroupTests(RecipeServers servers)
 {
     [Theory]

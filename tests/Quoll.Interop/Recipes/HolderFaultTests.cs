@@ -10,10 +10,13 @@ namespace Quoll.Interop.Recipes;
 [Collection(nameof(Undisturbed))]
 public sealed class HolderFaultTests(RecipeServers servers)
 {
-    private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(4);
 
+    // The client's lease must end before Apache's server expires the session. For Quoll's servers, the unit tests show
+    // this on a test clock.
     [Theory]
-    [EachServer]
+    [InlineData(ServerKind.Apache)]
+    [Trait("server", nameof(ServerKind.Apache))]
     public async Task A_holder_that_is_cut_off_knows_that_it_lost_the_lock_before_the_next_one_gets_it_and_cannot_write(ServerKind kind)
     {
         var root = await servers.CreateRootAsync(kind);

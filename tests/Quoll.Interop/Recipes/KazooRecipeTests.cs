@@ -6,7 +6,6 @@ using Quoll.Recipes;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Recipes that share their znodes with kazoo's, at the same paths.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class KazooRecipeTests(RecipeServers servers)
 {
     [Theory]

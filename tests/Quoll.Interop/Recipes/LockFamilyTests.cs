@@ -4,10 +4,9 @@ using Quoll.Recipes;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>The recipes that are built on the lock: read-write locks, semaphores, and several locks at once.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class LockFamilyTests(RecipeServers servers)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = Faults.Patience;
 
     [Theory]
     [EachServer]

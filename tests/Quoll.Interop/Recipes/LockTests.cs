@@ -6,7 +6,6 @@ using Quoll.Recipes;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Locks on both kinds of servers.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class LockTests(RecipeServers servers)
 {
     [Theory]
@@ -22,7 +21,7 @@ public sealed class LockTests(RecipeServers servers)
         Assert.Null(await mutex.TryAcquireAsync());
         var waiting = mutex.AcquireAsync().AsTask();
         await Deadline.UntilAsync(
-            TimeSpan.FromSeconds(10), "the second queues",
+            Faults.Patience, "the second queues",
             async () => (await mutex.GetContendersAsync()) is [{ IsHolder: true }, { IsHolder: false, Identity: "the second" }]);
         Assert.False(waiting.IsCompleted);
 
@@ -48,7 +47,8 @@ public sealed class LockTests(RecipeServers servers)
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         await Deadline.UntilAsync(
-            TimeSpan.FromSeconds(10), "the holder is alone", async () => (await client.GetChildrenAsync("/lock")).Names.Length == 1);
+            Faults.Patience, "the holder is alone",
+            async () => (await client.GetChildrenAsync("/lock")).Names.Length == 1);
     }
 
     [Theory]
@@ -65,7 +65,7 @@ public sealed class LockTests(RecipeServers servers)
 
         var lost = new TaskCompletionSource();
         await using var registration = held.Lost.Register(lost.SetResult);
-        await lost.Task.WaitAsync(TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken);
+        await lost.Task.WaitAsync(Faults.Patience, TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<LockLostException>(async () => await held.Fenced.SetAsync("/data", "too late"u8.ToArray()));
         Assert.Equal("by the holder", Encoding.UTF8.GetString((await client.GetAsync("/data")).Data));
     }

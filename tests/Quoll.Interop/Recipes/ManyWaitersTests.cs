@@ -41,7 +41,8 @@ public sealed class ManyWaitersTests(RecipeServers servers)
         var waiters = Enumerable.Range(1, Waiters - 1)
             .Select(number => new DistributedLock(_clients[number % Sessions], "/lock").AcquireAsync(stop.Token).AsTask()).ToList();
         await Deadline.UntilAsync(Bound, "all have asked", () => Task.FromResult(Sent(OpCode.GetData) >= Waiters - 1));
-        await Deadline.UntilAsync(Bound, "all wait", async () => await WatchesBelowAsync(addresses, root) >= Waiters - 1);
+        await Deadline.UntilAsync(
+            Bound, "all wait", async () => await WatchesBelowAsync(addresses, root) >= Waiters - 1);
         var queued = Stopwatch.GetElapsedTime(begun);
         await witness.SyncAsync();
         Assert.Equal(Waiters, (await witness.GetChildrenAsync("/lock")).Names.Length);

@@ -8,7 +8,6 @@ namespace Quoll.Interop.Recipes;
 
 /// <summary>The locks and elections of kazoo, Curator and Quoll exclude each other at the same paths, and take turns. (kazoo's semaphore
 /// has other znodes.)</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class NeighbourLockTests(RecipeServers servers)
 {
     private delegate ValueTask<LockHandle> Acquire(CancellationToken cancellation = default);

@@ -9,7 +9,6 @@ namespace Quoll.Interop.Recipes;
 
 /// <summary>Members of a group join, leave and die while replies and connections are lost. <c>QUOLL_PARTITION_STEPS</c> sets the number of
 /// these events.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class PartitionFaultTests(RecipeServers servers)
 {
     private const int Partitions = 300;

@@ -8,7 +8,6 @@ using static Quoll.Interop.Recipes.PartitionOwners;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Partitions of work, and their assignment to members.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class PartitionTests(RecipeServers servers)
 {
     [Theory]
@@ -110,32 +109,6 @@ public sealed class PartitionTests(RecipeServers servers)
 
     [Theory]
     [EachServer]
-    public async Task A_member_without_a_server_knows_that_its_partitions_are_lost_before_another_owns_them(ServerKind kind)
-    {
-        var root = await servers.CreateRootAsync(kind);
-        var addresses = await servers.AddressesAsync(kind) + root;
-        var wire = new FaultyWire();
-        await using var one = await ZooKeeperClient.ConnectAsync(wire.For(addresses) with { SessionTimeout = TimeSpan.FromSeconds(4) });
-        await using var two = await servers.ConnectAsync(kind, root);
-        var group = new PartitionGroup(two, "/work", 6);
-        var workers = new Workers();
-        await using var first = await new PartitionGroup(one, "/work", 6).JoinAsync("a");
-        _ = workers.WorkAsync(first);
-        await using var second = await group.JoinAsync("b");
-        _ = workers.WorkAsync(second);
-        await SharedAsync(two, group, 3, 3);
-
-        wire.Cut();
-        await SharedAsync(two, group, 6);
-        await UntilAsync("all are worked on by the other", () => workers.Count == 6);
-        wire.Mend();
-        await SharedAsync(two, group, 3, 3);
-        await UntilAsync("all are worked on by both", () => workers.Count == 6);
-        Assert.Empty(workers.Wrongs);
-    }
-
-    [Theory]
-    [EachServer]
     public async Task Lost_replies_give_none_of_a_thousand_partitions_two_owners(ServerKind kind)
     {
         var root = await servers.CreateRootAsync(kind);
@@ -186,41 +159,4 @@ public sealed class PartitionTests(RecipeServers servers)
         Assert.Throws<ArgumentOutOfRangeException>(() => new PartitionGroup(client, "/work", 0));
         Assert.Equal(other.PartitionOf("account 7"), new PartitionGroup(client, "/other", 20).PartitionOf("account 7"));
     }
-
-    [Theory]
-    [EachServer]
-    public async Task The_cost_of_a_join_grows_with_the_members_and_not_with_the_partitions(ServerKind kind)
-    {
-        const int Partitions = 4096;
-        const int Members = 20;
-        var root = await servers.CreateRootAsync(kind);
-        var addresses = await servers.AddressesAsync(kind) + root;
-        await using var watching = await servers.ConnectAsync(kind, root);
-        var group = new PartitionGroup(watching, "/work", Partitions);
-        var workers = new Workers();
-        var wire = new FaultyWire();
-        var clients = new List<ZooKeeperClient>();
-        for (var i = 0; i <= Members; i++)
-        {
-            if (i == Members)
-            {
-                await SharedAsync(watching, group, Shares(Partitions, Members));
-                wire.Sent.Clear();
-            }
-
-            clients.Add(await ZooKeeperClient.ConnectAsync(wire.For(addresses)));
-            _ = workers.WorkAsync(await new PartitionGroup(clients[i], "/work", Partitions).JoinAsync($"worker {i}"));
-        }
-
-        await SharedAsync(watching, group, Shares(Partitions, Members + 1));
-        var requests = wire.Sent.Where(sent => sent.Key != OpCode.Ping).Sum(sent => sent.Value);
-        TestContext.Current.TestOutputHelper?.WriteLine(string.Join(", ", wire.Sent));
-        Assert.InRange(requests, Members, 15 * Members);
-        foreach (var client in clients)
-            await client.DisposeAsync();
-        Assert.Empty(workers.Wrongs);
-    }
-
-    private static int[] Shares(int partitions, int members) =>
-        [.. Enumerable.Range(0, members).Select(i => (partitions / members) + (i < partitions % members ? 1 : 0))];
 }

@@ -7,7 +7,6 @@ using static Quoll.Interop.Recipes.Faults;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Ephemeral znodes that the client maintains.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class RegistrationTests(RecipeServers servers)
 {
     [Theory]

@@ -6,7 +6,6 @@ using static Quoll.Interop.Recipes.Faults;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Services and their instances.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class ServiceTests(RecipeServers servers)
 {
     [Theory]

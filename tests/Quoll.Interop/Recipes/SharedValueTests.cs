@@ -6,7 +6,6 @@ using Quoll.Recipes;
 
 namespace Quoll.Interop.Recipes;
 
-[Collection(nameof(Undisturbed))]
 public sealed class SharedValueTests(RecipeServers servers)
 {
     private const string Path = "/values/a";

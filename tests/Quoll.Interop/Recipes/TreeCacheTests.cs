@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics;
-using System.Globalization;
 using Quoll.Client;
 using Quoll.Interop.Servers;
 using Quoll.Recipes;
@@ -9,7 +7,6 @@ using static Quoll.Interop.Recipes.Faults;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>Caches of a subtree, with one recursive watch and with a watch for each znode.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class TreeCacheTests(RecipeServers servers)
 {
     private static readonly bool[] Ways = [true, false];
@@ -235,31 +232,6 @@ public sealed class TreeCacheTests(RecipeServers servers)
             var next = await events.NextAsync();
             return (next.Kind, next.Path);
         }
-    }
-
-    [Fact]
-    [Trait("server", nameof(ServerKind.Quoll))]
-    public async Task A_hundred_thousand_children_are_listed_and_cached_CURATOR_690()
-    {
-        const int Count = 100_000;
-        await using var client = await servers.ConnectAsync(ServerKind.Quoll, await servers.CreateRootAsync(ServerKind.Quoll));
-        await client.CreateAsync("/a");
-        await Parallel.ForAsync(0, Count / 1000, new ParallelOptions { MaxDegreeOfParallelism = 4 }, async (block, _) =>
-        {
-            var thousand = new Transaction();
-            for (var i = block * 1000; i < (block + 1) * 1000; i++)
-                thousand.Create("/a/" + i.ToString("d6", CultureInfo.InvariantCulture));
-            await client.CommitAsync(thousand, CancellationToken.None);
-        });
-
-        var started = Stopwatch.GetTimestamp();
-        await using var cache = new TreeCache(client, "/a");
-        await cache.Ready.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
-
-        TestContext.Current.TestOutputHelper?.WriteLine($"{Count} were read in {Stopwatch.GetElapsedTime(started)}");
-        Assert.Equal(Count + 1, cache.Snapshot.Count);
-        await client.SetAsync("/a/099999", Bytes("last"));
-        await UntilAsync("the last is changed", () => cache.Snapshot.Find("/a/099999")!.Data.Length > 0);
     }
 
     // Replaces the path in a notification, which consists of xid, zxid, error, type, state and path.

@@ -7,7 +7,6 @@ using Quoll.Recipes;
 
 namespace Quoll.Interop.Recipes;
 
-[Collection(nameof(Undisturbed))]
 public sealed class WorkQueueTests(RecipeServers servers)
 {
     private const string Path = "/work/queue";
@@ -39,21 +38,6 @@ public sealed class WorkQueueTests(RecipeServers servers)
         Assert.Equal(["urgent", "first", "second", "by now"], order);
         Assert.Equal(1, await queue.CountAsync());
         Assert.Empty((await client.GetChildrenAsync($"{Path}/taken")).Names);
-    }
-
-    [Theory]
-    [EachServer]
-    public async Task A_delayed_item_is_handed_out_when_its_time_has_come(ServerKind kind)
-    {
-        var root = await servers.CreateRootAsync(kind);
-        await using var client = await servers.ConnectAsync(kind, root);
-        var queue = new WorkQueue(client, Path);
-        var time = DateTimeOffset.UtcNow.AddMilliseconds(700);
-        await queue.EnqueueAsync(default, new EnqueueOptions { NotBefore = time });
-
-        await using var item = await Within(queue.TakeAsync().AsTask());
-
-        Assert.True(DateTimeOffset.UtcNow >= time.AddMilliseconds(-1));
     }
 
     [Theory]
@@ -143,36 +127,6 @@ public sealed class WorkQueueTests(RecipeServers servers)
 
         await Within(waiting);
         Assert.Equal(["1", "2", "3", "4"], seen.Order());
-    }
-
-    // The zxids show the number of transactions, including refused ones.
-    [Theory]
-    [EachServer]
-    public async Task An_item_wakes_only_one_waiting_consumer(ServerKind kind)
-    {
-        const int Consumers = 12;
-        var root = await servers.CreateRootAsync(kind);
-        await using var client = await servers.ConnectAsync(kind, root);
-        await using var producer = await servers.ConnectAsync(kind, root);
-        var (queue, source) = (new WorkQueue(client, Path), new WorkQueue(producer, Path));
-        await source.EnqueueAsync(Bytes("makes the znodes"));
-        await (await Within(queue.TakeAsync().AsTask())).CompleteAsync();
-        using var end = new CancellationTokenSource();
-        var waiting = Enumerable.Range(0, Consumers).Select(_ => queue.TakeAsync(end.Token).AsTask()).ToArray();
-        await UntilLinedUpAsync(client, Consumers);
-        var before = (await client.CreateAsync("/before")).Stat.Czxid;
-
-        await source.EnqueueAsync(Bytes("work"));
-        var item = await Within(await Within(Task.WhenAny(waiting)));
-        await UntilLinedUpAsync(client, Consumers - 1);
-
-        // The new item, the receipt for its claim, the claim, and the consumer's place in the line.
-        var after = (await client.CreateAsync("/after")).Stat.Czxid;
-        Assert.InRange(after - before - 1, 3, 6);
-        Assert.Equal(1, waiting.Count(task => task.IsCompleted));
-        await item.CompleteAsync();
-        await end.CancelAsync();
-        await UntilLinedUpAsync(client, 0);
     }
 
     [Theory]

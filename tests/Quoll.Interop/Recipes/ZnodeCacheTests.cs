@@ -6,7 +6,6 @@ using static Quoll.Interop.Recipes.Faults;
 namespace Quoll.Interop.Recipes;
 
 /// <summary>A cache of one znode.</summary>
-[Collection(nameof(Undisturbed))]
 public sealed class ZnodeCacheTests(RecipeServers servers)
 {
     [Theory]
