@@ -155,7 +155,7 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
             () => string.Join("\n----\n", views.Select(view => string.Join(
                 '\n', view.Znodes.Where(line => !views.TrueForAll(other => other.Znodes.Contains(line))).Take(5)))));
         foreach (var (server, view) in _servers.Zip(views))
-            view.AssertDigestsFit(server.Kind, server.Output);
+            view.AssertDigestsFit(server.Kind, server);
     }
 
     public async ValueTask DisposeAsync()

@@ -71,8 +71,11 @@ public sealed class RandomExchangeTests
         await killed.StartAsync();
         var (one, two) = (await ServerView.OfAsync(other), await ServerView.OfAsync(killed));
         one.AssertSameAs(two, $"seed {seed}, {other.Output}");
-        Assert.Equal(two.DigestMismatches, one.DigestMismatches);
-        one.AssertDigestsFit(killed.Kind, other.Output);
+
+        // Apache's server counts a snapshot that is ahead twice, and Quoll once.
+        var twice = ApacheMismatches.In(killed.Output, killed.ApacheSnapshots).Contains(MismatchCause.SnapshotAhead);
+        Assert.Equal(two.DigestMismatches - (twice ? 1 : 0), one.DigestMismatches);
+        one.AssertDigestsFit(killed.Kind, other);
         await DigestCheck.RunAsync(other);
     }
 
@@ -82,7 +85,7 @@ public sealed class RandomExchangeTests
         await server.HandOverToAsync(kind);
         var found = await ServerView.OfAsync(server);
         found.AssertSameButForUsage(left, $"{where}, {server.Output}");
-        found.AssertDigestsFit(writer, server.Output);
+        found.AssertDigestsFit(writer, server);
     }
 
     // Small enough for several snapshots and logs in each hop.

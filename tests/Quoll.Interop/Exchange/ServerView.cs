@@ -45,25 +45,22 @@ internal sealed partial record ServerView(IReadOnlyList<string> Znodes, IReadOnl
     /// differs, Apache's server logs the first transaction that does not match.
     /// </summary>
     /// <param name="writer">The kind of server whose snapshots it may have read.</param>
-    /// <param name="said">The server's output.</param>
-    public void AssertDigestsFit(ServerKind writer, string said)
+    /// <param name="server">The server of this view.</param>
+    public void AssertDigestsFit(ServerKind writer, ServerProcess server)
     {
-        const string Mismatch = "First digest mismatch on txn";
-        if (!said.Contains(Mismatch, StringComparison.Ordinal))
+        var output = server.Output;
+        var logged = ApacheMismatches.In(output, server.ApacheSnapshots);
+        Assert.False(logged.Contains(MismatchCause.Unknown), $"no bug of Apache's explains a mismatch\n{output}");
+        if (logged.Contains(MismatchCause.LostLeader))
+            return;
+
+        // Apache's server counts a snapshot that is ahead twice: for the snapshot's digest, and for the transaction's.
+        // It logs only the first mismatch, so the count must show that all later transactions matched.
+        if (logged.Contains(MismatchCause.SnapshotAhead))
+            Assert.InRange(DigestMismatches, 0, 2);
+        else
             Assert.InRange(DigestMismatches, 0, writer == ServerKind.Apache ? 1 : 0);
-        var rest = LeavingItsLeader().Replace(said, "");
-
-        // The next start may load a snapshot that was written meanwhile.
-        if (rest.Length < said.Length)
-            rest = rest.Replace("[main] ERROR org.apache.zookeeper.server.DataTree - " + Mismatch, "", StringComparison.Ordinal);
-        Assert.DoesNotContain(Mismatch, rest, StringComparison.Ordinal);
     }
-
-    // An Apache learner that has lost its leader replays its log into the tree, while another thread may still apply the same changes
-    // (ZOOKEEPER-4541). The digests in between match nothing.
-    [GeneratedRegex(
-        "Exception when (following|observing) the leader.*?(PeerState set to LOOKING|Restarting Leader Election)", RegexOptions.Singleline)]
-    private static partial Regex LeavingItsLeader();
 
     private ServerView WithoutUsage() =>
         this with { Znodes = [.. Znodes.Where(line => !line.Contains("/zookeeper_stats ", StringComparison.Ordinal))] };

@@ -42,6 +42,10 @@ internal static class ServerCommand
         "-Dzookeeper.nio.numWorkerThreads=0",
         "-Dzookeeper.commitProcessor.numWorkerThreads=0",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+
+        // A few lines for each start and election, from which ApacheMismatches finds the cause of a digest mismatch.
+        .. ((string[])["DataTree", "persistence.FileSnap", "quorum.CommitProcessor"])
+            .Select(name => $"-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.{name}=info"),
         "-cp",
         string.Join(':', Jars),
         "org.apache.zookeeper.server.quorum.QuorumPeerMain",

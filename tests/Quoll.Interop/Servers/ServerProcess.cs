@@ -18,6 +18,8 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     private readonly TempDirectory _home = new();
     private readonly OutputTail _output = new();
+    private readonly HashSet<string> _apacheSnapshots = [];
+    private string[] _snapshotsAtStart = [];
     private Process? _process;
     private int[] _furtherPorts = [];
 
@@ -48,6 +50,9 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     /// <summary>The directory of the snapshots and logs.</summary>
     public string VersionDirectory => Path.Combine(DataDirectory, "version-2");
+
+    /// <summary>The paths of the snapshots that Apache's server wrote here, in runs that have ended.</summary>
+    public IReadOnlySet<string> ApacheSnapshots => _apacheSnapshots;
 
     public string Output => $"---- {Kind} on {Address}\n{_output}";
 
@@ -150,7 +155,11 @@ internal sealed class ServerProcess : IAsyncDisposable
             throw new InvalidOperationException("the server is already running");
 
         if (Kind == ServerKind.Apache)
+        {
             RemoveEmptyLogs();
+            _snapshotsAtStart = Snapshots();
+        }
+
         _furtherPorts = FurtherPorts.In(File.ReadLines(ConfigFile));
         var command = Place.Enter(ServerCommand.For(Kind, _home.File("zoo.cfg")));
         command.RedirectStandardOutput = true;
@@ -291,5 +300,10 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         process.Dispose();
         _process = null;
+        if (Kind == ServerKind.Apache)
+            _apacheSnapshots.UnionWith(Snapshots().Except(_snapshotsAtStart));
     }
+
+    private string[] Snapshots() =>
+        Directory.Exists(VersionDirectory) ? Directory.GetFiles(VersionDirectory, "snapshot.*") : [];
 }

@@ -1,0 +1,112 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Quoll.Interop.Exchange;
+
+/// <summary>Why Apache's server logged that its tree does not match the digest of a transaction.</summary>
+public enum MismatchCause
+{
+    /// <summary>No known bug of Apache's explains it, so it may be Quoll's fault.</summary>
+    Unknown,
+
+    /// <summary>
+    /// A learner that has lost its leader replays its log into the tree, while its commit thread may still apply a
+    /// change (ZOOKEEPER-4541). The digests in between match nothing, nor does a snapshot that it writes meanwhile.
+    /// </summary>
+    LostLeader,
+
+    /// <summary>
+    /// The server loaded a snapshot of its own, which it had finished in the middle of a transaction. The tree in it is
+    /// ahead of its digest, until the server has replayed that transaction.
+    /// </summary>
+    SnapshotAhead,
+}
+
+/// <summary>Finds the digest mismatches in the output of Apache's server, and the cause of each.</summary>
+internal sealed partial class ApacheMismatches(IReadOnlySet<string> ownSnapshots)
+{
+    private const string Mismatch = "First digest mismatch on txn";
+    private bool _hasLostLeader;
+    private bool _isLeaving;
+    private bool _commitThreadLingers;
+    private bool _isOwnSnapshot;
+    private (long Zxid, string Digest)? _snapshotEnd;
+
+    /// <param name="output">The server's output.</param>
+    /// <param name="ownSnapshots">The paths of the snapshots that Apache's server wrote itself.</param>
+    public static List<MismatchCause> In(string output, IReadOnlySet<string> ownSnapshots)
+    {
+        var (reader, causes) = (new ApacheMismatches(ownSnapshots), new List<MismatchCause>());
+        foreach (var entry in EntryStart().Split(output))
+        {
+            if (entry.Contains(Mismatch, StringComparison.Ordinal))
+                causes.Add(reader.CauseOf(entry));
+            else
+                reader.Follow(entry);
+        }
+
+        return causes;
+    }
+
+    private void Follow(string entry)
+    {
+        // Only a server that starts logs on its main thread.
+        if (IsFrom("main]", entry))
+            (_isLeaving, _commitThreadLingers) = (false, false);
+
+        if (Has("Exception when following the leader") || Has("Exception when observing the leader"))
+            (_hasLostLeader, _isLeaving) = (true, true);
+        else if (Has("PeerState set to LOOKING") || Has("Restarting Leader Election"))
+            _isLeaving = false;
+        else if (Has("CommitProcessor - Shutting down"))
+            _commitThreadLingers |= _isLeaving;
+        else if (Has("CommitProcessor exited loop") || Has("Configuring CommitProcessor"))
+            _commitThreadLingers = false;
+        else if (SnapshotRead().Match(entry) is { Success: true } read)
+            (_isOwnSnapshot, _snapshotEnd) = (ownSnapshots.Contains(read.Groups["path"].Value), null);
+        else if (SnapshotDigest().Match(entry) is { Success: true } end)
+            _snapshotEnd = (Convert.ToInt64(end.Groups["zxid"].Value, 16), end.Groups["digest"].Value);
+
+        bool Has(string text) => entry.Contains(text, StringComparison.Ordinal);
+    }
+
+    private MismatchCause CauseOf(string entry)
+    {
+        if (IsFrom("main]", entry))
+        {
+            if (_hasLostLeader)
+                return MismatchCause.LostLeader;
+            return IsAtEndOfOwnSnapshot(entry) ? MismatchCause.SnapshotAhead : MismatchCause.Unknown;
+        }
+
+        // The server does not wait for its commit thread, which can finish its last change after the election begins.
+        var isLastCommit = _commitThreadLingers && IsFrom("CommitProcessor", entry);
+        return _isLeaving || isLastCommit ? MismatchCause.LostLeader : MismatchCause.Unknown;
+    }
+
+    // The snapshot records the digest that Apache's server itself computed after this transaction. If the transaction
+    // has the same digest, its leader was right, and only the tree in the snapshot is off.
+    private bool IsAtEndOfOwnSnapshot(string entry)
+    {
+        if (!_isOwnSnapshot || MismatchedTxn().Match(entry) is not { Success: true } txn)
+            return false;
+        var zxid = long.Parse(txn.Groups["zxid"].Value, CultureInfo.InvariantCulture);
+        return _snapshotEnd == (zxid, txn.Groups["digest"].Value);
+    }
+
+    private static bool IsFrom(string thread, string entry) => entry.StartsWith($"[{thread}", StringComparison.Ordinal);
+
+    // An entry begins with the name of its thread in brackets, and may have several lines.
+    [GeneratedRegex(@"^(?=\[)", RegexOptions.Multiline)]
+    private static partial Regex EntryStart();
+
+    [GeneratedRegex("FileSnap - Reading snapshot (?<path>.+)")]
+    private static partial Regex SnapshotRead();
+
+    [GeneratedRegex(@"The digest in the snapshot .* zxid as 0x(?<zxid>[0-9a-f]+), and digest value as (?<digest>\d+)")]
+    private static partial Regex SnapshotDigest();
+
+    // The header of a transaction begins with its session, its cxid and its zxid. A digest begins with its version.
+    [GeneratedRegex(@"(?s)on txn: -?\d+,-?\d+,(?<zxid>\d+),.*expected digest is \d+,(?<digest>\d+)")]
+    private static partial Regex MismatchedTxn();
+}
