@@ -21,12 +21,12 @@ refuse() {
   exit 2
 }
 
+case " $* " in *" -h "* | *" --help "*) usage; exit 0 ;; esac
 tier=${1:-full}
 [ $# -eq 0 ] || shift
 case $tier in
   quick | full) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
   nightly) ;;
-  -h | --help) usage; exit 0 ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
 command -v dotnet > /dev/null || { echo "test.sh: install the .NET 10 SDK, and put dotnet on the PATH" >&2; exit 2; }
@@ -37,4 +37,4 @@ case $tier in
   full) . tests/tiers/full.sh ;;
   nightly) . tests/tiers/nightly.sh ;;
 esac
-finish
+finish "$tier"

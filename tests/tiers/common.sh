@@ -5,6 +5,9 @@ logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
 touch "$logs/failed" "$logs/left-out"
 
+# With these, tests would rewrite the files that they are to compare.
+unset QUOLL_ACCEPT_PUBLIC_API QUOLL_ACCEPT_EXCHANGES
+
 # Compilers and tests live only for a minute or two: these settings save them a tenth of their time.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 
@@ -51,13 +54,14 @@ skipped_tests() {
   '
 }
 
+# Usage: finish TIER
 # Prints the summary, and ends the script.
 finish() {
   skipped_tests >> "$logs/left-out"
   if [ -s "$logs/left-out" ]; then
     printf '\nLeft out:\n'
     sed 's/^/  /' "$logs/left-out"
-    [ "${CI:-}" != true ] || record_failure "with CI=true, nothing may be left out"
+    case ${CI:-} in true | True | TRUE | 1) record_failure "with CI=$CI, nothing may be left out" ;; esac
   fi
   if [ -s "$logs/failed" ]; then
     printf '\nFailed:\n'
@@ -65,9 +69,9 @@ finish() {
     exit 1
   fi
   if [ -s "$logs/left-out" ]; then
-    printf '\nAll that ran has passed, but the run is partial.\n'
+    printf '\nThe %s tier has passed in part: the list above did not run.\n' "$1"
   else
-    printf '\nAll has passed, and nothing was left out.\n'
+    printf '\nThe whole %s tier has passed.\n' "$1"
   fi
   exit 0
 }

@@ -18,6 +18,12 @@ check_format() {
   dotnet format whitespace --folder --exclude artifacts --verify-no-changes
 }
 
+# The build looks for these two compilers.
+can_link() {
+  echo 'int main(void) { return 0; }' > "$logs/empty.c"
+  { /usr/bin/gcc -o "$logs/empty" "$logs/empty.c" || /usr/bin/clang -o "$logs/empty" "$logs/empty.c"; } 2> /dev/null
+}
+
 run_unit_tests() {
   run_part unit as_batch 5 test_project Quoll.Tests
   run_part integrations as_batch 5 test_project Quoll.Integrations.Tests
@@ -56,11 +62,14 @@ as_batch 5 dotnet build Quoll.slnx --configuration Release -p:Native=false
 report "all projects are built"
 
 if [ "$(uname)" = Linux ]; then
-  [ -e /usr/bin/gcc ] || [ -e /usr/bin/clang ] ||
-    leave_out "the native program" "  because there is no C compiler; the tests run the program on .NET"
+  publish=(dotnet publish src/Quoll.Cli --configuration Release --no-build -maxcpucount:1)
+  if ! can_link; then
+    publish+=(-p:Native=false)
+    leave_out "the native program" "  because no C compiler can link it; the tests run the program on .NET"
+  fi
 
   # The native compiler leaves a quarter of the processors' time unused. The unit tests run meanwhile.
-  run_part native dotnet publish src/Quoll.Cli --configuration Release --no-build -maxcpucount:1 &
+  run_part native "${publish[@]}" &
   compiling=$!
   run_unit_tests
   wait "$compiling"

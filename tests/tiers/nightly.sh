@@ -5,12 +5,14 @@ minutes=60
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
 seed=$(($(date +%s) % 2000000000))
 while [ $# -gt 0 ]; do
-  [[ $1 == --minutes || $1 == --seed ]] || refuse "the nightly tier has no option '$1'"
-  [[ ${2:-} =~ ^[1-9][0-9]{0,9}$ && $2 -le 2000000000 ]] || refuse "$1 needs a number from 1 to 2000000000"
-  if [ "$1" = --minutes ]; then minutes=$2; else seed=$2; fi
+  case $1 in
+    --minutes) minutes=${2:-} most=10080 ;;
+    --seed) seed=${2:-} most=2000000000 ;;
+    *) refuse "the nightly tier has no option '$1'" ;;
+  esac
+  [[ ${2:-} =~ ^[1-9][0-9]{0,9}$ && $2 -le $most ]] || refuse "$1 needs a number from 1 to $most"
   shift 2
 done
-[ "$minutes" -le 10080 ] || refuse "--minutes is limited to 10080, which is a week"
 
 simulator=artifacts/bin/Quoll.Simulator/release/Quoll.Simulator
 fuzzer=artifacts/bin/Quoll.Fuzz/release/Quoll.Fuzz

@@ -32,7 +32,7 @@ public sealed class ManyWaitersTests(RecipeServers servers)
             var wire = new FaultyWire { Deliver = CountEvents };
             _wires.Add(wire);
             _clients.Add(await ZooKeeperClient.ConnectAsync(
-                wire.For(addresses + root) with { RequestTimeout = Bound, SessionTimeout = TimeSpan.FromSeconds(10) }));
+                wire.For(addresses + root) with { RequestTimeout = Bound, SessionTimeout = TimeSpan.FromSeconds(30) }));
         }
 
         var begun = Stopwatch.GetTimestamp();

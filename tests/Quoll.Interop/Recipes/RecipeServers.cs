@@ -73,9 +73,10 @@ public sealed class RecipeServers : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_apache.IsValueCreated)
+        // A start that was skipped or has failed leaves no server, and its tests have reported that.
+        if (_apache is { IsValueCreated: true, Value.IsFaulted: false })
             await (await _apache.Value).DisposeAsync();
-        if (_quoll.IsValueCreated)
+        if (_quoll is { IsValueCreated: true, Value.IsFaulted: false })
             await (await _quoll.Value).DisposeAsync();
     }
 }
