@@ -229,6 +229,7 @@ internal sealed class ClientListener(
             return;
         }
 
+        (connection as SecureConnection)?.EndRecordsWithFrames();
         await new ClientConnection(connection, loop, address, config.Limits.MaxFrame).RunAsync(first);
     }
 

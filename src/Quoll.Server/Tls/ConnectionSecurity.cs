@@ -129,16 +129,4 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
             e = inner;
         return e.Message.Contains("error:", StringComparison.Ordinal) ? e.Message[(e.Message.LastIndexOf(':') + 1)..].Trim() : e.Message;
     }
-
-    /// <summary>Remembers why the other side's certificate was refused.</summary>
-    private sealed class TlsStream(Stream transport) : SslStream(transport)
-    {
-        public string? Fault { get; private set; }
-
-        public bool Accepts(string? fault)
-        {
-            Fault = fault;
-            return fault is null;
-        }
-    }
 }

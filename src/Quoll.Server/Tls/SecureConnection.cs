@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
@@ -14,9 +13,9 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
 
     private static readonly TimeSpan GoodbyePatience = TimeSpan.FromSeconds(10);
     private readonly ConnectionContext _plain;
-    private readonly SslStream _stream;
+    private readonly TlsStream _stream;
 
-    public SecureConnection(ConnectionContext plain, SslStream stream)
+    public SecureConnection(ConnectionContext plain, TlsStream stream)
     {
         (_plain, _stream) = (plain, stream);
         ConnectionId = plain.ConnectionId;
@@ -49,6 +48,9 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     public override IDictionary<object, object?> Items { get => _plain.Items; set => _plain.Items = value; }
 
     public override CancellationToken ConnectionClosed { get => _plain.ConnectionClosed; set => _plain.ConnectionClosed = value; }
+
+    /// <inheritdoc cref="TlsStream.EndRecordsWithFrames"/>
+    public void EndRecordsWithFrames() => _stream.EndRecordsWithFrames();
 
     public override void Abort(ConnectionAbortedException abortReason) => _plain.Abort(abortReason);
 

@@ -9,6 +9,9 @@ internal class TransportStream(IDuplexPipe transport) : Stream
     /// <summary>The handshake that is in progress; null once the connection is secure.</summary>
     public HandshakeTurn? Handshake { get; set; }
 
+    /// <summary>While this is true, written bytes wait for a later write.</summary>
+    public bool DefersFlush { get; set; }
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -46,6 +49,12 @@ internal class TransportStream(IDuplexPipe transport) : Stream
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        if (DefersFlush)
+        {
+            transport.Output.Write(buffer.Span);
+            return;
+        }
+
         var flush = await transport.Output.WriteAsync(buffer, cancellationToken);
         if (flush.IsCompleted)
             throw new IOException("the other side has closed the connection");

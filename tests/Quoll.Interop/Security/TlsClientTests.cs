@@ -127,6 +127,16 @@ public sealed class TlsClientTests : IDisposable
         await server.UntilSaidAsync("it speaks TLS, but this port accepts only");
     }
 
+    /// <summary>Otherwise kazoo reads the next reply only after its next ping.</summary>
+    [Theory, EachServer]
+    public async Task A_TLS_record_has_nothing_after_the_end_of_a_reply(ServerKind kind)
+    {
+        await using var server = await ServerProcess.StartAsync(kind, Settings());
+        using var client = ClientProgram.Python("tls_records.py", $"{_port}", _aliceKey, _authority.Trust);
+
+        await client.FinishWithStepsAsync("records");
+    }
+
     [Fact]
     public async Task A_client_resumes_its_TLS_session_with_its_identity()
     {

@@ -1,0 +1,42 @@
+using System.Net.Security;
+
+namespace Quoll.Server.Tls;
+
+/// <summary>The TLS of one connection.</summary>
+internal sealed class TlsStream(TransportStream transport) : SslStream(transport)
+{
+    private FrameBoundaries? _frames;
+
+    /// <summary>The reason why the other side's certificate was refused.</summary>
+    public string? Fault { get; private set; }
+
+    public bool Accepts(string? fault)
+    {
+        Fault = fault;
+        return fault is null;
+    }
+
+    /// <summary>
+    /// From now on, all that is written consists of frames, and the end of each frame also ends a TLS record. Apache's
+    /// server does that, and kazoo needs it: after each frame, it waits for the socket, although its TLS library may
+    /// still hold the rest of a record.
+    /// </summary>
+    public void EndRecordsWithFrames() => _frames = new FrameBoundaries();
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        _frames is null
+            ? base.WriteAsync(buffer, cancellationToken)
+            : WriteFramesAsync(_frames, buffer, cancellationToken);
+
+    // All records of one write leave in one flush.
+    private async ValueTask WriteFramesAsync(FrameBoundaries frames, ReadOnlyMemory<byte> bytes, CancellationToken stop)
+    {
+        while (!bytes.IsEmpty)
+        {
+            var length = frames.Advance(bytes.Span);
+            transport.DefersFlush = length < bytes.Length;
+            await base.WriteAsync(bytes[..length], stop);
+            bytes = bytes[length..];
+        }
+    }
+}
