@@ -21,7 +21,7 @@ internal static class CompilerRun
     public static Task GoAsync(string source, string program)
     {
         // Debian installs the sources of Go libraries here, and builds without modules.
-        Prerequisites.Require("/usr/share/gocode/src/github.com/go-zookeeper");
+        Prerequisites.Require("/usr/share/gocode/src/github.com/samuel/go-zookeeper");
         var build = new ProcessStartInfo("go", ["build", "-o", program, source]);
         build.Environment["GO111MODULE"] = "off";
         build.Environment["GOFLAGS"] = string.Empty;
