@@ -123,7 +123,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         {
             throw new StorageException(
                 $"none of the {snapshots} snapshots in {snapshotDirectory} can be used, and {logDirectory} has no log that goes back to "
-                + $"the first transaction: restore a snapshot and the logs after it from a copy{Cause}");
+                + $"the first transaction: restore a snapshot and the logs after it from a copy. {_remarks.First}");
         }
 
         _remarks.Add($"none of the {snapshots} snapshots can be used; the log goes back to the first transaction, and is used alone");

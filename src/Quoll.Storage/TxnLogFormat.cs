@@ -26,6 +26,9 @@ internal static class TxnLogFormat
     /// </summary>
     public const int MaxGroup = 1024 * 1024;
 
+    /// <summary>The bytes of the record of a transaction. A damaged length can make that more than an int holds.</summary>
+    public static long RecordLength(int txnLength) => PrefixLength + (long)txnLength + 1;
+
     /// <summary>Reads the zxid of a transaction; false if the bytes are too few for one.</summary>
     public static bool TryReadZxid(ReadOnlySpan<byte> txn, out Zxid zxid)
     {

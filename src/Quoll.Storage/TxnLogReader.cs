@@ -55,11 +55,11 @@ public sealed class TxnLogReader : IDisposable
             return EndOrRefuse();
         var checksum = BinaryPrimitives.ReadInt64BigEndian(prefix);
         var length = BinaryPrimitives.ReadInt32BigEndian(prefix[8..]);
-        if (length > _maxLength && IsWhole(Peek(Position, TxnLogFormat.PrefixLength + length + 1L), length, checksum))
+        if (length > _maxLength && IsWhole(Peek(Position, TxnLogFormat.RecordLength(length)), length, checksum))
             throw TooLong(length);
         if (length < 0 || length > _maxLength)
             throw Damaged($"a length of {length} bytes, but at most {_maxLength} are allowed (jute.maxbuffer)");
-        var record = Peek(Position, TxnLogFormat.PrefixLength + length + 1L);
+        var record = Peek(Position, TxnLogFormat.RecordLength(length));
         if (length == 0 || !IsWhole(record, length, checksum))
             return EndOrRefuse();
         var body = record.Slice(TxnLogFormat.PrefixLength, length);
@@ -94,7 +94,7 @@ public sealed class TxnLogReader : IDisposable
     public void Dispose() => _file.Dispose();
 
     private static bool IsWhole(ReadOnlySpan<byte> record, int length, long checksum) =>
-        record.Length == TxnLogFormat.PrefixLength + length + 1L && record[^1] == TxnLogFormat.EndOfRecord
+        record.Length == TxnLogFormat.RecordLength(length) && record[^1] == TxnLogFormat.EndOfRecord
         && Adler32.Append(1, record.Slice(TxnLogFormat.PrefixLength, length)) == checksum;
 
     // The record was written while a longer one was allowed.
@@ -119,7 +119,7 @@ public sealed class TxnLogReader : IDisposable
         var end = EndOfWritten();
         if (end <= Position)
             return End(torn: false);
-        var most = Math.Max(TxnLogFormat.MaxGroup, TxnLogFormat.PrefixLength + _maxLength + 1L);
+        var most = Math.Max(TxnLogFormat.MaxGroup, TxnLogFormat.RecordLength(_maxLength));
         if (end - Position > most)
             throw Damaged($"an incomplete record, and {end - Position} bytes from there on, which is more than one write");
         var tear = new TxnLogTear(Peek(Position, end - Position), Position, endsFile: end == _length, _maxLength, _last);

@@ -33,7 +33,7 @@ internal readonly ref struct TxnLogTear(ReadOnlySpan<byte> written, long positio
         _written[..Math.Min(_written.Length, prefix.Length)].CopyTo(prefix);
         var checksum = BinaryPrimitives.ReadInt64BigEndian(prefix);
         var length = BinaryPrimitives.ReadInt32BigEndian(prefix[8..]);
-        var recordEnd = TxnLogFormat.PrefixLength + (long)length + 1;
+        var recordEnd = TxnLogFormat.RecordLength(length);
         isFollowed = HasLaterRecord(out var laterEnd);
         if (checksum >> 32 != 0)
             return "an impossible checksum";
@@ -100,7 +100,7 @@ internal readonly ref struct TxnLogTear(ReadOnlySpan<byte> written, long positio
     private bool IsWholeWithAnotherLength(uint checksum)
     {
         var (low, high) = (1u, 0u);
-        var last = Math.Min(_written.Length - 2L, TxnLogFormat.PrefixLength + maxLength - 1L);
+        var last = Math.Min(_written.Length - 2L, TxnLogFormat.RecordLength(maxLength) - 2);
         for (var at = TxnLogFormat.PrefixLength; at <= last; at++)
         {
             low = (low + _written[at]) % AdlerBase;
@@ -175,7 +175,7 @@ internal readonly ref struct TxnLogTear(ReadOnlySpan<byte> written, long positio
         if (at + TxnLogFormat.PrefixLength >= _written.Length || BinaryPrimitives.ReadInt32BigEndian(_written[at..]) != 0)
             return 0;
         var length = BinaryPrimitives.ReadInt32BigEndian(_written[(at + 8)..]);
-        var recordEnd = at + TxnLogFormat.PrefixLength + (long)length + 1;
+        var recordEnd = at + TxnLogFormat.RecordLength(length);
         if (length <= 0 || length > maxLength || recordEnd > _written.Length
             || _written[(int)recordEnd - 1] != TxnLogFormat.EndOfRecord)
         {

@@ -3,7 +3,7 @@ using Quoll.Fuzz;
 namespace Quoll.Tests.Fuzz;
 
 /// <summary>
-/// Runs the inputs that earlier fuzzing found, and a few random changes of them. Long runs are started by hand (docs/reliability.md).
+/// Runs the inputs that earlier fuzzing found, and a few random changes of them. <c>./test.sh nightly</c> makes long runs.
 /// </summary>
 public class FuzzTests
 {
