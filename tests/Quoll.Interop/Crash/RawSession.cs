@@ -49,6 +49,9 @@ internal sealed class RawSession : IDisposable
     /// <summary>The server's address.</summary>
     public IPEndPoint At { get; private init; } = new(IPAddress.Loopback, 0);
 
+    /// <summary>If true, the session stays alive without requests. Otherwise it expires after its timeout.</summary>
+    public bool PingsWhenIdle { get; set; }
+
     /// <summary>Checks the order of all that the session receives, over all its connections.</summary>
     public SessionOrder Order { get; }
 
@@ -316,7 +319,7 @@ internal sealed class RawSession : IDisposable
                 var waited = _pending.Count > 0 ? Stopwatch.GetElapsedTime(_heard) : TimeSpan.Zero;
                 if (waited > within)
                     Dispose();
-                else if (waited > PingAfter)
+                else if (waited > PingAfter || PingsWhenIdle)
                     Send(new JuteBuilder().Int(PingXid).Int(Ping).ToFrame());
             }
         }

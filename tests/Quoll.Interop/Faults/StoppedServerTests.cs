@@ -49,6 +49,9 @@ public sealed class StoppedServerTests
 
         using var witness = await Witness.OpenAsync(server);
         await UntilWrittenAsync(witness, 50, server);
+
+        // This session must survive the pause without a ping that waits for the server.
+        witness.Session.PingsWhenIdle = false;
         server.Suspend();
         await Task.Delay(Stop, TestContext.Current.CancellationToken);
         server.Resume();

@@ -19,6 +19,9 @@ internal sealed class Witness : IDisposable
     public static async Task<Witness> OpenAsync(ServerProcess server)
     {
         var witness = new Witness(await RawSession.OpenAsync(server.Port));
+
+        // On a busy machine, the steps between two checks can take longer than the session's timeout.
+        witness._session.PingsWhenIdle = true;
         Assert.Equal(0, (await witness._session.CreateAsync(Path, "0")).Error);
         return witness;
     }
