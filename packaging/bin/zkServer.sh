@@ -21,11 +21,18 @@ start() {
     exit 1
   fi
   mkdir -p "$ZOO_LOG_DIR" "$(dirname "$ZOOPIDFILE")" || exit 1
+  : > "$log" || exit 1
   nohup "$QUOLL" serve "$ZOOCFG" > "$log" 2>&1 < /dev/null &
   if ! printf %s "$!" > "$ZOOPIDFILE"; then
     echo FAILED TO WRITE PID
     exit 1
   fi
+
+  # On a busy machine, the program may need seconds until it prints its first line.
+  for _ in $(seq 300); do
+    if [ -s "$log" ] || ! kill -0 "$!" 2> /dev/null; then break; fi
+    sleep 0.1
+  done
 
   # A server that cannot start ends within this second, and its log says why.
   for _ in 1 2 3 4 5 6 7 8 9 10; do

@@ -12,7 +12,8 @@ static async Task DemonstrateAsync(SampleRun run)
 {
     const int Workers = 20;
     var words = new LastWords();
-    run.Start(words.Add, "archive", Path.Combine(Path.GetTempPath(), "mail-collectors.journal"));
+    var journal = Path.Combine(Directory.CreateTempSubdirectory("mail-collectors-").FullName, "journal");
+    run.Start(words.Add, "archive", journal);
     for (var number = 1; number <= Workers; number++)
         run.Start(words.Add, "worker", $"worker-{number:00}");
     await LiveTable.RunAsync(run, words);

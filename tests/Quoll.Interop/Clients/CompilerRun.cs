@@ -26,7 +26,7 @@ internal static class CompilerRun
         build.Environment["GO111MODULE"] = "off";
         build.Environment["GOFLAGS"] = string.Empty;
         build.Environment["GOPATH"] = "/usr/share/gocode";
-        build.Environment["GOCACHE"] = Path.Combine(Path.GetTempPath(), "quoll-interop-go-cache");
+        build.Environment["GOCACHE"] = Path.Combine(Path.GetTempPath(), $"quoll-go-cache-{Environment.UserName}");
         return RunAsync(build);
     }
 

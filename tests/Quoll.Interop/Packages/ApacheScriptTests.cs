@@ -55,6 +55,24 @@ public sealed class ApacheScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task ZkServer_notices_the_failure_of_a_program_that_loads_slowly()
+    {
+        var slow = _home.File("quoll");
+        await File.WriteAllTextAsync(slow, $"#!/bin/sh\nsleep 2\nexec '{ServerCommand.QuollProgram}' \"$@\"\n");
+        (await PackagingScript.RunAsync(new ProcessStartInfo("chmod", ["+x", slow]))).Success();
+        await File.WriteAllTextAsync(_home.File("bad.cfg"), $"dataDir={Data}\n");
+        var script = Path.Combine(PackagingScript.Source, "packaging/bin/zkServer.sh");
+        var command = new ProcessStartInfo(script, ["start", _home.File("bad.cfg")]);
+        command.Environment["ZOO_LOG_DIR"] = _home.File("logs");
+        command.Environment["QUOLL"] = slow;
+
+        var failed = await PackagingScript.RunAsync(command);
+
+        Assert.Equal((1, "Starting zookeeper ... FAILED TO START\n"), (failed.ExitCode, failed.Output));
+        Assert.Contains("clientPort is missing", failed.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_new_server_is_initialized_and_its_old_files_are_cleaned_up()
     {
         Assert.Equal("Using myid of 7\n", (await RunAsync("zkServer-initialize.sh", "--myid=7")).Success());
