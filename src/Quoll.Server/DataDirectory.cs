@@ -48,8 +48,10 @@ internal sealed class DataDirectory : IDisposable
     }
 
     /// <summary>Bytes of all files in a directory.</summary>
-    public static long SizeOf(string directory) =>
-        new DirectoryInfo(directory).EnumerateFiles().Sum(file => file.Length);
+    public static long SizeOf(string directory) => TotalSize(new DirectoryInfo(directory).EnumerateFiles());
+
+    /// <summary>Bytes of those files that still exist: the server renames and deletes files while they are listed.</summary>
+    public static long TotalSize(IEnumerable<FileInfo> files) => files.Where(file => file.Exists).Sum(file => file.Length);
 
     /// <summary>
     /// True if the server may start with an empty directory. With <c>db.autocreate=false</c>, an empty directory means that the disk was
