@@ -199,12 +199,11 @@ public sealed class EachMessageTests
     }
 
     // As in a program, callers continue on the thread pool.
-    private static ZooKeeperClient Connect(TestEnsemble zk, bool eventsHaveZxids, string root = "") =>
-        new(ScriptedLine.OptionsFor(zk, eventsHaveZxids) with
-        {
-            ConnectionString = zk.ConnectionString + root,
+    private static ZooKeeperClient Connect(TestEnsemble zk, bool eventsHaveZxids, string root = "")
+    {
+        var options = ScriptedLine.OptionsFor(zk, eventsHaveZxids) with { ConnectionString = zk.ConnectionString + root };
 
-            // One sweep with the pause before a reconnection is enough, and the pauses take most of its time.
-            ReconnectsAtOnce = !eventsHaveZxids,
-        });
+        // One sweep with the pause before a reconnection is enough, and the pauses take most of its time.
+        return new(eventsHaveZxids ? options : options with { ReconnectDelay = TimeSpan.FromMilliseconds(1) });
+    }
 }
