@@ -12,9 +12,16 @@ namespace Quoll.Interop.Recipes;
 /// starts them.</summary>
 public sealed class RecipeServers : IAsyncDisposable
 {
-    private readonly Lazy<Task<ServerProcess>> _apache = new(() => ServerProcess.StartAsync(ServerKind.Apache));
-    private readonly Lazy<Task<EnsembleRun>> _quoll =
-        new(() => EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]));
+    // Tests look at parents that a recipe has just emptied, so no server may delete containers at a time of its own.
+    private const string KeepContainers = "znode.container.checkIntervalMs=86400000";
+
+    // Apache's server reads that setting only from a system property.
+    private readonly Lazy<Task<ServerProcess>> _apache = new(() => ServerProcess.StartAsync(
+        ServerKind.Apache, new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = $"-D{KeepContainers}" }));
+
+    private readonly Lazy<Task<EnsembleRun>> _quoll = new(() => EnsembleRun.StartAsync(
+        new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll) { Settings = [KeepContainers] }));
+
     private int _roots;
 
     /// <summary>
