@@ -276,6 +276,12 @@ public enum NoticeKind
 
     /// <summary>A <c>reconfig</c> has changed the list of servers; the text has the new one, and the value its version.</summary>
     MembersChanged,
+
+    /// <summary>No quorum has confirmed the server for as many milliseconds as the value says: it reads no requests.</summary>
+    LeaseEnded,
+
+    /// <summary>The server reads requests again.</summary>
+    LeaseRenewed,
 }
 
 /// <summary>A state change for the host to log.</summary>

@@ -59,7 +59,10 @@ public sealed class QuorumPeer
     /// </summary>
     public bool HasMore => _replica.Service is { HasMore: true };
 
-    /// <summary>Advances the time to <paramref name="now"/>. Sessions expire only here.</summary>
+    /// <summary>
+    /// Advances the time to <paramref name="now"/>. Sessions expire only here. The host reads its clock after it has
+    /// received the inputs that it passes next: a lease must not cover a request that arrived later.
+    /// </summary>
     public void Advance(Instant now, long wallClock)
     {
         _replica.Advance(now, wallClock);
@@ -97,8 +100,8 @@ public sealed class QuorumPeer
     }
 
     /// <inheritdoc cref="Connections.ClientService.TryRead"/>
-    internal bool TryRead(SharedReads reads, Client client, ReadOnlySpan<byte> frame) =>
-        _replica.Serves && _replica.Service!.TryRead(reads, client, frame);
+    internal bool TryRead(SharedReads reads, Client client, ReadOnlySpan<byte> frame, Instant now) =>
+        _replica.Serves && _replica.Service!.TryRead(reads, client, frame, now);
 
     /// <inheritdoc cref="Connections.ClientService.RequireIdentity"/>
     internal bool RequireIdentity(Client client) => _replica.Service?.RequireIdentity(client) ?? true;

@@ -83,10 +83,10 @@ internal sealed class Replica
 
     private Outbox Outbox => _door.Outbox;
 
-    /// <summary>Serves clients as the leader. Every known session gets its full timeout again.</summary>
+    /// <summary>Serves clients as the leader. Every session gets its full timeout after the last leader's lease.</summary>
     public LeaderRoute Lead(Leader leader)
     {
-        var sessions = new ExpiringSessions(_options.TickTime);
+        var sessions = new ExpiringSessions(_options.TickTime) { EarliestStart = Now + (leader.Lease?.Duration ?? 0) };
         foreach (var (id, timeout) in Database.Sessions)
             sessions.Add(id, timeout, Now);
 
@@ -97,6 +97,7 @@ internal sealed class Replica
         Begin(leader.Proposals, route, sessions);
         route.OnSynced = Service!.Pipeline.OnSync;
         Service.EpochStart = Zxid.OfEpoch(leader.Epoch);
+        Service.Require(leader.Lease);
         _reaper = new ContainerReaper(Database, route);
         Serves = true;
         Leading = route;
@@ -106,9 +107,10 @@ internal sealed class Replica
     /// <summary>Applies the commits of another server; clients are served after <see cref="Serve"/>.</summary>
     public void Learn(Proposals proposals, IChangeRoute route) => Begin(proposals, route, new TouchedSessions(_options.TickTime));
 
-    public void Serve(long epoch)
+    public void Serve(long epoch, Lease? lease)
     {
-        Service!.EpochStart = Zxid.OfEpoch(epoch);
+        Service!.Require(lease);
+        Service.EpochStart = Zxid.OfEpoch(epoch);
         Serves = true;
     }
 
@@ -196,6 +198,7 @@ internal sealed class Replica
             return;
         service.Pipeline.Now = Now;
         service.Pipeline.WallClock = wallClock;
+        service.Sessions.Shared.RealTime = now;
         foreach (var reads in Shared)
             service.Settle(reads);
         ApplyCommitted();
@@ -203,6 +206,7 @@ internal sealed class Replica
         // A role that has ended must not propose anything, although its sessions are still in memory.
         if (!Serves)
             return;
+        service.CheckLeases();
         service.ExpireSessions();
         if (DiskHasRoom)
             _reaper?.Advance(Now, wallClock);
@@ -278,6 +282,7 @@ internal sealed class Replica
 
     private void Begin(Proposals proposals, IChangeRoute? route, SessionTracker sessions)
     {
+        sessions.RealTime = _lastAdvance;
         Service = new ClientService(Database, proposals, route, sessions, _door) { AuditHasRoom = AuditHasRoom };
         Service.Pipeline.Now = Now;
         Service.Pipeline.WallClock = WallClock;

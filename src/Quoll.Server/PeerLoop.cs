@@ -23,6 +23,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     private const int LongestTurn = 2;
 
     private readonly ConcurrentQueue<Input> _inbox = new();
+    private readonly Input[] _batch = new Input[BatchSize];
     private readonly List<ClientConnection> _touched = [];
     private readonly List<ClientConnection> _parked = [];
     private readonly QuorumPeer _peer;
@@ -223,14 +224,25 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         _hasMore = false;
         if (_failed)
         {
+            foreach (var unheard in _batch)
+                (unheard.Subject as Question)?.Withdraw();
+            Array.Clear(_batch);
             while (_inbox.TryDequeue(out var unheard))
                 (unheard.Subject as Question)?.Withdraw();
             return;
         }
 
+        // The clock is read after the inputs have arrived, so that a pause in between cannot extend the lease.
+        var count = 0;
+        while (count < BatchSize && _inbox.TryDequeue(out _batch[count]))
+            count++;
         _peer.Advance(Now, WallClock);
-        for (var i = 0; i < BatchSize && _inbox.TryDequeue(out var input); i++)
+        for (var i = 0; i < count; i++)
+        {
+            (var input, _batch[i]) = (_batch[i], default);
             Take(input);
+        }
+
         Retry();
         _hasMore |= _peer.HasMore;
         Dispatch(replies);

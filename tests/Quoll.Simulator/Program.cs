@@ -46,7 +46,15 @@ SeedLoop.Define(silence, (_, seed) =>
     return new SeedResult($"{run.Trace.Count} lines", complaints, run.Trace);
 });
 
-foreach (var command in (Command[])[programs, apart, silence, MutantCommand.Create()])
+var sessions = new Command("sessions", "Cuts servers off together with clients that hold sessions.") { seconds };
+SeedLoop.Define(sessions, (_, seed) =>
+{
+    var run = new SessionRun(seed);
+    var complaints = run.Run();
+    return new SeedResult($"{run.Checked} expiries", complaints, run.Trace);
+});
+
+foreach (var command in (Command[])[programs, apart, silence, sessions, MutantCommand.Create()])
     root.Subcommands.Add(command);
 return await root.Parse(args).InvokeAsync();
 

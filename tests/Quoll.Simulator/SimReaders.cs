@@ -19,7 +19,7 @@ internal sealed class SimReaders(Simulation simulation, SimServer server, Quorum
             return null;
         var reads = _threads[simulation.Random.Next(_threads.Length)];
         var before = State();
-        if (!peer.TryRead(reads, client, frame))
+        if (!peer.TryRead(reads, client, frame, server.Clock))
             return null;
         if (State() != before)
             simulation.ComplainOfStep($"server {server.Id}: a read has changed something before the next step");

@@ -93,9 +93,12 @@ internal sealed class SimServer
     /// <summary>The error of the wall clock in milliseconds. Timers are not affected.</summary>
     public long ClockError { get; set; }
 
-    private Instant Clock => new((long)(_simulation.Now / 1000 * _speed));
+    public Instant Clock => new((long)(_simulation.Now / 1000 * _speed));
 
     private long WallClock => 1_700_000_000_000 + (_simulation.Now / 1000) + ClockError;
+
+    /// <summary>Changes the configuration for the next start.</summary>
+    public void Configure(Func<PeerOptions, PeerOptions> change) => Options = change(Options);
 
     /// <summary>Puts the new list of servers into the configuration. A running server is killed for that.</summary>
     public void TakeNewList() => TakeList(_simulation.Config);

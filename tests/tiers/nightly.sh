@@ -27,6 +27,7 @@ simulations=(
   "--seconds 5 --hectic --reconfig --servers 5 --observers 1"
   "apart"
   "silence"
+  "sessions"
   "program each"
   "program chaos"
 )

@@ -31,6 +31,8 @@ internal sealed class ClientService : ISessionEvents
     private readonly Handshake _handshake;
     private readonly Authentication _authentication;
     private readonly RequestThrottle _throttle;
+    private readonly ClientDoor _door;
+    private LeaseGuard? _guard;
     private Instant? _began;
     private Instant _crowdEnds;
 
@@ -43,6 +45,7 @@ internal sealed class ClientService : ISessionEvents
     {
         _options = database.Options;
         _database = database;
+        _door = door;
         _outbox = door.Outbox;
         Sessions = new ServedSessions(sessions, _options.TickTime);
         var access = new AccessControl(_options);
@@ -67,10 +70,28 @@ internal sealed class ClientService : ISessionEvents
     public bool AuditHasRoom { get; set; } = true;
 
     /// <summary>
-    /// False while the server must not read from the connection: its session is being created, too much is under way, or the client lane is
-    /// full. Unread data waits in the socket, and TCP slows the client down.
+    /// False while the server must not read from the connection: its session is being created, too much is under way,
+    /// the client lane is full, or the lease has ended. Unread data waits in the socket, and TCP slows the client down.
     /// </summary>
-    public bool Accepts(Client client) => !_outbox.Clients.IsFull && !IsHeld(client);
+    public bool Accepts(Client client) => !_outbox.Clients.IsFull && !IsHeld(client) && HasLease(RealTime);
+
+    /// <summary>From now on, requests are read only while this lease is valid; always if it is null.</summary>
+    public void Require(Lease? lease) => _guard = lease is null ? null : new LeaseGuard(lease, _door, Disconnect);
+
+    /// <summary>Renews the sessions of learners whose leases have ended, and releases clients if the own one has.</summary>
+    public void CheckLeases()
+    {
+        _guard?.Advance(RealTime);
+        while (_guard?.Lease.TakeEnded(RealTime) is { } ended)
+        {
+            foreach (var session in ended.Sessions.Select(Sessions.Shared.Find).OfType<Session>())
+                Touch(session);
+        }
+    }
+
+    private Instant RealTime => Sessions.Shared.RealTime;
+
+    private bool HasLease(Instant now) => _guard?.Lease.IsValid(now) != false;
 
     public bool IsHeld(Client client) => client.State switch
     {
@@ -104,11 +125,13 @@ internal sealed class ClientService : ISessionEvents
     /// <summary>
     /// Answers a read while other threads do the same, and nothing changes. False if the request is no read, or has to wait for a change.
     /// </summary>
-    public bool TryRead(SharedReads reads, Client client, ReadOnlySpan<byte> frame)
+    public bool TryRead(SharedReads reads, Client client, ReadOnlySpan<byte> frame, Instant now)
     {
         var reader = new JuteReader(frame);
         var header = RequestHeader.Read(ref reader);
         if (reader.Malformed || !SharedReads.MayAnswer((OpCode)header.Type) || !MayRead(client) || !reads.HasRoom)
+            return false;
+        if (!HasLease(now) || IsOverdue(client.Session!, now))
             return false;
         client.Stats.OnReceived();
         reads.Lane.Stats.OnReceived(frame.Length + 4);
@@ -158,11 +181,18 @@ internal sealed class ClientService : ISessionEvents
     public void OnMoved(Client client)
     {
         if (client is { State: ClientState.Open, Session: { Closing: false } session })
-            Touch(session);
+            TryTouch(client, session);
     }
 
     /// <inheritdoc cref="ServedSessions.Touch"/>
     public void Touch(Session session) => Sessions.Touch(session, Pipeline.Now);
+
+    /// <summary>A learner has heard from the session, and may answer its client for another timeout.</summary>
+    public void TouchAt(LearnerHandler learner, Session session)
+    {
+        Touch(session);
+        learner.Lease?.OnServing(session.Id, RealTime + session.Timeout);
+    }
 
     /// <summary>
     /// Called before this server reports active sessions to the leader. Clients that it does not read from because of the limits count as
@@ -208,7 +238,8 @@ internal sealed class ClientService : ISessionEvents
             return;
         }
 
-        while (Pipeline.DiskHasRoom && Pipeline.Now >= _crowdEnds && Sessions.Shared.TakeExpired(Pipeline.Now) is { } session)
+        var reported = Pipeline.Now + -(_guard?.Lease.UnreportedTime(RealTime) ?? 0);
+        while (Pipeline.DiskHasRoom && Pipeline.Now >= _crowdEnds && Sessions.Shared.TakeExpired(reported) is { } session)
         {
             if (IsExpired(session))
                 Pipeline.SubmitCloseSession(null, session, 0);
@@ -273,12 +304,24 @@ internal sealed class ClientService : ISessionEvents
             _outbox.Clients.Reply(client, header.Xid, -1, ErrorCode.Unimplemented);
             Disconnect(client);
         }
-        else if (client.Session is { Closing: false } session)
+        else if (client.Session is { Closing: false } session && TryTouch(client, session))
         {
-            Touch(session);
             _throttle.Submit(client, header, reader.Rest);
         }
     }
+
+    private bool TryTouch(Client client, Session session)
+    {
+        if (IsOverdue(session, RealTime))
+            Disconnect(client);
+        else
+            Touch(session);
+        return client.State != ClientState.Closed;
+    }
+
+    // The leader may be expiring a session that was silent for its timeout. The hundredth is for clocks that differ.
+    private bool IsOverdue(Session session, Instant now) => _guard is not null && Sessions.Shared is TouchedSessions
+        && !session.IsLocal && now - session.HeardAt >= session.Timeout - (session.Timeout / 100);
 
     private void EndSilentConnections()
     {
@@ -290,13 +333,8 @@ internal sealed class ClientService : ISessionEvents
     }
 
     // A client that the server does not read from is not silent, unless it does not accept replies either.
-    private bool IsUnread(Session session)
-    {
-        if (session.Client is not { IsFull: false } client || !IsHeld(client))
-            return false;
-        Touch(session);
-        return true;
-    }
+    private bool IsUnread(Session session) =>
+        session.Client is { IsFull: false } client && IsHeld(client) && TryTouch(client, session);
 
     private bool IsExpired(Session session)
     {

@@ -34,7 +34,7 @@ internal sealed class LeaderSyncs
         Answer(_learners);
     }
 
-    private Waiting Ask(Action<Zxid> answer) => new(_leader.Proposals.Last, _leader.Check.Ask(_leader.Proposals.Last), answer);
+    private Waiting Ask(Action<Zxid> answer) => new(_leader.Proposals.Last, _leader.Check.Ask(), answer);
 
     private void Answer(Queue<Waiting> waiting)
     {

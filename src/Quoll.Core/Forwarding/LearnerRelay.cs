@@ -39,7 +39,7 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
         else
         {
             if ((OpCode)header.Type == OpCode.CreateSession && reader.ReadInt() is var timeout && session is null)
-                Service.Sessions.Shared.Add(header.SessionId, timeout, replica.Now).Owner = learner;
+                OnCreating(learner, Service.Sessions.Shared.Add(header.SessionId, timeout, replica.Now));
             Route!.Relay(packet);
         }
 
@@ -61,7 +61,8 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
         return true;
     }
 
-    public bool OnTouched(scoped in QuorumPacket packet) => LearnerRequests.Touch(packet, Service);
+    public bool OnTouched(LearnerHandler learner, ReadOnlySpan<byte> sessions) =>
+        LearnerRequests.Touch(learner, sessions, Service);
 
     public void OnRevalidated(scoped in QuorumPacket packet)
     {
@@ -81,7 +82,7 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
             return;
         var session = Service.Sessions.Shared.Find(id) ?? Service.Sessions.Shared.Add(id, asked.Timeout, replica.Now);
         session.Timeout = asked.Timeout;
-        Service.Sessions.Touch(session, replica.Now);
+        Service.TouchAt(asked.Observer, session);
 
         // Unless another client has reconnected with the session since: then the session is that client's.
         if (!Route.Asks(id))
@@ -108,6 +109,12 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
             writer.Write(new SessionTimeout(session.Id, session.Timeout));
         writer.Commit();
         return _touched.Written;
+    }
+
+    private void OnCreating(LearnerHandler learner, Session session)
+    {
+        session.Owner = learner;
+        Service.TouchAt(learner, session);
     }
 
     private void Take(Session session, LearnerHandler learner)

@@ -53,7 +53,7 @@ internal sealed class LearnerRequests(PeerLane peers, PeerOptions options) : ILe
                 Service.Disconnect(old);
             session.Owner = learner;
             session.Timeout = asked.Timeout;
-            Service.Sessions.Touch(session, Service.Pipeline.Now);
+            Service.TouchAt(learner, session);
         }
 
         var answer = new LaneBuffer();
@@ -65,19 +65,20 @@ internal sealed class LearnerRequests(PeerLane peers, PeerOptions options) : ILe
         return true;
     }
 
-    public bool OnTouched(scoped in QuorumPacket packet) => Service is null || Touch(packet, Service);
+    public bool OnTouched(LearnerHandler learner, ReadOnlySpan<byte> sessions) =>
+        Service is null || Touch(learner, sessions, Service);
 
     /// <summary>Renews the sessions that a learner reports as active. False if the packet is malformed.</summary>
-    internal static bool Touch(scoped in QuorumPacket packet, ClientService service)
+    internal static bool Touch(LearnerHandler learner, ReadOnlySpan<byte> sessions, ClientService service)
     {
-        var reader = new JuteReader(packet.Data.Span);
+        var reader = new JuteReader(sessions);
         while (!reader.AtEnd)
         {
             var touched = SessionTimeout.Read(ref reader);
             if (reader.Malformed)
                 return false;
             if (service.Sessions.Shared.Find(touched.SessionId) is { } session)
-                service.Sessions.Touch(session, service.Pipeline.Now);
+                service.TouchAt(learner, session);
         }
 
         return true;
@@ -88,6 +89,7 @@ internal sealed class LearnerRequests(PeerLane peers, PeerOptions options) : ILe
         var sessions = Service!.Sessions.Shared;
         var session = sessions.Find(id) ?? sessions.Add(id, timeout, Service.Pipeline.Now);
         session.Owner = learner;
+        Service.TouchAt(learner, session);
         Route!.CreateSession(session, Service.Pipeline.WallClock);
     }
 

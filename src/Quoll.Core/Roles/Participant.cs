@@ -25,6 +25,8 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
     {
         if (Notification.TryRead(bytes, out var notification))
         {
+            var ensemble = roles.Ensemble;
+            ensemble.Pauses.OnHeard(from, ensemble.Awake, LeaderWatch.TimesAlone * ensemble.LeaderTimeout);
             roles.Ensemble.CompareConfig(from, Notification.ConfigIn(bytes));
             roles.Members!.OnTold();
             roles.OnTold(from);

@@ -188,7 +188,7 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.ApplyCommitted();
         Election.RaiseEpoch(Learner!.Epoch);
         _replica.TellMembers(Ensemble.Config);
-        _replica.Serve(Learner.Epoch);
+        _replica.Serve(Learner.Epoch, Learner.Lease);
         _outbox.Peers.Stats.OnFollowing(_now, Ensemble.Votes);
         OnServing(Learner.Master);
         Observers?.Begin(_replica.NewestSnapshot);

@@ -29,6 +29,9 @@ internal sealed class Session(long id, int timeout)
     /// <summary>On a leader: the identities of a learner's client, as sent with its last change; null before the first.</summary>
     public ForwardedIdentities? Identities { get; set; }
 
+    /// <summary>On a learner: when the session was last active, by the clock that counts pauses of this process.</summary>
+    public Instant HeardAt { get; set; }
+
     /// <summary>On a learner: whether the session was active since the leader's last ping.</summary>
     public bool Touched { get; set; }
 

@@ -7,6 +7,9 @@ internal abstract class SessionTracker
 
     public int Count => _sessions.Count;
 
+    /// <summary>The time by the clock that counts pauses of this process. Deadlines use another one, which does not.</summary>
+    public Instant RealTime { get; set; }
+
     public IEnumerable<Session> All => _sessions.Values;
 
     public Session? Find(long id) => _sessions.GetValueOrDefault(id);
@@ -45,6 +48,9 @@ internal class ExpiringSessions(int tickTime) : SessionTracker
     private readonly Dictionary<long, Session> _buckets = [];
     private long _nextBucket;
 
+    /// <summary>No timeout begins before this time, until which another server may still answer the session's client.</summary>
+    public Instant EarliestStart { get; init; }
+
     public override void Remove(Session session)
     {
         base.Remove(session);
@@ -53,7 +59,8 @@ internal class ExpiringSessions(int tickTime) : SessionTracker
 
     public override void Touch(Session session, Instant now)
     {
-        var expiry = (((now.Milliseconds + session.Timeout) / tickTime) + 1) * tickTime;
+        var start = Math.Max(now.Milliseconds, EarliestStart.Milliseconds);
+        var expiry = (((start + session.Timeout) / tickTime) + 1) * tickTime;
         if (expiry == session.Expiry || session.Closing)
             return;
         Unlink(session);
@@ -124,6 +131,7 @@ internal sealed class TouchedSessions(int tickTime) : ExpiringSessions(tickTime)
     public override void Touch(Session session, Instant now)
     {
         base.Touch(session, now);
+        session.HeardAt = RealTime;
         if (session.Touched)
             return;
         session.Touched = true;

@@ -35,6 +35,11 @@ internal sealed record Ensemble(
     /// </summary>
     public int LeaderTimeout { get; init; }
 
+    /// <summary>The length of the leases under this server as leader; 0 for none.</summary>
+    public int LeaseTime => (int)Math.Min(2L * LeaderTimeout, int.MaxValue);
+
+    public LeaderPauses Pauses { get; } = new();
+
     /// <summary>The interval (ms) of a leader's pings.</summary>
     public int PingInterval => LeaderTimeout > 0 ? Math.Min(LeaderTimeout / 5, TickTime / 2) : TickTime / 2;
 

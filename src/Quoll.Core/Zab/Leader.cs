@@ -45,7 +45,10 @@ internal sealed class Leader : LearnerMaster
         : base(ensemble, requests, now)
     {
         _disk = ensemble.Disk;
-        _check = new QuorumCheck(Set, ensemble.Peers, ensemble.LeaderTimeout > 0 ? ensemble.PingInterval : 0);
+        Pinger = ensemble.LeaderTimeout > 0
+            ? new Pinger(ensemble.Peers, new Lease(ensemble.LeaseTime), ensemble.PingInterval)
+            : new Pinger(ensemble.Peers, null);
+        _check = new QuorumCheck(Set, Ping);
         Proposals = new Proposals(ensemble.History.Last);
         Sync = new LearnerSync(ensemble, this, snapshot);
         _patience = now + ensemble.InitTime;
@@ -182,10 +185,12 @@ internal sealed class Leader : LearnerMaster
         if (Proposals.Last.Counter >= LastCounter && Proposals.Last.Epoch == Epoch)
             Ended = "its epoch has nearly run out of zxids";
         RefuseLate();
+        if (Lease is not null && Set.HasQuorum(_ => false))
+            Lease.Renew(now);
         if (now >= _nextPing)
         {
             _nextPing = now + Ensemble.PingInterval;
-            _check!.Ping(Proposals.Last);
+            _check!.Ping();
         }
 
         if (now < _nextCheck || Phase != LeaderPhase.Broadcasting)
@@ -271,7 +276,22 @@ internal sealed class Leader : LearnerMaster
         Committing?.Invoke(proposal.Zxid);
     }
 
-    protected override void OnPong(LearnerHandler learner) => _check!.OnPong(learner, Proposals.Last);
+    protected override void OnPong(LearnerHandler learner)
+    {
+        _check!.Check();
+        if (learner.Pings.AnsweredUpTo is { } sent && Lease?.IsOlderThan(sent) == true)
+            RenewLease(Lease, sent);
+    }
+
+    // A quorum followed when it answered. The next leader needs one of these servers, and so begins later.
+    private void RenewLease(Lease lease, Instant sent)
+    {
+        var wasValid = lease.IsValid(Now);
+        if (Set.HasQuorum(learner => learner.Pings.AnsweredUpTo >= sent))
+            lease.Renew(sent);
+        if (!wasValid && lease.IsValid(Now))
+            _check!.Ping();
+    }
 
     // The leader's disk is held to the same limit as a follower's: the others commit without it, while its sessions never expire and its
     // memory grows. A voter that is still synchronizing counts as one of the others, because it may be waiting for this disk.

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-
 namespace Quoll.Core.Zab;
 
 /// <summary>
@@ -15,16 +13,10 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     /// <summary>A single server waits so many times longer than a quorum before it ends a connection that is silent.</summary>
     public const int TimesAlone = 3;
 
-    /// <summary>How long (ms) the longest silence is remembered, at least. It is forgotten after twice that time.</summary>
-    private const int Memory = 300_000;
-
     private readonly Dictionary<long, (bool Hears, Instant At)> _others = [];
     private Instant _deadline = now + ensemble.InitTime;
     private Instant _heard = ensemble.Awake;
     private Instant _askAt;
-    private Instant _forgetAt;
-    private long _longest;
-    private long _longestBefore;
     private int _interval;
 
     /// <summary>The leader is silent for clearly longer than it usually is.</summary>
@@ -37,7 +29,7 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     /// was slow before, because of its machine or its line, is given more time.
     /// </summary>
     private long Patience => _interval == 0 || ensemble.LeaderTimeout == 0 ? long.MaxValue : Math.Clamp(
-        2 * Math.Max(_longest, _longestBefore), Math.Max(ensemble.LeaderTimeout, 4 * _interval),
+        2 * ensemble.Pauses.Longest, Math.Max(ensemble.LeaderTimeout, 4 * _interval),
         Math.Max(TimesAlone * ensemble.LeaderTimeout, 4 * _interval));
 
     /// <summary>The leader has sent something.</summary>
@@ -45,17 +37,12 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     {
         _deadline = at + (phase >= LearnerPhase.Synced ? ensemble.SyncTime : ensemble.InitTime);
         if (phase == LearnerPhase.Active && _interval > 0)
-            _longest = Math.Max(_longest, Silence);
+            ensemble.Pauses.OnEnded(Silence, ensemble.Awake);
         _heard = ensemble.Awake;
-        if (at < _forgetAt)
-            return;
-        _forgetAt = at + Memory;
-        (_longestBefore, _longest) = (_longest, 0);
     }
 
     /// <summary>The leader has sent a ping. A Quoll leader adds the time (ms) until the next one.</summary>
-    public void OnPing(ReadOnlySpan<byte> data) =>
-        _interval = data.Length == sizeof(int) ? Math.Clamp(BinaryPrimitives.ReadInt32BigEndian(data), 0, ensemble.SyncTime) : 0;
+    public void OnPing(int interval) => _interval = Math.Min(interval, ensemble.SyncTime);
 
     /// <summary>Another voter has told whether it receives anything from the same leader.</summary>
     public void OnTold(long server, bool hears) => _others[server] = (hears, ensemble.Awake);
@@ -77,7 +64,10 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
         if (phase != LearnerPhase.Active || !IsSuspicious)
             return null;
         if (IsQuorum(hears: false, ensemble.Self))
+        {
+            ensemble.Pauses.OnGivenUp(leader, _heard);
             return $"a quorum has received nothing from it for {Silence} ms";
+        }
 
         // The others can go on without this server, so only its own clients have to move.
         return ensemble.Votes && Silence >= TimesAlone * Patience && IsQuorum(hears: true, leader)

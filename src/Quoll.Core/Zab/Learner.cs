@@ -17,6 +17,7 @@ internal sealed class Learner
     private readonly ConnectAttempts _attempts;
     private readonly ReceivedHistory _received;
     private readonly MemberChanges _changes;
+    private PingAnswers? _pings;
 
     public Learner(Ensemble ensemble, ILearnerHost host, ILeaderReplies replies, MasterPort master, Instant now)
     {
@@ -37,6 +38,9 @@ internal sealed class Learner
     public Link Link { get; private set; } = null!;
 
     public LeaderWatch Watch { get; }
+
+    /// <summary>Null before the learner is active, and under a master that grants none.</summary>
+    public Lease? Lease => _pings?.Lease;
 
     /// <summary>The leader, or the follower that an observer learns from.</summary>
     public long Master => _master.Server;
@@ -127,7 +131,7 @@ internal sealed class Learner
             (PacketType.InformAndActivate, >= LearnerPhase.Syncing) => packet.Data.Length > sizeof(long)
                 && OnInform(zxid, packet.Data.Span[sizeof(long)..], MemberChanges.LeaderIn(packet.Data.Span)),
             (PacketType.NewLeader, LearnerPhase.Syncing) => OnNewLeader(zxid, packet.Data.Span),
-            (PacketType.UpToDate, LearnerPhase.Synced) => OnUpToDate(),
+            (PacketType.UpToDate, LearnerPhase.Synced) => OnUpToDate(packet.Data.Span),
             (PacketType.Ping, LearnerPhase.Syncing or LearnerPhase.Synced) => true,   // only active learners answer
             (PacketType.Ping, LearnerPhase.Active) => OnPing(packet),
             (PacketType.Revalidate or PacketType.Sync, LearnerPhase.Active) => OnReply(packet),
@@ -329,8 +333,9 @@ internal sealed class Learner
         Acknowledge();
     }
 
-    private bool OnUpToDate()
+    private bool OnUpToDate(ReadOnlySpan<byte> data)
     {
+        _pings = new PingAnswers(PingData.DurationIn(data));
         Phase = LearnerPhase.Active;
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
         _changes.OnUpToDate(Proposals.Committed);
@@ -343,8 +348,9 @@ internal sealed class Learner
 
     private bool OnPing(scoped in QuorumPacket packet)
     {
-        Watch.OnPing(packet.Data.Span);
-        _ensemble.Peers.Send(Link, PacketType.Ping, new Zxid(packet.Zxid), _replies.TakeTouched());
+        Watch.OnPing(PingData.DurationIn(packet.Data.Span));
+        var answer = _pings!.Answer(packet.Data.Span, _replies.TakeTouched(), _now);
+        _ensemble.Peers.Send(Link, PacketType.Ping, new Zxid(packet.Zxid), answer);
         return true;
     }
 

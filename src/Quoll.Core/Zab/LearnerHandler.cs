@@ -66,10 +66,10 @@ internal sealed class LearnerHandler(Link link)
     /// <summary>The learner has all transactions up to this one on disk.</summary>
     public Zxid Acked { get; set; }
 
-    /// <summary>Pings sent since it is active, and how many of them it has answered.</summary>
-    public long PingsSent { get; set; }
+    public PingLog Pings { get; } = new();
 
-    public long PongsHeard { get; set; }
+    /// <summary>Null for a learner that has not answered as one with a lease, such as Apache's.</summary>
+    public GrantedLease? Lease { get; set; }
 
     /// <summary>The number of the ping whose answer counts for the running check of the quorum; 0 if none was sent.</summary>
     public long CheckedBy { get; set; }

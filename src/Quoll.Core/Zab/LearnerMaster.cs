@@ -15,7 +15,7 @@ internal interface ILearnerRequests
     bool OnRevalidate(LearnerHandler learner, scoped in QuorumPacket packet);
 
     /// <summary>The learner reports the sessions that were active since the last ping.</summary>
-    bool OnTouched(scoped in QuorumPacket packet);
+    bool OnTouched(LearnerHandler learner, ReadOnlySpan<byte> sessions);
 }
 
 /// <summary>
@@ -66,6 +66,12 @@ internal abstract class LearnerMaster
 
     /// <summary>Null while this server cannot synchronize learners.</summary>
     protected LearnerSync Sync { get; set; } = null!;
+
+    /// <summary>Null while this server cannot serve learners.</summary>
+    protected Pinger Pinger { get; set; } = null!;
+
+    /// <summary>This server's own lease; null if it has none.</summary>
+    public Lease? Lease => Pinger?.Lease;
 
     public Instant Now { get; protected set; }
 
@@ -146,10 +152,12 @@ internal abstract class LearnerMaster
     {
     }
 
-    /// <summary>The learner has answered a ping.</summary>
+    /// <summary>An active learner has answered a ping.</summary>
     protected virtual void OnPong(LearnerHandler learner)
     {
     }
+
+    protected void Ping(LearnerHandler learner) => Pinger.Ping(learner, Proposals.Last, Now);
 
     protected void AskForPromise(LearnerHandler learner)
     {
@@ -171,7 +179,9 @@ internal abstract class LearnerMaster
         Ensemble.Notice(NoticeKind.LearnerInSync, learner.Server, $"it had {learner.LastZxid} and was sent up to {learner.Sent}");
         learner.Deadline = Now + Ensemble.SyncTime;
         learner.Acked = learner.Sent;
-        Ensemble.Peers.Send(learner.Link, PacketType.UpToDate, new Zxid(-1));
+        Ensemble.Peers.Send(learner.Link, PacketType.UpToDate, new Zxid(-1), PingData.Of(Lease?.Duration ?? 0));
+        if (Lease is not null)
+            Ping(learner);
         Sync.SendLog(learner, asInforms: learner.IsObserver);
         if (learner.Link.Closed)
             return;
@@ -297,7 +307,13 @@ internal abstract class LearnerMaster
 
     private bool OnPong(LearnerHandler learner, scoped in QuorumPacket packet)
     {
+        if (learner.State != HandlerState.Active)
+            return _requests!.OnTouched(learner, packet.Data.Span);
+        var sessions = packet.Data.Span;
+        var hasNewLease = Pinger.OnAnswer(learner, ref sessions, Now);
         OnPong(learner);
-        return _requests!.OnTouched(packet);
+        if (hasNewLease)
+            Ping(learner);
+        return _requests!.OnTouched(learner, sessions);
     }
 }

@@ -32,6 +32,8 @@ internal sealed class ObserverMaster : LearnerMaster
         _begun = true;
         _told = Proposals.Committed;
         Sync = new LearnerSync(Ensemble, this, snapshot);
+        Pinger = new Pinger(Ensemble.Peers, _learner.Lease);
+        _nextPing = Now;
         foreach (var learner in Set.Where(HandlerState.Introduced))
             AskForPromise(learner);
     }
@@ -57,10 +59,9 @@ internal sealed class ObserverMaster : LearnerMaster
         RefuseLate();
         if (now < _nextPing)
             return;
-        _nextPing = now + (Ensemble.TickTime / 2);
-        PacketBytes? ping = null;
+        _nextPing = now + Math.Min(Ensemble.TickTime / 2, Lease?.PingInterval ?? int.MaxValue);
         foreach (var learner in Set.Where(HandlerState.Active))
-            Ensemble.Peers.Send(learner.Link, ping ??= Ensemble.Peers.Write(PacketType.Ping, Proposals.Last));
+            Ping(learner);
     }
 
     protected override void OnIntroduced(LearnerHandler learner, Zxid promised)

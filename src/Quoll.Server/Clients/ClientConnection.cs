@@ -136,12 +136,13 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
     public bool TryRead(QuorumPeer peer, SharedReads reads)
     {
         var bytes = _received.FirstSpan;
+        var now = PeerLoop.Now;
         while (!_closing && !_closed && !IsFull && bytes.Length - _used >= sizeof(int))
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(bytes[_used..]);
             if (length >= 0 && bytes.Length - _used - sizeof(int) < length)
                 return length <= maxFrame;
-            if (length < 0 || !peer.TryRead(reads, Client!, bytes.Slice(_used + sizeof(int), length)))
+            if (length < 0 || !peer.TryRead(reads, Client!, bytes.Slice(_used + sizeof(int), length), now))
                 return false;
             _used += sizeof(int) + length;
         }

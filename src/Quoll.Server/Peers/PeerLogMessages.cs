@@ -52,6 +52,12 @@ internal static partial class PeerLogMessages
             case NoticeKind.HistoryTrustedAgain:
                 logger.HistoryTrustedAgain(notice.Text);
                 break;
+            case NoticeKind.LeaseEnded:
+                logger.LeaseEnded(notice.Value);
+                break;
+            case NoticeKind.LeaseRenewed:
+                logger.LeaseRenewed();
+                break;
             default:
                 logger.MembersNotice(notice);
                 break;
@@ -97,6 +103,14 @@ internal static partial class PeerLogMessages
 
     [LoggerMessage(44, LogLevel.Warning, "lost leader {Leader}: {Why}")]
     private static partial void RoleEnded(this ILogger logger, long leader, string? why);
+
+    [LoggerMessage(400, LogLevel.Warning,
+        "no quorum has confirmed this server for {Ms} ms: it holds its clients' requests, and closes their connections "
+        + "if that lasts")]
+    private static partial void LeaseEnded(this ILogger logger, long ms);
+
+    [LoggerMessage(401, LogLevel.Information, "a quorum has confirmed this server: it reads its clients' requests again")]
+    private static partial void LeaseRenewed(this ILogger logger);
 
     [LoggerMessage(45, LogLevel.Information, "server {Learner} is in sync: {How}")]
     private static partial void LearnerInSync(this ILogger logger, long learner, string? how);

@@ -18,7 +18,7 @@ internal sealed class LedgerEntry(byte[] txn, long time)
 
 /// <summary>
 /// All that the servers did together: every transaction, the one before it in the logs, and the order of commits. These checks cost only a
-/// few look-ups, so they run at every step. <c>docs/simulator.md</c> lists the invariants I1 to I9.
+/// few look-ups, so they run at every step. <c>docs/simulator.md</c> lists the invariants I1 to I10.
 /// </summary>
 internal sealed class Ledger(Simulation simulation)
 {
@@ -59,6 +59,8 @@ internal sealed class Ledger(Simulation simulation)
     /// that the session's end may have been under way.
     /// </summary>
     private readonly Dictionary<long, (long Time, long Late, int Timeout)> _heard = [];
+
+    public SessionPromises Promises { get; } = new(simulation);
 
     /// <summary>The time at which the end of each session was committed.</summary>
     public Dictionary<long, long> Closed { get; } = [];
@@ -163,6 +165,8 @@ internal sealed class Ledger(Simulation simulation)
         _isCommitted.Add(zxid);
         var reader = new JuteReader(_entries[zxid].Txn);
         var header = TxnHeader.Read(ref reader);
+        if (header is { Type: (int)OpCode.CloseSession, Cxid: 0 })
+            Promises.OnExpired(header.ClientId);
         if (header.Type == (int)OpCode.CloseSession)
             Closed.TryAdd(header.ClientId, simulation.Now);
         else if (header.Type == (int)OpCode.Reconfig)

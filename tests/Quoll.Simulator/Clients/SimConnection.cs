@@ -14,6 +14,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     private readonly int _life = server.Life;
     private readonly long _rate = simulation.Traits.SlowLines && simulation.Chance(0.5) ? simulation.Between(2, 40) : 0;   // bytes a ms
+    private readonly Checks.SessionPromises.Line _promises = simulation.Ledger.Promises.Watch(server);
     private readonly List<byte> _inbox = [];
     private readonly Queue<(byte[] Frame, Action<SimServer> OnTaken)> _requests = new();
     private Core.Requests.Client? _peer;
@@ -47,12 +48,18 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     /// <param name="frame">A request.</param>
     /// <param name="onArrival">Called when the request arrives at the server.</param>
     /// <param name="onTaken">Called when the server accepts the request, which may have to wait before.</param>
-    public void Send(byte[] frame, Action<SimServer> onArrival, Action<SimServer> onTaken) => Up(() =>
+    public void Send(byte[] frame, Action<SimServer> onArrival, Action<SimServer> onTaken)
     {
-        onArrival(server);
-        _requests.Enqueue((frame, onTaken));
-        Feed();
-    }, () => TryRead(frame, onArrival, onTaken));
+        _promises.OnSent(frame);
+        Up(Arrive, () => TryRead(frame, onArrival, onTaken));
+
+        void Arrive()
+        {
+            onArrival(server);
+            _requests.Enqueue((frame, onTaken));
+            Feed();
+        }
+    }
 
     /// <summary>The client closes the connection. Requests under way may still arrive; replies under way are lost.</summary>
     public void Close()
@@ -151,6 +158,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
                 && BinaryPrimitives.ReadInt64BigEndian(frame.AsSpan(4)) is >= 0 and var zxid && zxid < least)
                 BinaryPrimitives.WriteInt64BigEndian(frame.AsSpan(4), least);
             _answered = true;
+            _promises.OnReceived(frame);
             client.OnFrame(frame);
         }
     }

@@ -89,6 +89,21 @@ public sealed class SimulationTests
         }
     }
 
+    [Fact]
+    public void No_session_expires_while_an_answer_lets_its_client_rely_on_it()
+    {
+        var expiries = 0;
+        foreach (var seed in Enumerable.Range(1, 8))
+        {
+            var run = new SessionRun(seed);
+            var complaints = run.Run();
+            Assert.True(complaints.Count == 0, string.Join('\n', complaints.Prepend($"seed {seed}")));
+            expiries += run.Checked;
+        }
+
+        Assert.InRange(expiries, 50, int.MaxValue);
+    }
+
     private static void Run(int seed, int servers, int observers, ElectionAlgorithm election = ElectionAlgorithm.Fast)
     {
         var scenario = new Scenario(seed, servers, observers, election);

@@ -66,7 +66,8 @@ public sealed class SharedReadTests
 
     private bool TryRead(TestClient client, Ask ask)
     {
-        var isAnswered = _driver.Peer.TryRead(_reads, client.Connection, new Bytes().Int(1).Int((int)ask.Op).Raw(ask.Body).ToArray());
+        var frame = new Bytes().Int(1).Int((int)ask.Op).Raw(ask.Body).ToArray();
+        var isAnswered = _driver.Peer.TryRead(_reads, client.Connection, frame, default);
         Assert.Equal(isAnswered, _reads.Lane.Effects.Count == 1);
         _reads.Lane.Clear();
         return isAnswered;

@@ -16,7 +16,7 @@ public sealed class QuorumCheckTests
     {
         _learners = new LearnerSet(
             1, SteppedServer.Members(new EnsembleConfig(Enumerable.Range(1, 5).Select(id => Server(id, isObserver: id == 5)))));
-        _check = new QuorumCheck(_learners, new PeerLane());
+        _check = new QuorumCheck(_learners, Ping);
         for (var server = 2; server <= 5; server++)
             Add(server);
     }
@@ -24,40 +24,40 @@ public sealed class QuorumCheckTests
     [Fact]
     public void A_question_is_confirmed_by_a_quorum_that_answers_a_later_ping()
     {
-        var round = _check.Ask(Last);
+        var round = _check.Ask();
 
-        _check.OnPong(_handlers[0], Last);
+        Answer(_handlers[0]);
         Assert.True(_check.Confirmed < round);
-        _check.OnPong(_handlers[1], Last);
+        Answer(_handlers[1]);
         Assert.Equal(round, _check.Confirmed);
     }
 
     [Fact]
     public void An_answer_to_an_earlier_ping_does_not_count()
     {
-        _check.Ping(Last);
-        var round = _check.Ask(Last);
+        _check.Ping();
+        var round = _check.Ask();
 
         foreach (var handler in _handlers)
-            _check.OnPong(handler, Last);
+            Answer(handler);
         Assert.True(_check.Confirmed < round);
-        _check.OnPong(_handlers[0], Last);
-        _check.OnPong(_handlers[1], Last);
+        Answer(_handlers[0]);
+        Answer(_handlers[1]);
         Assert.Equal(round, _check.Confirmed);
     }
 
     [Fact]
     public void A_question_during_a_round_waits_for_the_next_one()
     {
-        var first = _check.Ask(Last);
-        _check.OnPong(_handlers[0], Last);
-        var second = _check.Ask(Last);
-        _check.OnPong(_handlers[1], Last);
+        var first = _check.Ask();
+        Answer(_handlers[0]);
+        var second = _check.Ask();
+        Answer(_handlers[1]);
 
         Assert.Equal(first, _check.Confirmed);
         Assert.True(second > first);
-        _check.OnPong(_handlers[0], Last);
-        _check.OnPong(_handlers[1], Last);
+        Answer(_handlers[0]);
+        Answer(_handlers[1]);
         Assert.Equal(second, _check.Confirmed);
     }
 
@@ -66,14 +66,14 @@ public sealed class QuorumCheckTests
     {
         foreach (var handler in _handlers.Take(3).ToList())
             _learners.Remove(handler);
-        var round = _check.Ask(Last);
-        _check.OnPong(_handlers[3], Last);
+        var round = _check.Ask();
+        Answer(_handlers[3]);
         Assert.True(_check.Confirmed < round);
 
         var (two, three) = (Add(2), Add(3));
-        _check.Ping(Last);
-        _check.OnPong(two, Last);
-        _check.OnPong(three, Last);
+        _check.Ping();
+        Answer(two);
+        Answer(three);
         Assert.Equal(round, _check.Confirmed);
     }
 
@@ -81,9 +81,9 @@ public sealed class QuorumCheckTests
     public void An_ensemble_of_one_confirms_itself()
     {
         var alone = new LearnerSet(1, SteppedServer.Members(new EnsembleConfig([Server(1, isObserver: false)])));
-        var check = new QuorumCheck(alone, new PeerLane());
+        var check = new QuorumCheck(alone, Ping);
 
-        Assert.Equal(check.Ask(Last), check.Confirmed);
+        Assert.Equal(check.Ask(), check.Confirmed);
     }
 
     [Fact]
@@ -101,6 +101,14 @@ public sealed class QuorumCheckTests
     }
 
     private static Quoll.Core.Quorum.Member Server(long id, bool isObserver) => new(id, [new MemberAddress("h", 1, 2)], isObserver);
+
+    private static void Ping(LearnerHandler learner) => learner.Pings.OnSent(default);
+
+    private void Answer(LearnerHandler learner)
+    {
+        learner.Pings.OnAnswer();
+        _check.Check();
+    }
 
     private LearnerHandler Add(long server)
     {

@@ -155,6 +155,26 @@ public sealed class SilentLeaderTests
         Assert.Single(ensemble.Serving(1, 2), server => server.Peer.State == ServerState.Leading);
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Leaders_that_pause_again_and_again_are_replaced_only_once(int servers)
+    {
+        using var ensemble = Serves(out var leader, servers);
+        var epoch = ensemble[leader].Peer.LeadsInEpoch;
+
+        for (var times = 0; times < 5; times++)
+        {
+            ensemble.Stop(leader);
+            ensemble.Run(1_200);
+            ensemble.Heal();
+            ensemble.Run(2_000);
+            leader = Others(servers, 0).Single(id => ensemble[id].Peer.State == ServerState.Leading);
+        }
+
+        Assert.Equal(epoch + 1, ensemble[leader].Peer.LeadsInEpoch);
+    }
+
     [Fact]
     public void Without_leaderTimeout_servers_wait_for_syncLimit()
     {

@@ -1,0 +1,131 @@
+using Quoll.Core;
+using Quoll.Protocol;
+using Quoll.Protocol.Records;
+
+namespace Quoll.Tests.Core.Zab;
+
+/// <summary>
+/// A server answers clients only while the ensemble honours the answer. The times are those of the package. Server 3
+/// leads, and server 4 observes.
+/// </summary>
+public sealed class LeaseTests
+{
+    private const int SessionTimeout = 4_000;
+    private const int Lease = 1_800;
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(1, false)]
+    [InlineData(4, false)]
+    [InlineData(4, true)]
+    public void A_session_outlives_the_last_answer_of_a_server_that_is_cut_off(long server, bool followersServe)
+    {
+        using var ensemble = Serves(followersServe);
+        var client = Connect(ensemble, server);
+        var answered = ensemble[2].Now;
+
+        ensemble.CutOff(server);
+        for (var step = 0; step < 100 && ensemble[2].Peer.HasSession(client.SessionId); step++)
+        {
+            if (TryPing(ensemble[server], client))
+                answered = ensemble[2].Now;
+            ensemble.Run(100);
+        }
+
+        Assert.False(ensemble[2].Peer.HasSession(client.SessionId));
+        Assert.InRange(ensemble[2].Now - answered, SessionTimeout, 3 * SessionTimeout);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(1)]
+    public void A_server_that_is_cut_off_holds_requests_and_then_releases_its_clients(long server)
+    {
+        using var ensemble = Serves();
+        var client = Connect(ensemble, server);
+
+        ensemble.CutOff(server);
+        ensemble.Run(Lease);
+        Assert.False(ensemble[server].Peer.Accepts(client.Connection));
+        Assert.False(client.IsClosed);
+        ensemble.Run(SessionTimeout / 4);
+
+        Assert.True(client.IsClosed);
+        Assert.Single(ensemble[server].Notices, notice => notice.Kind == NoticeKind.LeaseEnded);
+    }
+
+    [Fact]
+    public void A_follower_that_stood_still_answers_no_read_before_its_lease_is_renewed_and_keeps_its_client()
+    {
+        using var ensemble = Serves();
+        var client = Connect(ensemble, 1);
+        var ping = new Bytes().Int(ReservedXid.Ping).Int((int)OpCode.Ping).ToArray();
+        var reads = ensemble[1].Peer.AddReads();
+        Assert.True(ensemble[1].Peer.TryRead(reads, client.Connection, ping, new Instant(ensemble[1].Now)));
+
+        ensemble.Stop(1);
+        ensemble.Run(2_200);
+        Assert.False(ensemble[1].Peer.TryRead(reads, client.Connection, ping, new Instant(ensemble[1].Now)));
+        ensemble.Heal();
+        ensemble.Run(100);
+
+        Assert.True(TryPing(ensemble[1], client));
+    }
+
+    [Fact]
+    public void A_follower_does_not_answer_a_client_that_was_silent_for_its_timeout()
+    {
+        using var ensemble = Serves();
+        var client = Connect(ensemble, 1);
+        Assert.True(TryPing(ensemble[1], client));
+
+        ensemble.Run(SessionTimeout - 100);
+
+        Assert.False(TryPing(ensemble[1], client));
+        Assert.True(client.IsClosed);
+    }
+
+    [Fact]
+    public void Under_an_Apache_leader_there_is_no_lease_and_a_ping_gets_the_usual_answer()
+    {
+        using var server = ScriptedLeader.Follower(out var leader, options => options with { LeaderTimeout = 900 });
+        var client = server.Open();
+        leader.Wire.Said.Clear();
+
+        leader.Say(PacketType.Ping, Z.Of(2, 0));
+        server.Pass(2 * Lease);
+
+        Assert.Empty(Assert.Single(leader.Wire.Said).Data!);
+        Assert.True(server.Peer.Accepts(client.Connection));
+    }
+
+    private static bool TryPing(SteppedServer server, TestClient client)
+    {
+        if (client.IsClosed || !server.Peer.Accepts(client.Connection))
+            return false;
+        var before = client.Replies.Count;
+        client.Send(Ask.Ping);
+        return client.Replies.Count > before;
+    }
+
+    private static TestClient Connect(SteppedEnsemble ensemble, long server)
+    {
+        var client = ensemble[server].Client(SessionTimeout);
+        ensemble.Run(300);
+        Assert.Equal(SessionTimeout, client.Timeout);
+        return client;
+    }
+
+    private static SteppedEnsemble Serves(bool followersServe = false)
+    {
+        var ensemble = new SteppedEnsemble(SteppedServer.Config(3, observers: 1), options => options with
+        {
+            TickTime = 2_000,
+            LeaderTimeout = Lease / 2,
+            FollowersServeObservers = followersServe,
+        });
+        ensemble.Run(5_000);
+        Assert.NotNull(ensemble[3].Peer.LeadsInEpoch);
+        return ensemble;
+    }
+}
