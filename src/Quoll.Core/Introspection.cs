@@ -69,6 +69,9 @@ public sealed class Introspection
     /// <summary>Active observers that this server serves as a follower; null if it serves none.</summary>
     public int? SyncedObservers => _peer.SyncedObservers;
 
+    /// <summary>Null unless this server stays out because its leader lacks its confirmed writes.</summary>
+    internal Roles.Conflict? Conflict => _peer.Conflict;
+
     public RequestStats Requests { get; }
 
     internal DataTree Tree => _replica.Database.Tree;

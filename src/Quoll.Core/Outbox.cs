@@ -166,7 +166,7 @@ public enum DiskEffectKind
     /// <summary>
     /// Delete every snapshot and all of the log after this zxid, unless nothing would be left to load. Then read the state from disk again,
     /// and call <see cref="QuorumPeer.OnReloaded"/>. As for <see cref="Reload"/>, abandon a snapshot that is being written first: it may
-    /// have deleted transactions.
+    /// have deleted transactions. If the effect has bytes, they name a folder for a copy of all that is deleted.
     /// </summary>
     Truncate,
 
@@ -177,8 +177,8 @@ public enum DiskEffectKind
     Reload,
 
     /// <summary>
-    /// The snapshot of this zxid came from the leader. Set all other snapshots and logs aside: they may be the only copy of another
-    /// history. Then call <see cref="QuorumPeer.OnHistoryAdopted"/>.
+    /// The snapshot of this zxid came from the leader. Remove all other snapshots and logs, to the folder that the effect's
+    /// bytes name if it has any. Then call <see cref="QuorumPeer.OnHistoryAdopted"/>.
     /// </summary>
     AdoptSnapshot,
 
@@ -196,6 +196,15 @@ public enum DiskEffectKind
     /// <see cref="RecoveredState.NextMembers"/> returns it after a restart.
     /// </summary>
     SaveNextMembers,
+
+    /// <summary>Save the file <c>quoll.history</c>, in order with the snapshots; without bytes, delete it.</summary>
+    SaveRecord,
+
+    /// <summary>Save the file <c>quoll.alone</c>; without bytes, delete it.</summary>
+    SaveLoneRun,
+
+    /// <summary>Delete the file <c>quoll.rejoining</c>: the server has its new history.</summary>
+    EndRejoin,
 }
 
 /// <summary>An effect for the disk. Its bytes do not change until the host has reported it as done.</summary>
@@ -262,16 +271,16 @@ public enum NoticeKind
     /// <summary>There is no leader yet, and the servers in the text have not answered.</summary>
     NoAnswer,
 
-    /// <summary>A digest differs: the server serves no clients and cannot lead until a leader has sent it a whole tree.</summary>
+    /// <summary>A digest differs, and the server asks its leader for a whole tree.</summary>
     HistoryDoubted,
 
-    /// <summary>No leader was found to send a whole tree: the server relies on its own history again.</summary>
+    /// <summary>The peer does not send this kind.</summary>
     HistoryTrustedAgain,
 
-    /// <summary>Enough servers use the new list of servers: the old one is no longer needed for a quorum.</summary>
+    /// <summary>The peer does not send this kind.</summary>
     MembersAgreed,
 
-    /// <summary>The list of servers in the configuration file has changed, and the servers in the text do not use it yet.</summary>
+    /// <summary>The peer does not send this kind.</summary>
     MembersAwaited,
 
     /// <summary>A <c>reconfig</c> has changed the list of servers; the text has the new one, and the value its version.</summary>
@@ -282,6 +291,18 @@ public enum NoticeKind
 
     /// <summary>The server reads requests again.</summary>
     LeaseRenewed,
+
+    /// <summary>The leader lacks confirmed writes of this server. To give them up, it must rejoin from the server with this id.</summary>
+    HistoryConflict,
+
+    /// <summary>The server's history is set aside, and it waits for that of the server with this id.</summary>
+    Rejoining,
+
+    /// <summary>The server runs without other voters, on the data of an ensemble.</summary>
+    RunsAlone,
+
+    /// <summary>The history ends before the confirmed write whose zxid is the value: files were lost, or replaced by old ones.</summary>
+    WritesMissing,
 }
 
 /// <summary>A state change for the host to log.</summary>

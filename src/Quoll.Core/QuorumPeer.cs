@@ -28,6 +28,8 @@ public sealed class QuorumPeer
         {
             _alone = new Leader(recovered, Outbox.Disk);
             _replica.Lead(_alone);
+            if (recovered.IsOfEnsemble)
+                Outbox.Notices.Add(new Notice(NoticeKind.RunsAlone, options.ServerId, 0));
         }
         else
         {
@@ -48,6 +50,11 @@ public sealed class QuorumPeer
     internal LeaderReport? LeaderReport => _member?.Report;
 
     internal long? Follows => _member?.Roles.Learner is { Phase: LearnerPhase.Active } learner ? learner.Master : null;
+
+    internal Conflict? Conflict => _member?.Roles.Watch.Conflicts.Current;
+
+    /// <summary>The commit mark of a member of an ensemble.</summary>
+    internal Zxid? Mark => _member?.Roles.Ensemble.Keeper.Mark;
 
     internal int? SyncedObservers => _member?.Roles.Observers?.Learners.Count(learner => learner.State == HandlerState.Active);
 
@@ -175,13 +182,19 @@ public sealed class QuorumPeer
     /// <inheritdoc cref="Connections.ClientService.OnCrowd"/>
     internal void OnCrowd() => _replica.Service?.OnCrowd();
 
+    /// <summary>The host is about to stop, and first carries out the effects that this leaves.</summary>
+    internal void OnStopping() => _member?.Roles.Watch.SaveMark();
+
+    /// <summary>The data directory has a request of <c>quoll rejoin</c>.</summary>
+    internal void OnRejoinRequested() => _member?.Roles.OnRejoinRequested();
+
     /// <summary>The first of the epochs that are being saved is on disk.</summary>
     public void OnEpochSaved() => _member?.OnEpochSaved();
 
     /// <summary>The state was read from disk again, after a truncation if one was requested.</summary>
     public void OnReloaded(RecoveredState state) => Ensemble.OnReloaded(state);
 
-    /// <summary>The history on disk is now the leader's; all other history was set aside.</summary>
+    /// <summary>The history on disk is now the leader's; all other files were removed.</summary>
     public void OnHistoryAdopted() => Ensemble.OnHistoryAdopted();
 
     /// <summary>The server <paramref name="from"/> has sent a message to the election port.</summary>

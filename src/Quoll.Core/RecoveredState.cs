@@ -14,6 +14,9 @@ public sealed class RecoveredState
 {
     private readonly TxnApplier _applier;
     private (Zxid Last, Zxid Next)? _epochChange;   // no digest has been compared since
+    private EpochTable _logged = new();
+    private Zxid _writeOfEarlierEpoch;
+    private HistoryRecord? _record;
 
     public RecoveredState(PeerOptions options)
     {
@@ -62,9 +65,6 @@ public sealed class RecoveredState
     /// <summary>The list of servers that this server last used in its ensemble; null if it is not known.</summary>
     public EnsembleConfig? Members { get; set; }
 
-    /// <summary>The list that <see cref="Members"/> has replaced; null if it is not known.</summary>
-    internal EnsembleConfig? ReplacedMembers { get; set; }
-
     /// <summary>The list of a <c>reconfig</c> that was logged and not known to be committed; null without one.</summary>
     internal EnsembleConfig? NextMembers { get; set; }
 
@@ -76,6 +76,35 @@ public sealed class RecoveredState
     /// leader nor for an epoch, until a leader has sent it a history.
     /// </summary>
     public bool IsLost { get; set; }
+
+    /// <summary>The state before this server began to run without other voters; null if it has not since it was among them.</summary>
+    internal LoneRun? LoneRun { get; set; }
+
+    /// <summary>True if the log shows that the <see cref="LoneRun"/> has nothing but sessions.</summary>
+    internal bool RanAloneWithoutWrites => Database.LastWrite <= LoneRun?.After && (Snapshot ?? default) <= LoneRun.After;
+
+    /// <summary>After <c>quoll rejoin</c>: the server whose history this one is to take.</summary>
+    internal long? RejoinsFrom { get; set; }
+
+    /// <summary>The saved commit mark, if the history ends before it.</summary>
+    internal Zxid? MissingWrite { get; private set; }
+
+    /// <summary>What is known of this history, from the saved record and from the log.</summary>
+    internal HistoryRecord Record => _record ?? new HistoryRecord(_logged, ProvedMark, null);
+
+    // A server that was its own quorum has committed its whole log. Epoch 0 is that of a standalone server. Otherwise a
+    // transaction proves only that its epoch was established, and so that all earlier ones are committed.
+    private Zxid ProvedMark
+    {
+        get
+        {
+            var write = Database.LastWrite <= LastZxid ? Database.LastWrite : default;
+            if (LoneRun is { } run)
+                return write > run.After ? write : default;
+            var isEstablishedSince = write.Epoch < LastZxid.Epoch && !LastZxid.IsEpochStart;
+            return write.Epoch == 0 || isEstablishedSince ? write : _writeOfEarlierEpoch;
+        }
+    }
 
     internal Database Database { get; }
 
@@ -97,6 +126,15 @@ public sealed class RecoveredState
     {
         loader.Complete();
         History.RestartAt(Database.LastProcessed);
+        _logged = EpochTable.OfSnapshot(Database.LastProcessed);
+    }
+
+    /// <summary>Takes the saved record, once the log and all other files are read; null if there is none.</summary>
+    internal void TakeRecord(HistoryRecord? saved)
+    {
+        MissingWrite = saved?.Mark > LastZxid ? saved.Mark : null;
+        var record = saved?.ContinuedBy(Snapshot ?? default, _logged) ?? new(_logged, default, Members?.VotersText);
+        _record = record.Mark < ProvedMark ? record with { Mark = ProvedMark } : record;
     }
 
     /// <summary>Replays a transaction of the log.</summary>
@@ -107,8 +145,12 @@ public sealed class RecoveredState
         {
             var last = LastZxid;
             var wasRight = Database.IsNewestDigestRight;
+            var write = Database.LastWrite;
             Database.IsNewestDigestRight = null;
             _applier.Apply(txn);
+            _logged.OnLogged(txn);
+            if (LastZxid.Epoch != last.Epoch && write <= last)
+                _writeOfEarlierEpoch = write;
             Remember(new Zxid(_applier.Header.Zxid));
             LookForHole(last, wasRight);
             Replayed = (Replayed.Count + 1, Replayed.Bytes + txn.Length);

@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Core.Quorum;
+using Quoll.Core.Zab;
 using Quoll.Protocol;
 using Quoll.Storage;
 
@@ -21,16 +22,19 @@ internal static class DirectoryReader
         var epochs = new EpochFiles(files.Disk, files.Snapshots);
         state.IsOfEnsemble = options.Ensemble is not null || epochs.Exist;
         if (state.IsOfEnsemble)
+        {
             (state.AcceptedEpoch, state.CurrentEpoch) = epochs.Read(state.LastZxid);
+            state.LoneRun = LoneRun.Parse(files.Notes.Read(MemberNotes.Alone));
+        }
+
         if (options.Ensemble is not null)
         {
             var members = new MembersFile(files.Disk, files.Snapshots);
-            var text = members.Read();
-            state.Members = ParseMembers(text, files, MembersFile.Name);
-            state.ReplacedMembers = Membership.ReplacedIn(text ?? "");
+            state.Members = ParseMembers(members.Read(), files, MembersFile.Name);
             var next = members.ReadNext();
             state.NextMembers = ParseMembers(next, files, MembersFile.NextName);
-            state.DisplacedMembers = Membership.ReplacedIn(next ?? "");
+            state.DisplacedMembers = ListText.Read(ListText.Displaced, next ?? "");
+            state.RejoinsFrom = RejoinRequest.Read(files, MemberNotes.Rejoining)?.From;
             state.IsLost = missing is not null
                 || (report.Empty && state.Members is not null && options.Ensemble is { Voters.Count: > 1 });
         }
@@ -43,6 +47,8 @@ internal static class DirectoryReader
                 + "is missing. Restore the missing log file from a copy, or set digest.enabled=false to start without it");
         }
 
+        if (state.IsOfEnsemble)
+            state.TakeRecord(HistoryRecord.Parse(files.Notes.Read(MemberNotes.History) ?? ""));
         return (state, report);
     }
 

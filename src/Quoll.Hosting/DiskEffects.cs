@@ -10,7 +10,8 @@ internal static class DiskEffects
     extension(DiskEffectKind kind)
     {
         public bool IsForSnapshots => kind.ReplacesMemory || kind is DiskEffectKind.BeginSnapshot or DiskEffectKind.SnapshotBytes
-            or DiskEffectKind.SealSnapshot or DiskEffectKind.EndSnapshot or DiskEffectKind.Purge;
+            or DiskEffectKind.SealSnapshot or DiskEffectKind.EndSnapshot or DiskEffectKind.Purge
+            or DiskEffectKind.SaveRecord;
 
         public bool IsForLog => kind.ReplacesMemory || !kind.IsForSnapshots;
 

@@ -38,15 +38,11 @@ internal sealed class DiskQueue(ServerFiles files, PeerOptions options, IFileEve
     public bool TryDoLog(List<DiskCompletion> done)
     {
         var effect = _forLog.Peek();
-        if (effect.Kind.ReplacesMemory)
-        {
-            while (_abandoned == 0)
-                DoSnapshot(done);
-            _abandoned--;
-        }
-
+        while (effect.Kind.ReplacesMemory && _abandoned == 0)
+            DoSnapshot(done);
         if (!_log.TryDo(effect, done))
             return false;
+        _abandoned -= effect.Kind.ReplacesMemory ? 1 : 0;
         _forLog.Dequeue();
         return true;
     }

@@ -24,8 +24,32 @@ internal interface IFileEvents
     {
     }
 
-    /// <summary>The replaced files are kept under these names; a star stands for the part that differs.</summary>
+    /// <summary>Files that have left the history are kept in this folder.</summary>
     void OnSetAside(string path)
+    {
+    }
+
+    /// <summary>Makes a change that may set files aside, and reports their folders, even if the change then fails.</summary>
+    sealed void ReportFolders(AsideFolder? folder, Action change)
+    {
+        try
+        {
+            change();
+        }
+        finally
+        {
+            foreach (var path in folder?.Paths ?? [])
+                OnSetAside(path);
+        }
+    }
+
+    /// <summary>The server ran alone after this transaction, without a write. That run was removed.</summary>
+    void OnLoneRunUndone(Zxid after)
+    {
+    }
+
+    /// <summary>The file <c>quoll.history</c> could not be written. The server tries again when it has changed.</summary>
+    void OnRecordFailed(Exception reason)
     {
     }
 

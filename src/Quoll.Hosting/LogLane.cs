@@ -1,3 +1,4 @@
+using System.Text;
 using Quoll.Core;
 using Quoll.Protocol;
 using Quoll.Storage;
@@ -52,16 +53,11 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
         Sync(done);
         try
         {
-            if (effect.Kind == DiskEffectKind.SaveMembers)
-                _members.Save(effect.Bytes.Span);
-            else if (effect.Kind == DiskEffectKind.SaveNextMembers)
-                _members.SaveNext(effect.Bytes.Span);
-            else
-                done.Add(Do(effect));
+            if (Do(effect) is { } completion)
+                done.Add(completion);
             return true;
         }
-        catch (IOException e) when (NoSpace.Is(e) && effect.Kind is DiskEffectKind.SaveAcceptedEpoch
-            or DiskEffectKind.SaveCurrentEpoch or DiskEffectKind.SaveMembers or DiskEffectKind.SaveNextMembers)
+        catch (IOException e) when (NoSpace.Is(e))
         {
             // The space that the log has reserved may be all that is left.
             _log.End();
@@ -111,10 +107,22 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
         }
     }
 
-    private DiskCompletion Do(in DiskEffect effect)
+    private DiskCompletion? Do(DiskEffect effect)
     {
         switch (effect.Kind)
         {
+            case DiskEffectKind.SaveMembers:
+                _members.Save(effect.Bytes.Span);
+                return null;
+            case DiskEffectKind.SaveNextMembers:
+                _members.SaveNext(effect.Bytes.Span);
+                return null;
+            case DiskEffectKind.SaveLoneRun:
+                files.Notes.Save(MemberNotes.Alone, effect.Bytes.Span);
+                return null;
+            case DiskEffectKind.EndRejoin:
+                files.Notes.Save(MemberNotes.Rejoining, []);
+                return null;
             case DiskEffectKind.SaveAcceptedEpoch:
                 _epochs.SaveAccepted(effect.Zxid.Epoch);
                 return new DiskCompletion(DiskCompletionKind.EpochSaved);
@@ -124,12 +132,13 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
             case DiskEffectKind.AdoptSnapshot:
                 _log.End();
                 _newest.Forget();
-                Adopt(effect.Zxid);
+                Remove(effect, aside => _history.KeepOnly(effect.Zxid, aside));
+                events.OnAdopted(effect.Zxid);
                 return new DiskCompletion(DiskCompletionKind.HistoryAdopted, effect.Zxid);
             case DiskEffectKind.Truncate:
                 _log.End();
                 NoteFileUpTo(effect.Zxid);
-                events.OnCut(effect.Zxid, _history.CutAfter(effect.Zxid));
+                Remove(effect, aside => events.OnCut(effect.Zxid, _history.CutAfter(effect.Zxid, aside)));
                 return Read();
             case DiskEffectKind.Reload:
                 _log.End();
@@ -139,21 +148,16 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
         }
     }
 
-    // The old history may be the only copy of its changes, for example if two new servers elected one of them. The server keeps the first
-    // such history only, so that repeated trees from leaders do not fill the disk.
-    private void Adopt(Zxid snapshot)
+    // The effect's bytes name the folder for what is removed. Without a name, the leader has all of it.
+    private void Remove(in DiskEffect effect, Action<AsideFolder?> remove)
     {
-        if (_history.HasSetAside)
-            _history.KeepOnly(snapshot);
-        var aside = _history.SetOthersAside(snapshot);
-        events.OnAdopted(snapshot);
-        if (aside is not null)
-            events.OnSetAside(aside);
+        var aside = effect.Bytes.IsEmpty ? null : new AsideFolder(files.Disk, Encoding.UTF8.GetString(effect.Bytes.Span));
+        events.ReportFolders(aside, () => remove(aside));
     }
 
     private DiskCompletion Read()
     {
-        var (state, report) = DirectoryReader.Read(files, options);
+        var (state, report) = DirectoryOpener.Open(files, options, events);
         events.OnRead(state, report);
         return new DiskCompletion(DiskCompletionKind.Reloaded, report.LastZxid, state);
     }

@@ -37,6 +37,9 @@ internal sealed class MemoryDisk : IDisk
 
     public long Used => _names.Values.Distinct().Sum(content => content.Length);
 
+    /// <summary>The paths of all files.</summary>
+    public IReadOnlyList<string> Paths => [.. _names.Keys.Order(StringComparer.Ordinal)];
+
     public IReadOnlyList<string> List(string directory) =>
     [
         .. _names.Keys.Where(path => DirectoryOf(path) == directory)

@@ -8,6 +8,8 @@ namespace Quoll.Hosting;
 /// <param name="Logs">The directory of the transaction logs.</param>
 internal sealed record ServerFiles(IDisk Disk, string Snapshots, string Logs)
 {
+    public MemberNotes Notes => new(Disk, Snapshots);
+
     public TxnLogOptions Log { get; init; } = new();
 
     /// <summary>Bytes kept free for the log. With less, the host reports a full disk to the peer.</summary>

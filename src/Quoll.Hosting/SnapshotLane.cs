@@ -16,6 +16,12 @@ internal sealed class SnapshotLane(ServerFiles files, IFileEvents events) : IDis
     /// <param name="isGivenUp">An effect that replaces memory is queued, so the rest of this snapshot would be useless.</param>
     public DiskCompletion? Do(in DiskEffect effect, bool isGivenUp)
     {
+        if (effect.Kind == DiskEffectKind.SaveRecord)
+        {
+            SaveRecord(effect);
+            return null;
+        }
+
         if (isGivenUp && !effect.Kind.ReplacesMemory)
             return effect.Kind == DiskEffectKind.SnapshotBytes ? new DiskCompletion(DiskCompletionKind.SnapshotWritten) : null;
         switch (effect.Kind)
@@ -109,6 +115,18 @@ internal sealed class SnapshotLane(ServerFiles files, IFileEvents events) : IDis
         {
             // The file is never read as a snapshot, and the next start removes it.
             events.OnSnapshotFailed(e);
+        }
+    }
+
+    private void SaveRecord(in DiskEffect effect)
+    {
+        try
+        {
+            files.Notes.Save(MemberNotes.History, effect.Bytes.Span);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            events.OnRecordFailed(e);
         }
     }
 

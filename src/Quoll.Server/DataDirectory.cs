@@ -66,6 +66,22 @@ internal sealed class DataDirectory : IDisposable
         return true;
     }
 
+    /// <summary>True if a server has locked this directory.</summary>
+    public static bool IsLocked(string directory)
+    {
+        var path = Path.Combine(directory, LockName);
+        try
+        {
+            if (File.Exists(path))
+                File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose();
+            return false;
+        }
+        catch (IOException e) when (e.HResult is WouldBlock or WouldBlockOnMac or SharingViolation)
+        {
+            return true;
+        }
+    }
+
     /// <summary>The file that marks a server as new.</summary>
     public static string MarkerOfNew(StorageSettings settings) => Path.Combine(settings.LogDir, "initialize");
 

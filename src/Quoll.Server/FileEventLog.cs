@@ -41,6 +41,10 @@ internal sealed class FileEventLog(ILogger logger, ServerCounters counters) : IF
 
     public void OnSetAside(string path) => logger.HistorySetAside(path);
 
+    public void OnLoneRunUndone(Zxid after) => logger.LoneRunUndone(after.ToString());
+
+    public void OnRecordFailed(Exception reason) => logger.RecordFailed(reason.Message);
+
     public void OnSnapshotWritten(string path, long bytes) => logger.SnapshotWritten(path, bytes);
 
     public void OnSnapshotFailed(Exception reason) => logger.SnapshotFailed(reason.Message);

@@ -41,6 +41,7 @@ internal sealed class ServerHost : IAsyncDisposable
     private AuditLog? _audit;
     private ServerPorts? _open;
     private LocalMembers? _members;
+    private RejoinWatch? _rejoin;
     private readonly AdminPorts _admin = new();
     private Certificates? _certificates;
     private Timer? _ticks;
@@ -139,6 +140,9 @@ internal sealed class ServerHost : IAsyncDisposable
         _log?.Dispose();
         if (Failed.IsCompleted)
             return;
+
+        // The second input is answered only after the effects of the first have reached the thread of the snapshots.
+        await (_loop?.TellAsync(peer => peer.OnStopping()) ?? Task.CompletedTask);
         var zxid = _loop is { } loop ? await loop.AskAsync(peer => peer.LastProcessed.ToString()) : "an unknown state";
         _snapshots?.Dispose();
         _logger.Stopped(zxid);
@@ -172,6 +176,7 @@ internal sealed class ServerHost : IAsyncDisposable
         _diskWatch!.Look(_log!.WaitsFor);
         _audit?.Look();
         _listener!.EndThoseWhoLinger();
+        _rejoin?.Look();
     }
 
     private void StartPeer(PeerOptions options)
@@ -191,7 +196,7 @@ internal sealed class ServerHost : IAsyncDisposable
             TrustEmptySnapshot = storage.TrustEmptySnapshot,
         };
         var events = new FileEventLog(_logger, _counters);
-        var (state, report) = DirectoryReader.Read(files, options);
+        var (state, report) = DirectoryOpener.Open(files, options, events);
         events.OnRead(state, report);
         if (report.Empty)
             EmptyDirectory.Check(_config, _directory, state, _logger);
@@ -216,6 +221,7 @@ internal sealed class ServerHost : IAsyncDisposable
             _loop!.Links = _ports.Links;
             _members = new LocalMembers(_config, written, MoveAsync, _logger);
             _ports.Links.ListChanged = _members.Take;
+            _rejoin = new RejoinWatch(_directory.Snapshots, _loop);
         }
 
         // Also write one if there are only logs, so that the next start does not need snapshot.trust.empty.
@@ -232,11 +238,10 @@ internal sealed class ServerHost : IAsyncDisposable
     {
         var configured = _config.Quorum.Ensemble;
         var file = Path.Combine(_directory!.Snapshots, MembersFile.Name);
-        if (_config.Quorum.ReconfigEnabled)
-            _config = EnsembleLines.WithSaved(_config, saved);
-        if (_config.Quorum.Ensemble?.DifferenceTo(saved) is { } edited)
-            _logger.MembersChanged(edited, file);
-        else if (configured is not null && EnsembleLines.Unused(configured, saved) is { } unused)
+        if (!_config.Quorum.ReconfigEnabled)
+            return;
+        _config = EnsembleLines.WithSaved(_config, saved);
+        if (configured is not null && !saved.IsFromFile && EnsembleLines.Unused(configured, saved) is { } unused)
             _logger.ListNotUsed(unused, file);
     }
 
@@ -277,6 +282,8 @@ internal sealed class ServerHost : IAsyncDisposable
         _counters.Events.Add(notice, _config.Quorum.ServerId, PeerLoop.WallClock);
         if (notice is { Kind: NoticeKind.QuotaExceeded, Value: not 0, Text: { } what })
             _counters.AddQuotaRefusal(what[..what.IndexOf(':', StringComparison.Ordinal)]);
+        if (notice.Kind == NoticeKind.HistoryConflict)
+            _logger.HistoryConflict(ConflictText.Of(notice.Id, notice.Text!, _config));
         _logger.Notice(notice);
     }
 
@@ -357,6 +364,7 @@ internal sealed class ServerHost : IAsyncDisposable
             var last = await _loop!.AskAsync(peer => peer.LastProcessed);
             if (Retention.OldestToKeep(_directory!.Disk, _directory.Snapshots, _config.Storage.SnapshotsKept, last) is { } oldest)
                 _loop.Tell(peer => peer.Purge(oldest));
+            AsideExpiry.Run([_directory.Snapshots, _directory.Logs], DateTimeOffset.UtcNow, _logger);
         }
         catch (OperationCanceledException)
         {

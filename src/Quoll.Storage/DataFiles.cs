@@ -9,12 +9,6 @@ public static class DataFiles
     /// <summary>The directory below dataDir and dataLogDir that contains the files.</summary>
     public const string Version = "version-2";
 
-    /// <summary>
-    /// The prefix of a file that was replaced but is kept. It is followed by the zxid of the snapshot that replaced the file, a dot, and
-    /// the file's old name.
-    /// </summary>
-    internal const string AsidePrefix = "aside.";
-
     internal const string SnapshotPrefix = "snapshot.";
 
     private const string LogPrefix = "log.";
@@ -46,21 +40,6 @@ public static class DataFiles
         SnapshotCompression.Snappy => ".snappy",
         _ => "",
     };
-
-    /// <summary>The files that were replaced but are kept, each with the snapshot that replaced it.</summary>
-    internal static List<(Zxid Snapshot, string Path)> SetAside(IDisk disk, string directory)
-    {
-        var found = new List<(Zxid, string)>();
-        foreach (var name in disk.List(directory))
-        {
-            var parts = name.Split('.', 3);
-            if (parts.Length == 3 && parts[0] + "." == AsidePrefix
-                && long.TryParse(parts[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var snapshot))
-                found.Add((new Zxid(snapshot), Path.Combine(directory, name)));
-        }
-
-        return found;
-    }
 
     private static List<(Zxid Zxid, string Path)> Find(IDisk disk, string directory, string prefix)
     {

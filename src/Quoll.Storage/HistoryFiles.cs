@@ -21,10 +21,12 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
     /// and changes nothing, if all snapshots are newer, or if the rest would end before that transaction because the log does not lead up
     /// to a snapshot from elsewhere: the server would then lose earlier transactions, too, and others may count on it for them.
     /// </summary>
-    /// <remarks>Files with only later transactions are set aside, as by <see cref="SetOthersAside"/>, unless others already are.</remarks>
-    public bool CutAfter(Zxid zxid)
+    /// <remarks>The removed transactions are kept in a folder <c>aside.</c> with the zxid.</remarks>
+    public bool CutAfter(Zxid zxid) => CutAfter(zxid, new AsideFolder(disk, $"aside.{zxid.Value:x}"));
+
+    /// <summary>The same, with a folder for the removed transactions; null to delete them.</summary>
+    internal bool CutAfter(Zxid zxid, AsideFolder? aside)
     {
-        var aside = HasSetAside ? null : AsidePrefixOf(zxid);
         var snapshots = DataFiles.Snapshots(disk, snapshotDirectory);
         if ((snapshots.Count > 0 && snapshots[0].Zxid > zxid) || !LeadsUpTo(zxid, snapshots))
             return false;
@@ -41,7 +43,7 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
 
             // If a crash brought back a later log after this one was truncated, there would be a gap between them.
             disk.SyncDirectory(logDirectory);
-            if (!CutLog(path, zxid))
+            if (!CutLog(path, zxid, aside))
                 break;
         }
 
@@ -56,44 +58,32 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
     {
         if (!DataFiles.Snapshots(disk, snapshotDirectory).Exists(there => there.Zxid == snapshot))
             throw new StorageException($"{snapshotDirectory} has no snapshot of {snapshot}, which was to replace all others");
-        PutOthersAway(snapshot, null);
+        KeepOnly(snapshot, null);
     }
 
-    /// <summary>True if there are files that were set aside and are not purged yet.</summary>
-    internal bool HasSetAside => DataFiles.SetAside(disk, logDirectory).Count > 0 || DataFiles.SetAside(disk, snapshotDirectory).Count > 0;
-
-    /// <summary>
-    /// Like <see cref="KeepOnly"/>, but keeps the other files, under names that no server reads, until the snapshot itself is purged.
-    /// Returns a pattern for these names; null if there are no others.
-    /// </summary>
-    internal string? SetOthersAside(Zxid snapshot)
-    {
-        var prefix = AsidePrefixOf(snapshot);
-        return PutOthersAway(snapshot, prefix) ? Path.Combine(logDirectory, prefix + "*") : null;
-    }
-
-    // The newest first, so that a crash leaves only files that are older than the snapshot. False if there are no others.
-    private bool PutOthersAway(Zxid snapshot, string? aside)
+    /// <summary>Removes all logs and all other snapshots, the newest first, so that a crash leaves only older files.</summary>
+    /// <param name="snapshot">The snapshot that stays; null for none.</param>
+    /// <param name="aside">The folder for the removed files; null to delete them.</param>
+    internal void KeepOnly(Zxid? snapshot, AsideFolder? aside)
     {
         var others = DataFiles.Logs(disk, logDirectory)
-            .Concat(DataFiles.Snapshots(disk, snapshotDirectory).Where(other => other.Zxid != snapshot))
-            .OrderByDescending(file => file.Zxid)
-            .ToList();
-        foreach (var (_, path) in others)
+            .Concat(DataFiles.Snapshots(disk, snapshotDirectory).Where(other => other.Zxid != snapshot));
+        foreach (var (_, path) in others.OrderByDescending(file => file.Zxid))
             PutAway(path, aside);
         disk.SyncDirectory(logDirectory);
         disk.SyncDirectory(snapshotDirectory);
-        return others.Count > 0;
     }
 
-    private static string AsidePrefixOf(Zxid zxid) => DataFiles.AsidePrefix + $"{zxid.Value:x}.";
-
-    private void PutAway(string path, string? aside)
+    private void PutAway(string path, AsideFolder? aside)
     {
         if (aside is null)
+        {
             disk.Delete(path);
-        else
-            disk.Rename(path, Path.Combine(Path.GetDirectoryName(path)!, aside + Path.GetFileName(path)));
+            return;
+        }
+
+        aside.Take(path);
+        aside.Sync();
     }
 
     /// <summary>Reads the transactions after one, up to another. False if the log lacks any of them, or the reading was ended.</summary>
@@ -176,21 +166,28 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
     }
 
     // True if no record was left, and the log was deleted.
-    private bool CutLog(string path, Zxid zxid)
+    private bool CutLog(string path, Zxid zxid, AsideFolder? aside)
     {
-        var end = 0L;
+        var (end, endOfTail, firstOfTail) = (0L, 0L, default(Zxid?));
         using (var reader = new TxnLogReader(disk, path, maxTxn))
         {
-            while (reader.TryRead(out var txn) && ZxidOf(txn) <= zxid)
-                end = reader.Position;
+            while (reader.TryRead(out var txn))
+            {
+                if (ZxidOf(txn) <= zxid)
+                    end = reader.Position;
+                else
+                    (endOfTail, firstOfTail) = (reader.Position, firstOfTail ?? ZxidOf(txn));
+            }
         }
 
         if (end == 0)
         {
-            disk.Delete(path);
+            PutAway(path, aside);
             return true;
         }
 
+        if (firstOfTail is { } first)
+            aside?.CopyRecords(path, end, endOfTail, DataFiles.LogName(first));
         using var file = disk.Open(path);
         file.Truncate(end);
         file.Sync();

@@ -34,12 +34,8 @@ public static class Retention
             return [];
         var logs = DataFiles.Logs(disk, logDirectory);
         var firstNeeded = logs.FindLastIndex(log => log.Zxid <= oldestKept.Next);
-        var setAside = DataFiles.SetAside(disk, snapshotDirectory)
-            .Concat(logDirectory == snapshotDirectory ? [] : DataFiles.SetAside(disk, logDirectory))
-            .Where(file => file.Snapshot < oldestKept);
         var doomed = snapshots.Take(oldest)
             .Concat(logs.Take(Math.Max(firstNeeded, 0)))
-            .Concat(setAside)
             .Select(file => file.Path)
             .ToList();
         foreach (var path in doomed)

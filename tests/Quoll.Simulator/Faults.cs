@@ -33,12 +33,6 @@ internal sealed class Faults(Simulation simulation, IReadOnlyList<IInterruptible
             return;
         }
 
-        if (simulation.OldConfig is { } list && simulation.Chance(0.2))
-        {
-            Count(_network.CutOffPairOf(list));
-            return;
-        }
-
         var roll = simulation.Random.Next(33);
         if (roll <= 18)
             Harm(server, leader, roll);

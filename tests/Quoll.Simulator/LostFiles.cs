@@ -28,6 +28,28 @@ internal static class LostFiles
         return true;
     }
 
+    /// <summary>Empties the record of a stopped server's history, as if Apache's server had written the directory.</summary>
+    public static void LoseRecord(this SimServer server) => server.Disk.Put(
+        Path.Combine(SimServer.Directory, MemberNotes.History), []);
+
+    /// <summary>Does what <c>quoll rejoin</c> does.</summary>
+    public static void RequestRejoin(this SimServer server, long from)
+    {
+        var request = Hosting.RejoinRequest.Of(from, server.WallClock);
+        server.Disk.Put(Path.Combine(SimServer.Directory, MemberNotes.Rejoin), request.ToBytes());
+        server.Do(peer => peer.OnRejoinRequested());
+    }
+
+    /// <summary>Puts other files in place of all those of a stopped server.</summary>
+    public static void ReplaceFiles(this SimServer server, Dictionary<string, byte[]> files)
+    {
+        foreach (var directory in server.Disk.Paths.Select(path => Path.GetDirectoryName(path)!).Distinct().ToList())
+            server.Delete(directory, _ => true);
+        foreach (var (path, bytes) in files)
+            server.Disk.Put(path, bytes);
+        server.Lanes.NamedFolders.AddRange(files.Keys.Where(path => path.Contains("/aside.", StringComparison.Ordinal)));
+    }
+
     /// <summary>Deletes files of a stopped server.</summary>
     public static void Delete(this SimServer server, string directory, Func<string, bool> which)
     {

@@ -1,12 +1,8 @@
-using Quoll.Core.Quorum;
-
 namespace Quoll.Simulator;
 
 /// <summary>Faults of the connections between servers. Each method returns the name of its fault.</summary>
 internal sealed class NetworkFaults(Simulation simulation)
 {
-    private const string Pair = "cut off while the list grows";
-
     private IReadOnlyList<SimServer> Servers => simulation.Servers;
 
     /// <summary>Messages are lost without a sign, in one direction or both.</summary>
@@ -58,27 +54,6 @@ internal sealed class NetworkFaults(Simulation simulation)
         });
         HealAfter(1_500, 4_000);
         return "isolated while paused";
-    }
-
-    /// <summary>
-    /// An operator gives one of two servers the new list. Before it serves, it starts again, and reaches only the other one.
-    /// </summary>
-    public string CutOffPairOf(EnsembleConfig oldList)
-    {
-        var pair = Servers.Where(each => each.HasServedWith(oldList)).OrderBy(_ => simulation.Random.Next()).Take(2).ToList();
-        if (pair.Count < 2)
-            return Pair;
-        pair[0].TakeNewList();
-        pair[0].Start();
-        simulation.After(simulation.Between(0, 400_000), () =>
-        {
-            pair[0].Kill();
-            foreach (var each in pair)
-                simulation.Network.Part(each, Servers.Except(pair));
-            simulation.After(simulation.Between(1_000, 50_000), pair[0].Start);
-        });
-        HealAfter(1_000, 5_000);
-        return Pair;
     }
 
     /// <summary>

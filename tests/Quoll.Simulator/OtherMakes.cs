@@ -6,8 +6,9 @@ using Quoll.Simulator.Clients;
 namespace Quoll.Simulator;
 
 /// <summary>
-/// In some runs, servers sometimes act as Apache's do. A learner omits the mark that it truncates its log exactly. A leader sends a tree to
-/// a learner that it would otherwise tell to truncate its log. The other side must handle both.
+/// In some runs, servers sometimes act as Apache's do. A learner omits the mark that it truncates its log exactly. A leader omits
+/// the table of its epochs, or sends a tree to a learner that it would otherwise tell to truncate its log.
+/// The other side must handle both.
 /// </summary>
 internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
 {
@@ -16,7 +17,7 @@ internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
     /// <summary>Returns what is sent instead of this packet; nothing if the replacement was sent already.</summary>
     public byte[] Replace(SimLinkEnd end, ReadOnlySpan<byte> bytes)
     {
-        if (!simulation.Traits.OtherMakes)
+        if (!simulation.Traits.OtherMakes || simulation.AreAllQuoll)
             return bytes.ToArray();
         var reader = new JuteReader(bytes);
         var packet = QuorumPacket.Read(ref reader);
@@ -27,6 +28,12 @@ internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
         {
             simulation.Say($"{end.Server.Id} does not tell {end.Other.Server.Id} that it can truncate its log");
             return Packet(type, packet.Zxid, packet.Data.Span[..LearnerInfoLength].ToArray());
+        }
+
+        if (type == PacketType.LeaderInfo && simulation.Chance(0.3))
+        {
+            simulation.Say($"{end.Server.Id} sends {end.Other.Server.Id} no table of its epochs");
+            return Packet(type, packet.Zxid, packet.Data.Span[..sizeof(int)].ToArray());
         }
 
         if (type == PacketType.Truncate && simulation.Chance(0.5)

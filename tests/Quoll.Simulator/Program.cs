@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quoll.Core.Election;
 using Quoll.Simulator;
 using Quoll.Simulator.Mutants;
+using Quoll.Simulator.Operators;
 using Quoll.Simulator.Programs;
 
 var seconds = new Option<int>("--seconds") { Description = "simulated seconds of each run", DefaultValueFactory = _ => 60 };
@@ -30,12 +31,12 @@ var programs = new Command("program", "Runs processes that use the client and it
 };
 SeedLoop.Define(programs, RunProgram);
 
-var apart = new Command("apart", "Runs members of an ensemble apart from each other, and brings them together again.") { seconds };
-SeedLoop.Define(apart, (_, seed) =>
+var operators = new Command("operator", "Lets an operator edit files, start servers alone and replace disks.") { seconds };
+SeedLoop.Define(operators, (_, seed) =>
 {
-    var run = new ApartRun(seed);
+    var run = new OperatorRun(seed);
     var complaints = run.Run();
-    return new SeedResult($"{run.Trace.Count} lines", complaints, run.Trace);
+    return new SeedResult($"{run.Confirmed} writes, {run.Commands} commands", complaints, run.Trace);
 });
 
 var silence = new Command("silence", "Lets servers fall silent without closing a connection, for good or for a moment.") { seconds };
@@ -54,7 +55,7 @@ SeedLoop.Define(sessions, (_, seed) =>
     return new SeedResult($"{run.Checked} expiries", complaints, run.Trace);
 });
 
-foreach (var command in (Command[])[programs, apart, silence, sessions, MutantCommand.Create()])
+foreach (var command in (Command[])[programs, operators, silence, sessions, MutantCommand.Create()])
     root.Subcommands.Add(command);
 return await root.Parse(args).InvokeAsync();
 

@@ -112,10 +112,7 @@ public sealed class Scenario
         _faults.End();
         _simulation.Network.Heal();
         foreach (var server in _simulation.Servers)
-        {
-            server.TakeNewList();
             server.Start();
-        }
     }
 
     // A server on a slow line may still be receiving its history.

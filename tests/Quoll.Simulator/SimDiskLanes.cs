@@ -45,6 +45,12 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
     /// <summary>The server loses power during the next effect of this kind, or right after it.</summary>
     public DiskEffectKind? CrashIn { get; set; }
 
+    /// <summary>The folders that the server's log has named, with files that it has set aside.</summary>
+    public List<string> NamedFolders { get; } = [];
+
+    /// <summary>True until the record of the history is on disk.</summary>
+    public bool SavesRecord => _queue.ForSnapshots.Any(effect => effect.Kind == DiskEffectKind.SaveRecord);
+
     public void Begin(bool writesSnapshot)
     {
         _queue = new DiskQueue(server.Files, server.Options, this);
@@ -98,6 +104,12 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
             simulation.Complain($"server {server.Id} adopted the snapshot {snapshot}, but reads {last}");
         simulation.Happens(server, Moment.Adopted);
         simulation.Ledger.CheckQuorum($"server {server.Id} has set its own history aside");
+    }
+
+    void IFileEvents.OnSetAside(string path)
+    {
+        simulation.Say($"{server.Id} keeps files in {path}");
+        NamedFolders.Add(path);
     }
 
     void IFileEvents.OnSnapshotFailed(Exception reason) => simulation.Say($"{server.Id} abandons its snapshot: {reason.Message}");

@@ -184,7 +184,7 @@ internal sealed class SimNetwork
         {
             if (life != from.Life)
                 return;
-            var target = Names.Find(from, from.Options.Ensemble!.Members[to].Addresses.Select(address => address.Host));
+            var target = Names.Find(from, _simulation.Config.Members[to].Addresses.Select(address => address.Host));
             if (target is null || !CanReach(from, target) || _closedPorts.Contains(to))
             {
                 from.Do(peer => peer.OnLinkDown(link));

@@ -1,6 +1,5 @@
 using Quoll.Core;
 using Quoll.Core.Election;
-using Quoll.Core.Quorum;
 using Quoll.Hosting;
 using Quoll.Simulator.Checks;
 using Quoll.Simulator.Clients;
@@ -38,7 +37,7 @@ internal sealed class SimServer
         {
             Seed = (ulong)id,
             ServerId = id,
-            Ensemble = id <= 3 && simulation.OldConfig is { } old ? old : simulation.Config,
+            Ensemble = simulation.Config,
             ElectionAlg = simulation.Election,
             FollowersServeObservers = simulation.Traits.FollowersServeObservers,
             LocalSessions = simulation.Traits.LocalSessions,
@@ -95,35 +94,16 @@ internal sealed class SimServer
 
     public Instant Clock => new((long)(_simulation.Now / 1000 * _speed));
 
-    private long WallClock => 1_700_000_000_000 + (_simulation.Now / 1000) + ClockError;
+    public long WallClock => 1_700_000_000_000 + (_simulation.Now / 1000) + ClockError;
 
     /// <summary>Changes the configuration for the next start.</summary>
     public void Configure(Func<PeerOptions, PeerOptions> change) => Options = change(Options);
-
-    /// <summary>Puts the new list of servers into the configuration. A running server is killed for that.</summary>
-    public void TakeNewList() => TakeList(_simulation.Config);
-
-    /// <summary>True if this list is in the configuration, and the server has served with a list that it remembers.</summary>
-    public bool HasServedWith(EnsembleConfig list) => Options.Ensemble == list && new MembersFile(Disk, Directory).Read() is not null;
-
-    /// <param name="list">The list of servers; null for a server that stands alone.</param>
-    public void TakeList(EnsembleConfig? list)
-    {
-        if (Options.Ensemble == list)
-            return;
-        Kill();
-        Options = Options with { Ensemble = list };
-    }
 
     /// <summary>Starts the server. If the disk fails meanwhile, starts it again a little later.</summary>
     public void Start()
     {
         if (Peer is not null)
             return;
-
-        // A server that never ran with the old list does not know it, so it must not begin with the new one.
-        if (_simulation.OldConfig is { } old && _simulation.Chance(0.3) && HasServedWith(old))
-            TakeNewList();
         try
         {
             Life++;
@@ -263,7 +243,7 @@ internal sealed class SimServer
 
     private void Begin()
     {
-        var (state, report) = DirectoryReader.Read(Files, Options);
+        var (state, report) = DirectoryOpener.Open(Files, Options, Lanes);
         OnRead(state);
         PausedUntil = 0;
         Rules.OnStarted();
@@ -329,6 +309,8 @@ internal sealed class SimServer
                 Tenure++;
             else if (notice.Kind == NoticeKind.DigestMismatch)
                 _simulation.ComplainOfStep($"server {Id}: the digest after 0x{notice.Id:x} differs from the leader's");
+            else if (notice.Kind == NoticeKind.HistoryConflict)
+                _simulation.ComplainOfStep($"server {Id} names a command, although no operator has made a mistake");
             if (Moments.Of(notice.Kind) is { } moment)
                 _simulation.Happens(this, moment);
         }

@@ -44,22 +44,20 @@ internal sealed class Simulation
                 members, _groups.ToDictionary(group => group.Key, group => (long)group.Value),
                 _weights.ToDictionary(weight => weight.Key, weight => (long)weight.Value))
             : new EnsembleConfig(members);
-        if (Traits.ListGrows && servers == 5 && election == ElectionAlgorithm.Fast)
-            OldConfig = new EnsembleConfig(Config.Members.Values.Where(member => member.Id <= 3));
         Ledger = new Ledger(this);
         Network = new SimNetwork(this);
         Servers = [.. Config.Members.Keys.Order().Select(id => new SimServer(this, id))];
     }
 
-    /// <summary>Servers of the ensemble ran apart from each other, each with clients of its own (<see cref="ApartRun"/>).</summary>
-    public bool RanApart { get; set; }
+    /// <summary>An operator may let histories diverge (<see cref="Operators.OperatorRun"/>).</summary>
+    public bool HasOperator { get; init; }
+
+    /// <summary>From now on, no server acts as Apache's do.</summary>
+    public bool AreAllQuoll { get; set; }
 
     public Random Random { get; }
 
     public EnsembleConfig Config { get; }
-
-    /// <summary>The list of servers with which the first ones start; null if there is only one list.</summary>
-    public EnsembleConfig? OldConfig { get; }
 
     /// <summary>An operator changes the members while the servers run.</summary>
     public bool MembersChange => Traits.MembersChange && Election == ElectionAlgorithm.Fast;
@@ -100,14 +98,12 @@ internal sealed class Simulation
 
     /// <summary>
     /// True if these servers are a quorum: more than half of the weight in more than half of the groups. This does not use the servers' own
-    /// code. While the list grows, two of the first three servers are a quorum as well.
+    /// code.
     /// </summary>
     public bool IsQuorum(IEnumerable<long> servers)
     {
         if (MembersChange)
             return 2 * servers.Count(Voters.Contains) > Voters.Count;
-        if (OldConfig is not null && servers.Count(OldConfig.Voters.Contains) >= 2)
-            return true;
         var there = servers.Where(_weights.ContainsKey).ToList();
         var groups = _groups.Values.Distinct().ToList();
         var won = groups.Count(group => 2 * WeightOf(there, group) > WeightOf(_groups.Keys, group));
@@ -125,11 +121,11 @@ internal sealed class Simulation
     }
 
     /// <summary>
-    /// A broken rule of Zab. Once an operator has started servers of the ensemble apart from each other, these rules do not apply.
+    /// A broken rule of Zab for a single history. Runs with an operator have rules for several histories instead.
     /// </summary>
     public void ComplainOfStep(string what)
     {
-        if (!RanApart)
+        if (!HasOperator)
             Complain(what);
     }
 

@@ -29,10 +29,9 @@ internal sealed class Traits
         ClientsOnlyRead = !ClientsTellEachOther && random.Next(10) == 0;
         SlowLines = random.Next(4) == 0;
         OutstandingLimit = random.Next(4) == 0 ? 3 : 1000;
-        ListGrows = !HasWeights && random.Next(3) == 0;
         LosesDisk = !HasWeights && random.Next(4) == 0;
         SplitsPackets = random.Next(3) == 0;
-        MembersChange = !HasWeights && !ListGrows && !LosesDisk && (random.Next(4) == 0 || changesMembers);
+        MembersChange = !HasWeights && !LosesDisk && (random.Next(4) == 0 || changesMembers);
         AddressesChange = random.Next(4) == 0;
         OwnNameIsLoopback = random.Next(4) == 0;
         LosesLog = LosesDisk && random.Next(2) == 0;
@@ -80,9 +79,6 @@ internal sealed class Traits
     /// Half of the clients' connections carry only a few bytes a millisecond, and clients have more requests outstanding.
     /// </summary>
     public bool SlowLines { get; }
-
-    /// <summary>With five voters, three of them start with a list of three servers, and change to the list of five one by one.</summary>
-    public bool ListGrows { get; }
 
     /// <summary>Once in the run, the disk of one server is replaced by an empty one.</summary>
     public bool LosesDisk { get; }

@@ -25,7 +25,7 @@ simulations=(
   "--seconds 10 --servers 5 --observers 1"
   "--seconds 5 --hectic --reconfig --observers 2"
   "--seconds 5 --hectic --reconfig --servers 5 --observers 1"
-  "apart"
+  "operator"
   "silence"
   "sessions"
   "program each"

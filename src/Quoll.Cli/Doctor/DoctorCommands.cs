@@ -55,7 +55,7 @@ internal static class DoctorCommands
             var server = await AskedServer.AskAsync(StatusCommands.Servers(invocation).First(), invocation.Tls, invocation.Stop);
             var isRight = invocation.Get(ready) ? server.Serves : server.Answers;
             invocation.Show(
-                () => server.Answers ? server.Mode : $"{server.Server} does not answer: {server.Why}",
+                () => server.Answers ? server.Conflict ?? server.Mode : $"{server.Server} does not answer: {server.Why}",
                 () => StatusCommands.ToJson(server));
             if (!isRight)
                 invocation.ExitCode = ExitCode.Refused;

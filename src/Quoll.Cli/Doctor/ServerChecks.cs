@@ -19,6 +19,8 @@ internal static class ServerChecks
             findings.Add(Finding.Fault(
                 $"{silent.Server} does not answer: {silent.Why}.",
                 "If it does not run, read its log, and start it."));
+        foreach (var server in answers.Where(server => server.Conflict is not null))
+            findings.Add(Finding.Fault($"{server.Server}: {server.Conflict}", Server.Status.ConflictText.Advice));
         if (findings.Count == 0 && answers.Length > 1 && EnsembleCheck.Problem(answers, 0) is { } problem)
             findings.Add(Finding.Fault($"The ensemble is not whole: {problem}.", "Read the logs of the servers."));
         else if (answers is [{ Answers: true, Serves: false } alone])

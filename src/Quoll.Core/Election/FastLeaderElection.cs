@@ -1,35 +1,41 @@
 using Quoll.Core.Quorum;
+using Quoll.Core.Zab;
 using Quoll.Protocol;
 
 namespace Quoll.Core.Election;
 
 /// <summary>
-/// Fast leader election: servers send each other the best vote that they know, until a quorum has the same. The election only chooses a
-/// leader: that no acknowledged transaction is lost depends on the epochs that follow. A server with a leader answers those that look.
+/// Fast leader election: servers send each other the best vote that they know, until a quorum has the same. The election
+/// only chooses a leader: that no acknowledged transaction is lost depends on the epochs that follow.
 /// </summary>
 /// <param name="self">This server's number.</param>
 /// <param name="members">The ensemble.</param>
 /// <param name="lane">Receives the messages to other servers.</param>
 internal sealed class FastLeaderElection(long self, Membership members, PeerLane lane) : IElection
 {
-    /// <summary>The time to wait for a better vote once a quorum agrees, in milliseconds (<c>finalizeWait</c>).</summary>
-    private const int FinalizeWait = 200;
+    /// <summary>The time to wait for a better vote once a quorum agrees (<c>finalizeWait</c>).</summary>
+    private const int FinalizeWaitMs = 200;
 
-    private const int FirstResend = 200;
-    private const int LastResend = 60_000;
+    /// <summary>The time for which a newcomer waits for a leader that is already there.</summary>
+    private const int NewcomerWaitMs = 1_000;
+
+    private const int FirstResendMs = 200;
+    private const int LastResendMs = 60_000;
+
+    /// <summary>A server without a vote learns of a leader only from answers: it must ask more often.</summary>
+    private const int LastResendWithoutVoteMs = 1_600;
 
     /// <summary>How long the voters try to agree on a server that only the next list has, and how long they then avoid it.</summary>
-    private const int AvoidsNewFor = 3_000;
+    private const int AvoidsNewForMs = 3_000;
 
-    /// <summary>An observer, or a server that lost its disk, learns of a leader only from answers: it must ask more often.</summary>
-    private const int LastResendOfNobody = 1_600;
-    private readonly Dictionary<long, Vote> _looking = [];
-    private readonly Dictionary<long, Notification> _settled = [];
+    private readonly Ballots _ballots = new();
+    private readonly ExistingLeaders _existing = new(self, members);
+    private readonly VoteSender _sender = new(self, members, lane);
     private readonly ReachableVoters _reachable = new(self, members);
     private readonly Dictionary<long, Notification> _heardEarly = [];
     private readonly Dictionary<long, Notification> _elsewhere = [];
     private readonly Dictionary<long, Vote> _histories = [];
-    private readonly Dictionary<long, (Vote Vote, long Round, Instant At)> _answers = [];
+    private ElectionPhase _phase;
     private Vote _own;
     private Vote _initial;
     private Vote _vote;
@@ -39,8 +45,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private Instant? _decideAt;
     private Instant? _avoidsNewAt;
     private bool _mayLead;
-    private bool _paused;
-    private bool _returns;
+    private bool _wasDeserted;
+    private bool _hasHadLeader;
 
     public ServerState State { get; private set; } = ServerState.Looking;
 
@@ -49,74 +55,74 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     /// <summary>This server's vote, or its leader.</summary>
     public Vote Vote => _vote;
 
-    public Vote? Elected { get; private set; }
+    public Vote? Elected => _phase == ElectionPhase.Decided ? _vote : null;
 
     public bool IsDeserted => State == ServerState.Leading && members.IsQuorum([.. _elsewhere.Keys]);
 
     /// <summary>This server receives nothing from its leader: its messages ask others whether they do.</summary>
     public bool MissesLeader { get; set; }
 
+    /// <summary>This server is empty, or its voters are not those of its last leader. Others may have a leader.</summary>
+    public bool IsNewcomer { get; set; }
+
+    /// <summary>After <c>quoll rejoin</c>: this server votes only as that one does, and follows only that one's leader.</summary>
+    public long? Sponsor { get; set; }
+
+    /// <inheritdoc cref="ExistingLeaders.JoinedThrough"/>
+    public long? JoinedThrough => _existing.JoinedThrough;
+
     public Vote? HistoryOf(long server) => _histories.TryGetValue(server, out var vote) ? vote : null;
 
-    private bool Votes => members.Voters.Contains(self);
+    // The server has no vote, and only joins the leader that the others have.
+    private bool Abstains => _own.Zxid.IsUnknown;
 
-    // A server that lost its disk does not know what it has acknowledged: it has no vote, and joins the leader that the others have.
-    private bool IsLost => _own.Zxid.Value == -1;
+    private bool HasVote => members.Votes && !Abstains;
 
-    // True if this server must not lead. It then has no vote until it receives one, and joins that one's round.
-    private bool OnlySupports => Votes && !IsLost && _initial != _own;
+    // The server must not lead. It has no vote until it receives one, and joins that one's round.
+    private bool OnlySupports => HasVote && _initial != _own;
+
+    private Notification Message => new(State, _vote, Round, 2) { MissesLeader = MissesLeader };
 
     public void Look(Zxid lastZxid, long peerEpoch, Instant now, bool mayLead = true)
     {
-        State = ServerState.Looking;
-        Elected = null;
-
-        // A leader whose voters have left it joins their round: a new one would discard the votes on which they have nearly agreed.
-        if (!_returns)
-            Round++;
-        _now = now;
-        _own = new Vote(self, lastZxid, peerEpoch);
-        (_mayLead, _avoidsNewAt) = (mayLead, null);
+        (State, _phase, _now) = (ServerState.Looking, ElectionPhase.Voting, now);
+        (_own, _mayLead, _avoidsNewAt) = (new Vote(self, lastZxid, peerEpoch), mayLead, null);
         _initial = FirstVote(mayLead);
-        _paused = false;
-        BeginRound(_initial);
-        foreach (var (from, heard) in _heardEarly.ToList())
-            OnNotification(from, heard);
+        _existing.Forget();
+
+        // A leader whose voters have left it joins their round: a new one would discard the votes that they have.
+        List<KeyValuePair<long, Notification>> waiting = [.. _heardEarly, .. _wasDeserted ? _elsewhere : []];
+        Round += _wasDeserted ? 0 : 1;
+        _wasDeserted = false;
         _heardEarly.Clear();
-        if (!_returns)
-            return;
-        _returns = false;
-        foreach (var (from, heard) in _elsewhere)
+        BeginRound(_initial);
+        foreach (var (from, heard) in waiting)
             OnNotification(from, heard);
     }
 
-    /// <summary>As <see cref="IElection.Pause"/>. Notifications that arrive before the next <see cref="Look"/> are kept for it.</summary>
+    /// <summary>As <see cref="IElection.Pause"/>. Notifications that arrive before the next <see cref="Look"/> wait for it.</summary>
     public void Pause()
     {
-        _returns = IsDeserted;
+        _wasDeserted = IsDeserted;
         _reachable.OnVanished(MissesLeader ? _vote.Leader : null);
-        MissesLeader = false;
-        State = ServerState.Looking;
-        Elected = null;
-        _paused = true;
+        (State, _phase, MissesLeader) = (ServerState.Looking, ElectionPhase.Paused, false);
     }
 
     public void Settle(ServerState state, Vote vote)
     {
-        State = state;
-        _vote = vote;
-        Elected = null;
+        Invariant.Holds(state != ServerState.Looking);
+        (State, _phase, _vote, _hasHadLeader) = (state, ElectionPhase.Settled, vote, true);
         _elsewhere.Clear();
+        foreach (var server in members.Others.WithOtherVoters)
+            _sender.Send(server, Message);
     }
 
-    /// <summary>Takes a leader that was not elected, but named when the members of the ensemble were changed.</summary>
+    /// <summary>Takes a leader without an election: one that a <c>reconfig</c> has named, or the same one again.</summary>
     public void Appoint(Vote vote)
     {
-        _paused = _returns = false;
+        (State, _phase, _vote, _wasDeserted) = (ServerState.Looking, ElectionPhase.Decided, vote, false);
         _heardEarly.Clear();
         _elsewhere.Clear();
-        State = ServerState.Looking;
-        Elected = _vote = vote;
     }
 
     public void Avoid(long server, Instant until) => _reachable.Avoid(server, until);
@@ -126,31 +132,16 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     public void Advance(Instant now)
     {
         _now = now;
-        if (State != ServerState.Looking || Elected is not null || _paused)
+        if (_phase != ElectionPhase.Voting)
             return;
-        if (_decideAt is { } at && now >= at)
-        {
-            Elected = _vote;
-        }
+        if (now >= _decideAt)
+            Decide(_vote);
         else if (now >= _resendAt)
-        {
-            _resendAfter = Math.Min(_resendAfter * 2, Votes && !IsLost ? LastResend : LastResendOfNobody);
-            if (now >= _avoidsNewAt && IsNew(_vote.Leader))
-                AvoidNew();
-            else
-                Broadcast();
-        }
+            Resend();
     }
 
-    /// <summary>Sends this server's leader and list to the other voters.</summary>
-    public void Tell()
-    {
-        foreach (var voter in members.Voters)
-        {
-            if (voter != self)
-                Send(voter, _vote);
-        }
-    }
+    /// <summary>Sends this server's vote or leader to the others.</summary>
+    public void Tell() => _sender.SendToAll(Message, asksObservers: IsNewcomer && _phase == ElectionPhase.Voting);
 
     /// <summary>The connection to another server's election port was made or lost.</summary>
     public void OnReachable(long server, bool reachable)
@@ -158,8 +149,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         var isNews = _reachable.OnReachable(server, reachable);
         if (!reachable)
             Tally();
-        else if (isNews && State == ServerState.Looking && !_paused && members.Voters.Contains(server))
-            Send(server, _vote);
+        else if (isNews && _phase == ElectionPhase.Voting && members.Voters.Contains(server))
+            _sender.Send(server, Message);
     }
 
     public void OnNotification(long from, in Notification heard)
@@ -167,50 +158,77 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _reachable.OnHeard(from);
         if (heard.MissesLeader)
         {
-            if (!MissesLeader && !_paused)
+            if (!MissesLeader && _phase != ElectionPhase.Paused)
                 Answer(from);
-            return;
         }
-
-        if (_paused)
+        else if (_phase == ElectionPhase.Paused)
         {
             _heardEarly[from] = heard;
-            return;
         }
-
-        // An observer, or a server that is not in the configuration: it gets an answer, and its vote does not count.
-        if (!members.Voters.Contains(from))
+        else if (_phase != ElectionPhase.Voting || !TryJoinOtherVoters(from, heard))
         {
-            Answer(from);
-            return;
+            if (members.Voters.Contains(from))
+                OnVoter(from, heard);
+            else
+                Answer(from);
         }
+    }
 
-        if (State == ServerState.Looking)
+    private bool TryJoinOtherVoters(long from, in Notification heard)
+    {
+        if (_reachable.WasAvoided(heard.Vote.Leader, _now) || !ListensTo(from))
+            return false;
+        if (_existing.MustAskLeaderOf(from, heard))
+            _sender.Send(heard.Vote.Leader, Message);
+        if (!_existing.TryJoin(from, heard))
+            return false;
+        Round = Math.Max(Round, heard.Round);
+        Decide(heard.Vote);
+        return true;
+    }
+
+    private bool ListensTo(long server) => Sponsor is null || Sponsor == server;
+
+    private void OnVoter(long from, in Notification heard)
+    {
+        var isLooking = heard.State == ServerState.Looking;
+        if (_phase != ElectionPhase.Settled)
             members.TakeNomineesOf(from);
 
-        // A server's first vote is for itself, and contains how far its history reaches.
-        if (heard.State == ServerState.Looking && heard.Vote.Leader == from)
+        // A server's first vote is for itself, and says how far its history reaches, unless it stays out.
+        if (isLooking && heard.Vote.Leader == from && heard.Vote.PeerEpoch != Vote.EpochOfOutsider)
             _histories[from] = heard.Vote;
-        if (State != ServerState.Looking)
-        {
-            if (heard.State == ServerState.Looking)
-                Send(from, _vote);
+        if (_phase == ElectionPhase.Settled)
+            OnVoterWhileSettled(from, heard);
+        else if (_phase == ElectionPhase.Voting)
+            OnVoterWhileVoting(from, heard);
+    }
 
-            // Only the rounds of looking servers are compared. A server with a leader sends the round in which it found that leader. It may
-            // be older than the round in which this server was elected by votes that arrived late, on a new connection.
-            if (heard.Vote.Leader == self || (heard.State == ServerState.Looking && heard.Round < Round))
-                _elsewhere.Remove(from);
-            else
-                _elsewhere[from] = heard;
-        }
-        else if (Elected is null && (members.Voters.Contains(heard.Vote.Leader) || members.Nominees.Contains(heard.Vote.Leader)))
+    private void OnVoterWhileSettled(long from, in Notification heard)
+    {
+        var isLooking = heard.State == ServerState.Looking;
+        if (isLooking)
+            _sender.Send(from, Message);
+
+        // Only the rounds of looking servers are compared. A server with a leader sends the round in which it found that
+        // leader. It may be older than the round in which this server was elected by votes that arrived late.
+        if (heard.Vote.Leader == self || (isLooking && heard.Round < Round))
+            _elsewhere.Remove(from);
+        else
+            _elsewhere[from] = heard;
+    }
+
+    private void OnVoterWhileVoting(long from, in Notification heard)
+    {
+        var isLooking = heard.State == ServerState.Looking;
+        if (members.Voters.Contains(heard.Vote.Leader) || members.Nominees.Contains(heard.Vote.Leader))
         {
-            if (heard.State == ServerState.Looking)
+            if (isLooking)
                 OnLooking(from, heard);
             else if (heard.State != ServerState.Observing)
                 OnSettled(from, heard);
         }
-        else if (Elected is null && heard.State == ServerState.Looking && heard.Round > Round && !IsLost)
+        else if (isLooking && heard.Round > Round && !Abstains)
         {
             // A new member that does not know of its vote yet names no leader, and ignores the votes of older rounds.
             Round = heard.Round;
@@ -220,14 +238,23 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     private void OnLooking(long from, in Notification heard)
     {
-        _settled.Remove(from);
-
-        if (heard.Vote.Zxid.Value == -1 || IsLost)
+        _ballots.OnLooking(from);
+        if (heard.Vote.Zxid.IsUnknown || Abstains)
             return;
+        if (ListensTo(from) && !TryConsider(from, heard))
+            return;
+        if (heard.Round == Round)
+            _ballots.OnVote(from, heard.Vote);
+        Tally();
+    }
+
+    // Adopts a newer round or a better vote. Returns false for a vote of an older round.
+    private bool TryConsider(long from, in Notification heard)
+    {
         if (heard.Round < Round && !OnlySupports)
         {
             Answer(from);
-            return;
+            return false;
         }
 
         if (heard.Round != Round)
@@ -241,69 +268,64 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         }
         else if (Better(_vote, heard.Vote))
         {
-            // The sender may have started to look after our last broadcast, and the next one is far off. If it would not accept our vote,
-            // it gets no answer: the two servers would answer each other without end.
+            // The sender may have started to look after the last broadcast, and the next one is far off. If it would
+            // not accept this vote, it gets no answer: the two servers would answer each other without end.
             Answer(from);
         }
 
-        _looking[from] = heard.Vote;
-        Tally();
+        return true;
     }
 
     // The sender has a leader. If a quorum names the same one, and that server confirms it, this server joins.
     private void OnSettled(long from, in Notification heard)
     {
-        _settled[from] = heard;
-        var leader = heard.Vote.Leader;
-        var inRound = heard.Round == Round;
-        Span<long> supporters = stackalloc long[_settled.Count + _looking.Count + 1];
-        var count = 0;
-        foreach (var (server, other) in _settled)
-        {
-            if (other.HasSameLeader(heard))
-                supporters[count++] = server;
-        }
-
-        // In the same round, the votes of servers that are still looking count too.
+        _ballots.OnSettled(from, heard);
+        var (leader, inRound) = (heard.Vote.Leader, heard.Round == Round);
+        var supporters = _ballots.WithLeaderOf(heard);
         if (inRound)
-        {
-            foreach (var (server, vote) in _looking)
-            {
-                if (vote == heard.Vote && !_settled.ContainsKey(server))
-                    supporters[count++] = server;
-            }
+            supporters.UnionWith(_ballots.StillVotingFor(heard.Vote));
+        if (inRound && members.Votes && _vote == heard.Vote)
+            supporters.Add(self);
 
-            if (Votes && _vote == heard.Vote && !supporters[..count].Contains(self))
-                supporters[count++] = self;
-        }
-
-        var leads = leader == self
-            ? inRound
-            : _settled.TryGetValue(leader, out var its) && its.State == ServerState.Leading;
-        if (leads && members.IsBehindLeader(supporters[..count]))
+        var leads = leader == self ? inRound : _ballots.Leads(leader);
+        var isAllowed = Sponsor is not { } sponsor || _ballots.Follows(sponsor, leader);
+        if (leads && isAllowed && members.IsBehindLeader([.. supporters]))
         {
             Round = heard.Round;
-            Elected = _vote = heard.Vote;
+            Decide(heard.Vote);
         }
         else if (inRound)
         {
             // The sender may have decided before its vote was sent here.
-            _looking[from] = heard.Vote;
+            _ballots.OnVote(from, heard.Vote);
             Tally();
         }
     }
 
-    private Vote FirstVote(bool mayLead) => !Votes ? new Vote(long.MinValue, new Zxid(long.MinValue), long.MinValue)
-        : mayLead ? _own : new Vote(self, new Zxid(-1), 0);
+    private Vote FirstVote(bool mayLead)
+    {
+        if (!members.Votes)
+            return new Vote(long.MinValue, new Zxid(long.MinValue), long.MinValue);
+        return mayLead ? _own : new Vote(self, Zxids.Unknown, 0);
+    }
 
     private bool IsNew(long server) => members.Next is not null && !members.Current.Voters.Contains(server);
 
-    // Apache's voters without an uncommitted change ignore votes for a server that only this change adds. But that server may be the only
-    // one that can lead. So it withdraws and stands again in turn.
+    private void Resend()
+    {
+        _resendAfter = Math.Min(_resendAfter * 2, HasVote ? LastResendMs : LastResendWithoutVoteMs);
+        if (_now >= _avoidsNewAt && IsNew(_vote.Leader))
+            AvoidNew();
+        else
+            Broadcast();
+    }
+
+    // Apache's voters without an uncommitted change ignore votes for a server that only this change adds. But that server
+    // may be the only one that can lead. So it withdraws and stands again in turn.
     private void AvoidNew()
     {
         if (_vote.Leader != self)
-            Avoid(_vote.Leader, _now + AvoidsNewFor);
+            Avoid(_vote.Leader, _now + AvoidsNewForMs);
         if (IsNew(self))
             _initial = FirstVote(_mayLead && OnlySupports);
         _avoidsNewAt = null;
@@ -314,75 +336,60 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private bool Better(Vote vote, Vote than) =>
         members.WeightOf(vote.Leader) != 0 && !_reachable.IsAvoided(vote.Leader, _now) && vote.Beats(than) && !IsBehind(vote);
 
-    // A server that must not lead has no vote of its own, and must not vote for a server without the changes that it has acknowledged.
-    // This also holds for a new member: a quorum of the new list alone may have confirmed changes, although this server does not know it.
-    private bool IsBehind(Vote vote) => OnlySupports && _own.Beats(vote with { Leader = self });
+    // A server that must not lead must not vote for a server without the changes that it has acknowledged. This also holds
+    // for a new member: a quorum of the new list alone may have confirmed changes, although this server does not know it.
+    private bool IsBehind(Vote vote) => OnlySupports && Sponsor is null && _own.Beats(vote with { Leader = self });
 
     private void BeginRound(Vote vote)
     {
-        _looking.Clear();
-        _settled.Clear();
+        _ballots.Clear();
         Propose(vote);
     }
 
     private void Propose(Vote vote)
     {
-        _vote = vote;
-        _decideAt = null;
-        _resendAfter = FirstResend;
-        if (Votes && !IsLost && IsNew(vote.Leader))
-            _avoidsNewAt ??= _now + AvoidsNewFor;
+        Invariant.Holds(_phase == ElectionPhase.Voting);
+        (_vote, _decideAt, _resendAfter) = (vote, null, FirstResendMs);
+        if (HasVote && IsNew(vote.Leader))
+            _avoidsNewAt ??= _now + AvoidsNewForMs;
         Broadcast();
         Tally();
     }
 
-    /// <summary>
-    /// Counts the votes. With a quorum for this server's vote, waits for a better one, unless all reachable voters have the same. They may
-    /// still change to a nominee.
-    /// </summary>
     private void Tally()
     {
-        if (State != ServerState.Looking || Elected is not null || _paused || _vote.Zxid.Value == -1)
+        if (_phase != ElectionPhase.Voting || _vote.Zxid.IsUnknown)
             return;
-        Span<long> supporters = stackalloc long[members.Voters.Count];
-        var count = 0;
-        var silent = members.Nominees.Count > 0;
-        foreach (var voter in members.Voters)
-        {
-            if (voter == self || (_looking.TryGetValue(voter, out var vote) && vote == _vote))
-                supporters[count++] = voter;
-            else
-                silent |= _reachable.Expects(voter);
-        }
-
-        if (!members.IsQuorum(supporters[..count]))
+        long[] supporters = [.. members.Voters.Where(voter => voter == self || _ballots.HasVoted(voter, _vote))];
+        if (!members.IsQuorum(supporters))
             _decideAt = null;
-        else if (!silent)
-            Elected = _vote;
+        else if (WaitAfterQuorum(supporters) is > 0 and var wait)
+            _decideAt ??= _now + wait;
         else
-            _decideAt ??= _now + FinalizeWait;
+            Decide(_vote);
+    }
+
+    // The milliseconds in which a better vote, a nominee, or word of an existing leader may still arrive.
+    private int WaitAfterQuorum(long[] supporters)
+    {
+        if (IsNewcomer && members.Current.Members.Keys.Except(supporters).Any())
+            return NewcomerWaitMs;
+        var others = members.Voters.Except(supporters);
+        var expectsMore = _hasHadLeader ? others.Any(_reachable.Expects) : others.Any();
+        return expectsMore || members.Nominees.Count > 0 ? FinalizeWaitMs : 0;
+    }
+
+    private void Decide(Vote vote)
+    {
+        Invariant.Holds(_phase == ElectionPhase.Voting);
+        (_phase, _vote) = (ElectionPhase.Decided, vote);
     }
 
     private void Broadcast()
     {
         _resendAt = _now + _resendAfter;
         Tell();
-        if (members.Nominees.Contains(_vote.Leader))
-            Send(_vote.Leader, _vote);
     }
 
-    // Voters answer each message of an observer. If it answered too, the exchange would not end. But a server with an outdated list may ask
-    // only servers that no longer vote, and gets the new list with their answers.
-    // A server that has another list of servers may answer each vote, so the same answer is not sent again at once.
-    private void Answer(long to)
-    {
-        if (!Votes && !(members.MayChange && members.Others.ListOf(to)?.Version < members.Current.Version))
-            return;
-        if (_answers.TryGetValue(to, out var last) && (last.Vote, last.Round) == (_vote, Round) && _now - last.At < FirstResend)
-            return;
-        _answers[to] = (_vote, Round, _now);
-        Send(to, _vote);
-    }
-
-    private void Send(long to, Vote vote) => lane.Notify(to, new Notification(State, vote, Round, 2) { MissesLeader = MissesLeader });
+    private void Answer(long to) => _sender.Answer(to, Message, _now);
 }

@@ -18,6 +18,9 @@ public enum ServerState
 /// <param name="PeerEpoch">The last epoch whose leader it has accepted.</param>
 internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch)
 {
+    /// <summary>The epoch in the vote of a server that stays out. It loses against every other vote.</summary>
+    public const long EpochOfOutsider = -1;
+
     /// <summary>A newer epoch wins, then a longer history, then the larger number (<c>totalOrderPredicate</c>).</summary>
     public bool Beats(Vote other) =>
         (PeerEpoch, Zxid.Value, Leader).CompareTo((other.PeerEpoch, other.Zxid.Value, other.Leader)) > 0;

@@ -25,6 +25,9 @@ internal sealed class ReachableVoters(long self, Membership members)
     /// <inheritdoc cref="IElection.Avoid"/>
     public void Avoid(long server, Instant until) => _avoided[server] = until;
 
-    public bool IsAvoided(long server, Instant now) => server != self && _avoided.TryGetValue(server, out var until) && now < until
+    /// <summary>True if this server has lately failed to follow that one.</summary>
+    public bool WasAvoided(long server, Instant now) => _avoided.TryGetValue(server, out var until) && now < until;
+
+    public bool IsAvoided(long server, Instant now) => server != self && WasAvoided(server, now)
         && members.IsQuorum([self, .. _connected.Where(other => other != server)]);
 }

@@ -9,16 +9,10 @@ namespace Quoll.Core.Quorum;
 /// </summary>
 internal sealed class ConfigComparison
 {
-    /// <summary>A line behind the list of a server that would still follow a leader with the list before an edit.</summary>
-    public const string FollowsReplaced = "#follows-replaced";
-
-    /// <summary>Begins the line of a server that votes only in the next list. Such lines follow the current list.</summary>
-    public const string NewVoter = "#next ";
-
     /// <summary>Servers whose text is kept; those beyond are not compared.</summary>
     private const int MostServers = 256;
     private const int LongestList = 1_000;
-    private readonly Dictionary<long, byte[]> _told = [];
+    private readonly Dictionary<long, (byte[] Text, EnsembleConfig? List)> _told = [];
     private List<string> _own = [];
 
     public ConfigComparison(EnsembleConfig own) => Own = own;
@@ -38,48 +32,35 @@ internal sealed class ConfigComparison
     public string? News(long server, ReadOnlySpan<byte> text)
     {
         var isKnown = _told.TryGetValue(server, out var last);
-        if (text.IsEmpty || (isKnown && text.SequenceEqual(last)) || (!isKnown && _told.Count == MostServers))
+        if (text.IsEmpty || (isKnown && text.SequenceEqual(last.Text)) || (!isKnown && _told.Count == MostServers))
             return null;
-        _told[server] = text.ToArray();
+        _told[server] = (text.ToArray(), EnsembleConfig.Parse(Encoding.UTF8.GetString(text)));
         return Difference(text);
     }
-
-    /// <summary>The servers that use the same list.</summary>
-    public IEnumerable<long> Agreeing => _told.Where(entry => Difference(entry.Value) is null).Select(entry => entry.Key);
-
-    /// <summary>Those of them that have not said that they would still follow a leader with the list before an edit.</summary>
-    public IEnumerable<long> Decided => Agreeing.Where(server => !Encoding.UTF8.GetString(_told[server]).Contains(FollowsReplaced));
-
-    /// <summary>The servers that vote only in another server's next list; null if it has named none.</summary>
-    public EnsembleConfig? NewVotersOf(long server) =>
-        _told.TryGetValue(server, out var text) ? ListInComments(Encoding.UTF8.GetString(text), NewVoter) : null;
-
-    /// <summary>The list in those lines of a text that begin with a prefix; null if there is none.</summary>
-    public static EnsembleConfig? ListInComments(string text, string prefix) => EnsembleConfig.Parse(string.Join('\n', text.Split('\n')
-        .Where(line => line.StartsWith(prefix, StringComparison.Ordinal)).Select(line => line[prefix.Length..])));
-
-    /// <summary>The list that this server's data was agreed on with, which may have other hosts; null if it is unknown.</summary>
-    public EnsembleConfig? Agreed { get; set; }
 
     /// <summary>This server's line, which its list lacks before it joins; null if it is unknown.</summary>
     public Member? Self { get; set; }
 
-    /// <summary>
-    /// True if a server's list has no host in common with this server's. Either the names differ, or it belongs to another ensemble and has
-    /// an address that a server of this one had before.
-    /// </summary>
-    public bool IsStrange(long server)
-    {
-        if (ListOf(server) is { } other)
-            return IsStrange(other);
-
-        // The votes of other servers may arrive first, and elect it.
-        return _told.Count > 0 && _told.Keys.All(known => ListOf(known) is { } list && IsStrange(list));
-    }
+    /// <inheritdoc cref="HasOtherVoters"/>
+    public IEnumerable<long> WithOtherVoters => _told.Keys.Where(HasOtherVoters);
 
     /// <summary>The list of servers that another server uses; null if it is unknown or cannot be read.</summary>
-    public EnsembleConfig? ListOf(long server) =>
-        _told.TryGetValue(server, out var text) ? EnsembleConfig.Parse(Encoding.UTF8.GetString(text)) : null;
+    public EnsembleConfig? ListOf(long server) => _told.GetValueOrDefault(server).List;
+
+    /// <summary>True if a server's file has other voters than this one's. Lists of a <c>reconfig</c> have versions instead.</summary>
+    public bool HasOtherVoters(long server) => FileOf(server) is { } list && list.VotersText != Own.VotersText;
+
+    /// <summary>The servers that vote only in another server's next list; null if it has named none.</summary>
+    public EnsembleConfig? NewVotersOf(long server) => Marked(ListText.NewVoter, server);
+
+    /// <summary>The line of a server's leader, from that server's file or its vote; null if it has sent none.</summary>
+    public Member? LineOfLeader(long server, long leader) => FileOf(server) is { } list
+        ? list.Members.GetValueOrDefault(leader) ?? Marked(ListText.Leader, server)?.Members.GetValueOrDefault(leader)
+        : null;
+
+    /// <summary>True if a list has none of this server's hosts. It may be that of another ensemble at a reused address.</summary>
+    public bool SharesNoHost(EnsembleConfig other) =>
+        !HostsOf(other.Members.Values).Intersect(HostsOf([Self, .. Own.Members.Values])).Any();
 
     /// <summary>The lines that only one of the two has; null if both have the same.</summary>
     public string? Difference(ReadOnlySpan<byte> text)
@@ -107,8 +88,10 @@ internal sealed class ConfigComparison
         return 0;
     }
 
-    private bool IsStrange(EnsembleConfig other) =>
-        !HostsOf(other.Members.Values).Intersect(HostsOf([Self, .. Own.Members.Values, .. Agreed?.Members.Values ?? []])).Any();
+    private EnsembleConfig? FileOf(long server) => Own.IsFromFile && ListOf(server) is { IsFromFile: true } list ? list : null;
+
+    private EnsembleConfig? Marked(string marker, long server) =>
+        _told.TryGetValue(server, out var told) ? ListText.Read(marker, Encoding.UTF8.GetString(told.Text)) : null;
 
     private static IEnumerable<string> HostsOf(IEnumerable<Member?> members) =>
         members.SelectMany(member => member?.Addresses ?? []).Select(address => address.Host.ToLowerInvariant());

@@ -47,6 +47,13 @@ public sealed class EnsembleConfig
 
     internal QuorumVerifier Verifier { get; }
 
+    /// <summary>True unless a <c>reconfig</c> made this list. A leader gives one from a file the start of its epoch as version.</summary>
+    internal bool IsFromFile => (uint)Version == 0;
+
+    /// <summary>The voters with their groups and weights: all that decides a quorum.</summary>
+    internal string VotersText => field ??= string.Join(
+        ' ', Voters.Order().Select(id => IsPlain ? $"{id}" : $"{id}:{_groups[id]}:{_weights[id]}"));
+
     /// <summary>The servers and their roles, for people.</summary>
     internal string Summary
     {
@@ -83,16 +90,7 @@ public sealed class EnsembleConfig
             error = null;
             var isRight = key == "version"
                 ? long.TryParse(value, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out version)
-                : key.Split('.') is [var kind, var digits]
-                    && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-                    && kind switch
-                    {
-                        "server" => Member.Parse(number, value, out error) is { } member && (members[number] = member) is not null,
-                        "weight" => int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var weight)
-                            && (weights[number] = weight) >= 0,
-                        "group" => TryNumbers(value, server => groups[server] = number),
-                        _ => false,
-                    };
+                : TryTake(key, value, (members, groups, weights), out error);
             if (isRight)
                 continue;
             error = $"{line}: {error ?? "expected server.N=host:port:port[:role][;[host:]port], group.N or weight.N"}";
@@ -142,11 +140,34 @@ public sealed class EnsembleConfig
         return text.Append(CultureInfo.InvariantCulture, $"version={Version:x}").ToString();
     }
 
+    private static bool TryTake(
+        string key, string value,
+        (Dictionary<long, Member> Members, Dictionary<long, long> Groups, Dictionary<long, long> Weights) into, out string? error)
+    {
+        error = null;
+        if (key.Split('.') is not [var kind, var digits] || !TryNumber(digits, out var number))
+            return false;
+        switch (kind)
+        {
+            case "server" when Member.Parse(number, value, out error) is { } member:
+                into.Members[number] = member;
+                return true;
+            case "weight" when TryNumber(value, out var weight) && weight <= int.MaxValue:
+                into.Weights[number] = weight;
+                return true;
+            default:
+                return kind == "group" && TryNumbers(value, server => into.Groups[server] = number);
+        }
+    }
+
+    private static bool TryNumber(string text, out long number) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+
     private static bool TryNumbers(string text, Action<long> take)
     {
         foreach (var part in text.Split(':'))
         {
-            if (!long.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+            if (!TryNumber(part, out var number))
                 return false;
             take(number);
         }

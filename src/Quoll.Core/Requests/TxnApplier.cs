@@ -49,6 +49,9 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
 
         _applied = (_applied.Count + 1, _applied.Bytes + txn.Length);
 
+        if (Results.Exists(IsWrite) && _header.Zxid > database.LastWrite.Value)
+            database.LastWrite = new Zxid(_header.Zxid);
+
         // Set this last: until the whole transaction is applied, no snapshot and no reply may count it in.
         if (_header.Zxid > database.LastProcessed.Value)
             database.LastProcessed = new Zxid(_header.Zxid);
@@ -62,6 +65,9 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
         _applied = default;
         return applied;
     }
+
+    private static bool IsWrite(TxnResult result) =>
+        result.Type is not (OpCode.CreateSession or OpCode.CloseSession or OpCode.DeleteContainer or OpCode.Check or OpCode.Error);
 
     private void ApplyMulti(ref JuteReader reader, ReadOnlySpan<byte> txn)
     {

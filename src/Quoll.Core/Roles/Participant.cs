@@ -27,12 +27,8 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         {
             var ensemble = roles.Ensemble;
             ensemble.Pauses.OnHeard(from, ensemble.Awake, LeaderWatch.TimesAlone * ensemble.LeaderTimeout);
-            roles.Ensemble.CompareConfig(from, Notification.ConfigIn(bytes));
-            roles.Members!.OnTold();
+            ensemble.CompareConfig(from, Notification.ConfigIn(bytes));
             roles.OnTold(from);
-            if (roles.Leader is { Phase: LeaderPhase.Broadcasting, Ended: null }
-                || roles.Learner is { Phase: LearnerPhase.Active, Ended: null })
-                roles.OnServing(roles.Learner?.Master ?? roles.Ensemble.Self);
             ((FastLeaderElection)roles.Election).OnNotification(from, notification);
             roles.Learner?.Watch.OnTold(from, notification.Hears(roles.Learner.Master));
             roles.Learner?.Advance(roles.Now);

@@ -15,12 +15,13 @@ internal sealed class RoleChanges : ILearnerHost
     private readonly PeerOptions _options;
     private readonly Replica _replica;
     private readonly Outbox _outbox;
-    private readonly Doubt _doubt;
     private readonly LearnerRelay _relayed;
     private ObserverMasters? _masters;
     private readonly HashSet<Link> _early = [];
     private Instant _now;
     private bool _reloading;
+    private bool _mustReload;
+    private bool _returnsToMaster;
     private bool _isAppointed;   // the next leader was not elected
     private Zxid _adopted;
     private Instant _nextSnapshot;
@@ -41,6 +42,7 @@ internal sealed class RoleChanges : ILearnerHost
             SyncTime = options.TickTime * options.SyncLimit,
             LeaderTimeout = options.LeaderTimeout,
             IsLost = recovered.IsLost,
+            Keeper = new HistoryKeeper(recovered.Record, recovered.LoneRun is not null, outbox.Disk),
         };
         if (options.ElectionAlg != ElectionAlgorithm.Basic)
         {
@@ -53,8 +55,8 @@ internal sealed class RoleChanges : ILearnerHost
         Requests = new LearnerRequests(outbox.Peers, options);
         _relayed = new LearnerRelay(replica, outbox.Peers);
         Reader = new LinkReader(this, replica, Requests, outbox, options);
-        _doubt = new Doubt(Ensemble);
-        CheckDigest();
+        Watch = new HistoryWatch(Ensemble, replica);
+        Watch.OnRead(recovered, isStart: true);
         Look();
     }
 
@@ -70,6 +72,8 @@ internal sealed class RoleChanges : ILearnerHost
 
     public LinkReader Reader { get; }
 
+    public HistoryWatch Watch { get; }
+
     public Instant Now => _now;
 
     public ServerState State => Election.State;
@@ -81,6 +85,25 @@ internal sealed class RoleChanges : ILearnerHost
 
     /// <summary>The role that serves learners; null if this server has none.</summary>
     public LearnerMaster? Master => Leader is { } leader ? leader : Observers;
+
+    private bool IsLooking => Leader is null && Learner is null && !_reloading;
+
+    /// <summary>Ends the role, and reads the directory again. The host then carries out the request to rejoin.</summary>
+    public void OnRejoinRequested()
+    {
+        const string Why = "an operator has run quoll rejoin";
+        _mustReload = true;
+        Leader?.End(Why);
+        Learner?.End(Why);
+        if (IsLooking)
+        {
+            Election.Pause();
+            _replica.EndBeingAlone();
+            Reload();
+        }
+
+        Turn();
+    }
 
     /// <summary>A server has connected before a leader is elected: the link waits for that.</summary>
     public void AddEarly(Link link) => _early.Add(link);
@@ -94,6 +117,10 @@ internal sealed class RoleChanges : ILearnerHost
         Learner?.Advance(now);
         AskForLeader();
         Observers?.Advance(now);
+        Watch.MoveMark();
+        Ensemble.Keeper.Advance(now);
+        if (Watch.Conflicts.Advance(now) && IsLooking)
+            Look();
         Turn();
     }
 
@@ -113,15 +140,8 @@ internal sealed class RoleChanges : ILearnerHost
     /// </summary>
     public void OnTold(long server)
     {
-        if (Leader is null && Learner is null && Members!.TryTakeFrom(server))
+        if (IsLooking && Members!.TryTakeFrom(server))
             Look();
-    }
-
-    /// <summary>This server has begun to serve, or receives the list of another server while it serves.</summary>
-    public void OnServing(long leader)
-    {
-        if (Members?.OnServing(leader) == true)
-            (Election as FastLeaderElection)?.Tell();
     }
 
     public void OnLinkDown(Link link)
@@ -139,7 +159,7 @@ internal sealed class RoleChanges : ILearnerHost
         _nextSnapshot = _now;
         Master?.OnSnapshotSaved(zxid);
         if (Learner is { Phase: LearnerPhase.SavingHistory, MemoryIsUnknown: true, Ended: null } && zxid == _adopted)
-            _outbox.Disk.Add(DiskEffectKind.AdoptSnapshot, zxid);
+            _outbox.Disk.Add(DiskEffectKind.AdoptSnapshot, zxid, Learner.History!.FolderForCopy());
         Turn();
     }
 
@@ -148,8 +168,10 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.Replace(state);
         Ensemble.History.Become(state.History);
         Ensemble.Epochs.OnRead(state.AcceptedEpoch, state.CurrentEpoch);
-        Members?.OnCut(state.LastZxid);
-        _reloading = false;
+        Members?.OnTruncated(state.LastZxid);
+        Ensemble.Keeper.OnReplaced(state.Record.Table, state.Record.Mark);
+        Watch.OnRead(state, isStart: false);
+        _reloading = _mustReload = false;
         var learner = Learner is { Phase: LearnerPhase.Truncating, Ended: null } ? Learner : null;
         learner?.OnTruncated(state.LastZxid);
         if (learner is { Ended: null })
@@ -180,6 +202,7 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.ApplyCommitted();
         _adopted = _replica.Database.LastProcessed;
         _replica.Database.DigestsComparableFrom = _adopted;
+        Ensemble.Keeper.OnReplacing();
         _replica.Snapshots.Begin();
     }
 
@@ -190,7 +213,7 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.TellMembers(Ensemble.Config);
         _replica.Serve(Learner.Epoch, Learner.Lease);
         _outbox.Peers.Stats.OnFollowing(_now, Ensemble.Votes);
-        OnServing(Learner.Master);
+        OnServing();
         Observers?.Begin(_replica.NewestSnapshot);
         Ensemble.Notice(NoticeKind.Following, Learner.Master, $"epoch {Learner.Epoch}");
     }
@@ -199,17 +222,11 @@ internal sealed class RoleChanges : ILearnerHost
     public void Turn()
     {
         if (Leader is { Phase: < LeaderPhase.Broadcasting, Ended: null } && Election.IsDeserted)
-            Leader.OnDeserted();
+            Leader.End("a quorum has elected another leader");
         if (Leader is { Stranded: { } stranded, Ended: null } && HasNothingNewer(stranded.Server))
             Leader.MakeWayForStranded();
-        if (Learner is { Ended: null, MemoryIsUnknown: false } && CheckDigest())
-            Learner.End("its tree and that of this server differ");
-        if (Leader is null && Learner is null && _doubt.TryGiveUp(_now))
-        {
-            Ensemble.Notice(NoticeKind.HistoryTrustedAgain, _options.ServerId, $"{Ensemble.KnownLast}");
-            Look();
-        }
-
+        if (Learner is { } learner && Watch.EndsForRepair(learner, _now))
+            _returnsToMaster = Election is FastLeaderElection && !Ensemble.Members.Observes;
         Leader?.HandOver();
         if (Leader?.Ended is { } lost)
             EndRole(lost, Leader.Proposals, memoryIsUnknown: false);
@@ -231,14 +248,18 @@ internal sealed class RoleChanges : ILearnerHost
     private bool HasNothingNewer(long server) => Election.HistoryOf(server) is { } history
         && (history.PeerEpoch, history.Zxid.Value).CompareTo((Ensemble.Epochs.Current, Ensemble.History.Last.Value)) <= 0;
 
-    // The only voter of an ensemble has no leader to request a tree from.
-    private bool CheckDigest()
+    private void OnServing()
     {
-        if (_replica.Database.IsNewestDigestRight != false || (Ensemble.Config.Voters.Count == 1 && Ensemble.Votes)
-            || !_doubt.TryBegin(_now, Learner is { CanAskForTree: true }))
-            return false;
-        Ensemble.Notice(NoticeKind.HistoryDoubted, _options.ServerId, $"{_replica.Database.LastProcessed}");
-        return true;
+        Ensemble.Members.OnServing();
+        Watch.Conflicts.End();
+    }
+
+    private void Reload()
+    {
+        _reloading = true;
+        _replica.Release();
+        if (Learner?.Phase != LearnerPhase.Truncating)
+            _outbox.Disk.Add(DiskEffectKind.Reload, default);
     }
 
     private void TakeRole(Vote vote)
@@ -286,7 +307,7 @@ internal sealed class RoleChanges : ILearnerHost
         Requests.Route.Syncs = Requests.Syncs;
         Requests.Service = _replica.Service;
         Election.RaiseEpoch(leader.Epoch);
-        OnServing(_options.ServerId);
+        OnServing();
         Ensemble.Notice(NoticeKind.Leading, _options.ServerId, $"epoch {leader.Epoch}");
     }
 
@@ -304,12 +325,9 @@ internal sealed class RoleChanges : ILearnerHost
             Leave(why);
         if (Ensemble.Epochs.Saving || _reloading)
             return;
-        if (memoryIsUnknown)
+        if (memoryIsUnknown || _mustReload)
         {
-            _reloading = true;
-            _replica.Release();
-            if (Learner?.Phase != LearnerPhase.Truncating)
-                _outbox.Disk.Add(DiskEffectKind.Reload, default);
+            Reload();
             return;
         }
 
@@ -321,13 +339,18 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.ApplyCommitted();
         if (proposals.Count > 0)
             return;
-        if (!(_now < Learner?.RestsUntil) && (_replica.DiskHasRoom || Leader is not { EndedByDisk: true }))
+        var isResting = _now < Learner?.RestsUntil;
+        var waitsForDisk = Leader is { EndedByDisk: true } && !_replica.DiskHasRoom;
+        if (!isResting && !waitsForDisk)
             Look();
     }
 
     private void Leave(string why)
     {
         Ensemble.Notice(NoticeKind.RoleEnded, Learner?.Master ?? _options.ServerId, why);
+        Watch.SaveMark();
+        if (Learner?.Refusal is { } refusal)
+            Watch.OnRefused(refusal, Learner.Master, (Election as FastLeaderElection)?.JoinedThrough, _now);
         _replica.StopServing();
         _outbox.Peers.Stats.OnUnavailable(_now);
         foreach (var learner in Master?.Learners ?? [])
@@ -340,7 +363,8 @@ internal sealed class RoleChanges : ILearnerHost
 
     private void Look()
     {
-        var successor = Leader?.Successor ?? Learner?.Successor;
+        var successor = _returnsToMaster ? Learner?.Master : Leader?.Successor ?? Learner?.Successor;
+        _returnsToMaster = false;
         if (Learner is { WasReached: false } or { RestsUntil: not null })
             Election.Avoid(Learner.Master, _now + Ensemble.InitTime);
         Leader = null;
@@ -348,15 +372,19 @@ internal sealed class RoleChanges : ILearnerHost
         Ensemble.Epochs.OnLogged(Ensemble.History.Last.Epoch);
         _replica.BeAlone();
         _outbox.Peers.Stats.OnLooking(_now);
-        _doubt.OnLooking(_now);
-        if (successor is { } next && (next != Ensemble.Self || Ensemble.MayLead))
+        if (Ensemble.RejoinsFrom is null && successor is { } next && (next != Ensemble.Self || Ensemble.MayLead))
         {
             _isAppointed = true;
             ((FastLeaderElection)Election).Appoint(new Vote(next, Ensemble.KnownLast, Ensemble.KnownEpoch));
             return;
         }
 
-        Election.Look(Ensemble.KnownLast, Ensemble.KnownEpoch, _now, mayLead: !Ensemble.IsDoubted);
+        if (Election is FastLeaderElection fast)
+            (fast.IsNewcomer, fast.Sponsor) = (Ensemble.IsNewcomer, Ensemble.RejoinsFrom);
+        var (last, epoch) = Ensemble.StaysOut
+            ? (Zxids.Unknown, Vote.EpochOfOutsider)
+            : (Ensemble.KnownLast, Ensemble.KnownEpoch);
+        Election.Look(last, epoch, _now, mayLead: Ensemble.RejoinsFrom is null);
         var has = $"history up to {Ensemble.KnownLast}, epoch {Ensemble.KnownEpoch}";
         Ensemble.Notice(NoticeKind.Looking, _options.ServerId, has);
     }

@@ -33,6 +33,11 @@ internal sealed class Database
 
     public Zxid LastProcessed { get; set; }
 
+    /// <summary>
+    /// The newest transaction by which a client changed a znode. Of those in a snapshot, only creates and changes of data are seen.
+    /// </summary>
+    public Zxid LastWrite { get; set; }
+
     /// <summary>Digests in transactions can't be compared before this zxid: the loaded state was fuzzy, or may have been.</summary>
     public Zxid DigestsComparableFrom { get; set; }
 

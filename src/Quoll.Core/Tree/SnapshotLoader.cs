@@ -38,6 +38,10 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
     public void OnZnode(JuteBytes path, JuteBytes data, long aclKey, in StatPersisted stat)
     {
         var tree = database.Tree;
+
+        // The server's own znodes have zxids that need not be those of a transaction.
+        if (stat.Mzxid > database.LastWrite.Value && !path.Span.StartsWith("/zookeeper/"u8))
+            database.LastWrite = new Zxid(stat.Mzxid);
         if (path.Length == 0)
         {
             if (stat.EphemeralOwner != 0)

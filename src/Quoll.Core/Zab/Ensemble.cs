@@ -57,14 +57,24 @@ internal sealed record Ensemble(
     /// <inheritdoc cref="RecoveredState.IsLost"/>
     public bool IsLost { get; set; }
 
-    /// <summary>
-    /// True if this server's digest differs from the ensemble's. It then cannot lead, and requests a whole tree. It still votes, because it
-    /// knows which changes it has acknowledged.
-    /// </summary>
-    public bool IsDoubted { get; set; }
+    /// <summary>True while a quorum follows a leader that lacks this server's confirmed writes: it does not vote.</summary>
+    public bool StaysOut { get; set; }
+
+    /// <inheritdoc cref="RecoveredState.RejoinsFrom"/>
+    public long? RejoinsFrom { get; set; }
+
+    public required HistoryKeeper Keeper { get; init; }
+
+    public DigestRepair Digests { get; } = new();
+
+    /// <summary>True if a person has given this server other voters than its last leader had.</summary>
+    public bool HasEditedVoters => Config.IsFromFile && Keeper.Voters is { } last && last != Config.VotersText;
+
+    /// <summary>True if this server has never had a leader, or none with its voters.</summary>
+    public bool IsNewcomer => HasEditedVoters || Epochs.Current == 0;
 
     /// <summary>The last transaction that this server can answer for; -1 if it does not know.</summary>
-    public Zxid KnownLast => IsLost ? new Zxid(-1) : History.Last;
+    public Zxid KnownLast => IsLost ? Zxids.Unknown : History.Last;
 
     /// <summary>The newest epoch whose history this server can answer for.</summary>
     public long KnownEpoch => IsLost ? 0 : Epochs.Current;
@@ -74,23 +84,35 @@ internal sealed record Ensemble(
 
     public bool Votes => Members.Votes;
 
-    /// <summary>True if this server votes, and knows which transactions it has acknowledged.</summary>
-    public bool HasSay => Votes && !IsLost;
+    /// <summary>True if this server takes part in elections.</summary>
+    public bool HasSay => Votes && !IsLost && !StaysOut;
 
     /// <summary>True if this server may be elected.</summary>
-    public bool MayLead => HasSay && !IsDoubted;
+    public bool MayLead => HasSay && RejoinsFrom is null;
 
     /// <summary>Time has passed. The host reports that often, and a long step means that the process stood still.</summary>
     public void Pass(long milliseconds) => Awake += Math.Min(milliseconds, LeaderTimeout / 4);
 
-    /// <summary>
-    /// The reason why this server must not replace its history by that of the given leader; null if it may. Names and addresses are reused,
-    /// so the leader may belong to another ensemble, of which this server may have the only copy.
-    /// </summary>
-    public string? WhyNotReplacedBy(long server) => History.Last == default || !Members.Others.IsStrange(server)
-        ? null
-        : "its list of servers has none of the hosts of this server's, so it seems to belong to another ensemble, and its history would "
-            + "replace the one here. If this server is to join it, give it an empty data directory";
+    /// <summary>A quorum has promised this server's epoch, which it saves as its current one next.</summary>
+    public void OnLeadingEpoch()
+    {
+        Members.OnEpochBegins();
+        if (Members.IsOnlyVoter && HasEditedVoters)
+            Notice(NoticeKind.RunsAlone, Self, "");
+        Keeper.Voters = (Members.Next ?? Config).VotersText;
+        if (Members.IsOnlyVoter)
+            Keeper.OnAlone(new LoneRun(History.Last, Epochs.Current));
+        else
+            Keeper.OnAmongOthers();
+    }
+
+    /// <summary>This server has a leader's history on disk.</summary>
+    public void OnHistoryReceived()
+    {
+        if (RejoinsFrom is not null)
+            Disk.Add(DiskEffectKind.EndRejoin, default);
+        (IsLost, RejoinsFrom) = (false, null);
+    }
 
     /// <summary>Compares another server's configuration with this server's; logs a difference.</summary>
     public void CompareConfig(long server, ReadOnlySpan<byte> text)
@@ -101,13 +123,17 @@ internal sealed record Ensemble(
     }
 
     /// <summary>
-    /// The difference to a leader's list of servers, if that is newer than this server's and this server cannot use it; null otherwise.
+    /// The difference to a leader's list, if a <c>reconfig</c> has made that and this server cannot use it; null otherwise.
     /// </summary>
-    public string? ChangeIn(ReadOnlySpan<byte> text) =>
-        !Members.MayChange && ConfigComparison.VersionOf(text) is var version && version > Config.Version
-        && Members.Others.Difference(text) is { } change
-            ? $"the ensemble was changed at {new Zxid(version)} ({change}): update this server's configuration and restart it"
+    public string? ChangeIn(ReadOnlySpan<byte> text)
+    {
+        var version = new Zxid(ConfigComparison.VersionOf(text));
+        if (Members.MayChange || version.Value <= Config.Version || version.IsEpochStart)
+            return null;
+        return Members.Others.Difference(text) is { } change
+            ? $"the ensemble was changed at {version} ({change}): update this server's configuration and restart it"
             : null;
+    }
 
     /// <summary>True for a transaction that changes the members of the ensemble (<c>reconfig</c>).</summary>
     public static bool IsChange(ReadOnlySpan<byte> txn) =>
@@ -118,12 +144,15 @@ internal sealed record Ensemble(
     /// </summary>
     public void OnLogging(ReadOnlySpan<byte> txn)
     {
+        Keeper.Table.OnLogged(txn);
         if (!IsChange(txn))
             return;
         var reader = new JuteReader(txn);
         _ = TxnHeader.Read(ref reader);
         if (EnsembleConfig.Parse(Encoding.UTF8.GetString(SetDataTxn.Read(ref reader).Data.Span)) is { } next)
             Members.Propose(next);
+        if (!Members.IsOnlyVoter)
+            Keeper.OnAmongOthers();
     }
 
     public void Notice(NoticeKind kind, long server, string text) => Notices.Add(new Notice(kind, server, 0, text));

@@ -8,6 +8,9 @@ namespace Quoll.Core.Zab;
 /// </summary>
 internal sealed class Epochs(long accepted, long current, DiskLane disk)
 {
+    /// <summary>A leader with other voters than before skips so many epochs, so that it outranks servers that return.</summary>
+    public const int SkippedForOtherVoters = 1_000;
+
     private readonly Queue<(bool IsAccepted, long Epoch)> _saving = new();
 
     public long Accepted { get; private set; } = accepted;

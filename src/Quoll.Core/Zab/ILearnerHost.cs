@@ -12,7 +12,7 @@ internal interface ILearnerHost
     /// <summary>A whole tree begins to arrive. It includes all transactions up to this one.</summary>
     void OnSnapshotBegins(Zxid zxid);
 
-    /// <summary>Write the tree, and the transactions applied to it since, to disk; then set all other history aside.</summary>
+    /// <summary>Write the tree, and the transactions applied to it since, to disk; then remove all other files.</summary>
     void SaveSnapshot();
 
     /// <summary>The learner is in sync: serve clients.</summary>

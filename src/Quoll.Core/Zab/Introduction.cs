@@ -25,19 +25,13 @@ internal static class Introduction
         return ensemble.CutsExactly ? info : info[..20];
     }
 
-    /// <summary>
-    /// Promises an epoch to the leader, and tells it how far this server's history reaches. A server that doubts its tree asks for a whole
-    /// one. Apache's leader sends that only to a learner with an empty history, and then ignores the learner's epoch.
-    /// </summary>
-    public static void Promise(Ensemble ensemble, Link leader, int currentEpoch, bool canAskForTree)
+    /// <summary>Promises an epoch to the leader, and tells it how far this server's history reaches.</summary>
+    public static void Promise(Ensemble ensemble, Link leader, int currentEpoch, bool asksForTree)
     {
-        var (last, asks) = (ensemble.KnownLast, ensemble.IsDoubted && canAskForTree);
-        if (ensemble.IsDoubted && !asks)
-            (last, currentEpoch) = (new Zxid(-1), Math.Min(currentEpoch, 0));
         Span<byte> data = stackalloc byte[8];
         BinaryPrimitives.WriteInt32BigEndian(data, currentEpoch);
         Ensemble.QuollMark.CopyTo(data[4..]);
-        ensemble.Peers.Send(leader, PacketType.AckEpoch, last, asks ? data : data[..4]);
+        ensemble.Peers.Send(leader, PacketType.AckEpoch, ensemble.KnownLast, asksForTree ? data : data[..4]);
     }
 
     /// <summary>The reason why these first bytes cannot become a packet; null if they can.</summary>

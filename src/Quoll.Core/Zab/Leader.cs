@@ -13,6 +13,7 @@ internal sealed class Leader : LearnerMaster
     /// <summary>The leader ends its epoch at this counter. The numbers left are for what the same step still proposes.</summary>
     private const uint LastCounter = uint.MaxValue - 0xffff;
     private readonly DiskLane _disk;
+    private LoneEpoch? _unsavedEpoch;
     private readonly QuorumCheck? _check;
     private Instant _patience;
     private readonly HashSet<long> _promised = [];
@@ -24,21 +25,14 @@ internal sealed class Leader : LearnerMaster
     private EnsembleConfig? _announced;
     private Zxid _change;
 
-    /// <summary>
-    /// The leader of a stand-alone server. It continues the epoch of its log. But on the data of an ensemble it begins a new one, since the
-    /// other members may have transactions with the next numbers.
-    /// </summary>
+    /// <summary>The leader of a stand-alone server. It continues the epoch of its log, unless that is an ensemble's.</summary>
     public Leader(RecoveredState recovered, DiskLane disk)
     {
         _disk = disk;
         Proposals = new Proposals(recovered.LastZxid);
-        _epoch = recovered.LastZxid.Epoch;
+        _unsavedEpoch = recovered.IsOfEnsemble ? new LoneEpoch(recovered) : null;
+        _epoch = _unsavedEpoch?.Epoch ?? recovered.LastZxid.Epoch;
         Phase = LeaderPhase.Broadcasting;
-        if (!recovered.IsOfEnsemble)
-            return;
-        _epoch = recovered.AcceptedEpoch + 1;
-        disk.Add(DiskEffectKind.SaveAcceptedEpoch, Zxid.OfEpoch(_epoch));
-        disk.Add(DiskEffectKind.SaveCurrentEpoch, Zxid.OfEpoch(_epoch));
     }
 
     public Leader(Ensemble ensemble, ILearnerRequests requests, Zxid? snapshot, Instant now)
@@ -55,6 +49,8 @@ internal sealed class Leader : LearnerMaster
         _nextPing = now;
         _nextCheck = now + ensemble.TickTime;
         _epoch = Math.Max(ensemble.Epochs.Accepted, ensemble.NewestPromise) + 1;
+        if (ensemble.HasEditedVoters)
+            _epoch = Math.Max(_epoch, ensemble.Epochs.Current + Epochs.SkippedForOtherVoters);
         CheckDiscovery();
     }
 
@@ -93,6 +89,8 @@ internal sealed class Leader : LearnerMaster
     /// </summary>
     public override EnsembleConfig Announced => _announced ?? base.Announced;
 
+    protected override bool IsEstablished => Phase == LeaderPhase.Broadcasting;
+
     protected override long LeaderAfterChange => Successor ?? Ensemble.Self;
 
     /// <summary>A server that cannot follow this leader, because it has promised a newer epoch.</summary>
@@ -108,6 +106,8 @@ internal sealed class Leader : LearnerMaster
         Invariant.Holds(zxid == NextZxid && Phase == LeaderPhase.Broadcasting && Ended is null);
         if (!IsAlone)
             Ensemble.OnLogging(txn);
+        _unsavedEpoch?.Save(txn, _disk);
+        _unsavedEpoch = null;
         var bytes = Proposals.Add(zxid, txn);
         _disk.Add(DiskEffectKind.Append, zxid, bytes);
         if (IsAlone)
@@ -134,8 +134,7 @@ internal sealed class Leader : LearnerMaster
             SyncPromised();
     }
 
-    /// <summary>A quorum has elected another server before this leader established its epoch.</summary>
-    public void OnDeserted() => Ended ??= "a quorum has elected another leader";
+    public void End(string why) => Ended ??= why;
 
     /// <summary>The epoch that was being saved is on disk.</summary>
     public void OnEpochSaved()
@@ -323,7 +322,7 @@ internal sealed class Leader : LearnerMaster
         if (!Set.HasQuorum(learner => learner is { State: HandlerState.Promised, HasPromised: true }))
             return;
         Phase = LeaderPhase.SavingCurrentEpoch;
-        Ensemble.Members.LeaveReplaced();
+        Ensemble.OnLeadingEpoch();
         Ensemble.Epochs.SaveCurrent(Epoch);
     }
 

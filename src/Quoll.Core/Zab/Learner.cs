@@ -53,8 +53,11 @@ internal sealed class Learner
     /// <summary>The reason why the role has ended; null while it lasts.</summary>
     public string? Ended { get; private set; }
 
-    /// <summary>The leader sends a whole tree to a learner that asks for one. Apache's leaders do not.</summary>
-    public bool CanAskForTree { get; private set; }
+    /// <summary>Null unless the role has ended because the master lacks this server's confirmed writes.</summary>
+    public Refusal? Refusal { get; private set; }
+
+    /// <summary>Null before the master has sent its epoch.</summary>
+    public HistoryCheck? History { get; private set; }
 
     /// <summary>False if no connection was ever made.</summary>
     public bool WasReached => Phase != LearnerPhase.Connecting;
@@ -80,7 +83,7 @@ internal sealed class Learner
     /// <summary>The server that leads next, because the members of the ensemble were changed; null if an election decides that.</summary>
     public long? Successor => _changes.Successor;
 
-    private bool NeedsTree => _ensemble.IsLost || _ensemble.IsDoubted;
+    private bool NeedsTree => _ensemble.IsLost || History!.AsksForTree;
 
     public void OnLinkUp()
     {
@@ -152,7 +155,8 @@ internal sealed class Learner
     public void OnHistoryAdopted()
     {
         Invariant.Holds(Phase == LearnerPhase.SavingHistory);
-        _received.OnTreeAdopted();
+        _received.OnTreeAdopted(History!.TableOfTree(Proposals.Committed));
+        _ensemble.Digests.OnTreeAdopted(_now);
         _ensemble.CutsExactly = true;
         SaveCurrentEpoch();
     }
@@ -206,6 +210,14 @@ internal sealed class Learner
         End(why);
     }
 
+    private bool Refuses(Refusal? refusal)
+    {
+        Refusal = refusal;
+        if (refusal is not null)
+            Rest(refusal.Why, _ensemble.TickTime);
+        return refusal is not null;
+    }
+
     private void Retry()
     {
         if ((Phase == LearnerPhase.Connecting || (MasterIsAppointed && Phase == LearnerPhase.Introduced)) && _attempts.MayGoOn(_now))
@@ -223,17 +235,17 @@ internal sealed class Learner
 
     private bool OnLeaderInfo(Zxid zxid, ReadOnlySpan<byte> data)
     {
-        CanAskForTree = data.EndsWith(Ensemble.QuollMark);
         Epoch = zxid.Epoch;
-        if (Epoch < _ensemble.Epochs.Accepted)
+        History = new HistoryCheck(_ensemble, _master, Epoch, LeaderInfo.Read(data));
+        if (Refuses(History.BeforePromise(_now)))
+            return true;
+        _ensemble.Keeper.OnAmongOthers();
+        if (History.IsOutdated)
         {
-            Rest($"its epoch {Epoch} is older than {_ensemble.Epochs.Accepted}, which was promised to another", _ensemble.TickTime);
+            var why = $"its epoch {Epoch} is older than {_ensemble.Epochs.Accepted}, which was promised to another";
+            Rest($"{why}. If this lasts, restart that leader", _ensemble.TickTime);
         }
-        else if (CanAskForTree && _ensemble.Members.MustHearFrom(_master.Server))
-        {
-            End("it has not sent its list of servers yet");
-        }
-        else if (Epoch == _ensemble.Epochs.Accepted)
+        else if (Epoch <= _ensemble.Epochs.Accepted)
         {
             Promise(-1);
         }
@@ -248,7 +260,7 @@ internal sealed class Learner
 
     private void Promise(int currentEpoch)
     {
-        Introduction.Promise(_ensemble, Link, currentEpoch, CanAskForTree);
+        Introduction.Promise(_ensemble, Link, currentEpoch, History!.AsksForTree);
         Phase = LearnerPhase.Syncing;
     }
 
@@ -256,8 +268,10 @@ internal sealed class Learner
     {
         if (zxid > _received.Last || Proposals.Count > 0)
             return false;
+        if (Refuses(History!.BeforeReplacing(zxid)))
+            return true;
         Phase = LearnerPhase.Truncating;
-        _received.Truncate(zxid);
+        _received.Truncate(zxid, History.FolderForCopy());
         _host.OnCut();
         return true;
     }
@@ -266,6 +280,8 @@ internal sealed class Learner
     {
         if (Proposals.Count > 0)
             return false;
+        if (Refuses(History!.BeforeReplacing(zxid)))
+            return true;
         _received.BeginTree(zxid);
         Phase = LearnerPhase.ReceivingSnapshot;
         _host.OnSnapshotBegins(zxid);
@@ -325,7 +341,7 @@ internal sealed class Learner
 
     private void AcknowledgeEpoch()
     {
-        _ensemble.IsLost = _ensemble.IsDoubted = false;
+        _ensemble.OnHistoryReceived();
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
         _received.OnEpochAcknowledged();
         Phase = LearnerPhase.Synced;

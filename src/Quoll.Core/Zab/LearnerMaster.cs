@@ -51,6 +51,9 @@ internal abstract class LearnerMaster
     /// <summary>True once its history is that of its epoch. A snapshot taken from then on is one of this epoch.</summary>
     public abstract bool HasEpoch { get; }
 
+    /// <summary>True once a quorum has the history with which the epoch began.</summary>
+    protected virtual bool IsEstablished => true;
+
     /// <summary>A learner is being sent history from disk, or will be sent what follows it: none of that may be deleted.</summary>
     public bool NeedsHistory => Learners.Exists(learner => learner.State is HandlerState.Syncing or HandlerState.Synced
         || (learner is { State: HandlerState.Active, IsObserver: false } && learner.Acked < learner.Sent));
@@ -161,8 +164,8 @@ internal abstract class LearnerMaster
 
     protected void AskForPromise(LearnerHandler learner)
     {
-        // The protocol's version, and a mark that Apache's servers ignore: learners may request a whole tree from this leader.
-        Ensemble.Peers.Send(learner.Link, PacketType.LeaderInfo, Zxid.OfEpoch(Epoch), "\0\u0001\0\0QUOL"u8);
+        var info = new LeaderInfo(Ensemble.Keeper.Table, IsEstablished, !Ensemble.Digests.IsTreeWrong);
+        Ensemble.Peers.Send(learner.Link, PacketType.LeaderInfo, Zxid.OfEpoch(Epoch), info.Write());
         learner.State = HandlerState.Asked;
     }
 
@@ -294,7 +297,7 @@ internal abstract class LearnerMaster
         // The learner acknowledges UPTODATE with the epoch, a second time. Until then it may acknowledge what it was sent before.
         if (!learner.IsLive || (zxid > Proposals.Last && zxid != Zxid.OfEpoch(Epoch)))
             return false;
-        if (learner.State == HandlerState.Active && zxid.Counter != 0 && zxid > learner.Acked)
+        if (learner.State == HandlerState.Active && !zxid.IsEpochStart && zxid > learner.Acked)
         {
             learner.Acked = zxid;
             if (learner.TakeTimeToAck(Now) is { } took)

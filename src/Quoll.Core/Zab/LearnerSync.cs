@@ -129,7 +129,8 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
             return;
         var members = master.Announced;
         learner.ListVersion = members.Version;
-        ensemble.Peers.Send(learner.Link, PacketType.NewLeader, Zxid.OfEpoch(master.Epoch), ensemble.Members.Describe(members));
+        var text = System.Text.Encoding.UTF8.GetBytes(members.ToString());
+        ensemble.Peers.Send(learner.Link, PacketType.NewLeader, Zxid.OfEpoch(master.Epoch), text);
         learner.State = HandlerState.Syncing;
         learner.Deadline = master.Now + ensemble.InitTime;
     }

@@ -29,22 +29,17 @@ internal sealed class MemberChanges(Ensemble ensemble, MasterPort master)
     private Membership Members => ensemble.Members;
 
     /// <summary>
-    /// The reason why the learner cannot follow a leader that sends this packet: the leader belongs to another ensemble, uses a replaced
-    /// list, or has changed the members while this server's list comes from a file. Null if it can.
+    /// The reason why the learner cannot follow a leader that sends this packet: the leader has changed the members, while
+    /// this server's list comes from a file. Null if it can.
     /// </summary>
     public string? ObjectionTo(scoped in QuorumPacket packet, LearnerPhase phase)
     {
         var data = packet.Data.Span;
         switch ((PacketType)packet.Type)
         {
-            // A Quoll server sends its list during the election. Its epoch must not begin with this server's promise.
-            case PacketType.LeaderInfo:
-                return Members.ObjectionTo(Members.Others.ListOf(master.Server));
-            case PacketType.Diff or PacketType.Truncate or PacketType.Snapshot:
-                return ensemble.WhyNotReplacedBy(master.Server);
             case PacketType.NewLeader:
                 ensemble.CompareConfig(master.Server, data);
-                return ensemble.ChangeIn(data) ?? Members.ObjectionTo(EnsembleConfig.Parse(Encoding.UTF8.GetString(data)));
+                return ensemble.ChangeIn(data);
             case PacketType.InformAndActivate when data.Length > sizeof(long):
                 return Objection(new Zxid(packet.Zxid), data[sizeof(long)..], phase);
             case PacketType.Proposal or PacketType.Inform:
@@ -57,10 +52,11 @@ internal sealed class MemberChanges(Ensemble ensemble, MasterPort master)
     /// <summary>The leader's epoch begins with this list. It is on disk before the learner acknowledges the epoch.</summary>
     public void OnNewLeader(ReadOnlySpan<byte> list)
     {
-        var text = Encoding.UTF8.GetString(list);
-        _announced = EnsembleConfig.Parse(text);
+        _announced = EnsembleConfig.Parse(Encoding.UTF8.GetString(list));
+        Members.OnEpochBegins();
+        ensemble.Keeper.Voters = (_announced ?? Members.Current).VotersText;
         if (_announced is not null)
-            Members.OnAnnounced(_announced, Membership.ReplacedIn(text));
+            Members.OnAnnounced(_announced);
     }
 
     /// <summary>
@@ -70,7 +66,7 @@ internal sealed class MemberChanges(Ensemble ensemble, MasterPort master)
     public void OnUpToDate(Zxid committed)
     {
         _isInSync = true;
-        if (_announced is { } list && Members.MayChange && (list.Version <= committed.Value || new Zxid(list.Version).Counter == 0))
+        if (_announced is { } list && Members.MayChange && (list.Version <= committed.Value || list.IsFromFile))
             Take(list, committed, null);
         OnCommitted(committed, _named);
     }
@@ -103,15 +99,21 @@ internal sealed class MemberChanges(Ensemble ensemble, MasterPort master)
     {
         var address = ensemble.Config.QuorumAddressOf(master.Server);
         Members.Activate(list);
-        var why = Observes != Members.Observes ? "its role has changed"
-            : master.ForObservers ? null
-            : leader is { } next ? next == master.Server ? null : $"server {next} leads from now on"
-            : address is not null && address != ensemble.Config.QuorumAddressOf(master.Server)
-                ? "its leader has no vote, or another address"
-            : null;
-        if (why is null)
+        if (WhyLeave(address, leader) is not { } why)
             return;
         Successor = master.ForObservers ? null : leader;
         _leaves = (committed, $"the ensemble was changed at {new Zxid(list.Version)}: {why}");
+    }
+
+    private string? WhyLeave(string? oldAddress, long? leader)
+    {
+        if (Observes != Members.Observes)
+            return "its role has changed";
+        if (master.ForObservers)
+            return null;
+        if (leader is { } next)
+            return next == master.Server ? null : $"server {next} leads from now on";
+        var hasMoved = oldAddress is not null && oldAddress != ensemble.Config.QuorumAddressOf(master.Server);
+        return hasMoved ? "its leader has no vote, or another address" : null;
     }
 }

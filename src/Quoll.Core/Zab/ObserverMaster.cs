@@ -94,7 +94,7 @@ internal sealed class ObserverMaster : LearnerMaster
     // lose what its clients have seen, so it waits until this server has the same.
     private void StartUnlessAhead(LearnerHandler learner)
     {
-        if (learner.LastZxid.Epoch < Epoch || learner.LastZxid.Counter == 0 || learner.LastZxid <= Proposals.Committed)
+        if (learner.LastZxid.Epoch < Epoch || learner.LastZxid.IsEpochStart || learner.LastZxid <= Proposals.Committed)
             Sync.Start(learner);
     }
 }

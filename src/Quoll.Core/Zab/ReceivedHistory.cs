@@ -30,28 +30,29 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
     }
 
     /// <summary>The tree is on disk, and no file of another history is beside it.</summary>
-    public void OnTreeAdopted()
+    public void OnTreeAdopted(EpochTable table)
     {
         Invariant.Holds(IsInMemory);
         IsInMemory = false;
 
         // Transactions that were not committed when the tree was written are logged after it.
         ensemble.History.RestartAt(Proposals.Committed);
+        ensemble.Keeper.OnReplaced(table, default);
         foreach (var proposal in Proposals)
             Log(proposal.Zxid, proposal.Txn);
     }
 
-    public void Truncate(Zxid last)
+    public void Truncate(Zxid last, byte[] folderForCopy)
     {
         Last = last;
-        ensemble.Disk.Add(DiskEffectKind.Truncate, last);
+        ensemble.Disk.Add(DiskEffectKind.Truncate, last, folderForCopy);
     }
 
     /// <summary>The log was truncated, and now ends here. False if that is not where the leader wants it to end.</summary>
     public bool TryContinueAfter(Zxid last)
     {
         // No transaction has counter 0. Where the leader names such a zxid, the log that is left ends before it.
-        if (Last.Counter == 0 ? last > Last : last != Last)
+        if (Last.IsEpochStart ? last > Last : last != Last)
             return false;
         Proposals = new Proposals(last);
         return true;

@@ -34,7 +34,7 @@ internal readonly record struct SyncPlan(SyncKind Kind, Zxid From = default)
 
         // No transaction has counter 0, so this learner has nothing of that epoch. If this server has the epoch, it also has all that came
         // before.
-        if (learner.Counter == 0 && (learner == default || history.HasEpoch(learner.Epoch)))
+        if (learner.IsEpochStart && (learner == default || history.HasEpoch(learner.Epoch)))
             return new SyncPlan(SyncKind.Diff, common);
         return cutsExactly ? new SyncPlan(SyncKind.Truncate, common) : new SyncPlan(SyncKind.SnapshotOfEpoch);
     }

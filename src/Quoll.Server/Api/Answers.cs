@@ -45,6 +45,10 @@ internal sealed record ServerAnswer(string Name, long? Id, bool Self, string Rol
     [JsonIgnore]
     public bool IsNotAsked { get; init; }
 
+    /// <inheritdoc cref="AskedServer.Conflict"/>
+    [JsonIgnore]
+    public string? Conflict { get; init; }
+
     /// <summary>Sessions that have expired in the last minute.</summary>
     [JsonIgnore]
     public double EndedSessions { get; init; }
@@ -71,6 +75,7 @@ internal sealed record ServerAnswer(string Name, long? Id, bool Self, string Rol
         {
             Version = asked.Field("Zookeeper version").Split(',')[0],
             Zxid = asked.Field("Zxid"),
+            Conflict = asked.Conflict,
             Connections = Number(asked.Field("Connections")),
             Outstanding = Number(asked.Field("Outstanding")),
             Received = asked.Received,

@@ -22,6 +22,9 @@ internal sealed record AskedServer(string Server, bool Answers, string Mode, str
     public long? Zxid => Field("Zxid") is ['0', 'x', .. var hex]
         && long.TryParse(hex, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var zxid) ? zxid : null;
 
+    /// <summary>Why the server stays out of its ensemble; null unless its history conflicts with the leader's.</summary>
+    public string? Conflict => Fields.GetValueOrDefault(Status.ConflictText.Field);
+
     /// <summary>The reason for a missing answer; empty if there is one.</summary>
     public string Why { get; init; } = "";
 
@@ -45,7 +48,7 @@ internal sealed record AskedServer(string Server, bool Answers, string Mode, str
         }
 
         var version = fields.GetValueOrDefault("Zookeeper version", "").Split([',', ' ', '-'])[0];
-        return new AskedServer(server, true, fields.GetValueOrDefault("Mode", text.Trim()), version, fields);
+        return new AskedServer(server, true, fields.GetValueOrDefault("Mode", text.Trim().Split('\n')[0]), version, fields);
     }
 
     public string Field(string name) => Fields.GetValueOrDefault(name, "");

@@ -93,13 +93,15 @@ internal sealed class Overview(
     public async Task<(ServerAnswer Server, string Numbers)> DescribeSelfAsync(OpenFiles files)
     {
         var config = configuration();
-        var status = await loop.AskAsync(peer => new ServerStatus(peer.Introspection, counters, asking: 0));
+        var (status, conflict) = await loop.AskAsync(
+            peer => (new ServerStatus(peer.Introspection, counters, asking: 0), ConflictText.Of(peer.Introspection, config)));
         var numbers = MonitorReport.Render(MonitorReport.Read(status, counters, config.Quorum, files));
         var role = status.Mode is "looking" or "read-only" ? "none" : status.Mode;
         var server = new ServerAnswer(OwnName, config.Quorum.Ensemble is null ? null : config.Quorum.ServerId, true, role, "")
         {
             Version = ServerCounters.FullVersion.Split(',')[0],
             Zxid = $"{status.LastProcessed}",
+            Conflict = conflict,
         };
         return (WithNumbers(server, numbers), numbers);
     }
@@ -149,6 +151,9 @@ internal sealed class Overview(
             var silence = $"{server.Name} does not answer: {server.Why}.";
             yield return (server.Name, Finding.Fault(silence, "If it does not run, read its log, and start it."));
         }
+
+        if (server.Conflict is { } conflict)
+            yield return (server.Name, Finding.Fault($"{server.Name}: {conflict}", ConflictText.Advice));
 
         // What is slow now counts, and not what was slow on average since the start.
         var (sync, latency) = (server.SyncMs ?? 0, server.LatencyMs ?? 0);

@@ -49,9 +49,6 @@ internal static partial class PeerLogMessages
             case NoticeKind.HistoryDoubted:
                 logger.HistoryDoubted(notice.Text);
                 break;
-            case NoticeKind.HistoryTrustedAgain:
-                logger.HistoryTrustedAgain(notice.Text);
-                break;
             case NoticeKind.LeaseEnded:
                 logger.LeaseEnded(notice.Value);
                 break;
@@ -74,11 +71,14 @@ internal static partial class PeerLogMessages
             case NoticeKind.ConfigDiffers:
                 logger.ConfigDiffers(notice.Id, notice.Text);
                 break;
-            case NoticeKind.MembersAgreed:
-                logger.MembersAgreed();
+            case NoticeKind.Rejoining:
+                logger.Rejoining(notice.Id);
                 break;
-            case NoticeKind.MembersAwaited:
-                logger.MembersAwaited(notice.Value, notice.Text);
+            case NoticeKind.RunsAlone:
+                logger.RunsAlone();
+                break;
+            case NoticeKind.WritesMissing:
+                logger.WritesMissing(notice.Text, notice.Value);
                 break;
             case NoticeKind.MembersChanged:
                 logger.EnsembleChanged(notice.Text, notice.Value);
@@ -148,20 +148,8 @@ internal static partial class PeerLogMessages
     [LoggerMessage(55, LogLevel.Warning, "cannot resolve this server's own address {Host}: it listens at every address")]
     public static partial void OwnAddressUnknown(this ILogger logger, string host);
 
-    [LoggerMessage(76, LogLevel.Information, "a quorum uses this server's list of servers; the previous list no longer counts")]
-    private static partial void MembersAgreed(this ILogger logger);
-
-    [LoggerMessage(209, LogLevel.Information,
-        "{Count} servers use the new list of servers. Give it to these, too, and restart them: {Missing}")]
-    private static partial void MembersAwaited(this ILogger logger, long count, string? missing);
-
     [LoggerMessage(208, LogLevel.Information, "the ensemble now has {Members} (version {Version:x})")]
     private static partial void EnsembleChanged(this ILogger logger, string? members, long version);
-
-    [LoggerMessage(77, LogLevel.Warning,
-        "the list of servers has changed since this server was last in its ensemble ({Difference}). Until a quorum uses the new list, "
-        + "a leader needs a quorum of both. If too many servers of the old list are gone for good, stop this one and delete {File}")]
-    public static partial void MembersChanged(this ILogger logger, string difference, string file);
 
     [LoggerMessage(211, LogLevel.Warning,
         "the list of servers in the configuration is not that of the last reconfig, and does not count: {Difference}. If it is right, "
@@ -190,17 +178,36 @@ internal static partial class PeerLogMessages
     public static partial void HistoryAdopted(this ILogger logger, string zxid);
 
     [LoggerMessage(69, LogLevel.Error,
-        "the digest after {Zxid} is not the ensemble's: this server has another tree. It serves no clients and cannot lead until a "
-        + "leader has sent it a whole tree")]
+        "the digest after {Zxid} is not the leader's: this server has another tree, and asks the leader for a whole one")]
     private static partial void HistoryDoubted(this ILogger logger, string? zxid);
 
-    [LoggerMessage(70, LogLevel.Error,
-        "no leader could send a whole tree: this server uses its own history up to {Zxid} again, although a digest differs. "
-        + "Compare its tree with that of another server")]
-    private static partial void HistoryTrustedAgain(this ILogger logger, string? zxid);
-
-    [LoggerMessage(71, LogLevel.Warning, "the files of the old history are kept as {Path} until the snapshot that replaced them is purged")]
+    [LoggerMessage(71, LogLevel.Warning, "the files that this server has given up are kept in {Path}")]
     public static partial void HistorySetAside(this ILogger logger, string path);
+
+    [LoggerMessage(402, LogLevel.Error, "{Conflict}")]
+    public static partial void HistoryConflict(this ILogger logger, string conflict);
+
+    [LoggerMessage(403, LogLevel.Warning,
+        "after quoll rejoin, this server is empty: it votes only as server {Server} does, and follows only its leader")]
+    private static partial void Rejoining(this ILogger logger, long server);
+
+    [LoggerMessage(404, LogLevel.Warning,
+        "this server runs without other voters, on the data of an ensemble. The other members will lack what clients write now")]
+    private static partial void RunsAlone(this ILogger logger);
+
+    [LoggerMessage(405, LogLevel.Warning,
+        "the history ends at {Last}, before the confirmed write 0x{Mark:x}: files were lost, or replaced by older ones")]
+    private static partial void WritesMissing(this ILogger logger, string? last, long mark);
+
+    [LoggerMessage(406, LogLevel.Information,
+        "this server ran without other voters, and no client wrote: its history ends at {Zxid} again")]
+    public static partial void LoneRunUndone(this ILogger logger, string zxid);
+
+    [LoggerMessage(407, LogLevel.Warning, "quoll.history could not be written: {Why}")]
+    public static partial void RecordFailed(this ILogger logger, string why);
+
+    [LoggerMessage(408, LogLevel.Information, "deleted {Folder}, which was set aside more than {Days} days ago")]
+    public static partial void AsideExpired(this ILogger logger, string folder, int days);
 
     [LoggerMessage(58, LogLevel.Warning,
         "cannot cut the history after {Zxid}, as the leader requires: all snapshots here are newer. The server requests a whole tree")]

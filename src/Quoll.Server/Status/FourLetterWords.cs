@@ -80,9 +80,14 @@ internal sealed class FourLetterWords(
         var asked = All[word];
         var answer = await loop.AskAsync(peer => peer.Serves || !asked.NeedsService
             ? asked.Ask(this, new Question(peer.Introspection, rest, from))
-            : () => asked.WithoutService);
+            : WithoutService(asked, ConflictText.Of(peer.Introspection, Config)));
         return Encoding.UTF8.GetBytes(answer());
     }
+
+    private static Func<string> WithoutService(Word word, string? conflict) =>
+        () => conflict is null || word.WithoutService != NotServing
+            ? word.WithoutService
+            : $"{NotServing}{ConflictText.Field}: {conflict}\n";
 
     private string Configuration() => ConfCommand.Render(Config, [.. bound().Select(endPoint => endPoint.Port)], Sizes());
 

@@ -33,6 +33,8 @@ internal sealed class RecentEvents
             NoticeKind.SessionExpired => ("warn", "ended the session of a silent client"),
             NoticeKind.TimePassedUnseen => ("warn", $"stood still for {notice.Value} ms"),
             NoticeKind.DigestMismatch => ("fault", "found that its data differs from its leader's"),
+            NoticeKind.HistoryConflict => ("fault", "stays out, because its history conflicts with the leader's"),
+            NoticeKind.Rejoining => ("warn", $"set its history aside, to take that of server {notice.Id}"),
             NoticeKind.DiskFull => ("fault", "found its disk full"),
             NoticeKind.DiskHasRoom => ("ok", "has room on its disk again"),
             _ => default((string, string?)),

@@ -16,6 +16,9 @@ internal sealed class ServerDisk(EventLoop loop, ServerProcess server)
     private bool _busy;
     private bool _stalled;
 
+    /// <summary>A test ensemble logs nothing about its files.</summary>
+    public static IFileEvents Events { get; } = new Nobody();
+
     /// <summary>True if the disk is stalled: it writes and syncs nothing, and the server waits for it.</summary>
     public bool IsStalled
     {
@@ -31,7 +34,7 @@ internal sealed class ServerDisk(EventLoop loop, ServerProcess server)
 
     public void Begin(bool writesSnapshot)
     {
-        _queue = new DiskQueue(server.Files, server.Options, new Nobody());
+        _queue = new DiskQueue(server.Files, server.Options, Events);
         _busy = false;
         if (writesSnapshot)
             _queue.WriteFirstSnapshot(server.Peer!);

@@ -78,7 +78,7 @@ internal sealed class ServerProcess
         if (Peer is not null)
             return;
         Life++;
-        var (state, report) = DirectoryReader.Read(Files, Options);
+        var (state, report) = DirectoryOpener.Open(Files, Options, ServerDisk.Events);
 
         // Session ids contain the start time, and must be unique although the clock may not have moved since the last start.
         _lastWallClock = Math.Max(_loop.WallClock, _lastWallClock + 1);
@@ -95,6 +95,8 @@ internal sealed class ServerProcess
         if (Peer is null)
             return;
         _log($"server {Id} stops");
+        Peer.OnStopping();
+        Drain();
         _serverDisk.Finish();
         End(broken: false);
     }

@@ -18,7 +18,7 @@ internal sealed class LedgerEntry(byte[] txn, long time)
 
 /// <summary>
 /// All that the servers did together: every transaction, the one before it in the logs, and the order of commits. These checks cost only a
-/// few look-ups, so they run at every step. <c>docs/simulator.md</c> lists the invariants I1 to I10.
+/// few look-ups, so they run at every step. <c>docs/simulator.md</c> lists the invariants I1 to I11.
 /// </summary>
 internal sealed class Ledger(Simulation simulation)
 {
@@ -73,16 +73,13 @@ internal sealed class Ledger(Simulation simulation)
         _heard[session] = (now, isLate ? now : before.Late, timeout);
     }
 
-    /// <summary>Several servers ran apart at the same time, so that nothing could keep their numbers apart.</summary>
-    public bool MayReuseNumbers { get; set; }
-
     /// <summary>A server writes a transaction to its disk. No two transactions may have the same zxid (I2).</summary>
     public void OnProposed(long server, long zxid, ReadOnlySpan<byte> txn)
     {
         if (_entries.TryGetValue(zxid, out var known))
         {
-            if (!txn.SequenceEqual(known.Txn) && !MayReuseNumbers)
-                simulation.Complain($"0x{zxid:x} is a different transaction on server {server} than before");
+            if (!txn.SequenceEqual(known.Txn))
+                simulation.ComplainOfStep($"0x{zxid:x} is a different transaction on server {server} than before");
             return;
         }
 
@@ -122,7 +119,7 @@ internal sealed class Ledger(Simulation simulation)
     public void OnCommitted(long server, long number, string how)
     {
         var zxid = LastOf(number);
-        if (_isCommitted.Contains(zxid) || simulation.RanApart)
+        if (_isCommitted.Contains(zxid) || simulation.HasOperator)
             return;
         if (zxid < LastCommitted || !Includes(zxid, LastCommitted))
         {

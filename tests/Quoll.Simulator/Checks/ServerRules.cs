@@ -18,6 +18,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     private bool _served;
     private long _applied;
     private long _mustHave;
+    private long _mark;
     private (ServerState? State, long Applied) _beforeStep;
     private (ServerState? State, long Applied) _afterStep;
 
@@ -70,6 +71,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         var peer = server.Peer!;
         var applied = peer.LastProcessed.Value;
         (_beforeStep, _afterStep) = (_afterStep, (peer.State, applied));
+        CheckMark(peer.Mark);
         if (!server.ServesChanges)
         {
             _served = false;
@@ -86,6 +88,15 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
 
         (_served, _applied) = (true, applied);
         simulation.Ledger.OnCommitted(server.Id, applied, "serves");
+    }
+
+    // The commit mark never exceeds what is committed (I11).
+    private void CheckMark(Zxid? mark)
+    {
+        if (mark is not { } write || write.Value == _mark)
+            return;
+        _mark = write.Value;
+        simulation.Ledger.OnCommitted(server.Id, _mark, "marks");
     }
 
     public void OnSent(SimServer to, ReadOnlySpan<byte> bytes)
@@ -132,7 +143,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     private void CheckVote(Vote vote)
     {
         // A server that only supports others votes for itself with no history in epoch 0, so that it cannot win.
-        var claimsNothing = vote.Zxid.Value == -1 && (Mirror.WasLost || vote.PeerEpoch == 0);
+        var claimsNothing = vote.Zxid.Value == -1 && (Mirror.WasLost || vote.PeerEpoch <= 0);
         if (vote.Leader != server.Id || claimsNothing || _claims.Contains((vote.Zxid.Value, vote.PeerEpoch)))
             return;
         simulation.ComplainOfStep(

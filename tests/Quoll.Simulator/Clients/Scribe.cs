@@ -21,6 +21,11 @@ internal sealed class Scribe(Simulation simulation, SimServer server, string nam
     /// <summary>The paths of the znodes that exist for certain.</summary>
     public IReadOnlyList<string> Acknowledged => _acknowledged;
 
+    /// <summary>False for a client that only has sessions.</summary>
+    public bool Writes { get; init; } = true;
+
+    public Action<string> OnAcknowledged { get; init; } = _ => { };
+
     public void Begin()
     {
         if (_stopped)
@@ -49,7 +54,10 @@ internal sealed class Scribe(Simulation simulation, SimServer server, string nam
             var reader = new JuteReader(frame);
             var header = ReplyHeader.Read(ref reader);
             if (header.Error == 0 && header.Xid == _xid)
+            {
                 _acknowledged.Add(PathOf(_xid));
+                OnAcknowledged(PathOf(_xid));
+            }
         }
 
         _open = true;
@@ -61,11 +69,12 @@ internal sealed class Scribe(Simulation simulation, SimServer server, string nam
 
     private void Continue()
     {
-        if (!_stopped)
+        if (!_stopped && Writes && _open)
             Create(PathOf(++_xid));
     }
 
-    private string PathOf(int number) => $"/{name}-{number}";
+    // The dot ends the name, also in a file.
+    private string PathOf(int number) => $"/{name}-{number}.";
 
     private void Connect()
     {

@@ -1,5 +1,6 @@
 using Quoll.Core.Election;
 using Quoll.Simulator;
+using Quoll.Simulator.Operators;
 
 namespace Quoll.Tests.Simulator;
 
@@ -68,11 +69,11 @@ public sealed class SimulationTests
     }
 
     [Fact]
-    public void Members_that_ran_apart_end_with_one_history_and_no_server_gives_up_its_own_for_strangers()
+    public void No_confirmed_write_is_lost_silently_whatever_an_operator_does()
     {
-        foreach (var seed in Enumerable.Range(1, 60))
+        foreach (var seed in Enumerable.Range(1, 30))
         {
-            var run = new ApartRun(seed);
+            var run = new OperatorRun(seed);
             var complaints = run.Run();
             Assert.True(complaints.Count == 0, string.Join('\n', complaints.Prepend($"seed {seed}").Concat(run.Trace.TakeLast(200))));
         }

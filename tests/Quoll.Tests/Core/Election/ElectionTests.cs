@@ -129,12 +129,17 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void The_election_ends_at_once_if_all_reachable_voters_agree()
+    public void An_election_ends_at_once_if_all_reachable_voters_agree_unless_it_is_the_first_after_a_start()
     {
         _one.Look();
         _one.Election.OnReachable(3, true);
-
         _one.Hear(3, new Vote(3, Has, 2));
+        Assert.Null(_one.Election.Elected);
+        _one.Pass(200);
+        _one.Election.Settle(ServerState.Following, _one.Election.Elected!.Value);
+        _one.Look();
+
+        _one.Hear(3, new Vote(3, Has, 2), round: 2);
 
         Assert.Equal(new Vote(3, Has, 2), _one.Election.Elected);
     }

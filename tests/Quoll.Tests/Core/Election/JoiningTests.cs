@@ -145,6 +145,7 @@ public sealed class JoiningTests
     {
         using var server = new SteppedServer(SteppedServer.Options(2, SteppedServer.Config(3)));
         Hear(server, 1, ServerState.Looking, 2, default, round: 1, epoch: 0);
+        server.AwaitDecision();
         Assert.Equal(ServerState.Leading, server.Peer.State);
 
         // Server 3 starts late, and server 1 learns of it before it decides.
@@ -164,6 +165,7 @@ public sealed class JoiningTests
     {
         using var server = new SteppedServer(SteppedServer.Options(2, SteppedServer.Config(3)));
         Hear(server, 1, ServerState.Looking, 2, default, round: 7, epoch: 0);
+        server.AwaitDecision();
         Assert.Equal(ServerState.Leading, server.Peer.State);
 
         Hear(server, 1, ServerState.Following, 3, default, round: 5, epoch: 0);
@@ -193,6 +195,7 @@ public sealed class JoiningTests
         Hear(server, 3, ServerState.Looking, 3, default, round: 1, epoch: 0);
 
         Hear(server, 2, ServerState.Following, 3, default, round, epoch: 0);
+        server.AwaitDecision();
 
         Assert.Equal(then, server.Peer.State);
     }
@@ -222,8 +225,12 @@ public sealed class JoiningTests
         return server;
     }
 
-    private static void Hear(SteppedServer server, long from, ServerState state, long leader, Zxid zxid, int round, int epoch) =>
-        server.Do(peer => peer.OnNotification(from, Notifications.Of(state, leader, zxid, round, epoch)));
+    // The sender has the same list as the server.
+    private static void Hear(SteppedServer server, long from, ServerState state, long leader, Zxid zxid, int round, int epoch)
+    {
+        var list = System.Text.Encoding.UTF8.GetBytes(server.List!.ToString());
+        server.Do(peer => peer.OnNotification(from, Notifications.Of(state, leader, zxid, round, epoch, list)));
+    }
 
     private static List<(long To, Notification What)> Told(SteppedServer server) =>
         [.. server.Votes.Select(said => (said.To, Notification.TryRead(said.Message, out var what) ? what : default))];

@@ -1,10 +1,12 @@
 using System.Globalization;
+using Quoll.Core;
 
 namespace Quoll.Tests.Core.Zab;
 
 /// <summary>
 /// Exchanges between servers as text. Each file in <c>Exchanges</c> begins with a sentence. A line with <c>&gt;</c> is a command, and the
-/// lines after it are what the servers did. To accept a change, run these tests with <c>QUOLL_ACCEPT_EXCHANGES=1</c> and commit the files.
+/// lines after it are what the servers did, unless it begins with <c>hide</c>.
+/// To accept a change, run these tests with <c>QUOLL_ACCEPT_EXCHANGES=1</c> and commit the files.
 /// </summary>
 public sealed class ExchangeTests
 {
@@ -37,12 +39,14 @@ public sealed class ExchangeTests
         foreach (var line in script.Where(line => line.StartsWith('>')))
         {
             var words = line[1..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            var isHidden = words[0] == "hide";
+            words = isHidden ? words[1..] : words;
             if (words[0] == "servers")
                 ensemble = Start(words[1..], trace);
             else
-                Do(ensemble!, words);
+                Do(ensemble!, words, trace);
             yield return line;
-            foreach (var done in trace.Take())
+            foreach (var done in trace.Take().Where(_ => !isHidden))
                 yield return done;
         }
 
@@ -50,8 +54,17 @@ public sealed class ExchangeTests
     }
 
     // Each server by its history: "-" for none, "lost" for a disk that was replaced, or transactions of an epoch, for example "2:1-5".
-    private static SteppedEnsemble Start(string[] histories, ExchangeTrace trace) => new(
-        SteppedServer.Config(histories.Length), options => options, trace, [.. histories.Select(history =>
+    private static SteppedEnsemble Start(string[] words, ExchangeTrace trace)
+    {
+        if (words is not ["with", "reconfig,", ..])
+            return Start(words, options => options, trace);
+        var listed = ServerLines.ListOf(words[4..Array.IndexOf(words, "are")]);
+        var histories = words[(Array.IndexOf(words, "listed:") + 1)..];
+        return Start(histories, options => options with { Ensemble = listed, ReconfigEnabled = true, SkipAcl = true }, trace);
+    }
+
+    private static SteppedEnsemble Start(string[] histories, Func<PeerOptions, PeerOptions> adjust, ExchangeTrace trace) => new(
+        SteppedServer.Config(histories.Length), adjust, trace, [.. histories.Select(history =>
         {
             if (history == "lost")
                 return DataDirectory.Lost;
@@ -61,7 +74,7 @@ public sealed class ExchangeTests
                 : new DataDirectory();
         })]);
 
-    private static void Do(SteppedEnsemble ensemble, string[] words)
+    private static void Do(SteppedEnsemble ensemble, string[] words, ExchangeTrace trace)
     {
         switch (words)
         {
@@ -71,8 +84,22 @@ public sealed class ExchangeTests
             case ["create", var server, var path]:
                 ensemble.Ask(ensemble.Client(Number(server)), Ask.Create(path));
                 break;
-            case ["crash", var server]:
-                ensemble.Crash(Number(server));
+            case ["crash", .. var servers]:
+                ensemble.Crash([.. servers.Select(Number)]);
+                break;
+            case ["restart", var server, "with", .. var list]:
+                ensemble.Restart(Number(server), ServerLines.ListOf(list));
+                break;
+            case ["reconfig", var server, var verb, var subject, .. var delivery]:
+                var client = ensemble.Client(Number(server));
+                trace.Take();
+                client.Send(verb == "add"
+                    ? Ask.Reconfig(joining: ServerLines.Line((int)Number(subject.TrimEnd(','))))
+                    : Ask.Reconfig(leaving: subject));
+                if (delivery is ["delivered", "only", "to", var receiver])
+                    ensemble.DeliverProposals(Number(server), [Number(receiver)]);
+                else
+                    ensemble.Run(500);
                 break;
             case ["start", var server]:
                 ensemble.Start(Number(server));

@@ -22,12 +22,15 @@ internal sealed class ExchangeTrace
     public void Add(long server, Outbox outbox)
     {
         foreach (var notice in outbox.Notices)
-            _lines.Add($"{server}       {notice.Kind} {notice.Text}".TrimEnd());
+            _lines.Add($"{server}       {notice.Kind} {TextOf(notice)}".TrimEnd());
         foreach (var effect in outbox.Disk.Effects)
             _lines.Add($"{server} disk  {effect.Kind}{(effect.Zxid == default ? "" : $" {effect.Zxid}")}");
         foreach (var effect in outbox.Peers.Effects)
             Add(server, effect, outbox.Peers.Bytes.Written.Slice(effect.Offset, effect.Length).ToArray());
     }
+
+    // Only a real server has an address for that text.
+    private static string? TextOf(Notice notice) => notice.Kind == NoticeKind.LearnerNotListed ? $"{notice.Id}" : notice.Text;
 
     private void Add(long server, in PeerEffect effect, byte[] bytes)
     {
@@ -41,7 +44,8 @@ internal sealed class ExchangeTrace
             case PeerEffectKind.Notify:
                 Assert.True(Notification.TryRead(bytes, out var said));
                 var (leader, zxid, epoch) = said.Vote;
-                _lines.Add($"{server} -> {to}  {said.State}: votes for {leader}, {zxid}, epoch {epoch}, round {said.Round}");
+                var vote = leader == long.MinValue ? "nobody" : $"{leader}, {zxid}, epoch {epoch}";
+                _lines.Add($"{server} -> {to}  {said.State}: votes for {vote}, round {said.Round}");
                 break;
             case PeerEffectKind.Send:
                 _lines.AddRange(

@@ -56,7 +56,6 @@ public sealed class FuzzyTreeTests
         Tell(leader, told[2]);
 
         Assert.Equal(1, server.Peer.Introspection.DigestMismatches);
-        Assert.False(server.Peer.Serves);
         Assert.Contains(server.Notices, notice => notice.Kind == NoticeKind.DigestMismatch);
     }
 

@@ -27,8 +27,7 @@ internal static class Invariants
 
     private static void OfVote(SteppedServer server, Vote vote)
     {
-
-        // A server that doubts its history votes with zxid -1.
+        // A server that does not stand for election votes with zxid -1.
         if (vote.Leader != server.Id || vote.Zxid.Value == -1)
             return;
         var disk = Disk(server);

@@ -104,12 +104,12 @@ public sealed class KnownBugsOfMemoryTests
         using var server = new SteppedServer(SteppedServer.Options(1, SteppedServer.Config(3)), disk);
         var leader = new ScriptedLeader(server, 4).Elect();
         leader.Greet();
-        leader.Say(PacketType.Truncate, Z.Of(1, 2));
+        leader.Say(PacketType.Truncate, Z.Of(1, 3));
         server.Votes.Clear();
 
         leader.Vanish();
 
-        Assert.Equal(Z.Of(1, 2), VoteOf(server));
+        Assert.Equal(Z.Of(1, 3), VoteOf(server));
         Assert.True(Notification.TryRead(server.Votes[0].Message, out var vote));
         Assert.Equal(1, vote.Vote.PeerEpoch);
     }

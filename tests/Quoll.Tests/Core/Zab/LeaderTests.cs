@@ -42,7 +42,7 @@ public sealed class LeaderTests
         var learner = new ScriptedLearner(server, 2).Introduce(1);
         server.DiskWaits = true;
         learner.Promise(Z.Of(1, 2), 1);
-        Assert.Equal([DiskEffectKind.SaveCurrentEpoch], server.DiskQueue);
+        Assert.Equal([DiskEffectKind.SaveMembers, DiskEffectKind.SaveCurrentEpoch], server.DiskQueue);
         Assert.Empty(learner.Wire.Said);
 
         server.RunDisk();
@@ -126,6 +126,7 @@ public sealed class LeaderTests
             SteppedServer.Options(5, SteppedServer.Config(5)), new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
         foreach (var voter in new[] { 1, 2 })
             server.Do(peer => peer.OnNotification(voter, Notifications.Of(ServerState.Looking, 5, Z.Of(1, 2), 1, 1)));
+        server.AwaitDecision();
         var first = new ScriptedLearner(server, 1).Introduce(1);
         new ScriptedLearner(server, 2).Introduce(1).Promise(Z.Of(1, 2), 1);
         first.Promise(Z.Of(1, 2), 1).Ack(Z.Of(2, 0));
@@ -213,6 +214,7 @@ public sealed class LeaderTests
         var ensemble = new Ensemble(
             1, SteppedServer.Members(SteppedServer.Config(1)), new Epochs(0, 0, lane), new History(last), new PeerLane(), lane, [])
         {
+            Keeper = new HistoryKeeper(new HistoryRecord(new EpochTable(), default, null), ranAlone: false, new DiskLane()),
             TickTime = 1,
             InitTime = 1,
             SyncTime = 1,

@@ -140,6 +140,7 @@ public sealed class LeaderWireTests
             server.Do(peer => peer.OnNotification(voter, support));
         }
 
+        server.AwaitDecision();
         var first = new ScriptedLearner(server, 1).Introduce(1);
         var second = new ScriptedLearner(server, 2).Introduce(1);
         first.Promise(Z.Of(1, 1), 1);

@@ -224,7 +224,7 @@ public sealed class LearnerTests
         leader.SendTree(Z.Of(4, 0), new DataDirectory().Snapshot(Z.Of(4, 0))).Finish();
 
         Assert.Empty(server.ZnodesOnDisk());
-        Assert.Contains("aside.400000000.log.100000001", server.Disk.List(LogFiles.Directory));
+        Assert.Contains("log.100000001", server.FilesAside.Select(Path.GetFileName));
     }
 
     private static SteppedServer Learner(long accepted = 1) => new(

@@ -63,7 +63,7 @@ public sealed class LeaseTests
         var reads = ensemble[1].Peer.AddReads();
         Assert.True(ensemble[1].Peer.TryRead(reads, client.Connection, ping, new Instant(ensemble[1].Now)));
 
-        ensemble.Stop(1);
+        ensemble.Freeze(1);
         ensemble.Run(2_200);
         Assert.False(ensemble[1].Peer.TryRead(reads, client.Connection, ping, new Instant(ensemble[1].Now)));
         ensemble.Heal();

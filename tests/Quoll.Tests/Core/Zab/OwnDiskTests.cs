@@ -81,6 +81,7 @@ public sealed class OwnDiskTests
             SteppedServer.Options(5, SteppedServer.Config(5)), new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
         foreach (var voter in new[] { 1, 2 })
             server.Do(peer => peer.OnNotification(voter, Notifications.Of(ServerState.Looking, 5, Z.Of(1, 2), 1, 1)));
+        server.AwaitDecision();
         var first = new ScriptedLearner(server, 1).Introduce(1);
         var second = new ScriptedLearner(server, 2).Introduce(1);
         first.Promise(Z.Of(1, 2), 1).Wire.Break();

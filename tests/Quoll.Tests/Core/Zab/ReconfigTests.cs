@@ -351,6 +351,23 @@ public sealed class ReconfigTests : IDisposable
     }
 
     [Fact]
+    public void The_only_voter_after_a_reconfig_keeps_its_sessions_although_its_file_names_others()
+    {
+        using var ensemble = new SteppedEnsemble(
+            SteppedServer.Config(3), options => options with { ReconfigEnabled = true, SkipAcl = true, StandaloneEnabled = false });
+        ensemble.Run();
+        Assert.Equal(ErrorCode.Ok, ensemble.Ask(ensemble.Client(3), Ask.Reconfig(leaving: "1,2")));
+        ensemble.Crash(1, 2, 3);
+        ensemble.Start(3);
+        var session = ensemble.Client(3).SessionId;
+
+        ensemble.Crash(3);
+        ensemble.Start(3);
+
+        Assert.True(ensemble[3].Peer.HasSession(session));
+    }
+
+    [Fact]
     public void A_watch_on_the_list_fires_once()
     {
         var client = Begin();

@@ -20,6 +20,7 @@ internal sealed class ScriptedLearner(SteppedServer leader, long id, bool observ
         Assert.True(Notification.TryRead(vote, out var own));
         var support = Notifications.Of(ServerState.Looking, server.Id, own.Vote.Zxid, round, own.Vote.PeerEpoch);
         server.Do(peer => peer.OnNotification(server.Id == 1 ? 2 : 1, support));
+        server.AwaitDecision();
         Assert.Equal(ServerState.Leading, server.Peer.State);
         return server;
     }

@@ -62,7 +62,7 @@ public sealed class SilentLeaderTests
 
         for (var times = 0; times < 5; times++)
         {
-            ensemble.Stop(leader);
+            ensemble.Freeze(leader);
             ensemble.Run(milliseconds - 100);
             ensemble.Heal();
             ensemble.Run(500);
@@ -78,8 +78,8 @@ public sealed class SilentLeaderTests
         using var ensemble = Serves(out var leader);
         var epoch = ensemble[leader].Peer.LeadsInEpoch;
 
-        ensemble.Stop(1);
-        ensemble.Stop(2);
+        ensemble.Freeze(1);
+        ensemble.Freeze(2);
         ensemble.Run(2_000);
         ensemble.Heal();
         ensemble.Run(100);
@@ -142,7 +142,7 @@ public sealed class SilentLeaderTests
     public void A_leader_that_was_slow_before_is_given_more_time()
     {
         using var ensemble = Serves(out var leader);
-        ensemble.Stop(leader);
+        ensemble.Freeze(leader);
         ensemble.Run(500);
         ensemble.Heal();
         ensemble.Run(1_000);
@@ -165,7 +165,7 @@ public sealed class SilentLeaderTests
 
         for (var times = 0; times < 5; times++)
         {
-            ensemble.Stop(leader);
+            ensemble.Freeze(leader);
             ensemble.Run(1_200);
             ensemble.Heal();
             ensemble.Run(2_000);

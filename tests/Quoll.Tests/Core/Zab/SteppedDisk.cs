@@ -28,10 +28,13 @@ internal sealed class SteppedDisk(MemoryDisk disk, PeerOptions options) : IDispo
         return state;
     }
 
-    public RecoveredState Open()
+    /// <summary>Opens the directory for a server that starts with these options.</summary>
+    public RecoveredState Open(PeerOptions started)
     {
-        _queue = new DiskQueue(_files, options, Events);
-        return Read(disk, options);
+        _queue = new DiskQueue(_files, started, Events);
+        var (state, report) = DirectoryOpener.Open(_files, started, Events);
+        state.IsLost = report.Empty;
+        return state;
     }
 
     public void Crash()
@@ -40,7 +43,19 @@ internal sealed class SteppedDisk(MemoryDisk disk, PeerOptions options) : IDispo
         disk.Crash(_crashes++);
     }
 
-    public void Add(in DiskEffect effect) => _queue!.Add(effect);
+    /// <summary>Queues an effect. Nothing waits for the record of the history, so that is saved at once.</summary>
+    public void Add(in DiskEffect effect)
+    {
+        if (effect.Kind == DiskEffectKind.SaveRecord)
+        {
+            using var lane = new SnapshotLane(_files, Events);
+            lane.Do(effect, isGivenUp: false);
+        }
+        else
+        {
+            _queue!.Add(effect);
+        }
+    }
 
     public bool HasWork(bool forLog, bool forSnapshots) =>
         (forLog && _queue!.ForLog.Count > 0) || (forSnapshots && _queue!.ForSnapshots.Count > 0);

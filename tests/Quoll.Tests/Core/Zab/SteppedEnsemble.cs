@@ -59,6 +59,12 @@ internal sealed class SteppedEnsemble : IDisposable
     /// <summary>If this is set, some datagrams are lost, some arrive twice, and all arrive in any order.</summary>
     public Random? Weather { get; init; }
 
+    /// <summary>Servers may run apart, and then give one zxid to different transactions.</summary>
+    public bool MayDiverge
+    {
+        init => _servers.Values.ToList().ForEach(server => server.ChecksZxids = !value);
+    }
+
     private IEnumerable<SteppedServer> Present => _servers.Values.Where(server => Has(server.Id));
 
     /// <summary>Those of these servers that serve clients.</summary>
@@ -103,7 +109,7 @@ internal sealed class SteppedEnsemble : IDisposable
     }
 
     /// <summary>The process of a server stands still. Its connections stay open.</summary>
-    public void Stop(long id)
+    public void Freeze(long id)
     {
         CutOff(id);
         _still.Add(id);
@@ -225,7 +231,7 @@ internal sealed class SteppedEnsemble : IDisposable
     private static string[] Dump(Quoll.Core.RecoveredState state) =>
         [.. StateDump.Of(state).Split('\n').Where(line => !line.StartsWith("/zookeeper/config", StringComparison.Ordinal))];
 
-    private bool Has(long id) => _servers[id].IsUp && !_apart.Contains(id);
+    private bool Has(long id) => _servers[id] is { IsUp: true, Peer.State: not null } && !_apart.Contains(id);
 
     private bool Step()
     {

@@ -13,11 +13,11 @@ namespace Quoll.Tests.Core.Zab;
 /// </summary>
 internal sealed class SteppedServer : ITestHost, IDisposable
 {
-    private readonly PeerOptions _options;
     private readonly Dictionary<long, byte[]> _journal;
     private readonly SteppedDisk _disk;
     private readonly Queue<(PeerEffect Effect, Wire Wire)> _missing = new();
     private readonly ExchangeTrace? _trace;
+    private PeerOptions _options;
     private QuorumPeer? _peer;
 
     /// <param name="options">The server's options.</param>
@@ -36,11 +36,17 @@ internal sealed class SteppedServer : ITestHost, IDisposable
 
     public long Id => _options.ServerId;
 
+    /// <summary>The list in the server's configuration.</summary>
+    public EnsembleConfig? List => _options.Ensemble;
+
     public QuorumPeer Peer => _peer ?? throw new InvalidOperationException($"server {Id} is down");
 
     public bool IsUp => _peer is not null;
 
     public MemoryDisk Disk => _disk.Files;
+
+    /// <summary>The paths of the files that the server has set aside.</summary>
+    public IEnumerable<string> FilesAside => Disk.Paths.Where(path => path.Contains("/aside.", StringComparison.Ordinal));
 
     public FailingFileEvents FileEvents => _disk.Events;
 
@@ -90,10 +96,31 @@ internal sealed class SteppedServer : ITestHost, IDisposable
 
     public void Start()
     {
-        var state = _disk.Open();
+        var state = _disk.Open(_options);
         _peer = new QuorumPeer(_options, state, new Instant(Now), 1_700_000_000_000 + Now);
         Do(_ => { });
     }
+
+    /// <summary>Writes a list into the configuration of a stopped server; null for a standalone server.</summary>
+    public void Configure(EnsembleConfig? list) => _options = _options with { Ensemble = list };
+
+    /// <summary>Gives a stopped server the directory of a new one.</summary>
+    public void EmptyDisk()
+    {
+        foreach (var path in Disk.Paths)
+            Disk.Delete(path);
+        Disk.SyncDirectory(LogFiles.Directory);
+        var empty = new DataDirectory().Disk;
+        foreach (var path in empty.Paths)
+            Disk.Put(path, empty.Get(path));
+    }
+
+    /// <summary>Writes the file of <c>quoll rejoin</c>.</summary>
+    public void RequestRejoin(long from) =>
+        Disk.Put($"{LogFiles.Directory}/{Quoll.Storage.MemberNotes.Rejoin}", RejoinRequest.Of(from, Now).ToBytes());
+
+    /// <summary>False if two transactions of this server and another may have the same zxid.</summary>
+    public bool ChecksZxids { get; set; } = true;
 
     /// <summary>Simulates a power failure: pending disk writes and all memory are lost.</summary>
     public void Crash()
@@ -123,6 +150,13 @@ internal sealed class SteppedServer : ITestHost, IDisposable
             Now += Math.Min(milliseconds, 100);
             Do(_ => { });
         }
+    }
+
+    /// <summary>Lets the time pass in which a server that has just started waits for better votes.</summary>
+    public void AwaitDecision()
+    {
+        for (var passed = 0; passed < 1_000 && Peer.State == Quoll.Core.Election.ServerState.Looking; passed += 100)
+            Pass(100);
     }
 
     /// <summary>Time passes, and the process does not run.</summary>
@@ -262,7 +296,7 @@ internal sealed class SteppedServer : ITestHost, IDisposable
 
     private void Take(in DiskEffect effect)
     {
-        if (effect.Kind == DiskEffectKind.Append && !_journal.TryAdd(effect.Zxid.Value, effect.Bytes.ToArray()))
+        if (ChecksZxids && effect.Kind == DiskEffectKind.Append && !_journal.TryAdd(effect.Zxid.Value, effect.Bytes.ToArray()))
             Assert.True(effect.Bytes.Span.SequenceEqual(_journal[effect.Zxid.Value]), $"{effect.Zxid} stands for two transactions (I2)");
         _disk.Add(effect);
     }

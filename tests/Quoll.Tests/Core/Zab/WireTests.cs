@@ -13,10 +13,10 @@ public sealed class WireTests
     [Fact]
     public void W1_log_and_tree_can_be_truncated_below_a_newer_snapshot()
     {
-        var data = new DataDirectory().Log(1, 1, 4).Log(2, 1, 2).Snapshot(Z.Of(2, 2)).Log(2, 3, 4).Snapshot(Z.Of(2, 4)).Log(3, 1, 4);
-        using var server = Learner(data.Epochs(3, 3));
+        var data = new DataDirectory().Log(1, 1, 4).Log(2, 1, 2).Snapshot(Z.Of(2, 2)).Log(2, 3, 4).Snapshot(Z.Of(2, 4)).Log(2, 5, 6);
+        using var server = Learner(data.Epochs(3, 2));
         var leader = new ScriptedLeader(server, 4).Elect();
-        Assert.Equal(Z.Of(3, 4), leader.Greet().Zxid);
+        Assert.Equal(Z.Of(2, 6), leader.Greet().Zxid);
 
         leader.Say(PacketType.Truncate, Z.Of(2, 2)).Finish();
 
@@ -81,9 +81,10 @@ public sealed class WireTests
 
         leader.SendTree(Z.Of(4, 0), new DataDirectory().Log(3, 1, 2).Snapshot(Z.Of(3, 2))).Finish();
 
-        string[] kept = ["aside.400000000.log.300000001", "aside.400000000.snapshot.0"];
         Assert.Equal(
-            ["acceptedEpoch", .. kept, "currentEpoch", "quoll.members", "snapshot.400000000"], server.Disk.List(LogFiles.Directory));
+            ["acceptedEpoch", "currentEpoch", "quoll.history", "quoll.members", "snapshot.400000000"],
+            server.Disk.List(LogFiles.Directory));
+        Assert.Equal(["log.300000001", "snapshot.0"], server.FilesAside.Select(Path.GetFileName));
         server.Crash();
         server.Start();
         AssertVotes(server, Z.Of(4, 0), 4);

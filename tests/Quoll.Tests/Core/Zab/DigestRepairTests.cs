@@ -1,4 +1,6 @@
+using System.Text;
 using Quoll.Core;
+using Quoll.Core.Zab;
 using Quoll.Hosting;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
@@ -7,77 +9,51 @@ using Quoll.Tests.Storage;
 
 namespace Quoll.Tests.Core.Zab;
 
-/// <summary>A server notices by a digest that its tree differs from the ensemble's, and needs a new tree from a leader.</summary>
-public sealed class DoubtTests
+/// <summary>A server notices by a digest that its tree differs from the ensemble's, and asks a Quoll leader for a new one.</summary>
+public sealed class DigestRepairTests
 {
-    private const long Holed = 1;
+    private const long Holed = 3;
 
     [Fact]
-    public void A_follower_whose_digest_differs_is_sent_a_whole_tree_before_it_serves_again()
+    public void Under_an_Apache_leader_a_follower_whose_digest_differs_goes_on_serving_and_voting()
     {
         using var server = Follower();
-        var leader = Follow(server, 2);
+        var leader = Follow(server, null);
 
         Tell(leader, Z.Of(2, 1), digest: 666);
 
-        Assert.True(leader.Wire.Closed);
-        Assert.False(server.Peer.Serves);
-        Assert.Contains(server.Notices, notice => notice.Kind == NoticeKind.HistoryDoubted);
-        Assert.Equal(new Zxid(-1), Notifications.ZxidOf(server.Votes[^1].Message));
-        Assert.Equal(new Zxid(-1), new ScriptedLeader(server, 3).Elect().Greet().Zxid);
-    }
-
-    [Fact]
-    public void Old_files_are_set_aside_until_the_new_tree_is_purged()
-    {
-        using var server = Follower();
-        Tell(Follow(server, 2), Z.Of(2, 1), digest: 666);
-        var leader = new ScriptedLeader(server, 3).Elect();
-        leader.Greet();
-
-        leader.SendTree(Z.Of(3, 0), new DataDirectory().Log(1, 1, 4).Snapshot(Z.Of(3, 0))).Finish();
-
-        Assert.Equal(["/n1-1", "/n1-2", "/n1-3", "/n1-4"], server.ZnodesOnDisk());
-        var names = server.Disk.List(LogFiles.Directory);
-        Assert.Contains("aside.300000000.log.100000001", names);
-        Assert.Contains("aside.300000000.snapshot.0", names);
-
-        // The purge keeps a later snapshot, and no older files.
-        server.Do(peer => peer.BeginSnapshot());
-        Tell(leader, Z.Of(3, 1));
-        server.Do(peer => peer.BeginSnapshot());
-        server.Do(peer => peer.Purge(Z.Of(3, 1)));
-        Assert.DoesNotContain(server.Disk.List(LogFiles.Directory), name => name.StartsWith("aside", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void A_server_whose_digests_still_differ_does_not_request_a_second_tree()
-    {
-        using var server = Follower();
-        Tell(Follow(server, 2), Z.Of(2, 1), digest: 666);
-        var leader = new ScriptedLeader(server, 2).Elect();
-        leader.Greet();
-        leader.SendTree(Z.Of(2, 1), new DataDirectory().Log(1, 1, 2).Log(2, 1, 1).Snapshot(Z.Of(2, 1))).Finish();
-
-        Tell(leader, Z.Of(2, 2), digest: 777);
-
         Assert.True(server.Peer.Serves);
         Assert.Contains(server.Notices, notice => notice.Kind == NoticeKind.DigestMismatch);
+        leader.Vanish();
+        Assert.Equal(Z.Of(2, 1), Notifications.ZxidOf(server.Votes[^1].Message));
     }
 
     [Fact]
-    public void Without_a_leader_a_server_trusts_its_own_history_again_after_a_while()
+    public void A_follower_asks_its_Quoll_leader_for_a_tree_once_and_keeps_its_old_files()
     {
         using var server = Follower();
-        Tell(Follow(server, 2), Z.Of(2, 1), digest: 666);
+        var leader = Follow(server, InfoOf(server, trustsItsTree: true));
         server.Votes.Clear();
 
-        server.Pass(19_000);
-        Assert.Equal(new Zxid(-1), Notifications.ZxidOf(server.Votes[^1].Message));
-        server.Pass(2_000);
+        Tell(leader, Z.Of(2, 1), digest: 666);
 
-        Assert.Equal(Z.Of(2, 1), Notifications.ZxidOf(server.Votes[^1].Message));
-        Assert.Contains(server.Notices, notice => notice.Kind == NoticeKind.HistoryTrustedAgain);
+        Assert.Empty(server.Votes);
+        leader.OfferEpoch(InfoOf(server, trustsItsTree: true));
+        Assert.EndsWith("QUOL", Encoding.Latin1.GetString(leader.Wire.Take(PacketType.AckEpoch).Data!), StringComparison.Ordinal);
+        leader.SendTree(Z.Of(2, 1), new DataDirectory().Log(1, 1, 2).Log(2, 1, 1).Snapshot(Z.Of(2, 1))).Finish();
+        Assert.Equal(3, server.FilesAside.Count());
+        Tell(leader, Z.Of(2, 2), digest: 777);
+        Assert.True(server.Peer.Serves);
+    }
+
+    [Fact]
+    public void A_leader_that_knows_of_its_own_wrong_digest_is_not_asked()
+    {
+        using var server = Follower();
+
+        Tell(Follow(server, InfoOf(server, trustsItsTree: false)), Z.Of(2, 1), digest: 666);
+
+        Assert.True(server.Peer.Serves);
     }
 
     [Fact]
@@ -105,9 +81,26 @@ public sealed class DoubtTests
         LoseEndOfEpoch(ensemble);
 
         ensemble.Start(Holed);
-        Assert.Equal(new Zxid(-1), Notifications.ZxidOf(ensemble[Holed].Votes[^1].Message));
         ensemble.Run();
 
+        Assert.Equal(["/a", "/b", "/c"], ensemble.AssertSame());
+    }
+
+    [Fact]
+    public void No_server_follows_one_whose_log_lacks_the_end_of_an_epoch()
+    {
+        using var ensemble = new SteppedEnsemble(SteppedServer.Config(3));
+        LoseEndOfEpoch(ensemble);
+        ensemble.Stop(1);
+        ensemble.Stop(2);
+
+        ensemble.Start(Holed, 2);
+        ensemble.Run();
+
+        Assert.Equal(["/a", "/b", "/c"], ensemble[2].ZnodesOnDisk());
+        Assert.Empty(ensemble.Serving(2));
+        ensemble.Start(1);
+        ensemble.Run(25_000);
         Assert.Equal(["/a", "/b", "/c"], ensemble.AssertSame());
     }
 
@@ -128,6 +121,9 @@ public sealed class DoubtTests
     // /b is in its own log file, the last one of epoch 1. One server loses this file.
     private static void LoseEndOfEpoch(SteppedEnsemble ensemble)
     {
+        ensemble.Part(Holed);
+        ensemble.Run();
+        ensemble.Join(Holed);
         ensemble.Run();
         Assert.Equal(ErrorCode.Ok, ensemble.Ask(ensemble.Client(3), Ask.Create("/a")));
         ensemble.Crash(Holed);
@@ -147,10 +143,15 @@ public sealed class DoubtTests
         disk.SyncDirectory(LogFiles.Directory);
     }
 
-    private static ScriptedLeader Follow(SteppedServer server, int epoch)
+    // What a Quoll leader with the same history sends after its version.
+    private static byte[] InfoOf(SteppedServer server, bool trustsItsTree) =>
+        new LeaderInfo(server.Reloaded().Record.Table, IsEstablished: true, trustsItsTree).Write()[sizeof(int)..].ToArray();
+
+    private static ScriptedLeader Follow(SteppedServer server, byte[]? info)
     {
-        var leader = new ScriptedLeader(server, epoch).Elect();
-        leader.Greet();
+        var leader = new ScriptedLeader(server, 2).Elect();
+        leader.OfferEpoch(info);
+        leader.Wire.Take(PacketType.AckEpoch);
         return leader.Say(PacketType.Diff, Z.Of(1, 2)).Finish();
     }
 

@@ -1,0 +1,80 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Quoll.Cli.Shell;
+using Quoll.Server;
+using Quoll.Server.Config;
+
+namespace Quoll.Cli.Members;
+
+/// <summary><c>quoll rejoin</c>: lets a server give up its history, and take that of another server.</summary>
+internal static class RejoinCommand
+{
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100);
+
+    public static Command Create(ShellContext shell)
+    {
+        var file = new Argument<string>("file") { Description = "The configuration file of the server on this machine." };
+        var from = new Option<long>("--from")
+        {
+            Description = "The number of the server whose history wins.",
+            HelpName = "number",
+            Required = true,
+        };
+        var wait = new Option<TimeSpan?>("--wait")
+        {
+            Description = "How long to wait until a running server has the new history; by default 1m. With 0, do not wait for it.",
+            HelpName = "time",
+            CustomParser = result => Duration.Parse(result, isSeconds: true),
+        };
+        var help = "Set this server's history aside, with its confirmed writes, and take that of another server.\n"
+            + "quoll rejoin /etc/quoll/zoo.cfg --from 2";
+        return shell.Define("rejoin", help, async invocation =>
+        {
+            var rejoining = Open(invocation.Get(file), invocation.Get(from));
+            var folder = rejoining.Request(invocation.Get(from));
+            if (rejoining.IsServerRunning)
+                await FollowAsync(invocation, rejoining, folder, invocation.Get(wait) ?? TimeSpan.FromMinutes(1));
+            else
+                invocation.Console.Line($"The server does not run. At its next start, it moves its history to {folder}.");
+        }, file, from, wait);
+    }
+
+    private static Rejoining Open(string file, long from)
+    {
+        var read = ServerConfigReader.Read(file, [], Environment.GetEnvironmentVariable);
+        if (read.Config is not { } config)
+            throw new UsageException(string.Join('\n', read.Errors));
+        if (config.Quorum.Ensemble is not { } list)
+            throw new UsageException($"{file} has no list of servers: a standalone server has nobody to rejoin.");
+        long[] others = [.. list.Members.Keys.Where(server => server != config.Quorum.ServerId).Order()];
+        if (!others.Contains(from))
+            throw new UsageException($"--from {from}: expected another server in {file}, which has: {string.Join(", ", others)}.");
+        var rejoining = new Rejoining(config.Storage);
+        return Directory.Exists(rejoining.Directory)
+            ? rejoining
+            : throw new ShellException($"{rejoining.Directory} does not exist, so this server has no history to give up.");
+    }
+
+    private static async Task FollowAsync(Invocation invocation, Rejoining rejoining, string folder, TimeSpan wait)
+    {
+        var forRequest = TimeSpan.FromSeconds(Math.Max(wait.TotalSeconds, 30));
+        if (!await ReachesAsync(rejoining, RejoinProgress.Emptied, forRequest, invocation.Stop))
+            throw new ShellException("The server has not taken the request yet, which stays in its directory. Read its log.");
+        invocation.Console.Line($"The old history is in {folder}.");
+        invocation.Console.Flush();
+        if (await ReachesAsync(rejoining, RejoinProgress.Done, wait, invocation.Stop))
+            invocation.Console.Line("The server has the new history.");
+        else if (wait == TimeSpan.Zero)
+            invocation.Console.Line("The server waits for the new history.");
+        else
+            throw new ShellException("The server still waits for the new history. That needs a leader, and so a quorum.");
+    }
+
+    private static async Task<bool> ReachesAsync(Rejoining rejoining, RejoinProgress step, TimeSpan wait, CancellationToken stop)
+    {
+        var clock = Stopwatch.StartNew();
+        while (rejoining.Progress < step && clock.Elapsed < wait)
+            await Task.Delay(LookEvery, stop);
+        return rejoining.Progress >= step;
+    }
+}

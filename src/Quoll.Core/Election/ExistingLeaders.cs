@@ -1,0 +1,46 @@
+using Quoll.Core.Quorum;
+
+namespace Quoll.Core.Election;
+
+/// <summary>
+/// Finds a leader that servers in this server's file have under other voters. While an operator edits the files, no
+/// quorum of this server's own voters may name that leader. To elect another one would make two leaders.
+/// </summary>
+/// <param name="self">This server's number.</param>
+/// <param name="members">The ensemble.</param>
+internal sealed class ExistingLeaders(long self, Membership members)
+{
+    /// <summary>The server by whose word this one has joined such a leader; null if it has not.</summary>
+    public long? JoinedThrough { get; private set; }
+
+    private IReadOnlyDictionary<long, Member> Listed => members.Current.Members;
+
+    /// <summary>A new election begins.</summary>
+    public void Forget()
+    {
+        JoinedThrough = null;
+        members.SetOutsideLeader(null);
+    }
+
+    /// <summary>
+    /// True if this server joins the sender's leader. A leader in its file must say itself that it leads. For another
+    /// one, the sender's word is enough, and its vote has the address.
+    /// </summary>
+    public bool TryJoin(long from, in Notification heard)
+    {
+        var leader = heard.Vote.Leader;
+        if (heard.State == ServerState.Looking || leader == self || !Listed.ContainsKey(from))
+            return false;
+        var outside = Listed.ContainsKey(leader) ? null : members.Others.LineOfLeader(from, leader);
+        if (outside is null && (from != leader || !members.Others.HasOtherVoters(from)))
+            return false;
+        members.SetOutsideLeader(outside);
+        JoinedThrough = from;
+        return true;
+    }
+
+    /// <summary>True if another server follows one that this server's file has as an observer, and so does not ask.</summary>
+    public bool MustAskLeaderOf(long from, in Notification heard) =>
+        heard.State != ServerState.Looking && heard.Vote.Leader != from
+        && Listed.GetValueOrDefault(heard.Vote.Leader) is { IsObserver: true } && members.Current.IsFromFile;
+}

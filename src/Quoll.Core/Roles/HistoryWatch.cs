@@ -1,0 +1,58 @@
+using Quoll.Core.Zab;
+
+namespace Quoll.Core.Roles;
+
+/// <summary>Passes what a member's database shows about its history to the parts that decide whom it follows.</summary>
+internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
+{
+    public Conflicts Conflicts { get; } = new(ensemble);
+
+    /// <summary>The directory was read, at the start or again.</summary>
+    /// <param name="state">What was read.</param>
+    /// <param name="isStart">Only at the start does a history that ends before the saved mark show lost files.</param>
+    public void OnRead(RecoveredState state, bool isStart)
+    {
+        ensemble.Digests.OnCompared(state.Database.IsNewestDigestRight);
+        if (isStart && state.MissingWrite is { } write)
+            ensemble.Notices.Add(new Notice(NoticeKind.WritesMissing, ensemble.Self, write.Value, $"{state.LastZxid}"));
+        ensemble.RejoinsFrom = state.RejoinsFrom;
+        if (state.RejoinsFrom is not { } sponsor)
+            return;
+        ensemble.IsLost = false;
+        Conflicts.End();
+        ensemble.Notice(NoticeKind.Rejoining, sponsor, "");
+    }
+
+    /// <summary>While a server serves under a leader, its memory has only committed transactions.</summary>
+    public void MoveMark()
+    {
+        if (replica is { Serves: true, Service.Pipeline.IsReadOnly: false })
+            ensemble.Keeper.OnCommitted(replica.Database.LastWrite);
+    }
+
+    public void SaveMark()
+    {
+        MoveMark();
+        ensemble.Keeper.TrySave();
+    }
+
+    /// <summary>Ends a learner whose tree its master can repair. It asks for a snapshot when it connects again.</summary>
+    public bool EndsForRepair(Learner learner, Instant now)
+    {
+        if (learner is not { Ended: null, MemoryIsUnknown: false, Phase: >= LearnerPhase.Syncing })
+            return false;
+        ensemble.Digests.OnCompared(replica.Database.IsNewestDigestRight);
+        if (!ensemble.Digests.WantsTree(now) || learner.History is not { OffersTree: true, AsksForTree: false })
+            return false;
+        ensemble.Notice(NoticeKind.HistoryDoubted, ensemble.Self, $"{replica.Database.LastProcessed}");
+        learner.End("its tree and that of this server differ");
+        return true;
+    }
+
+    /// <param name="refusal">Why a learner has left its master.</param>
+    /// <param name="master">That master.</param>
+    /// <param name="informant">The server that named it, if it leads under other voters.</param>
+    /// <param name="now">The time.</param>
+    public void OnRefused(Refusal refusal, long master, long? informant, Instant now) => Conflicts.OnRefused(
+        new Conflict(informant ?? master, refusal.Why), staysOut: refusal.IsEstablished && informant is null, now);
+}

@@ -1,0 +1,100 @@
+using System.Globalization;
+using System.Text;
+using Quoll.Protocol;
+
+namespace Quoll.Core.Zab;
+
+/// <summary>A learner does not follow a master that lacks its confirmed writes, or an epoch that it has had.</summary>
+/// <param name="Why">The ends of both histories, for people.</param>
+/// <param name="IsEstablished">A quorum follows that master, so this was not just a candidate that is behind.</param>
+internal sealed record Refusal(string Why, bool IsEstablished);
+
+/// <summary>
+/// Compares a learner's history with that of its master. It decides whether the learner may follow, whether it needs a
+/// snapshot, and whether it must keep a copy of what it gives up.
+/// </summary>
+/// <param name="ensemble">The learner's ensemble.</param>
+/// <param name="master">The master.</param>
+/// <param name="epoch">The master's epoch.</param>
+/// <param name="info">The master's description of its history; null if it sends none.</param>
+internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long epoch, LeaderInfo? info)
+{
+    private readonly bool _isContradicted = info?.Table.Contradicts(ensemble.Keeper.Table) == true;
+
+    /// <summary>The master would send a snapshot to repair a tree whose digest differs.</summary>
+    public bool OffersTree => info is { TrustsItsTree: true };
+
+    /// <summary>
+    /// True if the learner has promised a newer epoch to another leader. That does not bind an observer once the master
+    /// serves: it counts in none of this epoch's quorums, and no leader would make way for it.
+    /// </summary>
+    public bool IsOutdated => epoch < ensemble.Epochs.Accepted && !(ensemble.Members.Observes && info is { IsEstablished: true });
+
+    /// <summary>The learner asks for a snapshot, because zxids cannot tell what it lacks.</summary>
+    public bool AsksForTree { get; private set; }
+
+    private EpochTable Own => ensemble.Keeper.Table;
+
+    private Zxid Mark => ensemble.Keeper.Mark;
+
+    /// <summary>Null if the learner may promise the master's epoch.</summary>
+    public Refusal? BeforePromise(Instant now)
+    {
+        if (info?.Table.Contains(Own, Mark) == Containment.Lacks && !IsMerelyAhead())
+            return Lacks(info.Table.Last);
+        if (epoch < ensemble.Epochs.Current)
+            return Refuse($"its epoch {epoch} is older than this server's history, which has epoch {ensemble.Epochs.Current}");
+        AsksForTree = _isContradicted || (OffersTree && ensemble.Digests.WantsTree(now));
+        return null;
+    }
+
+    /// <summary>Null if the learner may truncate its history at this zxid, or replace it by a tree of this zxid.</summary>
+    public Refusal? BeforeReplacing(Zxid zxid) => info is null && zxid < Mark ? Lacks(zxid) : null;
+
+    /// <summary>The table of the history after the master's tree has replaced it.</summary>
+    public EpochTable TableOfTree(Zxid zxid)
+    {
+        var table = info?.Table ?? EpochTable.OfSnapshot(zxid);
+        table.EndAt(zxid);
+        return table;
+    }
+
+    /// <summary>The name of a folder for the files that the learner gives up; empty if the master has all that is in them.</summary>
+    public byte[] FolderForCopy()
+    {
+        var isProved = Own.Last == default || info?.Table.Contains(Own, Own.Last) == Containment.Has;
+        return isProved && !ensemble.Digests.IsTreeWrong
+            ? []
+            : Encoding.UTF8.GetBytes(AsideFolders.NameOf(ensemble.Peers.Stats.WallClock, keeps: _isContradicted));
+    }
+
+    // An observer may have had commits from another follower. Its new one lets it wait until it has them, too.
+    private bool IsMerelyAhead() => master.ForObservers && Mark.Epoch == epoch && !_isContradicted;
+
+    private Refusal Lacks(Zxid end) =>
+        Refuse($"it lacks confirmed writes of this server: these reach {Mark}, and its history reaches {end}");
+
+    private Refusal Refuse(string why) => new(why, info?.IsEstablished ?? true);
+}
+
+/// <summary>The names of the folders in which a server keeps histories that it has given up.</summary>
+internal static class AsideFolders
+{
+    private const string Prefix = "aside.";
+    private const string TimeFormat = "yyyyMMdd-HHmmss-fff";
+
+    /// <param name="wallClock">Milliseconds since 1970.</param>
+    /// <param name="keeps">The history is known to differ from the ensemble's: only an operator may delete it.</param>
+    public static string NameOf(long wallClock, bool keeps)
+    {
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(wallClock).ToString(TimeFormat, CultureInfo.InvariantCulture);
+        return Prefix + time + (keeps ? ".keep" : "");
+    }
+
+    /// <summary>The time at which a folder was made; null if it never expires, or is no such folder.</summary>
+    public static DateTimeOffset? TimeOfExpiring(string name) =>
+        DateTimeOffset.TryParseExact(
+            name, $"'{Prefix}'{TimeFormat}", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? time
+            : null;
+}

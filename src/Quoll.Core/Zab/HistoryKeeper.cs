@@ -1,0 +1,83 @@
+using Quoll.Protocol;
+
+namespace Quoll.Core.Zab;
+
+/// <summary>
+/// Keeps a member's <see cref="HistoryRecord"/> up to date. It is exact in memory. The copy on disk may lag by a
+/// second, so that requests never wait for it.
+/// </summary>
+internal sealed class HistoryKeeper(HistoryRecord record, bool ranAlone, DiskLane disk)
+{
+    private const int SaveEveryMs = 1_000;
+
+    private (Zxid Mark, int Epoch, string? Voters)? _saved;
+    private Instant _nextSave;
+    private bool _isReplaced;
+    private bool _ranAlone = ranAlone;
+
+    public EpochTable Table { get; private set; } = record.Table;
+
+    /// <inheritdoc cref="HistoryRecord.Mark"/>
+    public Zxid Mark { get; private set; } = record.Mark;
+
+    /// <inheritdoc cref="HistoryRecord.Voters"/>
+    public string? Voters { get; set; } = record.Voters;
+
+    /// <summary>This write is committed.</summary>
+    public void OnCommitted(Zxid write)
+    {
+        if (write > Mark && write <= Table.Last)
+            Mark = write;
+    }
+
+    public void Advance(Instant now)
+    {
+        if (now >= _nextSave && TrySave())
+            _nextSave = now + SaveEveryMs;
+    }
+
+    /// <summary>Saves the record, unless the log can tell all that has changed. Returns true if it does.</summary>
+    public bool TrySave()
+    {
+        var state = (Mark, Table.Last.Epoch, Voters);
+        if (_isReplaced || _saved == state || Voters is null)
+            return false;
+        _saved = state;
+        disk.Add(DiskEffectKind.SaveRecord, default, new HistoryRecord(Table, Mark, Voters).ToBytes());
+        return true;
+    }
+
+    /// <summary>A leader's tree is about to reach the disk. The saved record must not describe it.</summary>
+    public void OnReplacing()
+    {
+        _isReplaced = true;
+        disk.Add(DiskEffectKind.SaveRecord, default);
+    }
+
+    /// <summary>The history is now that of a leader's tree, or what was read from disk again.</summary>
+    public void OnReplaced(EpochTable table, Zxid mark)
+    {
+        var keepsMark = table.Contains(Table, Mark) == Containment.Has;
+        (Table, Mark) = (table, keepsMark ? Mark : default);
+        (_isReplaced, _saved) = (false, null);
+        OnCommitted(mark);
+    }
+
+    /// <summary>This server begins an epoch as the only voter.</summary>
+    public void OnAlone(LoneRun run)
+    {
+        if (!_ranAlone)
+            disk.Add(DiskEffectKind.SaveLoneRun, default, run.ToBytes());
+        _ranAlone = true;
+    }
+
+    /// <summary>From now on, this server's log may get transactions that are never committed.</summary>
+    public void OnAmongOthers()
+    {
+        if (!_ranAlone)
+            return;
+        _ranAlone = false;
+        TrySave();
+        disk.Add(DiskEffectKind.SaveLoneRun, default);
+    }
+}

@@ -1,0 +1,93 @@
+using System.Globalization;
+using System.Text;
+using Quoll.Protocol;
+using Quoll.Protocol.Checksums;
+
+namespace Quoll.Core.Zab;
+
+/// <summary>What a member knows of its history beyond its log. It keeps this in the file <c>quoll.history</c>.</summary>
+/// <param name="Table">The epochs of the history.</param>
+/// <param name="Mark">The commit mark: the newest write of a client that is known to be committed; 0 for none.</param>
+/// <param name="Voters">The voters of the last leader; null if they are not known.</param>
+internal sealed record HistoryRecord(EpochTable Table, Zxid Mark, string? Voters)
+{
+    private const string Format = "format=1";
+    private const string Checksum = "crc32=";
+
+    /// <summary>Null if the text is damaged, or has a later format.</summary>
+    public static HistoryRecord? Parse(string text)
+    {
+        var end = text.LastIndexOf(Checksum, StringComparison.Ordinal);
+        if (end < 0 || Sealed(text[..end]) != text || !text.StartsWith(Format + '\n', StringComparison.Ordinal))
+            return null;
+        var lines = text.Split('\n').Select(line => line.Split('=', 2)).ToLookup(line => line[0], line => line[^1]);
+        if (NumbersIn(lines["range"].FirstOrDefault()) is not [var firstEpoch, var last, var mark])
+            return null;
+        var rows = new List<EpochRow>();
+        foreach (var line in lines["epoch"])
+        {
+            if (NumbersIn(line) is not [var zxid, var time, var session])
+                return null;
+            rows.Add(new EpochRow(new Zxid(zxid), new Fingerprint(time, session)));
+        }
+
+        var table = EpochTable.Of((int)firstEpoch, new Zxid(last), rows);
+        return table is null ? null : new HistoryRecord(table, new Zxid(mark), lines["voters"].FirstOrDefault());
+    }
+
+    /// <summary>
+    /// The record of the history that was read. The log outranks the saved record, which adds only what the snapshot
+    /// hides, and only if it fits: Apache's server or an operator may have changed the files since.
+    /// </summary>
+    /// <param name="snapshot">The zxid of the loaded snapshot.</param>
+    /// <param name="logged">The table of that snapshot and the log after it.</param>
+    public HistoryRecord ContinuedBy(Zxid snapshot, EpochTable logged)
+    {
+        var reachesSnapshot = Table.Last < snapshot ? Table.Last.Epoch == snapshot.Epoch : Table.MayHave(snapshot);
+        if (!reachesSnapshot || Table.Contradicts(logged))
+            return new HistoryRecord(logged, default, Voters);
+        Table.EndAt(snapshot);
+        Table.Append(logged);
+        return Table.MayHave(Mark) ? this : this with { Mark = default };
+    }
+
+    public byte[] ToBytes()
+    {
+        var text = new StringBuilder($"{Format}\nrange={Table.FirstEpoch:x} {Table.Last.Value:x} {Mark.Value:x}\n");
+        if (Voters is not null)
+            text.Append("voters=").Append(Voters).Append('\n');
+        foreach (var (last, first) in Table.Rows)
+            text.Append(CultureInfo.InvariantCulture, $"epoch={last.Value:x} {first.Time:x} {first.Session:x}\n");
+        return Encoding.UTF8.GetBytes(Sealed(text.ToString()));
+    }
+
+    /// <summary>Reads hexadecimal numbers between blanks; null if the text has anything else.</summary>
+    public static long[]? NumbersIn(string? text)
+    {
+        var words = text?.Trim().Split(' ') ?? [];
+        var numbers = new long[words.Length];
+        for (var i = 0; i < words.Length; i++)
+        {
+            if (!long.TryParse(words[i], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out numbers[i]))
+                return null;
+        }
+
+        return numbers;
+    }
+
+    private static string Sealed(string text) => $"{text}{Checksum}{Crc32.Append(0, Encoding.UTF8.GetBytes(text)):x8}\n";
+}
+
+/// <summary>
+/// The state before a member began to run without other voters. It is kept in the file <c>quoll.alone</c> until the
+/// server is among others again.
+/// </summary>
+/// <param name="After">The last transaction before that run.</param>
+/// <param name="Epoch">The current epoch before that run.</param>
+internal sealed record LoneRun(Zxid After, long Epoch)
+{
+    public static LoneRun? Parse(string? text) =>
+        HistoryRecord.NumbersIn(text) is [var after, var epoch] ? new LoneRun(new Zxid(after), epoch) : null;
+
+    public byte[] ToBytes() => Encoding.UTF8.GetBytes($"{After.Value:x} {Epoch:x}\n");
+}

@@ -1,0 +1,59 @@
+using Quoll.Core;
+using Quoll.Core.Quorum;
+using Quoll.Storage;
+
+namespace Quoll.Hosting;
+
+/// <summary>
+/// Reads a directory for the server that owns it. First it makes the changes that are due before a member may vote.
+/// Each of them can be repeated after a crash.
+/// </summary>
+internal static class DirectoryOpener
+{
+    /// <exception cref="StorageException">The files can't be read, or contradict each other.</exception>
+    public static (RecoveredState State, RecoveryReport Report) Open(ServerFiles files, PeerOptions options, IFileEvents events)
+    {
+        if (options.Ensemble is not null && RejoinRequest.Read(files, MemberNotes.Rejoin) is { } request)
+            SetHistoryAside(files, options, request, events);
+        var read = DirectoryReader.Read(files, options);
+        if (!read.State.RanAloneWithoutWrites || !IsAmongOthers(options, read.State))
+            return read;
+        UndoLoneRun(files, options, read.State, events);
+        return DirectoryReader.Read(files, options);
+    }
+
+    private static bool IsAmongOthers(PeerOptions options, RecoveredState state) => options.Ensemble is { } configured
+        && Membership.Newer(configured, options.ReconfigEnabled ? state.Members : null).Voters.Any(voter => voter != options.ServerId);
+
+    // The accepted epoch stays: it is a promise.
+    private static void SetHistoryAside(ServerFiles files, PeerOptions options, RejoinRequest request, IFileEvents events)
+    {
+        var folder = new AsideFolder(files.Disk, request.Folder);
+        new NewestLogFile(files.Disk, files.Snapshots, files.Logs).Forget();
+        events.ReportFolders(folder, () => HistoryOf(files, options).KeepOnly(null, folder));
+        files.Notes.Save(MemberNotes.History, []);
+        files.Notes.Save(MemberNotes.Alone, []);
+        new EpochFiles(files.Disk, files.Snapshots).SaveCurrent(0);
+        using (var snapshots = new SnapshotLane(files, events))
+            snapshots.WriteFirst(new QuorumPeer(options with { Ensemble = null }, new RecoveredState(options), default, 0));
+        files.Notes.Rename(MemberNotes.Rejoin, MemberNotes.Rejoining);
+    }
+
+    // No quorum has granted the epoch of that run, so it must not win an election. The run has only sessions.
+    private static void UndoLoneRun(ServerFiles files, PeerOptions options, RecoveredState state, IFileEvents events)
+    {
+        var run = state.LoneRun!;
+        new EpochFiles(files.Disk, files.Snapshots).SaveCurrent(Math.Min(run.Epoch, state.CurrentEpoch));
+        if (state.LastZxid > run.After)
+        {
+            new NewestLogFile(files.Disk, files.Snapshots, files.Logs).SaveUpTo(run.After);
+            HistoryOf(files, options).CutAfter(run.After, null);
+        }
+
+        files.Notes.Save(MemberNotes.Alone, []);
+        events.OnLoneRunUndone(run.After);
+    }
+
+    private static HistoryFiles HistoryOf(ServerFiles files, PeerOptions options) =>
+        new(files.Disk, files.Snapshots, files.Logs, options.MaxTxn);
+}

@@ -1,0 +1,24 @@
+using Quoll.Core;
+using Quoll.Server.Config;
+
+namespace Quoll.Server.Status;
+
+/// <summary>Tells an operator that a server stays out of its ensemble, and which command ends that.</summary>
+internal static class ConflictText
+{
+    /// <summary>The name of the line that follows the answer of a server that does not serve.</summary>
+    public const string Field = "Conflict";
+
+    public const string Advice = "Decide which history wins: see \"Histories that diverge\" in the manual.";
+
+    /// <summary>Null if the server has no conflict.</summary>
+    public static string? Of(Introspection about, ServerConfig config) =>
+        about.Conflict is { } conflict ? Of(conflict.From, conflict.Why, config) : null;
+
+    public static string Of(long from, string why, ServerConfig config)
+    {
+        var file = config.File is { } path ? Path.GetFullPath(path) : "zoo.cfg";
+        return $"this server does not follow the leader of server {from}, because {why}. It keeps its files. "
+            + $"To set its history aside and take the other one, run: quoll rejoin {file} --from {from}";
+    }
+}
