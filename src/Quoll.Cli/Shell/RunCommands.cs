@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Quoll.Recipes;
 
 namespace Quoll.Cli.Shell;
@@ -9,6 +10,7 @@ namespace Quoll.Cli.Shell;
 /// <summary>Commands that run a program while they hold a lock or lead.</summary>
 internal static class RunCommands
 {
+    private const int Sigterm = 15;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     public static IEnumerable<Command> All(ShellContext shell) => [Lock(shell), Elect(shell)];
@@ -93,13 +95,12 @@ internal static class RunCommands
         }
     }
 
-    // Sends SIGTERM first, and kills the program if it does not end in time.
+    // Sends SIGTERM first, and kills the program if it does not end in time. Windows has no such signal.
     private static async Task EndAsync(Process process)
     {
-        var kill = new ProcessStartInfo("kill", [process.Id.ToString(CultureInfo.InvariantCulture)]) { RedirectStandardError = true };
-        using (var ask = Process.Start(kill)!)
-            await ask.WaitForExitAsync();
-        using var patience = new CancellationTokenSource(Patience);
+        // The number of a process that has ended may belong to another one.
+        var isAsked = !OperatingSystem.IsWindows() && !process.HasExited && Signal(process.Id, Sigterm) == 0;
+        using var patience = new CancellationTokenSource(isAsked ? Patience : TimeSpan.Zero);
         try
         {
             await process.WaitForExitAsync(patience.Token);
@@ -110,4 +111,8 @@ internal static class RunCommands
             await process.WaitForExitAsync();
         }
     }
+
+    [DllImport("libc", EntryPoint = "kill")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Signal(int process, int signal);
 }
