@@ -25,10 +25,13 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
     private readonly PeerLoop _loop;
     private readonly PeerConnections _links;
     private readonly ILogger _logger;
-    private readonly byte[] _initialMessage;
     private readonly Lock _gate = new();
     private readonly ElectionContacts<ElectionConnection> _contacts;
     private readonly Timer _timer;
+
+    /// <summary>This server's line in the newest list that has one.</summary>
+    private volatile Member _self;
+
     private bool _ended;
     private long _anonymous;
     private int _newcomers;
@@ -39,15 +42,20 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         _loop = loop;
         _links = links;
         _logger = logger;
-        _initialMessage = new InitialMessage(settings.ServerId, settings.Self.Addresses[0].ForElections).ToBytes();
+        _self = settings.Self;
         _contacts = new ElectionContacts<ElectionConnection>(settings.ServerId, (long)settings.ConnectTimeout.TotalMilliseconds);
         _timer = new Timer(_ => Tell((contacts, now) => contacts.Advance(now)));
     }
 
-    public void Start() => TakeMembers(_settings.Ensemble!.Members.Values);
+    // A server that has missed a move of this one can connect only to the address in this message.
+    private InitialMessage OwnMessage => new(_settings.ServerId, _self.Addresses[0].ForElections);
+
+    // The peer runs before this port, and may have changed the list of the configuration.
+    public void Start() => Tell((contacts, now) => TakeMembers(contacts, _links.Members.Members.Values, now));
 
     /// <summary>Takes the list of servers, also while the server runs.</summary>
-    public void TakeMembers(IEnumerable<Member> members) => Tell((contacts, now) => contacts.TakeMembers(members, now));
+    public void TakeMembers(IEnumerable<Member> members) =>
+        Tell((contacts, now) => TakeMembers(contacts, members, now));
 
     /// <summary>Sends a message to a server, at once or when it is connected. A newer message replaces one that waits.</summary>
     public void Take(in PeerEffect effect, ReadOnlySpan<byte> bytes)
@@ -90,6 +98,13 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             _ended = true;
         });
         await _timer.DisposeAsync();
+    }
+
+    private void TakeMembers(ElectionContacts<ElectionConnection> contacts, IEnumerable<Member> members, Instant now)
+    {
+        Member[] list = [.. members];
+        _self = Array.Find(list, member => member.Id == _settings.ServerId) ?? _self;
+        contacts.TakeMembers(list, now);
     }
 
     private void Tell(Action<ElectionContacts<ElectionConnection>, Instant> what) => Tell((contacts, now) =>
@@ -225,7 +240,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
     {
         try
         {
-            await connection.Transport.Output.WriteAsync(_initialMessage);
+            await connection.Transport.Output.WriteAsync(OwnMessage.ToBytes());
             if (await _links.LogInAsync(server, connection) is { } fault)
             {
                 _logger.PeerNotReached(server, fault);
