@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using Quoll.Core.Quorum;
 
 namespace Quoll.Server.Config;
@@ -44,6 +46,32 @@ internal static class MyIdFile
         {
             report.Error(at, what);
             return null;
+        }
+    }
+
+    /// <summary>
+    /// Another server's line that has an address of this machine, if this server's own line has none; otherwise null.
+    /// Behind a translation of addresses, no line has one.
+    /// </summary>
+    public static Member? LineOfThisMachine(QuorumSettings settings) =>
+        settings.Self.Addresses.All(address => IsHere(address.Host) == false)
+            ? settings.Ensemble!.Members.Values.FirstOrDefault(other => IsHere(other.Addresses[0].Host) == true)
+            : null;
+
+    // Null for a name that is unknown, and for a wildcard address, which every machine has.
+    private static bool? IsHere(string host)
+    {
+        if (!KeyKinds.TryReadAddress(host, out var address) || address is null)
+            return null;
+        try
+        {
+            using var socket = new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Bind(new IPEndPoint(address, 0));
+            return true;
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode == SocketError.AddressNotAvailable ? false : null;
         }
     }
 }

@@ -74,7 +74,10 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             server = Interlocked.Decrement(ref _anonymous);
         if (server == _settings.ServerId)
         {
-            _logger.PeerRefused(RemoteOf(connection), $"it says it is server {server}, which is this one: two servers have one number");
+            _logger.PeerRefused(RemoteOf(connection), message == OwnMessage && IsFromThisMachine(connection)
+                ? $"this server has connected to itself at another server's address. Check that {server} in myid "
+                    + "is the number of this machine's line"
+                : $"it says it is server {server}, which is this one: two servers have one number");
         }
         else if (!_contacts.Calls(server))
         {
@@ -172,6 +175,10 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
     }
 
     private static string RemoteOf(ConnectionContext connection) => connection.RemoteEndPoint?.ToString() ?? "";
+
+    private static bool IsFromThisMachine(ConnectionContext connection) =>
+        connection is { RemoteEndPoint: IPEndPoint remote, LocalEndPoint: IPEndPoint local }
+        && (IPAddress.IsLoopback(remote.Address) || remote.Address.Equals(local.Address));
 
     private async Task<InitialMessage?> GreetAsync(ConnectionContext connection)
     {

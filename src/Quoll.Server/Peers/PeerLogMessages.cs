@@ -148,6 +148,12 @@ internal static partial class PeerLogMessages
     [LoggerMessage(55, LogLevel.Warning, "cannot resolve this server's own address {Host}: it listens at every address")]
     public static partial void OwnAddressUnknown(this ILogger logger, string host);
 
+    [LoggerMessage(230, LogLevel.Warning,
+        "myid says {Own}, but this machine has the address of server {Other} ({OtherHost}), and not that of its own "
+        + "line ({OwnHost}). Check whether the data directory or the file myid belongs to another machine")]
+    public static partial void MyIdOfAnotherMachine(
+        this ILogger logger, long own, long other, string otherHost, string ownHost);
+
     [LoggerMessage(208, LogLevel.Information, "the ensemble now has {Members} (version {Version:x})")]
     private static partial void EnsembleChanged(this ILogger logger, string? members, long version);
 

@@ -35,6 +35,8 @@ internal sealed class PeerPorts : IAsyncDisposable
         _logger = new RepeatLimit(loggers.CreateLogger("Quoll.Server.Peers"), () => PeerLoop.Now);
         _settings = config.Quorum;
         _self = _settings.Self;
+        if (MyIdFile.LineOfThisMachine(_settings) is { } other)
+            _logger.MyIdOfAnotherMachine(_self.Id, other.Id, other.Addresses[0].Host, _self.Addresses[0].Host);
         _connections = new PeerConnections(config, new MemberList(config.Quorum), security, _logger);
         _election = _settings.ElectionAlg == ElectionAlgorithm.Basic
             ? new ElectionDatagrams(_settings, loop, _connections.Names, _logger)

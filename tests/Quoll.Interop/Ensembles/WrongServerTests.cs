@@ -55,6 +55,24 @@ public sealed class WrongServerTests
     }
 
     [Fact]
+    public async Task A_server_whose_myid_belongs_to_another_machine_logs_which_line_this_machine_has()
+    {
+        // No machine has an address of the range for documentation, and a server does not connect to its own line.
+        await using var server = ServerProcess.Create(ServerKind.Quoll);
+        server.Configure(
+        [
+            "initLimit=5", "syncLimit=2", "server.1=192.0.2.1:2888:3888",
+            $"server.3=127.0.0.1:{LoopbackPorts.Free()}:{LoopbackPorts.Free()}",
+        ]);
+        var myid = Path.Combine(server.DataDirectory, "myid");
+        await File.WriteAllTextAsync(myid, "1", TestContext.Current.CancellationToken);
+
+        server.Begin();
+
+        await server.UntilSaidAsync("myid says 1, but this machine has the address of server 3");
+    }
+
+    [Fact]
     public async Task A_server_with_the_disk_of_an_ensemble_that_is_ahead_is_kept_out_and_logs_why()
     {
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "snapCount=20000"));

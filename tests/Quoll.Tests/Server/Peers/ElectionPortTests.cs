@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
@@ -5,6 +6,7 @@ using Quoll.Core.Quorum;
 using Quoll.Hosting;
 using Quoll.Server.Config;
 using Quoll.Server.Peers;
+using Quoll.Server.Ports;
 using Quoll.Tests.Server.Clients;
 
 namespace Quoll.Tests.Server.Peers;
@@ -54,6 +56,21 @@ public sealed class ElectionPortTests : ILogger, IAsyncDisposable
         TakeMembers(new EnsembleConfig([ListWith("zk9:4888:5888").Members[3]]));
 
         Assert.Equal(new InitialMessage(1, "zk1:3888"), await ReadKnockAsync());
+    }
+
+    [Fact]
+    public async Task A_server_that_reaches_itself_at_the_address_of_another_names_myid()
+    {
+        _port.Start();
+
+        var socket = await _third.AcceptSocketAsync(Stop).AsTask().WaitAsync(Patience, Stop);
+        await using var accepted = new DialedConnection(socket, MemoryPool<byte>.Shared);
+        accepted.LocalEndPoint = socket.LocalEndPoint;
+        await _port.OnConnectedAsync(accepted);
+
+        var warning = await _warning.Task.WaitAsync(Patience, Stop);
+        Assert.Contains("this server has connected to itself", warning, StringComparison.Ordinal);
+        Assert.Contains("myid", warning, StringComparison.Ordinal);
     }
 
     public async ValueTask DisposeAsync()
