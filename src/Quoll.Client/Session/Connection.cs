@@ -186,7 +186,7 @@ internal sealed class Connection
             // The buffer grows with the bytes received, not with the length that a server announces. A large buffer is dropped once it is
             // empty.
             if (held == buffer.Length)
-                Array.Resize(ref buffer, buffer.Length * 2);
+                Array.Resize(ref buffer, (int)Math.Min(buffer.Length * 2L, Array.MaxLength));
             else if (held == 0 && buffer.Length > FirstBuffer * 16)
                 buffer = new byte[FirstBuffer];
             if (_host.UntilRoomAsync() is { IsCompleted: false } room)

@@ -35,7 +35,7 @@ internal static class Introduction
     }
 
     /// <summary>The reason why these first bytes cannot become a packet; null if they can.</summary>
-    public static string? FaultIn(ReadOnlySpan<byte> begun, int maxTxn)
+    public static string? FaultIn(ReadOnlySpan<byte> begun, long maxTxn)
     {
         if (begun.Length > maxTxn + LargestHeader)
             return $"a packet of more than {maxTxn + LargestHeader} bytes";

@@ -9,7 +9,7 @@ namespace Quoll.Server.Backups;
 internal sealed record BackupSource(string Snapshots, string Logs)
 {
     /// <summary>Longer than any transaction that servers write: a larger length is damage.</summary>
-    public const int MaxTxn = 256 << 20;
+    public const int MaxTxn = Config.LimitSettings.LongestRecord;
 
     public FileDisk Disk { get; } = new() { IsReadOnly = true };
 

@@ -173,7 +173,7 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
                 break;
             }
 
-            if (rest < 4 + length)
+            if (rest - 4 < length)
                 break;
             if (frames == FramesAtOnce || peer.Outbox.Clients.IsFull || answers.Length > most)
                 return Fed.Later;

@@ -6,6 +6,9 @@ namespace Quoll.Server.Config;
 /// <summary>Translates a server's configuration for its peer.</summary>
 internal static class PeerSettings
 {
+    /// <summary>The peer has <c>initLimit</c> and <c>syncLimit</c> as 32-bit milliseconds, and doubles them.</summary>
+    private const int LongestLimit = int.MaxValue / 2;
+
     public static PeerOptions Of(ServerConfig config) => config.Peer with
     {
         Seed = BitConverter.ToUInt64(Guid.NewGuid().ToByteArray()),
@@ -16,8 +19,8 @@ internal static class PeerSettings
         ElectionAlg = config.Quorum.ElectionAlg,
         ReconfigEnabled = config.Quorum.ReconfigEnabled,
         StandaloneEnabled = config.Quorum.StandaloneEnabled,
-        InitLimit = config.Quorum.InitLimit,
-        SyncLimit = config.Quorum.SyncLimit,
+        InitLimit = Math.Min(config.Quorum.InitLimit, LongestLimit / config.Peer.TickTime),
+        SyncLimit = Math.Min(config.Quorum.SyncLimit, LongestLimit / config.Peer.TickTime),
         FollowersServeObservers = config.Quorum.ObserverMasterPort > 0,
         MaxTxn = config.Limits.MaxTxn,
         AcceptsCertificates = config.Tls.ForClients,

@@ -60,7 +60,7 @@ internal sealed class LoopHost : IFileEvents, IDisposable
     void IFileEvents.OnSnapshotFailed(Exception reason) => Failures.Add(reason);
 
     /// <summary>Connects a client. While the client has <paramref name="window"/> unread bytes, the server can't write.</summary>
-    public PipeClient Connect(int window = 64 * 1024)
+    public PipeClient Connect(int window = 64 * 1024, int maxFrame = 0xfffff)
     {
         // The server processes a client's bytes during the client's call. Tests continue on other threads than those under test.
         var inline = new PipeOptions(
@@ -71,7 +71,7 @@ internal sealed class LoopHost : IFileEvents, IDisposable
             resumeWriterThreshold: window / 2, useSynchronizationContext: false));
         var context = new DefaultConnectionContext(
             "test", new Ends(toServer.Reader, toClient.Writer), new Ends(toClient.Reader, toServer.Writer));
-        var connection = new ClientConnection(context, Loop, "127.0.0.1", 0xfffff);
+        var connection = new ClientConnection(context, Loop, "127.0.0.1", maxFrame);
         return new PipeClient(context, toServer.Writer, toClient.Reader, ServeAsync());
 
         // The listener also reads the first bytes before it starts a connection.
