@@ -21,17 +21,21 @@ internal sealed class ReconfigPrep(Membership? members, PeerOptions options, Fun
     private const int MostJoiners = 64;
 
     /// <summary>
-    /// True if the permission is missing. The client's server then refuses the request, so that it costs no transaction. Apache's leader
-    /// logs each refusal, and asks for the permission last.
+    /// The error for a client without the permission; Ok for all other requests. The client's server refuses such a
+    /// request, so that it costs no transaction. As Apache's leader does, it reports the missing permission last.
     /// </summary>
-    public bool IsForbidden(ReadOnlySpan<byte> body, Database database, AccessControl access, ProvedIdentity[] identities)
+    public ErrorCode RefusalOf(
+        ReadOnlySpan<byte> body, Database database, AccessControl access, ProvedIdentity[] identities)
     {
         var reader = new JuteReader(body);
-        ReconfigRequest.Read(ref reader);
+        var request = ReconfigRequest.Read(ref reader);
         if (reader.Malformed || !options.ReconfigEnabled || members is null)
-            return false;
+            return ErrorCode.Ok;
         var acl = database.Tree[database.Tree.Find(Database.ConfigPath)].Acl;
-        return !access.Allows(database.Tree.Acls[acl], Permissions.Write, identities);
+        if (access.Allows(database.Tree.Acls[acl], Permissions.Write, identities))
+            return ErrorCode.Ok;
+        var error = Prepare(request, zxid: 0, out _);
+        return error == ErrorCode.Ok ? ErrorCode.NoAuth : error;
     }
 
     /// <param name="request">The request.</param>

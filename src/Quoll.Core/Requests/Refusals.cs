@@ -30,6 +30,6 @@ internal sealed class Refusals(Database database, AccessControl access, Reconfig
         reconfig is null ? ErrorCode.NotReadOnly
         : session.IsLocal && !database.Options.UpgradesLocalSessions && EphemeralChange.IsOne(op, body) ? ErrorCode.EphemeralOnLocalSession
         : !DiskHasRoom && op != OpCode.CloseSession ? ErrorCode.SystemError
-        : op == OpCode.Reconfig && reconfig.IsForbidden(body, database, access, session.Client?.Identities ?? []) ? ErrorCode.NoAuth
+        : op == OpCode.Reconfig ? reconfig.RefusalOf(body, database, access, session.Client?.Identities ?? [])
         : ErrorCode.Ok;
 }

@@ -180,7 +180,6 @@ public sealed class ReconfigTests : IDisposable
         var before = _ensemble[3].Peer.LastProcessed;
 
         Assert.Equal(ErrorCode.NoAuth, _ensemble.Ask(client, Ask.Reconfig(joining: Line(4))));
-        Assert.Equal(ErrorCode.NoAuth, _ensemble.Ask(client, Ask.Reconfig(joining: "no server")));
         _ensemble.Run();
 
         Assert.Equal("participants 1, 2, 3", ListOf(client));
