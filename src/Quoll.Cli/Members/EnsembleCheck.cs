@@ -23,11 +23,16 @@ internal static class EnsembleCheck
         return servers.Select(server => Lag(server, leaders[0], reached)).FirstOrDefault(lag => lag is not null);
     }
 
+    /// <summary>Returns why a server has no role in an ensemble; null if it has one.</summary>
+    public static string? ProblemOf(AskedServer server) =>
+        !server.Answers ? $"{server.Server} does not answer: {server.Why}"
+        : !server.Serves ? $"{server.Server} does not serve clients"
+        : server.HasOthers ? null
+        : $"{server.Server} runs alone ({server.Mode}): the list of servers is missing in its configuration";
+
     /// <summary>Returns why a server is not in sync with the leader; null if it is.</summary>
-    public static string? Lag(AskedServer server, AskedServer leader, long reached)
+    private static string? Lag(AskedServer server, AskedServer leader, long reached)
     {
-        if (ProblemOf(server) is { } problem)
-            return problem;
         if (server.Zxid is not { } zxid || leader.Zxid is not { } last)
             return null;
         if (new Zxid(zxid).Epoch > new Zxid(last).Epoch)
@@ -38,10 +43,4 @@ internal static class EnsembleCheck
             ? $"{server.Server} is at 0x{zxid:x}, and the leader was at 0x{reached:x}"
             : null;
     }
-
-    private static string? ProblemOf(AskedServer server) =>
-        !server.Answers ? $"{server.Server} does not answer: {server.Why}"
-        : !server.Serves ? $"{server.Server} does not serve clients"
-        : server.HasOthers ? null
-        : $"{server.Server} runs alone ({server.Mode}): the list of servers is missing in its configuration";
 }

@@ -14,6 +14,9 @@ namespace Quoll.Cli.Members;
 /// <param name="guide">Waits for the restarts.</param>
 internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient client, RestartGuide guide)
 {
+    private const string IfRefused =
+        ". With TLS or Kerberos between the servers, give the others its line now, and restart them one by one";
+
     private readonly MemberChange _changes = new(invocation, client, guide.Patience);
 
     /// <param name="line">The new line of an existing number.</param>
@@ -23,11 +26,14 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
         var number = MemberExchange.NumberOf(line);
         if (!before.Members.TryGetValue(number, out var old))
             throw new UsageException($"-add {line}: without reconfigEnabled=true, a new server takes the number of the old one.");
-        var member = Member.Parse(number, line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..], out var error)
-            ?? throw new UsageException($"-add {line}: {error}");
+        var member = MemberExchange.MemberOf(line);
         var after = new EnsembleConfig([.. before.Members.Values.Where(other => other != old), member]);
         string[] servers = [.. after.Members.Keys.Select(id => guide.States.AddressOf(id, after))];
         var address = guide.States.AddressOf(number, after);
+
+        // The checks need a connection with the ensemble, also if --server names only the server that stops.
+        if (servers.Where(server => server != address).ToArray() is { Length: > 0 } others)
+            client.SetServers(string.Join(',', others) + client.Root);
         await StartAsync(before, after, number, address);
         await guide.RequireWholeAsync(servers);
         await RestartOthersAsync(servers, address, member);
@@ -53,6 +59,7 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
             var answers = await guide.States.AskAsync([old, address]);
             return old != address && answers[0].Answers ? $"{old} still runs"
                 : answers[1].Serves ? null
+                : answers[1].Answers ? $"{address} does not serve yet{IfRefused}"
                 : $"{address} does not serve yet";
         }
     }

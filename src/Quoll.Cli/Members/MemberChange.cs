@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text;
 using Quoll.Cli.Shell;
 using Quoll.Client;
@@ -19,6 +20,9 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     /// <summary>No list has this version: a request that requires it changes nothing.</summary>
     private const long VersionOfNone = 1;
 
+    /// <summary>A running server counts as refused if it does not serve in so many checks, a second apart.</summary>
+    private const int MostIdleChecks = 3;
+
     private readonly MemberStates _states = new(invocation);
 
     /// <summary>Returns a list of servers; null if the server that has it belongs to no ensemble.</summary>
@@ -33,7 +37,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     {
         try
         {
-            await CheckPermissionAsync(new Reconfiguration { Leaving = [0] });
+            await ProbeAsync(new Reconfiguration { Leaving = [0] });
             return true;
         }
         catch (NoAuthException)
@@ -51,12 +55,24 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     {
         if (Parse(await client.GetConfigAsync(invocation.Stop)) is not { } before || Wanted(before, change) is not { } after)
             return null;
-        Member[] members = [.. before.Members.Values, .. after.Members.Values.Where(each => !before.Members.ContainsKey(each.Id))];
-        var answers = await _states.AskAsync(members);
+        var asked = await Task.WhenAll(
+            _states.AskAsync([.. before.Members.Values]), _states.AskAsync([.. after.Members.Values]));
+        var (now, then) = (asked[0], asked[1]);
+        var answers = now.UnionBy(then, each => each.Key).ToDictionary();
+        var lags = await _states.LagsAsync(from server in answers.Values where server.Serves select server.Server);
+        var silent = answers.Keys.Where(id => !answers[id].Serves || lags.ContainsKey(answers[id].Server));
+        var taken = await Task.WhenAll(
+            from member in after.Members.Values
+            where now.GetValueOrDefault(member.Id) is { Answers: true }
+            select NewPorts.TakenAsync(member, before, invocation.Stop));
 
         // If this machine reaches none of them, it knows nothing about them.
         var isBlind = !answers.Values.Any(server => server.Serves);
-        return new MemberPlan(before, after, answers.Where(each => !isBlind && !each.Value.Serves).Select(each => each.Key).ToHashSet());
+        return new MemberPlan(before, after, silent.Where(_ => !isBlind).ToHashSet())
+        {
+            Replaced = [.. now.Keys.Where(id => !now[id].Answers && then.GetValueOrDefault(id) is { Answers: true })],
+            TakenPorts = [.. taken.SelectMany(ports => ports)],
+        };
     }
 
     /// <summary>Makes a change. Returns the new list.</summary>
@@ -66,19 +82,58 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     /// <exception cref="ShellException">The change was not made, or would stop the ensemble.</exception>
     public async Task<Znode> MakeAsync(Reconfiguration change, MemberPlan? plan, bool isForced)
     {
-        if (plan is null)
-            return await client.ReconfigureAsync(change, invocation.Stop);
-        if (!isForced)
-        {
-            await AwaitNewVotersAsync(change, plan);
-            plan = await PlanAsync(change) ?? plan;
-            if (plan.Obstacle is { } obstacle)
-            {
-                throw new ShellException(
-                    $"Nothing was changed: {obstacle}.\nStart the missing servers first, or use quoll reconfig --force.");
-            }
-        }
+        if (plan is null || isForced)
+            return await SendAsync(change);
+        if ((await NewVotersNotInSyncAsync(plan)).Count == 0)
+            return await SendIfSafeAsync(change, plan);
+        await CheckPermissionAsync(change);
+        var start = Stopwatch.GetTimestamp();
+        if (await AwaitNewVotersAsync(plan, patience, mayList: true) is not { } waiting)
+            return await SendIfSafeAsync(change, plan);
 
+        // Servers with TLS or Kerberos accept only the hosts in their list, and only a permitted client can add one.
+        var added = MemberPlan.Of(plan.NewVoters.Select(member => member.Id).Where(waiting.Members.ContainsKey));
+        invocation.Console.Note($"adding {added} without a vote first: the others may accept only listed hosts");
+        try
+        {
+            var version = Parse(await SendAsync(Whole(waiting, plan.Before.Version)))!.Version;
+            await AwaitNewVotersAsync(plan, patience - Stopwatch.GetElapsedTime(start), mayList: false);
+            return await SendIfSafeAsync(Whole(plan.After, version), plan);
+        }
+        catch (Exception e) when (e is ShellException or ZooKeeperException or OperationCanceledException)
+        {
+            await RestoreAsync(plan.Before, waiting);
+            throw;
+        }
+    }
+
+    private static Reconfiguration Whole(EnsembleConfig list, long ifVersion) =>
+        new() { Members = MemberPlan.LinesOf(list), Version = ifVersion };
+
+    private static EnsembleConfig? Wanted(EnsembleConfig current, Reconfiguration change) =>
+        change.Version != -1 && change.Version != current.Version ? null
+        : change.Members.Count > 0 ? EnsembleConfig.Parse(string.Join('\n', change.Members))
+        : ReconfigPrep.Changed(current, string.Join(',', change.Leaving), string.Join(',', change.Joining));
+
+    // The servers answer BadArguments without a reason.
+    private static string WhyInvalid(EnsembleConfig current, Reconfiguration change)
+    {
+        if (Wanted(current, change) is { Voters.Count: 1 })
+            return "An ensemble with a single voter needs standaloneEnabled=false on all servers.";
+        if (change.Members.Count == 0 && !current.IsPlain)
+            return "The list has groups or weights: give the whole new list, with -members or -file.";
+        return "Check the lines: an added one is server.N=host:2888:3888;2181, with ports that no other server has. "
+            + "A voter must be left.";
+    }
+
+    private async Task<Znode> SendIfSafeAsync(Reconfiguration change, MemberPlan plan) =>
+        (await PlanAsync(change) ?? plan).Obstacle is { } obstacle
+            ? throw new ShellException(
+                $"Nothing was changed: {obstacle}.\nStart the missing servers first, or use quoll reconfig --force.")
+            : await SendAsync(change);
+
+    private async Task<Znode> SendAsync(Reconfiguration change)
+    {
         var before = await client.GetConfigAsync(invocation.Stop);
         try
         {
@@ -89,50 +144,87 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
             // A leader that is removed may close its connections before it answers.
             return await FindOutAsync(before, change);
         }
-    }
-
-    private static EnsembleConfig? Wanted(EnsembleConfig current, Reconfiguration change) =>
-        change.Version != -1 && change.Version != current.Version ? null
-        : change.Members.Count > 0 ? EnsembleConfig.Parse(string.Join('\n', change.Members))
-        : ReconfigPrep.Changed(current, string.Join(',', change.Leaving), string.Join(',', change.Joining));
-
-    private async Task AwaitNewVotersAsync(Reconfiguration change, MemberPlan plan)
-    {
-        if (plan.NewVoters is not { Count: > 0 } joining || await ProblemOfAsync(joining) is null)
-            return;
-        await CheckPermissionAsync(change);
-        if (await _states.UntilAsync(patience, () => ProblemOfAsync(joining)) is { } problem)
+        catch (ZooKeeperException e) when (e.Error == ErrorCode.BadArguments && Parse(before) is { } current)
         {
-            throw new ShellException($"Nothing was changed: {problem}.\nStart the new server with its own line and those of the others, "
-                + "and run this command again. quoll reconfig --force adds it without data.");
+            throw new ShellException($"{Errors.Explain(e, client)}\n{WhyInvalid(current, change)}");
         }
     }
 
-    // Otherwise the user would wait for new servers, only to read that the change is not allowed.
+    // This also runs after Ctrl+C. The client's timeout for requests bounds it.
+    private async Task RestoreAsync(EnsembleConfig before, EnsembleConfig waiting)
+    {
+        await client.SyncAsync(cancellationToken: CancellationToken.None);
+        if (Parse(await client.GetConfigAsync(CancellationToken.None)) is { } now && MemberPlan.IsSame(now, waiting))
+            await client.ReconfigureAsync(Whole(before, now.Version), CancellationToken.None);
+    }
+
+    /// <summary>Waits until the new voters are in sync, and returns null.</summary>
+    /// <param name="plan">The plan.</param>
+    /// <param name="longest">The longest time to wait.</param>
+    /// <param name="mayList">If they run and do not serve, returns a list that has them without a vote.</param>
+    private async Task<EnsembleConfig?> AwaitNewVotersAsync(MemberPlan plan, TimeSpan longest, bool mayList)
+    {
+        EnsembleConfig? waiting = null;
+        var idleChecks = 0;
+        var problem = await _states.UntilAsync(longest, async () =>
+        {
+            if (await NewVotersNotInSyncAsync(plan) is not [var first, ..] missing)
+                return null;
+            idleChecks = missing.TrueForAll(voter => voter.IsIdle) ? idleChecks + 1 : 0;
+            if (mayList && idleChecks > MostIdleChecks)
+                waiting = plan.WithWaiting([.. missing.Select(voter => voter.Member)]);
+            return waiting is null ? $"server {first.Member.Id} is not in sync: {first.Why}" : null;
+        });
+        return problem is null
+            ? waiting
+            : throw new ShellException(
+                $"Nothing was changed: {problem}.\nStart the new server with its own line and those of the others, "
+                + "and run this command again. quoll reconfig --force adds it without data.");
+    }
+
+    // A server is idle if it runs and has no leader. Servers whose address for clients is unknown are not checked.
+    private async Task<List<(Member Member, bool IsIdle, string Why)>> NewVotersNotInSyncAsync(MemberPlan plan)
+    {
+        if (plan.NewVoters.Count == 0)
+            return [];
+        var answers = await _states.AskAsync([.. plan.After.Members.Values]);
+        var voters = plan.NewVoters.Where(member => answers.ContainsKey(member.Id)).ToArray();
+        var lags = await _states.LagsAsync(
+            from member in voters where answers[member.Id].Serves select answers[member.Id].Server);
+        return
+        [
+            .. from member in voters
+               let answer = answers[member.Id]
+               let why = EnsembleCheck.ProblemOf(answer) ?? lags.GetValueOrDefault(answer.Server)
+               where why is not null
+               select (member, answer is { Answers: true, Serves: false }, why),
+        ];
+    }
+
+    // Otherwise the user would wait for new servers, only to read that the change is not allowed. A reconfig reports a
+    // wrong version before a missing permission; a write to the list's znode needs the same one, and reports it first.
     private async Task CheckPermissionAsync(Reconfiguration change)
+    {
+        await ProbeAsync(change);
+        if (client.Root.Length > 0)
+            return;
+        await ExpectBadVersionAsync(
+            client.SetAsync("/zookeeper/config", ReadOnlyMemory<byte>.Empty, int.MaxValue, invocation.Stop).AsTask());
+    }
+
+    private Task ProbeAsync(Reconfiguration change) => ExpectBadVersionAsync(
+        client.ReconfigureAsync(change with { Version = VersionOfNone }, invocation.Stop).AsTask());
+
+    private static async Task ExpectBadVersionAsync(Task request)
     {
         try
         {
-            await client.ReconfigureAsync(change with { Version = VersionOfNone }, invocation.Stop);
+            await request;
         }
         catch (BadVersionException)
         {
+            // The request has passed all checks before that of its version, and has changed nothing.
         }
-    }
-
-    private async Task<string?> ProblemOfAsync(IReadOnlyList<Member> joining)
-    {
-        var members = Parse(await client.GetConfigAsync(invocation.Stop))?.Members.Values.ToArray() ?? [];
-        var leader = (await _states.AskAsync(members)).Values.FirstOrDefault(server => server.Mode == "leader");
-        var answers = await _states.AskAsync([.. joining, .. members.Where(member => joining.All(other => other.Id != member.Id))]);
-        var problems =
-            from member in joining
-            where answers.ContainsKey(member.Id)
-            let answer = answers[member.Id]
-            let lag = EnsembleCheck.Lag(answer, leader ?? answer, leader?.Zxid ?? 0)
-            where lag is not null
-            select $"server {member.Id} is not in sync: {lag}";
-        return problems.FirstOrDefault();
     }
 
     private async Task<Znode> FindOutAsync(Znode before, Reconfiguration change)

@@ -5,7 +5,7 @@ using Quoll.Core.Quorum;
 
 namespace Quoll.Cli.Members;
 
-/// <summary>Replaces servers of a running ensemble by new ones with other numbers, one at a time, by <c>reconfig</c>.</summary>
+/// <summary>Replaces servers of a running ensemble by new ones, one at a time, by <c>reconfig</c>.</summary>
 /// <param name="invocation">The running command.</param>
 /// <param name="client">A client of the ensemble.</param>
 /// <param name="guide">Checks the ensemble.</param>
@@ -17,10 +17,15 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
     public async Task RunAsync(IReadOnlyCollection<(long Old, string New)> pairs)
     {
         var list = await _changes.ReadAsync();
-        foreach (var (old, line) in pairs.Where(pair => !IsDone(list, pair) && !list.Members.ContainsKey(pair.Old)))
-            throw new UsageException($"-remove {old}: the ensemble has no such server, and {line} is not in it yet.");
-        while (await NextAsync(list, pairs) is var (old, line))
+        var left = pairs.Where(pair => !IsDone(list, pair)).ToList();
+        Check(list, pairs, left);
+        while (left.Count > 0)
         {
+            var (old, line) = await NextAsync(list, left);
+            left.Remove((old, line));
+            var keepsNumber = NumberOf(line) == old;
+            if (keepsNumber)
+                await AwaitSuccessorAsync(list, old, line);
             await guide.RequireWholeAsync(await guide.States.WithoutStoppedAsync(list, old));
             guide.Say($"replacing server {old} by {line}");
             var change = new Reconfiguration { Leaving = [old], Joining = [line], Version = list.Version };
@@ -29,7 +34,9 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
             var servers = guide.States.AddressesOf(list.Members.Values.ToArray());
             client.SetServers(string.Join(',', servers) + client.Root);
             await guide.RequireWholeAsync(servers);
-            guide.Say($"Server {old} has no vote any more, and all others are in sync. You can stop server {old}.");
+            guide.Say(keepsNumber
+                ? $"Server {old} has moved, and all servers are in sync."
+                : $"Server {old} has no vote any more, and all others are in sync. You can stop server {old}.");
         }
 
         guide.Say($"{MemberPlan.Of(list.Voters)} vote.");
@@ -43,14 +50,53 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
             ? number
             : throw new UsageException($"-add {line}: expected server.N=host:2888:3888;2181.");
 
-    private static bool IsDone(EnsembleConfig list, (long Old, string New) pair) =>
-        !list.Members.ContainsKey(pair.Old) && list.Members.ContainsKey(NumberOf(pair.New));
+    /// <summary>The server that a line <c>server.N=...</c> describes.</summary>
+    /// <exception cref="UsageException">The line is invalid.</exception>
+    public static Member MemberOf(string line) =>
+        Member.Parse(NumberOf(line), line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..], out var error)
+        ?? throw new UsageException($"-add {line}: {error}");
+
+    private static bool IsDone(EnsembleConfig list, (long Old, string New) pair) => NumberOf(pair.New) == pair.Old
+        ? list.Members.GetValueOrDefault(pair.Old)?.ToString() == MemberOf(pair.New).ToString()
+        : !list.Members.ContainsKey(pair.Old) && list.Members.ContainsKey(NumberOf(pair.New));
+
+    // One step must not undo another: a command that is run again finds the steps that are left in the list.
+    private static void Check(
+        EnsembleConfig list, IEnumerable<(long Old, string New)> pairs, IEnumerable<(long Old, string New)> left)
+    {
+        var numbers = pairs.SelectMany(pair => new[] { pair.Old, NumberOf(pair.New) }.Distinct());
+        foreach (var (number, _) in numbers.CountBy(number => number).Where(count => count.Value > 1))
+            throw new UsageException($"Server {number} is named in two replacements: each needs numbers of its own.");
+        foreach (var (old, line) in left.Where(pair => !list.Members.ContainsKey(pair.Old)))
+            throw new UsageException($"-remove {old}: the ensemble has no such server, and {line} is not in it yet.");
+    }
+
+    // A server that still ran would take the new line for its own.
+    private async Task AwaitSuccessorAsync(EnsembleConfig list, long number, string line)
+    {
+        var after = new EnsembleConfig([.. list.Members.Values.Where(other => other.Id != number), MemberOf(line)]);
+        var (old, address) = (guide.States.AddressOf(number, list), guide.States.AddressOf(number, after));
+        if (await ProblemAsync() is null)
+            return;
+        await guide.RequireWholeAsync(await guide.States.WithoutStoppedAsync(list, number));
+        guide.Say($"Stop server {number} at {old} if it still runs, and then start the new one: "
+            + "two servers must never have the same number.");
+        if (await guide.States.UntilAsync(guide.Patience, ProblemAsync) is { } problem)
+            throw RestartGuide.Stop(problem);
+
+        async Task<string?> ProblemAsync()
+        {
+            var answers = await guide.States.AskAsync([old, address]);
+            return old != address && answers[0].Answers ? $"{old} still runs"
+                : answers[1].Answers ? null
+                : $"{address} does not answer yet";
+        }
+    }
 
     // The leader is the last, so that leadership moves only once.
-    private async Task<(long Old, string New)?> NextAsync(EnsembleConfig list, IEnumerable<(long Old, string New)> pairs)
+    private async Task<(long Old, string New)> NextAsync(EnsembleConfig list, IEnumerable<(long Old, string New)> left)
     {
         var answers = await guide.States.AskAsync(list.Members.Values.ToArray());
-        var left = pairs.Where(pair => !IsDone(list, pair)).ToArray();
-        return left.Length > 0 ? left.MinBy(pair => answers.GetValueOrDefault(pair.Old)?.Mode == "leader") : null;
+        return left.MinBy(pair => answers.GetValueOrDefault(pair.Old)?.Mode == "leader");
     }
 }

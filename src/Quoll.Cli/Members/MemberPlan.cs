@@ -10,27 +10,75 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
 {
     private const int NoQuorum = -1;
 
+    public EnsembleConfig Before => before;
+
+    public EnsembleConfig After => after;
+
+    /// <summary>The servers that have stopped, and whose numbers running servers on other machines take.</summary>
+    public IReadOnlyCollection<long> Replaced { get; init; } = [];
+
+    /// <summary>The new addresses of running servers at which other programs listen.</summary>
+    public IReadOnlyList<(long Server, string Address)> TakenPorts { get; init; } = [];
+
     /// <summary>The servers that get a vote.</summary>
     public IReadOnlyList<Member> NewVoters =>
-        [.. after.Voters.Except(before.Voters).Order().Select(id => after.Members[id])];
+        [.. after.Voters.Except(before.Voters.Except(Replaced)).Order().Select(id => after.Members[id])];
 
     /// <summary>The servers that are no longer in the list.</summary>
     public IReadOnlyList<long> Removed => [.. before.Members.Keys.Except(after.Members.Keys).Order()];
 
     /// <summary>The reason why the ensemble would stop; null if a quorum of both lists serves.</summary>
-    public string? Obstacle => MayFail(after) == NoQuorum
-        ? $"{Of(after)} would vote, but {Silent(after.Voters.Intersect(silent))}: no quorum would be left"
+    public string? Obstacle => MayFailAfter == NoQuorum
+        ? $"{Of(after)} would vote, but {string.Join(", and ", Faults(after.Voters))}: no quorum would be left"
         : null;
+
+    private int MayFailBefore => MayFail(before, silent);
+
+    private int MayFailAfter => MayFail(after, silent.Union(TakenPorts.Select(port => port.Server)));
 
     public IEnumerable<string> Lines()
     {
-        yield return $"now: {Of(before)} vote; {Text(MayFail(before))}";
+        yield return $"now: {Of(before)} vote; {Text(MayFailBefore)}";
         if (!before.Voters.SetEquals(after.Voters))
-            yield return $"while the list changes: a quorum of both lists is needed; {Text(Math.Min(MayFail(before), MayFail(after)))}";
-        yield return $"then: {Of(after)} vote; {Text(MayFail(after))}";
-        if (before.Voters.Union(after.Voters).Intersect(silent).ToArray() is { Length: > 0 } away)
-            yield return Silent(away);
+        {
+            var mayFail = Math.Min(MayFailBefore, MayFailAfter);
+            yield return $"while the list changes: a quorum of both lists is needed; {Text(mayFail)}";
+        }
+
+        yield return $"then: {Of(after)} vote; {Text(MayFailAfter)}";
+        foreach (var fault in Faults([.. before.Voters.Union(after.Voters)]))
+            yield return fault;
+        if (after.Voters.Count == 1 && before.Voters.Count > 1)
+            yield return "a single voter needs standaloneEnabled=false on all servers";
     }
+
+    /// <summary>
+    /// The current list with these new voters, which count for nothing in it. Null if it has their hosts already, or if
+    /// there is no such list. They are observers, unless the new list has no quorum without them: a leader accepts a
+    /// list only if its followers are a quorum of it. Then they are participants without weight.
+    /// </summary>
+    public EnsembleConfig? WithWaiting(IReadOnlyCollection<Member> waiting)
+    {
+        long[] ids = [.. waiting.Select(member => member.Id)];
+        if (waiting.All(IsListed) || (!before.IsPlain && before.Voters.Overlaps(ids)))
+            return null;
+
+        // Of two lines with one number, the later one counts.
+        var lines = LinesOf(before).ToList();
+        var observe = after.Verifier.IsQuorum([.. after.Voters.Except(silent).Except(ids)]);
+        lines.AddRange(waiting.Select(member => $"server.{member.Id}={member with { IsObserver = observe }}"));
+        if (observe)
+            return EnsembleConfig.Parse(string.Join('\n', lines));
+        if (before.IsPlain)
+            lines.Add($"group.1={string.Join(':', before.Voters)}");
+        var group = lines.Find(line => line.StartsWith("group.", StringComparison.Ordinal))!.Split('=')[0];
+        lines.Add($"{group}={string.Join(':', ids)}");
+        lines.AddRange(ids.Select(id => $"weight.{id}=0"));
+        return EnsembleConfig.Parse(string.Join('\n', lines));
+    }
+
+    /// <summary>The lines of a list, without its version.</summary>
+    public static string[] LinesOf(EnsembleConfig list) => list.ToString().Split('\n')[..^1];
 
     /// <summary>True if both lists have the same servers, with the same addresses and roles.</summary>
     public static bool IsSame(EnsembleConfig one, EnsembleConfig other) =>
@@ -55,10 +103,21 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
         _ => $"{mayFail} may fail",
     };
 
-    // The number of serving voters that may fail, whichever they are. With groups, it is 1 at most: only one failure is tried.
-    private int MayFail(EnsembleConfig list)
+    private bool IsListed(Member member) =>
+        before.Members.TryGetValue(member.Id, out var listed) && listed.Addresses.SequenceEqual(member.Addresses);
+
+    private IEnumerable<string> Faults(IReadOnlyCollection<long> voters)
     {
-        long[] serving = [.. list.Voters.Except(silent)];
+        if (voters.Intersect(silent).ToArray() is { Length: > 0 } away)
+            yield return Silent(away);
+        foreach (var (server, address) in TakenPorts)
+            yield return $"server {server} cannot open {address}: the port is taken";
+    }
+
+    // The number of serving voters that may fail, whichever they are. With groups, it is 1 at most: only one failure is tried.
+    private static int MayFail(EnsembleConfig list, IEnumerable<long> away)
+    {
+        long[] serving = [.. list.Voters.Except(away)];
         if (!list.Verifier.IsQuorum(serving))
             return NoQuorum;
         if (list.IsPlain)

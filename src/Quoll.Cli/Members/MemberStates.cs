@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Quoll.Cli.Shell;
+using Quoll.Client;
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 using Quoll.Server.Api;
 
 namespace Quoll.Cli.Members;
@@ -8,7 +10,9 @@ namespace Quoll.Cli.Members;
 /// <summary>Asks the members of an ensemble for their state, and waits for changes of it.</summary>
 internal sealed class MemberStates(Invocation invocation)
 {
+    private const int MostAttempts = 3;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(50);
     private readonly string[] _named = [.. StatusCommands.Servers(invocation)];
 
     /// <summary>Returns the addresses of all members, without one member if it has stopped.</summary>
@@ -84,14 +88,16 @@ internal sealed class MemberStates(Invocation invocation)
     /// <param name="servers">The addresses of all servers.</param>
     /// <returns>The fault, if the time is over; otherwise null.</returns>
     public Task<string?> UntilWholeAsync(TimeSpan patience, IReadOnlyCollection<string> servers) => UntilAsync(patience, async () =>
-    {
-        var leader = Array.Find(await AskAsync(servers), server => server.Mode == "leader");
-        return EnsembleCheck.Problem(await AskAsync(servers), leader?.Zxid ?? 0);
-    });
+        EnsembleCheck.Problem(await AskAsync(servers), reached: 0)
+            ?? (await LagsAsync(servers)).Values.FirstOrDefault());
+
+    /// <inheritdoc cref="SyncProof.LagsAsync"/>
+    public Task<IReadOnlyDictionary<string, string>> LagsAsync(IEnumerable<string> servers) =>
+        new SyncProof(TransactAsync, AskAsync, () => Task.Delay(ShortPause, invocation.Stop)).LagsAsync(servers);
 
     /// <summary>Returns the answers of these servers, in this order.</summary>
     public Task<AskedServer[]> AskAsync(IEnumerable<string> servers) =>
-        Task.WhenAll(servers.Select(server => AskedServer.AskAsync(server, invocation.Tls, invocation.Stop)));
+        Task.WhenAll(servers.Select(AskAsync));
 
     /// <summary>Waits until a check finds no problem.</summary>
     /// <param name="patience">The longest time to wait.</param>
@@ -117,6 +123,41 @@ internal sealed class MemberStates(Invocation invocation)
     private static bool IsLoopback(string host) =>
         host is "localhost" or "::1" || host.StartsWith("127.", StringComparison.Ordinal);
 
+    private Task<AskedServer> AskAsync(string server) => AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
+
     private async Task<KeyValuePair<long, AskedServer>> AskAsync(long id, string address) =>
-        new(id, await AskedServer.AskAsync(address, invocation.Tls, invocation.Stop));
+        new(id, await AskAsync(address));
+
+    // The client's server may change or restart at any time while the servers of an ensemble are changed.
+    private async Task<long> TransactAsync()
+    {
+        var client = await invocation.ConnectAsync();
+        for (var attempt = 0; attempt < MostAttempts; attempt++)
+        {
+            if (await TryTransactAsync(client) && client.State.Server is { } server
+                && (await AskAsync(server)).Zxid is { } zxid)
+                return zxid;
+        }
+
+        throw new ShellException(
+            "The servers cannot be checked: this program's server does not confirm a transaction and report its zxid.");
+    }
+
+    private async Task<bool> TryTransactAsync(ZooKeeperClient client)
+    {
+        try
+        {
+            await client.CommitAsync(new Transaction().Check("/"), invocation.Stop);
+            return true;
+        }
+        catch (ZooKeeperException e) when (e.Error is ErrorCode.NoNode or ErrorCode.NoAuth)
+        {
+            // A check that fails takes a zxid, too.
+            return true;
+        }
+        catch (ZooKeeperException e) when (e is ConnectionLossException or SessionExpiredException)
+        {
+            return false;
+        }
+    }
 }

@@ -36,7 +36,7 @@ internal static class ReplaceCommand
 
             var isEnabled = await changes.IsEnabledAsync();
             if (isEnabled && numbers.Length == 0)
-                throw new UsageException("Name the old servers, too: -remove 1 -add 'server.4=...'. The new ones have new numbers.");
+                throw new UsageException("Name the old servers, too: -remove 1 -add 'server.4=...'.");
             if (!isEnabled && numbers.Length > 0)
             {
                 throw new UsageException("The servers have reconfigEnabled=false. A new server then takes the number of the old one: "

@@ -10,7 +10,10 @@ public sealed class TestRealm : IAsyncLifetime
 {
     public const string Name = "QUOLL.TEST";
     private static readonly string[] Principals =
-        ["alice", "zookeeper/localhost", "zookeeper/elsewhere", "zkquorum/127.0.0.1", "zkquorum/10.1.2.3"];
+    [
+        "alice", "zookeeper/localhost", "zookeeper/elsewhere", "zkquorum/127.0.0.1", "zkquorum/10.1.2.3",
+        "zkquorum/127.0.8.1", "zkquorum/127.0.8.2", "zkquorum/127.0.8.3",
+    ];
 
     private static readonly Prerequisites Tools = new("/usr/sbin/krb5kdc", "/usr/sbin/kadmin.local", "/usr/bin/kinit");
 

@@ -55,6 +55,35 @@ public sealed class MemberPlanTests
         Assert.False(MemberPlan.IsSame(list, EnsembleConfig.Parse("server.1=a:1:2;2182")!));
     }
 
+    [Theory]
+    [InlineData("1 2 3", "1 2 3 4", "participants 1, 2, 3; observers 4")]
+    [InlineData("1", "1 4", "participants 1, 4")]
+    [InlineData("1 2 3", "1 4", "participants 1, 2, 3, 4")]
+    public void A_server_that_waits_in_the_list_changes_no_quorum(string before, string after, string summary)
+    {
+        var plan = Plan(before, after);
+
+        var waiting = plan.WithWaiting(plan.NewVoters)!;
+
+        Assert.Equal(summary, waiting.Summary);
+        for (var set = 0; set < 1 << 4; set++)
+        {
+            long[] servers = [.. Enumerable.Range(1, 4).Where(id => (set >> (id - 1)) % 2 == 1)];
+            Assert.Equal(plan.Before.Verifier.IsQuorum(servers), waiting.Verifier.IsQuorum(servers));
+        }
+    }
+
+    [Fact]
+    public void A_list_with_groups_keeps_them_while_a_server_waits_in_it()
+    {
+        var before = EnsembleConfig.Parse(Lines("1 2 3") + "\ngroup.5=1\ngroup.6=2\ngroup.7=3")!;
+        var plan = new MemberPlan(before, EnsembleConfig.Parse(Lines("1 4"))!, new HashSet<long>());
+
+        Assert.Equal(
+            ["group.5=1:4", "group.6=2", "group.7=3", "weight.1=1", "weight.2=1", "weight.3=1", "weight.4=0"],
+            MemberPlan.LinesOf(plan.WithWaiting(plan.NewVoters)!)[4..]);
+    }
+
     private static MemberPlan Plan(string before, string after, params long[] silent) =>
         new(EnsembleConfig.Parse(Lines(before))!, EnsembleConfig.Parse(Lines(after))!, silent.ToHashSet());
 

@@ -1,0 +1,65 @@
+using Quoll.Server.Api;
+
+namespace Quoll.Cli.Members;
+
+/// <summary>
+/// Proves that servers follow the ensemble to which this program is connected. The program makes three transactions
+/// there, and each server must be at a zxid between the first two, and then between the last two. One zxid proves
+/// nothing: a server of another ensemble may have the same one, or a larger one.
+/// </summary>
+/// <param name="transact">Makes a transaction that changes nothing, and returns the ensemble's zxid after it.</param>
+/// <param name="ask">Asks a server for its state.</param>
+/// <param name="pause">Gives a server time to apply a transaction.</param>
+internal sealed class SyncProof(Func<Task<long>> transact, Func<string, Task<AskedServer>> ask, Func<Task> pause)
+{
+    private const int Rounds = 2;
+    private const int MostPauses = 40;
+
+    /// <summary>Returns the servers that are not in sync, with the reasons.</summary>
+    /// <param name="servers">The addresses of the servers.</param>
+    public async Task<IReadOnlyDictionary<string, string>> LagsAsync(IEnumerable<string> servers)
+    {
+        var lags = new Dictionary<string, string>();
+        var left = servers.Distinct().ToList();
+        var from = left.Count > 0 ? await transact() : 0;
+        for (var round = 0; round < Rounds && left.Count > 0; round++)
+        {
+            var answers = await Task.WhenAll(left.Select(server => AwaitAsync(server, from)));
+            var to = await transact();
+            foreach (var answer in answers)
+            {
+                if (Lag(answer, from, to) is { } lag)
+                    lags[answer.Server] = lag;
+            }
+
+            left.RemoveAll(lags.ContainsKey);
+            from = to;
+        }
+
+        return lags;
+    }
+
+    private static string? Lag(AskedServer server, long from, long to) =>
+        EnsembleCheck.ProblemOf(server) ?? server.Zxid switch
+        {
+            null => $"{server.Server} does not report its zxid",
+            var zxid when zxid >= to =>
+                $"{server.Server} was at 0x{zxid:x} before this ensemble was: it belongs to another ensemble",
+            var zxid when zxid < from =>
+                $"{server.Server} is at 0x{zxid:x}, and this ensemble was at 0x{from:x}: "
+                + "it is behind, or belongs to another ensemble",
+            _ => null,
+        };
+
+    private async Task<AskedServer> AwaitAsync(string server, long zxid)
+    {
+        var answer = await ask(server);
+        for (var pauses = 0; pauses < MostPauses && answer.Zxid < zxid; pauses++)
+        {
+            await pause();
+            answer = await ask(server);
+        }
+
+        return answer;
+    }
+}
