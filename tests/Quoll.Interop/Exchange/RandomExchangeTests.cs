@@ -73,7 +73,7 @@ public sealed class RandomExchangeTests
         one.AssertSameAs(two, $"seed {seed}, {other.Output}");
 
         // Apache's server counts a snapshot that is ahead twice, and Quoll once.
-        var twice = ApacheMismatches.In(killed.Output, killed.ApacheSnapshots).Contains(MismatchCause.SnapshotAhead);
+        var twice = ApacheMismatches.In(killed.WholeOutput, killed.ApacheSnapshots).Contains(MismatchCause.SnapshotAhead);
         Assert.Equal(two.DigestMismatches - (twice ? 1 : 0), one.DigestMismatches);
         one.AssertDigestsFit(killed.Kind, other);
         await DigestCheck.RunAsync(other);

@@ -49,7 +49,7 @@ internal sealed partial record ServerView(IReadOnlyList<string> Znodes, IReadOnl
     public void AssertDigestsFit(ServerKind writer, ServerProcess server)
     {
         var output = server.Output;
-        var logged = ApacheMismatches.In(output, server.ApacheSnapshots);
+        var logged = ApacheMismatches.In(server.WholeOutput, server.ApacheSnapshots);
         Assert.False(logged.Contains(MismatchCause.Unknown), $"no bug of Apache's explains a mismatch\n{output}");
         if (logged.Contains(MismatchCause.LostLeader))
             return;

@@ -2,13 +2,17 @@ using System.Diagnostics;
 
 namespace Quoll.Interop.Servers;
 
-/// <summary>The last output lines of a process, for the message of a failure. Bounded, so that a lot of output costs no memory.</summary>
+/// <summary>The last output lines of a process. Its text is short enough for the message of a failure.</summary>
 internal sealed class OutputTail
 {
-    private const int MaxLines = 400;
+    private const int MaxLines = 100_000;
+    private const int ShownLines = 400;
 
     private readonly Lock _gate = new();
     private readonly Queue<string> _lines = new();
+
+    /// <summary>All lines that are kept. The stack traces of a few refused connections can push a line out of the text.</summary>
+    public string Whole => Last(MaxLines);
 
     public void Add(string line)
     {
@@ -35,9 +39,11 @@ internal sealed class OutputTail
             Add(line);
     }
 
-    public override string ToString()
+    public override string ToString() => Last(ShownLines);
+
+    private string Last(int count)
     {
         lock (_gate)
-            return string.Join('\n', _lines);
+            return string.Join('\n', _lines.Skip(_lines.Count - count));
     }
 }

@@ -56,6 +56,9 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public string Output => $"---- {Kind} on {Address}\n{_output}";
 
+    /// <inheritdoc cref="OutputTail.Whole"/>
+    public string WholeOutput => _output.Whole;
+
     /// <summary>Creates a server with its directory and its port, without starting it.</summary>
     public static ServerProcess Create(
         ServerKind kind, ServerPlace? place = null, IReadOnlyDictionary<string, string>? environment = null) =>
