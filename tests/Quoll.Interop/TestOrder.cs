@@ -21,7 +21,9 @@ public sealed class Undisturbed;
 public sealed class LongestFirst : XunitTestFramework
 {
     private static readonly string[] Long =
-        [".Docs.", ".Orleans", ".Exchange.", ".Ensembles.", ".Samples.", ".Frameworks.", ".Security.", ".Clients.", ".Compare."];
+    [
+        ".Docs.", ".Orleans", ".Exchange.", ".Ensembles.", ".Members.", ".Samples.", ".Frameworks.", ".Security.", ".Clients.", ".Compare.",
+    ];
 
     protected override ITestFrameworkExecutor CreateExecutor(Assembly assembly) => new Executor(new XunitTestAssembly(assembly));
 

@@ -85,7 +85,7 @@ public sealed class WrongServerTests
             wrong.Kill();
             await PutForeignHistoryAsync(wrong);
             wrong.Begin();
-            await wrong.UntilSaidAsync("is older than 7, which was promised to another");
+            await wrong.UntilSaidAsync("lacks confirmed writes of this server");
             await load.UntilAcknowledgedAsync(Writes);
             Assert.Equal(leader, await ensemble.LeaderAsync());
 
@@ -118,7 +118,6 @@ public sealed class WrongServerTests
             await wrong.UntilSaidAsync("of server 1 differs from this server's; only here: server.4 votes");
             await load.UntilAcknowledgedAsync(Writes);
 
-            // Two of the four servers in its list are no quorum, so it waits until the list is corrected.
             wrong.Kill();
             var lines = await File.ReadAllLinesAsync(wrong.ConfigFile, TestContext.Current.CancellationToken);
             await File.WriteAllLinesAsync(wrong.ConfigFile, lines[..^1], TestContext.Current.CancellationToken);

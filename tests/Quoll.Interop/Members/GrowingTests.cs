@@ -1,0 +1,73 @@
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Members;
+
+/// <summary>An operator adds servers by editing the configuration files, while clients write.</summary>
+[Trait("server", "Quoll")]
+public sealed class GrowingTests
+{
+    private static readonly ServerList Three = ServerList.Of(3);
+
+    /// <summary>The procedure in operations.md has the leader last.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Three_servers_become_five(bool leaderFirst) => Site.RunAsync(async site =>
+    {
+        var five = ServerList.Of(5);
+        await site.StartAsync(Three, Three.All);
+        await using var scribes = new Scribes(site, five.All);
+        await scribes.UntilConfirmedAsync();
+
+        await site.StartAsync(five, 4, 5);
+        var order = await site.LeaderLastAsync(Three.All);
+        await site.RollAsync(five, leaderFirst ? [order[2], order[0], order[1]] : order);
+
+        await scribes.FinishAsync(five.All);
+    });
+
+    [Fact]
+    public Task Four_new_servers_join_three_instead_of_electing_each_other() => Site.RunAsync(async site =>
+    {
+        var seven = ServerList.Of(7);
+        await site.StartAsync(Three, Three.All);
+        await site.WriteAsync(1, "old");
+        await using var scribes = new Scribes(site, 1, 4, 7);
+
+        await site.StartAsync(seven, 4, 5, 6, 7);
+        Assert.Contains("old", await site.NamesAsync(7));
+        await site.RollAsync(seven, await site.LeaderLastAsync(Three.All));
+
+        await scribes.FinishAsync(seven.All);
+    });
+
+    [Fact]
+    public Task Two_new_servers_join_an_ensemble_of_one() => Site.RunAsync(async site =>
+    {
+        site.Begin(new ServerList(1) { IsEnsemble = true }, 1);
+        await site.WriteAsync(1, "old");
+        await using var scribes = new Scribes(site, Three.All);
+
+        await site.StartAsync(Three, 2, 3);
+        await site.RollAsync(Three, 1);
+
+        await scribes.FinishAsync(Three.All);
+        Assert.Contains("old", await site.NamesAsync(3));
+    });
+
+    /// <summary>The procedure in operations.md.</summary>
+    [Theory]
+    [EachServer]
+    public Task A_standalone_server_becomes_an_ensemble(ServerKind kind) => Site.RunAsync(kind, async site =>
+    {
+        await site.StartAsync(new ServerList(), 1);
+        await using var scribes = new Scribes(site, Three.All);
+        await scribes.UntilConfirmedAsync();
+
+        await site.StopAsync(1);
+        await site.StartAsync(Three, 1, 2);
+        await site.StartAsync(Three, 3);
+
+        await scribes.FinishAsync(Three.All);
+    });
+}

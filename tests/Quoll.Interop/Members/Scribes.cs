@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using System.Net;
+using Quoll.Interop.Crash;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Members;
+
+/// <summary>A client for each server, which writes whenever that server serves. So two leaders would both confirm writes.</summary>
+internal sealed class Scribes : IAsyncDisposable
+{
+    public static readonly SessionPatience Patience = new(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(20));
+    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(40);
+
+    private readonly Site _site;
+    private readonly ConcurrentQueue<string> _confirmed = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly List<Task> _tasks = [];
+    private int _attempts;
+
+    public Scribes(Site site, params int[] numbers)
+    {
+        _site = site;
+        Array.ForEach(numbers, Add);
+    }
+
+    public void Add(int number)
+    {
+        var at = _site[number].EndPoint;
+        _tasks.Add(Task.Run(() => RunAsync(at)));
+    }
+
+    /// <summary>Waits until more writes are confirmed.</summary>
+    public Task UntilConfirmedAsync()
+    {
+        var enough = _confirmed.Count + 5;
+        return Deadline.UntilAsync(TimeSpan.FromSeconds(60), "confirmed writes", () => Task.FromResult(_confirmed.Count >= enough));
+    }
+
+    /// <summary>Stops the clients. These servers must have one leader, and all writes that any server has confirmed.</summary>
+    public async Task FinishAsync(params int[] numbers)
+    {
+        await _site.UntilServingAsync(numbers);
+        await UntilConfirmedAsync();
+        await _stop.CancelAsync();
+        await Task.WhenAll(_tasks);
+        if (numbers.Length > 1)
+            await _site.LeaderLastAsync(numbers);
+        foreach (var number in numbers)
+            Assert.Empty(_confirmed.Except(await _site.NamesAsync(number)).Select(name => $"server {number} lacks {name}"));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        _stop.Dispose();
+    }
+
+    private async Task RunAsync(IPEndPoint at)
+    {
+        using var pace = new PeriodicTimer(Pace);
+        RawSession? session = null;
+        while (!_stop.IsCancellationRequested && await pace.WaitForNextTickAsync())
+        {
+            try
+            {
+                session ??= await RawSession.OpenAsync(at, Patience);
+                var name = $"write-{Interlocked.Increment(ref _attempts)}";
+                var reply = await session.CreateAsync($"/{name}", "");
+                RawSession.ThrowIfGone(reply);
+                Assert.Equal(0, reply.Error);
+                _confirmed.Enqueue(name);
+            }
+            catch (IOException)
+            {
+                // The server does not serve now.
+                session?.Dispose();
+                session = null;
+            }
+        }
+
+        session?.Dispose();
+    }
+}

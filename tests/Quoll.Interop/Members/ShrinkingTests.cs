@@ -1,0 +1,87 @@
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Members;
+
+/// <summary>An operator removes servers by editing the configuration files, while clients write.</summary>
+public sealed class ShrinkingTests
+{
+    private static readonly ServerList Three = ServerList.Of(3);
+
+    /// <summary>The procedure in operations.md.</summary>
+    [Theory]
+    [InlineData(5)]
+    [InlineData(6)]
+    public Task An_ensemble_shrinks_to_three(int count) => Site.RunAsync(async site =>
+    {
+        var before = ServerList.Of(count);
+        await site.StartAsync(before, before.All);
+        await using var scribes = new Scribes(site, 1, 3, count);
+        await scribes.UntilConfirmedAsync();
+
+        await site.RollAsync(Three, Three.All);
+        await site.StopAsync(before.All[3..]);
+
+        await scribes.FinishAsync(Three.All);
+    });
+
+    /// <summary>As a chart does that removes pods first.</summary>
+    [Theory]
+    [InlineData(ServerKind.Apache, false)]
+    [InlineData(ServerKind.Quoll, false)]
+    [InlineData(ServerKind.Quoll, true)]
+    public Task One_of_three_servers_goes_on_alone(ServerKind kind, bool isEnsemble) => Site.RunAsync(kind, async site =>
+    {
+        await site.StartAsync(Three, Three.All);
+        await using var scribes = new Scribes(site, 1);
+        await scribes.UntilConfirmedAsync();
+
+        await site.StopAsync(2, 3);
+        await site.RollAsync(new ServerList(1) { IsEnsemble = isEnsemble }, 1);
+
+        await scribes.FinishAsync(1);
+    });
+
+    /// <summary>The procedure in operations.md. The lost servers have had more elections than the survivors.</summary>
+    [Fact]
+    public Task The_survivors_of_a_data_centre_win_when_it_returns() => Site.RunAsync(async site =>
+    {
+        var (five, two) = (ServerList.Of(5), ServerList.Of(2));
+        await site.StartAsync(five, five.All);
+        await using var scribes = new Scribes(site, 1, 2);
+        await scribes.UntilConfirmedAsync();
+        await site.StopAsync(1, 2);
+        for (var time = 0; time < 2; time++)
+        {
+            site.Kill(3, 4, 5);
+            await site.StartAsync(five, 3, 4, 5);
+        }
+
+        site.Kill(3, 4, 5);
+        await site.StartAsync(two, 1, 2);
+        await scribes.UntilConfirmedAsync();
+
+        foreach (var number in five.All[2..])
+            await site.StartAsync(five, number);
+        await site.RollAsync(five, await site.LeaderLastAsync(1, 2));
+        await scribes.FinishAsync(five.All);
+    });
+
+    [Fact]
+    public Task A_data_centre_that_has_confirmed_writes_of_its_own_stays_out() => Site.RunAsync(async site =>
+    {
+        var (five, two) = (ServerList.Of(5), ServerList.Of(2));
+        await site.StartAsync(five, five.All);
+        await site.WriteAsync(1, "both");
+        await site.StopAsync(1, 2);
+        await site.WriteAsync(3, "there");
+        await site.StopAsync(3, 4, 5);
+        await site.StartAsync(two, 1, 2);
+        await site.WriteAsync(1, "here");
+
+        site.Begin(five, 3);
+        await site.QuollAsync(await site.UntilConflictAsync(3));
+
+        await site.AssertNamesAsync("both here", 1, 2, 3);
+        Assert.Equal("both there", await site.NamesAsideAsync(3));
+    });
+}

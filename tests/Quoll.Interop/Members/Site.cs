@@ -1,0 +1,228 @@
+using System.Net.Sockets;
+using Quoll.Interop.Crash;
+using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
+
+namespace Quoll.Interop.Members;
+
+/// <summary>The servers in a configuration file. Without any, the server is standalone.</summary>
+internal sealed record ServerList(params int[] Voters)
+{
+    public int[] Observers { get; init; } = [];
+
+    public string Host { get; init; } = "127.0.0.1";
+
+    /// <summary>A single server is an ensemble of one.</summary>
+    public bool IsEnsemble { get; init; }
+
+    public int[] All => [.. Voters, .. Observers];
+
+    public static ServerList Of(int count) => new([.. Enumerable.Range(1, count)]);
+}
+
+/// <summary>Servers that an operator starts, stops and configures one by one. Each has its own list of servers.</summary>
+internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private readonly Dictionary<int, ServerProcess> _servers = [];
+    private readonly Dictionary<int, string> _ports = [];
+
+    public string Output => string.Join('\n', _servers.Select(pair => $"==== server {pair.Key}\n{pair.Value.Output}"));
+
+    public ServerProcess this[int number]
+    {
+        get
+        {
+            if (!_servers.TryGetValue(number, out var server))
+            {
+                _servers[number] = server = ServerProcess.Create(kind);
+                File.WriteAllText(Path.Combine(server.DataDirectory, "myid"), $"{number}");
+            }
+
+            return server;
+        }
+    }
+
+    /// <summary>Starts these servers with the list, and does not wait.</summary>
+    public void Begin(ServerList list, params int[] numbers)
+    {
+        string LineOf(int number) =>
+            $"server.{number}={list.Host}:{PortsOf(number)}:{(list.Voters.Contains(number) ? "participant" : "observer")}";
+        foreach (var number in numbers)
+        {
+            this[number].Configure(
+            [
+                "tickTime=400", "initLimit=10", "syncLimit=10", "preAllocSize=64",
+                $"standaloneEnabled={(list.IsEnsemble ? "false" : "true")}", .. list.All.Select(LineOf),
+            ]);
+            this[number].Begin();
+        }
+    }
+
+    /// <summary>Starts these servers with the list, and waits until they serve.</summary>
+    public Task StartAsync(ServerList list, params int[] numbers)
+    {
+        Begin(list, numbers);
+        return UntilServingAsync(numbers);
+    }
+
+    /// <summary>Restarts these servers with the list. Each must serve before the next one stops.</summary>
+    public async Task RollAsync(ServerList list, params int[] numbers)
+    {
+        foreach (var number in numbers)
+        {
+            await StopAsync(number);
+            await StartAsync(list, number);
+        }
+    }
+
+    public Task StopAsync(params int[] numbers) => Task.WhenAll(numbers.Select(number => this[number].StopAsync()).ToList());
+
+    public void Kill(params int[] numbers) => Array.ForEach(numbers, number => this[number].Kill());
+
+    /// <summary>Stops a server for good. The next one with its number has another disk and other ports.</summary>
+    public async Task DiscardAsync(int number)
+    {
+        await this[number].DisposeAsync();
+        _servers.Remove(number);
+        _ports.Remove(number);
+    }
+
+    public Task UntilServingAsync(params int[] numbers) => Deadline.UntilAsync(
+        Patience, $"servers {string.Join(", ", numbers)} serve",
+        async () => !(await Task.WhenAll(numbers.Select(ModeAsync).ToList())).Contains(""));
+
+    /// <summary>The mode that <c>srvr</c> shows; empty if the server does not serve.</summary>
+    public async Task<string> ModeAsync(int number)
+    {
+        const string Field = "Mode: ";
+        try
+        {
+            var lines = (await this[number].AskAsync("srvr")).Split('\n');
+            return Array.Find(lines, line => line.StartsWith(Field, StringComparison.Ordinal))?[Field.Length..] ?? "";
+        }
+        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
+        {
+            return "";
+        }
+    }
+
+    /// <summary>These servers, with their one leader at the end.</summary>
+    public Task<int[]> LeaderLastAsync(params int[] numbers) => Deadline.PollAsync<int[]>(Patience, "one leader", async () =>
+    {
+        var modes = numbers.Zip(await Task.WhenAll(numbers.Select(ModeAsync).ToList())).ToList();
+        var leaders = modes.FindAll(each => each.Second == "leader").ConvertAll(each => each.First);
+        return leaders.Count == 1 ? [.. numbers.Except(leaders), .. leaders] : null;
+    });
+
+    public Task WriteAsync(int number, string name) => InSessionAsync(number, async session =>
+    {
+        const int NodeExists = -110;
+        var reply = await session.CreateAsync($"/{name}", "");
+        RawSession.ThrowIfGone(reply);
+        Assert.True(reply.Error is 0 or NodeExists, $"error {reply.Error}");
+    });
+
+    /// <summary>The children of the root that clients have created.</summary>
+    public async Task<string[]> NamesAsync(int number)
+    {
+        string[] names = [];
+        await InSessionAsync(number, async session =>
+        {
+            RawSession.ThrowIfGone(await session.SyncAsync());
+            names = await session.ChildrenAsync("/");
+        });
+        return [.. names.Except(["zookeeper"]).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>Checks that these servers serve, and have exactly these names, which are in alphabetical order.</summary>
+    public async Task AssertNamesAsync(string names, params int[] numbers)
+    {
+        foreach (var number in numbers)
+            Assert.Equal($"{number}: {names}", $"{number}: {string.Join(' ', await NamesAsync(number))}");
+    }
+
+    /// <summary>Waits until the server stays out, and returns the words of the command that its log names.</summary>
+    public async Task<string[]> UntilConflictAsync(int number)
+    {
+        const string Before = "run: quoll ";
+        await this[number].UntilSaidAsync(Before);
+        Assert.Equal("", await ModeAsync(number));
+        var line = this[number].Output.Split('\n').Last(each => each.Contains(Before, StringComparison.Ordinal));
+        return line[(line.IndexOf(Before, StringComparison.Ordinal) + Before.Length)..].Split(' ');
+    }
+
+    /// <summary>Runs <c>quoll</c> with these words, which must succeed.</summary>
+    public Task QuollAsync(string[] words) => new QuollShell(this[1].Address).DoAsync(words);
+
+    public Task RejoinAsync(int number, int from, params string[] options) =>
+        QuollAsync(["rejoin", this[number].ConfigFile, "--from", $"{from}", .. options]);
+
+    /// <summary>The names that a standalone server finds in the one folder that this server has set aside.</summary>
+    public async Task<string> NamesAsideAsync(int number)
+    {
+        var folder = Assert.Single(Directory.GetDirectories(this[number].VersionDirectory, "aside.*"));
+        Assert.Contains(folder, this[number].Output, StringComparison.Ordinal);
+        await using var reader = new Site();
+        reader[1].Configure([$"dataDir={folder}"]);
+        await reader[1].StartAsync();
+        return string.Join(' ', await reader.NamesAsync(1));
+    }
+
+    /// <summary>Replaces the data of a stopped server by a copy of another's.</summary>
+    public void CopyData(ServerProcess from, int to)
+    {
+        var directory = Directory.CreateDirectory(this[to].VersionDirectory);
+        Array.ForEach(directory.GetFiles(), file => file.Delete());
+        foreach (var file in Directory.GetFiles(from.VersionDirectory))
+            File.Copy(file, Path.Combine(directory.FullName, Path.GetFileName(file)));
+    }
+
+    /// <summary>Adds the output of the servers to the message of a failure.</summary>
+    public async Task ExplainAsync(Func<Task> test)
+    {
+        try
+        {
+            await test();
+        }
+        catch (Exception e) when (e is not Xunit.Sdk.SkipException)
+        {
+            throw new InvalidOperationException($"{e.Message}\n{Output}", e);
+        }
+    }
+
+    /// <summary>Runs a test on a new site.</summary>
+    public static async Task RunAsync(ServerKind kind, Func<Site, Task> test)
+    {
+        await using var site = new Site(kind);
+        await site.ExplainAsync(() => test(site));
+    }
+
+    public static Task RunAsync(Func<Site, Task> test) => RunAsync(ServerKind.Quoll, test);
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var server in _servers.Values)
+            await server.DisposeAsync();
+    }
+
+    private string PortsOf(int number) =>
+        _ports.GetValueOrDefault(number) ?? (_ports[number] = $"{LoopbackPorts.Free()}:{LoopbackPorts.Free()}");
+
+    // A server closes its connections at each election.
+    private Task InSessionAsync(int number, Func<RawSession, Task> work) =>
+        Deadline.UntilAsync(Patience, $"server {number} answers", async () =>
+        {
+            try
+            {
+                using var session = await RawSession.OpenAsync(this[number].EndPoint, Scribes.Patience);
+                await work(session);
+                RawSession.ThrowIfGone(await session.CloseAsync());
+                return true;
+            }
+            catch (IOException)
+            {
+                return false;
+            }
+        });
+}
