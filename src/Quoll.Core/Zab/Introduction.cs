@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Quoll.Protocol;
 using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Zab;

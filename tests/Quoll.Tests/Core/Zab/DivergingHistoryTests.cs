@@ -2,7 +2,6 @@ using System.Text;
 using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Hosting;
-using Quoll.Protocol;
 using Quoll.Protocol.Records;
 using Quoll.Storage;
 using Quoll.Tests.Storage;
@@ -36,11 +35,15 @@ public sealed class DivergingHistoryTests : IDisposable
     [Fact]
     public void A_server_that_stays_out_does_not_win_the_next_election()
     {
+        for (var i = 0; i < 10; i++)
+            _ensemble.Write(3, $"/ahead-{i}");
         EmptyTheOthers();
         _ensemble.Run(3_000);
         _ensemble[1].Notices.Clear();
 
-        _ensemble.Restart(2, SteppedServer.Config(3));
+        _ensemble.Crash(2);
+        _ensemble.Run(3_000);
+        _ensemble.Start(2);
         _ensemble.Run(3_000);
 
         Assert.Equal(2, _ensemble.Serving(1, 2).Count());

@@ -4,11 +4,11 @@ using static Quoll.Tests.Core.Zab.ServerLines;
 
 namespace Quoll.Tests.Core.Zab;
 
-/// <summary>Servers 4 and 5 follow servers 1 to 3 without being in their list, until a <c>reconfig</c> adds them.</summary>
+/// <summary>Servers 4 to 6 follow servers 1 to 3 without being in their list, until a <c>reconfig</c> adds them.</summary>
 public sealed class JoinedServerTests : IDisposable
 {
     private readonly SteppedEnsemble _ensemble = new(
-        SteppedServer.Config(5),
+        SteppedServer.Config(6),
         options => options with
         {
             Ensemble = SteppedServer.Config(3),
@@ -41,6 +41,20 @@ public sealed class JoinedServerTests : IDisposable
         _ensemble.Run(30_000);
 
         _ensemble.AssertSame();
+    }
+
+    [Fact]
+    public void A_server_that_missed_the_whole_change_takes_a_list_that_has_only_its_own_host()
+    {
+        _ensemble.Crash(4);
+        Assert.Equal(ErrorCode.Ok, _ensemble.Ask(_client, Ask.Reconfig(members: $"{Line(4)},{Line(5)},{Line(6)}")));
+        _ensemble.Run();
+        _ensemble.Crash(1, 2, 3, 6);
+
+        _ensemble.Start(4);
+        _ensemble.Run(70_000);
+
+        Assert.Equal(2, _ensemble.Serving(4, 5).Count());
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using Quoll.Core.Election;
 using Quoll.Protocol.Records;
-using Quoll.Tests.Storage;
 
 namespace Quoll.Tests.Core.Zab;
 

@@ -359,7 +359,6 @@ public sealed class ReconfigTests : IDisposable
         ensemble.Crash(1, 2, 3);
         ensemble.Start(3);
         var session = ensemble.Client(3).SessionId;
-
         ensemble.Crash(3);
         ensemble.Start(3);
 
