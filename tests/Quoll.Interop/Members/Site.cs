@@ -15,6 +15,9 @@ internal sealed record ServerList(params int[] Voters)
     /// <summary>A single server is an ensemble of one.</summary>
     public bool IsEnsemble { get; init; }
 
+    /// <summary>The file has <c>reconfigEnabled=true</c>.</summary>
+    public bool MayChange { get; init; }
+
     public int[] All => [.. Voters, .. Observers];
 
     public static ServerList Of(int count) => new([.. Enumerable.Range(1, count)]);
@@ -43,17 +46,23 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
         }
     }
 
+    public string LineOf(ServerList list, int number) =>
+        $"server.{number}={list.Host}:{PortsOf(number)}:{(list.Voters.Contains(number) ? "participant" : "observer")}"
+        + (list.MayChange ? $";{this[number].Address}" : "");
+
+    /// <summary>From now on, the lines of these servers have other ports.</summary>
+    public void ChangePorts(params int[] numbers) => Array.ForEach(numbers, number => _ports.Remove(number));
+
     /// <summary>Starts these servers with the list, and does not wait.</summary>
     public void Begin(ServerList list, params int[] numbers)
     {
-        string LineOf(int number) =>
-            $"server.{number}={list.Host}:{PortsOf(number)}:{(list.Voters.Contains(number) ? "participant" : "observer")}";
         foreach (var number in numbers)
         {
             this[number].Configure(
             [
                 "tickTime=400", "initLimit=10", "syncLimit=10", "preAllocSize=64",
-                $"standaloneEnabled={(list.IsEnsemble ? "false" : "true")}", .. list.All.Select(LineOf),
+                $"standaloneEnabled={(list.IsEnsemble ? "false" : "true")}", $"reconfigEnabled={(list.MayChange ? "true" : "false")}",
+                .. list.All.Select(each => LineOf(list, each)),
             ]);
             this[number].Begin();
         }
@@ -153,7 +162,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
     }
 
     /// <summary>Runs <c>quoll</c> with these words, which must succeed.</summary>
-    public Task QuollAsync(string[] words) => new QuollShell(this[1].Address).DoAsync(words);
+    public Task<string[]> QuollAsync(string[] words) => new QuollShell(this[1].Address).DoAsync(words);
 
     public Task RejoinAsync(int number, int from, params string[] options) =>
         QuollAsync(["rejoin", this[number].ConfigFile, "--from", $"{from}", .. options]);
