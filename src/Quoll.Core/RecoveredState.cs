@@ -127,6 +127,7 @@ public sealed class RecoveredState
         loader.Complete();
         History.RestartAt(Database.LastProcessed);
         _logged = EpochTable.OfSnapshot(Database.LastProcessed);
+        _writeOfEarlierEpoch = Database.LastProcessed.IsEpochStart ? default : loader.WriteOfEarlierEpoch;
     }
 
     /// <summary>Takes the saved record, once the log and all other files are read; null if there is none.</summary>

@@ -22,6 +22,9 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
     private byte[] _parentPath = [];
     private int _parent = DataTree.Root;
 
+    /// <summary>The newest change of a znode's data before the snapshot's epoch.</summary>
+    public Zxid WriteOfEarlierEpoch { get; private set; }
+
     public void OnLength(long bytes) => database.Tree.Expect((int)Math.Min(bytes / BytesOfZnode, MostExpected));
 
     public void OnSession(long sessionId, int timeout) => database.Sessions[sessionId] = timeout;
@@ -40,8 +43,8 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
         var tree = database.Tree;
 
         // The server's own znodes have zxids that need not be those of a transaction.
-        if (stat.Mzxid > database.LastWrite.Value && !path.Span.StartsWith("/zookeeper/"u8))
-            database.LastWrite = new Zxid(stat.Mzxid);
+        if (!path.Span.StartsWith("/zookeeper/"u8))
+            OnWrite(new Zxid(stat.Mzxid));
         if (path.Length == 0)
         {
             if (stat.EphemeralOwner != 0)
@@ -105,5 +108,13 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
         while (tree.FirstChildOf(node) is > 0 and var child)
             RemoveBuiltIn(child, tree.PathOf(child).ToArray());
         tree.Remove(node, path);
+    }
+
+    private void OnWrite(Zxid write)
+    {
+        if (write > database.LastWrite)
+            database.LastWrite = write;
+        if (write > WriteOfEarlierEpoch && write.Epoch < zxid.Epoch)
+            WriteOfEarlierEpoch = write;
     }
 }

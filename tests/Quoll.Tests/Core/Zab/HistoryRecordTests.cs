@@ -61,6 +61,15 @@ public sealed class HistoryRecordTests
         Assert.Equal(Z.Of(0, 3), Read(new DataDirectory().Log(0, 1, 3).Snapshot(Z.Of(0, 3))).Record.Mark);
     }
 
+    // The server has crashed in the first second of an epoch, so its record ends before the snapshot's epoch.
+    [Fact]
+    public void A_snapshot_shows_the_writes_before_its_epoch()
+    {
+        var directory = new DataDirectory().Log(1, 1, 3).Log(2, 1, 4).Snapshot(Z.Of(2, 4));
+
+        Assert.Equal(Z.Of(1, 3), Read(directory, new HistoryRecord(Table("1:3:a"), Z.Of(1, 3), "1 2 3")).Record.Mark);
+    }
+
     [Fact]
     public void A_record_adds_the_epochs_that_the_snapshot_hides()
     {
