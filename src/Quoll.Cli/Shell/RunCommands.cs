@@ -82,7 +82,7 @@ internal static class RunCommands
             }
             catch (OperationCanceledException)
             {
-                await EndAsync(process);
+                await EndAsync(process, held);
                 if (!stop.IsCancellationRequested)
                     return null;
             }
@@ -96,14 +96,19 @@ internal static class RunCommands
     }
 
     // Sends SIGTERM first, and kills the program if it does not end in time. Windows has no such signal.
-    private static async Task EndAsync(Process process)
+    private static async Task EndAsync(Process process, LockHandle held)
     {
         // The number of a process that has ended may belong to another one.
         var isAsked = !OperatingSystem.IsWindows() && !process.HasExited && Signal(process.Id, Sigterm) == 0;
         using var patience = new CancellationTokenSource(isAsked ? Patience : TimeSpan.Zero);
+
+        // A lock counts as lost one margin before another client can have it.
+        using var danger = new CancellationTokenSource();
+        await using var whenLost = held.Lost.Register(() => danger.CancelAfter(held.Session.Margin / 2));
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, danger.Token);
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(end.Token);
         }
         catch (OperationCanceledException)
         {
