@@ -25,9 +25,9 @@ internal static class ServerChecks
             findings.Add(Finding.Fault($"The ensemble is not whole: {problem}.", "Read the logs of the servers."));
         else if (answers is [{ Answers: true, Serves: false } alone])
             findings.Add(Finding.Fault($"{alone.Server} does not serve clients.", "More than half of the voters must run."));
-        if (answers.Where(server => server.Answers).Select(server => (server.IsQuoll, server.Version)).Distinct().Count() > 1)
+        if (answers.Where(server => server.Serves).Select(server => (server.IsQuoll, server.Version)).Distinct().Count() > 1)
             findings.Add(Finding.Warn("The servers have different versions.", "This is right while you exchange them."));
-        foreach (var server in answers.Where(server => server.Answers))
+        foreach (var server in answers.Where(server => server.Serves))
             findings.AddRange(await ReadNumbersAsync(invocation, server.Server));
         if (answers.Any(server => server.Serves) && await CheckClockAsync(invocation, servers) is { } clock)
             findings.Add(clock);

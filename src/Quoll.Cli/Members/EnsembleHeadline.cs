@@ -18,6 +18,8 @@ internal static class EnsembleHeadline
             return Overview.Summarize([ServerAnswer.Of(alone, null)], null);
         if (!asked.Any(server => server.Serves))
             return new Headline("fault", "None of these servers serves clients. More than half of the voters must run.");
+        if (Overview.OfSeveralLeaders(asked.Count(server => server.Mode == "leader")) is { } several)
+            return several;
         var serving = asked.Where(server => server.Serves).Select(server => server.Server);
         var options = invocation.Shell.Settings.Client(invocation.Parsed) with
         {

@@ -31,6 +31,8 @@ internal static class RejoinCommand
         return shell.Define("rejoin", help, async invocation =>
         {
             var rejoining = Open(invocation.Get(file), invocation.Get(from));
+            if (rejoining.Progress == RejoinProgress.Emptied)
+                invocation.Console.Line($"The server is empty since an earlier rejoin. That history stays in {rejoining.Directory}.");
             var folder = rejoining.Request(invocation.Get(from));
             if (rejoining.IsServerRunning)
                 await FollowAsync(invocation, rejoining, folder, invocation.Get(wait) ?? TimeSpan.FromMinutes(1));
@@ -41,6 +43,8 @@ internal static class RejoinCommand
 
     private static Rejoining Open(string file, long from)
     {
+        if (!File.Exists(file))
+            throw new UsageException($"{file} does not exist.");
         var read = ServerConfigReader.Read(file, [], Environment.GetEnvironmentVariable);
         if (read.Config is not { } config)
             throw new UsageException(string.Join('\n', read.Errors));

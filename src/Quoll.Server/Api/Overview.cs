@@ -52,6 +52,8 @@ internal sealed class Overview(
                 : new Headline("fault", "This server serves no clients.");
         }
 
+        if (OfSeveralLeaders(servers.Count(server => server.Role == "leader")) is { } several)
+            return several;
         if (servers.Any(server => server.IsNotAsked) && servers.Any(server => server.Role is "leader" or "follower" or "observer"))
             return Partly;
         long[] there = [.. servers.Where(server => server.Role is "leader" or "follower").Select(server => server.Id!.Value)];
@@ -70,6 +72,10 @@ internal sealed class Overview(
             var spare => new Headline("ok", $"Serving, and can lose {spare} more servers."),
         };
     }
+
+    /// <summary>Null unless more than one server leads.</summary>
+    public static Headline? OfSeveralLeaders(int count) =>
+        count > 1 ? new("fault", $"{count} servers lead. If that lasts, their lists of servers and their data differ.") : null;
 
     // The largest number of voters of which any may fail. -1 if these are no quorum.
     private static int CountSpare(EnsembleConfig ensemble, long[] there)

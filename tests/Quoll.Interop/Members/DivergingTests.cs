@@ -35,6 +35,7 @@ public sealed class DivergingTests
             var (code, printed) = await new QuollShell(site[3].Address).RunAsync(tool);
             Assert.NotEqual(0, code);
             Assert.Contains("quoll rejoin", string.Join(' ', printed), StringComparison.Ordinal);
+            Assert.DoesNotContain("whitelist", string.Join(' ', printed), StringComparison.Ordinal);
         }
 
         Assert.Contains($"quoll {string.Join(' ', command)}", await site[3].AskAsync("mntr"), StringComparison.Ordinal);
