@@ -8,10 +8,31 @@ public sealed class ShrinkingTests
     private static readonly ServerList Three = ServerList.Of(3);
 
     /// <summary>The procedure in operations.md.</summary>
+    [Fact]
+    public async Task A_mixed_ensemble_shrinks_under_a_leader_that_stays()
+    {
+        var five = ServerList.Of(5);
+        await using var site = new Site { Apaches = [1, 3] };
+        await site.ExplainAsync(async () =>
+        {
+            await site.StartAsync(five, five.All);
+            await using var scribes = new Scribes(site, 2, 4, 5);
+            await scribes.UntilConfirmedAsync();
+
+            await site.StopAsync(4, 5);
+            await site.LeaderLastAsync(Three.All);
+            await site.StartAsync(five, 4, 5);
+            await site.RollAsync(Three, await site.LeaderLastAsync(Three.All));
+            await site.StopAsync(4, 5);
+
+            await scribes.FinishAsync(Three.All);
+        });
+    }
+
     [Theory]
     [InlineData(5)]
     [InlineData(6)]
-    public Task An_ensemble_shrinks_to_three(int count) => Site.RunAsync(async site =>
+    public Task Servers_that_stay_keep_following_any_leader_while_the_list_shrinks(int count) => Site.RunAsync(async site =>
     {
         var before = ServerList.Of(count);
         await site.StartAsync(before, before.All);
@@ -64,6 +85,24 @@ public sealed class ShrinkingTests
             await site.StartAsync(five, number);
         await site.RollAsync(five, await site.LeaderLastAsync(1, 2));
         await scribes.FinishAsync(five.All);
+    });
+
+    /// <summary>The procedure in operations.md.</summary>
+    [Fact]
+    public Task A_single_survivor_is_an_ensemble_of_one_until_the_others_return() => Site.RunAsync(async site =>
+    {
+        await site.StartAsync(Three, Three.All);
+        await using var scribes = new Scribes(site, 1);
+        await scribes.UntilConfirmedAsync();
+        site.Kill(2, 3);
+
+        await site.RollAsync(new ServerList(1) { IsEnsemble = true }, 1);
+        await scribes.UntilConfirmedAsync();
+
+        await site.StartAsync(Three, 2);
+        await site.StartAsync(Three, 3);
+        await site.RollAsync(Three, 1);
+        await scribes.FinishAsync(Three.All);
     });
 
     [Fact]

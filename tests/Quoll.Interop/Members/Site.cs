@@ -30,6 +30,9 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
     private readonly Dictionary<int, ServerProcess> _servers = [];
     private readonly Dictionary<int, string> _ports = [];
 
+    /// <summary>The numbers of the servers that are Apache's in any case.</summary>
+    public int[] Apaches { get; init; } = [];
+
     public string Output => string.Join('\n', _servers.Select(pair => $"==== server {pair.Key}\n{pair.Value.Output}"));
 
     public ServerProcess this[int number]
@@ -38,7 +41,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
         {
             if (!_servers.TryGetValue(number, out var server))
             {
-                _servers[number] = server = ServerProcess.Create(kind);
+                _servers[number] = server = ServerProcess.Create(Apaches.Contains(number) ? ServerKind.Apache : kind);
                 File.WriteAllText(Path.Combine(server.DataDirectory, "myid"), $"{number}");
             }
 
