@@ -10,7 +10,7 @@ namespace Quoll.Hosting;
 /// <param name="Folder">The name of the folder for the history.</param>
 internal sealed record RejoinRequest(long From, string Folder)
 {
-    public static RejoinRequest Of(long from, long wallClock) => new(from, AsideFolders.NameOf(wallClock, keeps: true));
+    public static RejoinRequest Of(long from, long wallClock) => new(from, AsideFolders.NameOf(wallClock));
 
     /// <summary>Null if there is no such file.</summary>
     /// <exception cref="StorageException">The file is not a request.</exception>

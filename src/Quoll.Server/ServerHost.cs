@@ -364,7 +364,6 @@ internal sealed class ServerHost : IAsyncDisposable
             var last = await _loop!.AskAsync(peer => peer.LastProcessed);
             if (Retention.OldestToKeep(_directory!.Disk, _directory.Snapshots, _config.Storage.SnapshotsKept, last) is { } oldest)
                 _loop.Tell(peer => peer.Purge(oldest));
-            AsideExpiry.Run([_directory.Snapshots, _directory.Logs], DateTimeOffset.UtcNow, _logger);
         }
         catch (OperationCanceledException)
         {

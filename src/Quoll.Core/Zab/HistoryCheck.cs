@@ -65,14 +65,14 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
         var isProved = Own.Last == default || info?.Table.Contains(Own, Own.Last) == Containment.Has;
         return isProved && !ensemble.Digests.IsTreeWrong
             ? []
-            : Encoding.UTF8.GetBytes(AsideFolders.NameOf(ensemble.Peers.Stats.WallClock, keeps: _isContradicted));
+            : Encoding.UTF8.GetBytes(AsideFolders.NameOf(ensemble.Peers.Stats.WallClock));
     }
 
     // An observer may have had commits from another follower. Its new one lets it wait until it has them, too.
     private bool IsMerelyAhead() => master.ForObservers && Mark.Epoch == epoch && !_isContradicted;
 
     private Refusal Lacks(Zxid end) =>
-        Refuse($"it lacks confirmed writes of this server: these reach {Mark}, and its history reaches {end}");
+        Refuse($"it lacks confirmed writes of this server, whose last one is {Mark}; its own history ends at {end}");
 
     private Refusal Refuse(string why) => new(why, info?.IsEstablished ?? true);
 }
@@ -80,21 +80,7 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
 /// <summary>The names of the folders in which a server keeps histories that it has given up.</summary>
 internal static class AsideFolders
 {
-    private const string Prefix = "aside.";
-    private const string TimeFormat = "yyyyMMdd-HHmmss-fff";
-
     /// <param name="wallClock">Milliseconds since 1970.</param>
-    /// <param name="keeps">The history is known to differ from the ensemble's: only an operator may delete it.</param>
-    public static string NameOf(long wallClock, bool keeps)
-    {
-        var time = DateTimeOffset.FromUnixTimeMilliseconds(wallClock).ToString(TimeFormat, CultureInfo.InvariantCulture);
-        return Prefix + time + (keeps ? ".keep" : "");
-    }
-
-    /// <summary>The time at which a folder was made; null if it never expires, or is no such folder.</summary>
-    public static DateTimeOffset? TimeOfExpiring(string name) =>
-        DateTimeOffset.TryParseExact(
-            name, $"'{Prefix}'{TimeFormat}", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? time
-            : null;
+    public static string NameOf(long wallClock) =>
+        "aside." + DateTimeOffset.FromUnixTimeMilliseconds(wallClock).ToString("yyyyMMdd-HHmmss-fff", CultureInfo.InvariantCulture);
 }

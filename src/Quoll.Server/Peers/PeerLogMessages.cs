@@ -187,7 +187,7 @@ internal static partial class PeerLogMessages
         "the digest after {Zxid} is not the leader's: this server has another tree, and asks the leader for a whole one")]
     private static partial void HistoryDoubted(this ILogger logger, string? zxid);
 
-    [LoggerMessage(71, LogLevel.Warning, "the files that this server has given up are kept in {Path}")]
+    [LoggerMessage(71, LogLevel.Warning, "the files that this server has given up are kept in {Path}, until you delete them")]
     public static partial void HistorySetAside(this ILogger logger, string path);
 
     [LoggerMessage(402, LogLevel.Error, "{Conflict}")]
@@ -211,9 +211,6 @@ internal static partial class PeerLogMessages
 
     [LoggerMessage(407, LogLevel.Warning, "quoll.history could not be written: {Why}")]
     public static partial void RecordFailed(this ILogger logger, string why);
-
-    [LoggerMessage(408, LogLevel.Information, "deleted {Folder}, which was set aside more than {Days} days ago")]
-    public static partial void AsideExpired(this ILogger logger, string folder, int days);
 
     [LoggerMessage(58, LogLevel.Warning,
         "cannot cut the history after {Zxid}, as the leader requires: all snapshots here are newer. The server requests a whole tree")]

@@ -61,7 +61,7 @@ public sealed class DivergingHistoryTests : IDisposable
         _ensemble.Run();
 
         Assert.Equal(["/new"], _ensemble.AssertSame());
-        Assert.Equal(["/paid"], ZnodesAside(_ensemble[3], ".keep"));
+        Assert.Equal(["/paid"], ZnodesAside(_ensemble[3]));
         Assert.DoesNotContain(MemberNotes.Rejoining, _ensemble[3].Disk.List(LogFiles.Directory));
     }
 
@@ -99,7 +99,7 @@ public sealed class DivergingHistoryTests : IDisposable
         {
             var state = Open(after);
             Assert.Equal((default, 0, 1, 3), (state.LastZxid, state.CurrentEpoch, state.AcceptedEpoch, state.RejoinsFrom));
-            Assert.Equal(["/paid"], ZnodesAside(after, ".keep"));
+            Assert.Equal(["/paid"], ZnodesAside(after));
         });
 
         RecoveredState Open(IDisk disk) => DirectoryOpener.Open(
@@ -215,13 +215,14 @@ public sealed class DivergingHistoryTests : IDisposable
 
     public void Dispose() => _ensemble.Dispose();
 
-    private static string[] ZnodesAside(SteppedServer server, string ending) => ZnodesAside(server.Disk, ending);
+    private static string[] ZnodesAside(SteppedServer server) => ZnodesAside(server.Disk);
 
     // A standalone server starts on the folder.
-    private static string[] ZnodesAside(MemoryDisk disk, string ending)
+    private static string[] ZnodesAside(MemoryDisk disk)
     {
         var folder = disk.Paths.Select(path => path[..path.LastIndexOf('/')]).Distinct()
-            .Single(path => path.EndsWith($"{ending}/{DataFiles.Version}", StringComparison.Ordinal));
+            .Single(path => path.Contains("/aside.", StringComparison.Ordinal)
+                && path.EndsWith(DataFiles.Version, StringComparison.Ordinal));
         return SteppedServer.Znodes(DirectoryReader.Read(new ServerFiles(disk, folder, folder), new PeerOptions()).State);
     }
 
