@@ -205,10 +205,13 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
 
         // A server can join before it listens for the others. The leader's port is open, since it has followers.
         // An election by datagrams uses the number of the quorum port.
+        // With reconfig, Apache's server closes its election port when a vote has a newer list. If it has just chosen a
+        // leader, the port stays closed until its next election.
         var byDatagrams = _plan.Settings.Contains("electionAlg=0");
         foreach (var server in _servers)
         {
-            await server.UntilPortsAreOpenAsync((byDatagrams ? QuorumPort(server) : ElectionPort(server)).Port);
+            if (server.Kind == ServerKind.Quoll || !_plan.Settings.Contains("reconfigEnabled=true"))
+                await server.UntilPortsAreOpenAsync((byDatagrams ? QuorumPort(server) : ElectionPort(server)).Port);
             if (_plan.FollowersServeObservers && await ModeAsync(server) == "follower")
                 await server.UntilPortsAreOpenAsync(_observerPort);
         }
