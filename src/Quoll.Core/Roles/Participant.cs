@@ -49,6 +49,8 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
 
     public void OnReachable(long server, bool reachable)
     {
+        if (!reachable)
+            roles.Ensemble.Pauses.OnDisconnected(server);
         ((FastLeaderElection)roles.Election).OnReachable(server, reachable);
         roles.Turn();
     }

@@ -28,6 +28,13 @@ internal sealed class LeaderPauses
     /// <summary>A quorum has left a leader that was silent since this time.</summary>
     public void OnGivenUp(long leader, Instant since) => _givenUp = (leader, since);
 
+    /// <summary>A paused server keeps its connections. One that has lost them may return as another process.</summary>
+    public void OnDisconnected(long server)
+    {
+        if (_givenUp?.Server == server)
+            _givenUp = null;
+    }
+
     /// <summary>A server has sent a vote. A pause that nobody would wait for is not remembered.</summary>
     public void OnHeard(long server, Instant now, int longestWait)
     {

@@ -176,6 +176,24 @@ public sealed class SilentLeaderTests
     }
 
     [Fact]
+    public void A_silent_leader_that_is_restarted_at_once_does_not_delay_the_next_failover()
+    {
+        using var ensemble = Serves(out var leader);
+
+        for (var times = 0; times < 3; times++)
+        {
+            var silent = leader;
+            ensemble.Freeze(silent);
+            ensemble.Run(1_200);
+            leader = Assert.Single(Others(3, silent), id => ensemble[id].Peer.State == ServerState.Leading);
+            ensemble.Crash(silent);
+            ensemble.Heal();
+            ensemble.Start(silent);
+            ensemble.Run(2_000);
+        }
+    }
+
+    [Fact]
     public void Without_leaderTimeout_servers_wait_for_syncLimit()
     {
         using var ensemble = Serves(out var leader, timeout: 0);
