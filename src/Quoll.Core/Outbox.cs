@@ -303,6 +303,9 @@ public enum NoticeKind
 
     /// <summary>The history ends before the confirmed write whose zxid is the value: files were lost, or replaced by old ones.</summary>
     WritesMissing,
+
+    /// <summary>The server's tree differs from that of its leader, which has this id, and will not be repaired.</summary>
+    TreesDiffer,
 }
 
 /// <summary>A state change for the host to log.</summary>

@@ -89,7 +89,7 @@ public sealed class RecoveredState
     /// <summary>The saved commit mark, if the history ends before it.</summary>
     internal Zxid? MissingWrite { get; private set; }
 
-    /// <summary>What is known of this history, from the saved record and from the log.</summary>
+    /// <summary>The record of this history, from the saved record and from the log.</summary>
     internal HistoryRecord Record => _record ?? new HistoryRecord(_logged, ProvedMark, null);
 
     // A server that was its own quorum has committed its whole log. Epoch 0 is that of a standalone server. Otherwise a

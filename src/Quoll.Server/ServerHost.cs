@@ -284,6 +284,8 @@ internal sealed class ServerHost : IAsyncDisposable
             _counters.AddQuotaRefusal(what[..what.IndexOf(':', StringComparison.Ordinal)]);
         if (notice.Kind == NoticeKind.HistoryConflict)
             _logger.HistoryConflict(ConflictText.Of(notice.Id, notice.Text!, _config));
+        if (notice.Kind == NoticeKind.TreesDiffer)
+            _logger.HistoryConflict(ConflictText.OfTrees(notice.Id, _config));
         _logger.Notice(notice);
     }
 

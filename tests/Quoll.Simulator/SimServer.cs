@@ -84,6 +84,9 @@ internal sealed class SimServer
     /// </summary>
     public int Tenure { get; private set; }
 
+    /// <summary>The leader that the log names, because its tree differs from this server's.</summary>
+    public long? HasOtherTreeThan { get; private set; }
+
     /// <summary>The end of the current or the last pause.</summary>
     public long PausedUntil { get; private set; }
 
@@ -303,6 +306,8 @@ internal sealed class SimServer
         foreach (var notice in outbox.Notices)
         {
             _simulation.Say($"{Id} {notice.Kind} {notice.Id:x} {notice.Text}");
+            if (notice.Kind is NoticeKind.TreesDiffer or NoticeKind.Looking)
+                HasOtherTreeThan = notice.Kind == NoticeKind.TreesDiffer ? notice.Id : null;
             if (notice.Kind == NoticeKind.Looking)
                 Rules.OnLooking();
             else if (notice.Kind == NoticeKind.RoleEnded)

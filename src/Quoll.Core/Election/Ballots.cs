@@ -23,8 +23,6 @@ internal sealed class Ballots
 
     public bool Leads(long server) => _settled.TryGetValue(server, out var its) && its.State == ServerState.Leading;
 
-    public bool Follows(long server, long leader) => _settled.TryGetValue(server, out var its) && its.Vote.Leader == leader;
-
     /// <summary>The servers that have the same leader as the sender of this message.</summary>
     public HashSet<long> WithLeaderOf(Notification heard) =>
         [.. _settled.Where(other => other.Value.HasSameLeader(heard)).Select(other => other.Key)];

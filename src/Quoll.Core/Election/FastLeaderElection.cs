@@ -65,8 +65,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     /// <summary>This server is empty, or its voters are not those of its last leader. Others may have a leader.</summary>
     public bool IsNewcomer { get; set; }
 
-    /// <summary>After <c>quoll rejoin</c>: this server votes only as that one does, and follows only that one's leader.</summary>
-    public long? Sponsor { get; set; }
+    public Sponsorship Sponsorship { get; } = new();
 
     /// <inheritdoc cref="ExistingLeaders.JoinedThrough"/>
     public long? JoinedThrough => _existing.JoinedThrough;
@@ -89,6 +88,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         (_own, _mayLead, _avoidsNewAt) = (new Vote(self, lastZxid, peerEpoch), mayLead, null);
         _initial = FirstVote(mayLead);
         _existing.Forget();
+        Sponsorship.Forget();
 
         // A leader whose voters have left it joins their round: a new one would discard the votes that they have.
         List<KeyValuePair<long, Notification>> waiting = [.. _heardEarly, .. _wasDeserted ? _elsewhere : []];
@@ -156,6 +156,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     public void OnNotification(long from, in Notification heard)
     {
         _reachable.OnHeard(from);
+        Sponsorship.OnHeard(from, heard);
         if (heard.MissesLeader)
         {
             if (!MissesLeader && _phase != ElectionPhase.Paused)
@@ -169,6 +170,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         {
             if (members.Voters.Contains(from))
                 OnVoter(from, heard);
+            else if (heard.State == ServerState.Looking && State == ServerState.Observing)
+                _sender.SendSparingly(from, Message, _now);
             else
                 Answer(from);
         }
@@ -176,7 +179,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     private bool TryJoinOtherVoters(long from, in Notification heard)
     {
-        if (_reachable.WasAvoided(heard.Vote.Leader, _now) || !ListensTo(from))
+        if (_reachable.WasAvoided(heard.Vote.Leader, _now) || !Sponsorship.ListensTo(from))
             return false;
         if (_existing.MustAskLeaderOf(from, heard))
             _sender.Send(heard.Vote.Leader, Message);
@@ -186,8 +189,6 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         Decide(heard.Vote);
         return true;
     }
-
-    private bool ListensTo(long server) => Sponsor is null || Sponsor == server;
 
     private void OnVoter(long from, in Notification heard)
     {
@@ -241,7 +242,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _ballots.OnLooking(from);
         if (heard.Vote.Zxid.IsUnknown || Abstains)
             return;
-        if (ListensTo(from) && !TryConsider(from, heard))
+        if (Sponsorship.ListensTo(from) && !TryConsider(from, heard))
             return;
         if (heard.Round == Round)
             _ballots.OnVote(from, heard.Vote);
@@ -288,8 +289,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             supporters.Add(self);
 
         var leads = leader == self ? inRound : _ballots.Leads(leader);
-        var isAllowed = Sponsor is not { } sponsor || _ballots.Follows(sponsor, leader);
-        if (leads && isAllowed && members.IsBehindLeader([.. supporters]))
+        if (leads && Sponsorship.MayFollow(leader) && members.IsBehindLeader([.. supporters]))
         {
             Round = heard.Round;
             Decide(heard.Vote);
@@ -338,7 +338,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     // A server that must not lead must not vote for a server without the changes that it has acknowledged. This also holds
     // for a new member: a quorum of the new list alone may have confirmed changes, although this server does not know it.
-    private bool IsBehind(Vote vote) => OnlySupports && Sponsor is null && _own.Beats(vote with { Leader = self });
+    private bool IsBehind(Vote vote) => OnlySupports && Sponsorship.Sponsor is null && _own.Beats(vote with { Leader = self });
 
     private void BeginRound(Vote vote)
     {

@@ -33,8 +33,13 @@ internal sealed class VoteSender(long self, Membership members, PeerLane lane)
 
     public void Answer(long to, in Notification message, Instant now)
     {
-        if (!members.Votes && !NeedsAnswerOfObserver(to))
-            return;
+        if (members.Votes || NeedsAnswerOfObserver(to))
+            SendSparingly(to, message, now);
+    }
+
+    /// <summary>Sends a message, unless the server has just had the same one.</summary>
+    public void SendSparingly(long to, in Notification message, Instant now)
+    {
         if (_answers.TryGetValue(to, out var last) && last.Message == message && now - last.At < RepeatAfterMs)
             return;
         _answers[to] = (message, now);

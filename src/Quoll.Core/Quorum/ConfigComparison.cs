@@ -32,7 +32,8 @@ internal sealed class ConfigComparison
     public string? News(long server, ReadOnlySpan<byte> text)
     {
         var isKnown = _told.TryGetValue(server, out var last);
-        if (text.IsEmpty || (isKnown && text.SequenceEqual(last.Text)) || (!isKnown && _told.Count == MostServers))
+        var isNews = isKnown ? !text.SequenceEqual(last.Text) : _told.Count < MostServers;
+        if (text.IsEmpty || !isNews)
             return null;
         _told[server] = (text.ToArray(), EnsembleConfig.Parse(Encoding.UTF8.GetString(text)));
         return Difference(text);

@@ -1,10 +1,13 @@
 using Quoll.Core.Zab;
+using Quoll.Protocol;
 
 namespace Quoll.Core.Roles;
 
 /// <summary>Passes what a member's database shows about its history to the parts that decide whom it follows.</summary>
 internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
 {
+    private Learner? _reported;
+
     public Conflicts Conflicts { get; } = new(ensemble);
 
     /// <summary>The directory was read, at the start or again.</summary>
@@ -43,7 +46,11 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
             return false;
         ensemble.Digests.OnCompared(replica.Database.IsNewestDigestRight);
         if (!ensemble.Digests.WantsTree(now) || learner.History is not { OffersTree: true, AsksForTree: false })
+        {
+            ReportOtherTree(learner);
             return false;
+        }
+
         ensemble.Notice(NoticeKind.HistoryDoubted, ensemble.Self, $"{replica.Database.LastProcessed}");
         learner.End("its tree and that of this server differ");
         return true;
@@ -55,4 +62,15 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     /// <param name="now">The time.</param>
     public void OnRefused(Refusal refusal, long master, long? informant, Instant now) => Conflicts.OnRefused(
         new Conflict(informant ?? master, refusal.Why), staysOut: refusal.IsEstablished && informant is null, now);
+
+    // No repair will come, so an operator must choose a tree. The digests of earlier epochs are those of other leaders.
+    private void ReportOtherTree(Learner learner)
+    {
+        if (!ensemble.Digests.IsTreeWrong || learner == _reported || learner.History is not { HasTrueDigests: true })
+            return;
+        if (replica.Database.LastProcessed <= Zxid.OfEpoch(learner.Epoch))
+            return;
+        _reported = learner;
+        ensemble.Notice(NoticeKind.TreesDiffer, learner.Master, "");
+    }
 }

@@ -380,7 +380,7 @@ internal sealed class RoleChanges : ILearnerHost
         }
 
         if (Election is FastLeaderElection fast)
-            (fast.IsNewcomer, fast.Sponsor) = (Ensemble.IsNewcomer, Ensemble.RejoinsFrom);
+            (fast.IsNewcomer, fast.Sponsorship.Sponsor) = (Ensemble.IsNewcomer, Ensemble.RejoinsFrom);
         var (last, epoch) = Ensemble.StaysOut
             ? (Zxids.Unknown, Vote.EpochOfOutsider)
             : (Ensemble.KnownLast, Ensemble.KnownEpoch);

@@ -21,6 +21,9 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
 {
     private readonly bool _isContradicted = info?.Table.Contradicts(ensemble.Keeper.Table) == true;
 
+    /// <summary>The master is a Quoll server, whose digests are those of its tree.</summary>
+    public bool HasTrueDigests => info is not null;
+
     /// <summary>The master would send a snapshot to repair a tree whose digest differs.</summary>
     public bool OffersTree => info is { TrustsItsTree: true };
 

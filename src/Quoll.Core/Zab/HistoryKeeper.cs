@@ -30,9 +30,11 @@ internal sealed class HistoryKeeper(HistoryRecord record, bool ranAlone, DiskLan
             Mark = write;
     }
 
+    // A new epoch does not wait: once a snapshot of it is on disk, a record without it is useless.
     public void Advance(Instant now)
     {
-        if (now >= _nextSave && TrySave())
+        var isDue = now >= _nextSave || _saved?.Epoch != Table.Last.Epoch;
+        if (isDue && TrySave())
             _nextSave = now + SaveEveryMs;
     }
 

@@ -3,7 +3,7 @@ using Quoll.Protocol.Jute;
 
 namespace Quoll.Core.Zab;
 
-/// <summary>What a Quoll master adds to LEADERINFO, between the protocol's version and its mark.</summary>
+/// <summary>The fields that a Quoll master adds to LEADERINFO, between the protocol's version and its mark.</summary>
 /// <param name="Table">The master's history.</param>
 /// <param name="IsEstablished">A quorum has the history, and the master serves.</param>
 /// <param name="TrustsItsTree">The master knows of no wrong digest of its own.</param>

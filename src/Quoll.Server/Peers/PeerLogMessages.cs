@@ -194,7 +194,8 @@ internal static partial class PeerLogMessages
     public static partial void HistoryConflict(this ILogger logger, string conflict);
 
     [LoggerMessage(403, LogLevel.Warning,
-        "after quoll rejoin, this server is empty: it votes only as server {Server} does, and follows only its leader")]
+        "after quoll rejoin, this server is empty: it votes only as server {Server} does, and follows only its leader. "
+        + "If that is an observer and no leader is elected, run the command again with a voter")]
     private static partial void Rejoining(this ILogger logger, long server);
 
     [LoggerMessage(404, LogLevel.Warning,

@@ -15,10 +15,16 @@ internal static class ConflictText
     public static string? Of(Introspection about, ServerConfig config) =>
         about.Conflict is { } conflict ? Of(conflict.From, conflict.Why, config) : null;
 
-    public static string Of(long from, string why, ServerConfig config)
+    public static string Of(long from, string why, ServerConfig config) =>
+        $"this server does not follow the leader of server {from}, because {why}. It keeps its files. {Command(from, config)}";
+
+    public static string OfTrees(long leader, ServerConfig config) =>
+        $"the tree of this server differs from that of server {leader}, which it follows, and no server can tell which is right. "
+        + $"It goes on serving. {Command(leader, config)}";
+
+    private static string Command(long from, ServerConfig config)
     {
         var file = config.File is { } path ? Path.GetFullPath(path) : "zoo.cfg";
-        return $"this server does not follow the leader of server {from}, because {why}. It keeps its files. "
-            + $"To set its history aside and take the other one, run: quoll rejoin {file} --from {from}";
+        return $"To set its history aside and take the other one, run: quoll rejoin {file} --from {from}";
     }
 }

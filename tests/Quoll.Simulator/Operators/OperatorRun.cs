@@ -49,6 +49,7 @@ public sealed class OperatorRun
         _site.StopAll();
         _simulation.AreAllQuoll = true;
         _site.Settle();
+        _site.AlignTrees();
         _site.Checks.CheckEnd(mustServeAll: _isCareful);
         if (_isCareful && Commands > 0)
             _simulation.Complain("a careful edit needed a command");

@@ -4,7 +4,7 @@ using Quoll.Simulator.Clients;
 
 namespace Quoll.Simulator.Operators;
 
-/// <summary>What the client of a server does.</summary>
+/// <summary>The activity of a server's client.</summary>
 internal enum ClientUse
 {
     None,
@@ -139,12 +139,23 @@ internal sealed class Site(Simulation simulation)
             if (!simulation.RunUntil(() => AllServe() || InConflict() is not null, Patience))
                 break;
             if (InConflict() is { } server)
-                Rejoin(server);
+                Rejoin(server, server.Peer!.Introspection.Conflict!.From);
         }
 
         if (!AllServe() && simulation.Complaints.Count == 0)
             simulation.Complain("the files agree, but not all servers serve, and no log names a command");
         Run(simulation.Random.Next(200, 1_500));
+    }
+
+    /// <summary>Runs the command on each server whose log says that its tree differs from its leader's.</summary>
+    public void AlignTrees()
+    {
+        for (var left = List.Members.Count; left > 0; left--)
+        {
+            simulation.RunUntil(() => Checks.AreEqual() || WithOtherTree() is not null, Patience / 2);
+            if (WithOtherTree() is { } server)
+                Rejoin(server, server.HasOtherTreeThan!.Value);
+        }
     }
 
     private void StartClient(SimServer server, bool writes)
@@ -162,9 +173,10 @@ internal sealed class Site(Simulation simulation)
 
     private SimServer? InConflict() => Members.FirstOrDefault(server => server.Peer?.Introspection.Conflict is not null);
 
-    private void Rejoin(SimServer server)
+    private SimServer? WithOtherTree() => Members.FirstOrDefault(server => server.HasOtherTreeThan is not null);
+
+    private void Rejoin(SimServer server, long from)
     {
-        var from = server.Peer!.Introspection.Conflict!.From;
         Say($"runs rejoin on {server.Id} from {from}");
         Commands++;
         Checks.OnRejoin(server);
@@ -175,6 +187,8 @@ internal sealed class Site(Simulation simulation)
         if (isStopped)
             Restart(server, List);
         simulation.RunUntil(() => server.ServesChanges, Patience / 4);
+        if (!List.Voters.Contains(from) && simulation.Ledger.Leader() is null && List.Voters.Count > 1)
+            Rejoin(server, List.Voters.First(voter => voter != server.Id));
     }
 
     private void Run(int milliseconds)

@@ -78,14 +78,14 @@ internal sealed partial class WriteChecks(Simulation simulation)
             simulation.Complain($"{lost} was confirmed, and is neither served nor in a folder that a log has named");
     }
 
+    public bool AreEqual() => simulation.Servers.All(server => server.ServesChanges)
+        && simulation.Servers.DistinctBy(server => server.Peer!.Introspection.Digest).Count() == 1;
+
     private static bool Has(SimServer server, string path) =>
         server.Peer!.Introspection.Tree.Find(Encoding.UTF8.GetBytes(path)) != 0;
 
     [GeneratedRegex(@"/s\d-\d+-\d+\.")]
     private static partial Regex WrittenPath();
-
-    private bool AreEqual() => simulation.Servers.All(server => server.ServesChanges)
-        && simulation.Servers.DistinctBy(server => server.Peer!.Introspection.Digest).Count() == 1;
 
     // Logs and snapshots have each path as plain text.
     private HashSet<string> InFiles(Func<SimServer, string, bool> counts) =>

@@ -3,7 +3,7 @@ using Quoll.Protocol;
 
 namespace Quoll.Tests.Core.Zab;
 
-/// <summary>What operators and their clients do to a stepped ensemble.</summary>
+/// <summary>The steps of operators and their clients on a stepped ensemble.</summary>
 internal static class Chores
 {
     /// <summary>Stops a server in order, if it runs.</summary>

@@ -24,6 +24,7 @@ public sealed class DigestRepairTests
 
         Assert.True(server.Peer.Serves);
         Assert.Contains(server.Notices, notice => notice.Kind == NoticeKind.DigestMismatch);
+        Assert.DoesNotContain(server.Notices, notice => notice.Kind == NoticeKind.TreesDiffer);
         leader.Vanish();
         Assert.Equal(Z.Of(2, 1), Notifications.ZxidOf(server.Votes[^1].Message));
     }
@@ -47,13 +48,16 @@ public sealed class DigestRepairTests
     }
 
     [Fact]
-    public void A_leader_that_knows_of_its_own_wrong_digest_is_not_asked()
+    public void A_leader_that_knows_of_its_own_wrong_digest_is_not_asked_and_the_log_names_a_command()
     {
         using var server = Follower();
+        var leader = Follow(server, InfoOf(server, trustsItsTree: false));
 
-        Tell(Follow(server, InfoOf(server, trustsItsTree: false)), Z.Of(2, 1), digest: 666);
+        Tell(leader, Z.Of(2, 1), digest: 666);
+        Tell(leader, Z.Of(2, 2), digest: 777);
 
         Assert.True(server.Peer.Serves);
+        Assert.Equal(2, Assert.Single(server.Notices, notice => notice.Kind == NoticeKind.TreesDiffer).Id);
     }
 
     [Fact]
@@ -143,7 +147,7 @@ public sealed class DigestRepairTests
         disk.SyncDirectory(LogFiles.Directory);
     }
 
-    // What a Quoll leader with the same history sends after its version.
+    // The bytes that a Quoll leader with the same history sends after its version.
     private static byte[] InfoOf(SteppedServer server, bool trustsItsTree) =>
         new LeaderInfo(server.Reloaded().Record.Table, IsEstablished: true, trustsItsTree).Write()[sizeof(int)..].ToArray();
 

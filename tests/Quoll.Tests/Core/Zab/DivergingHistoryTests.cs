@@ -88,6 +88,37 @@ public sealed class DivergingHistoryTests : IDisposable
         Assert.False(_ensemble[1].Peer.Serves);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    public void A_voter_or_an_observer_rejoins_from_an_observer(long id)
+    {
+        using var ensemble = new SteppedEnsemble(SteppedServer.Config(3, observers: 2)) { MayDiverge = true };
+        ensemble.Run(2_000);
+        ensemble.Write(3, "/paid");
+
+        ensemble.Rejoin(id, from: 4, isRunning: true);
+        ensemble.Run(15_000);
+
+        Assert.True(ensemble[id].Peer.Serves);
+        Assert.Equal(["/paid"], ensemble.AssertSame());
+    }
+
+    [Fact]
+    public void A_crash_just_after_the_first_snapshot_of_an_epoch_leaves_the_table_whole()
+    {
+        _ensemble.Run(2_000);
+        _ensemble.Write(3, "/marked");
+        _ensemble.Crash(3);
+        _ensemble.Run(0);
+        _ensemble.Client(2);
+
+        _ensemble[2].Do(peer => peer.BeginSnapshot());
+        _ensemble[2].RunDisk();
+
+        Assert.Equal([1, 2], _ensemble[2].Reloaded().Record.Table.Rows.Select(row => row.Epoch));
+    }
+
     [Fact]
     public void A_crash_during_a_rejoin_loses_no_file()
     {

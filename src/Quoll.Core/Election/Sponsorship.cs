@@ -1,0 +1,23 @@
+namespace Quoll.Core.Election;
+
+/// <summary>After <c>quoll rejoin</c>, a server votes only as its sponsor does, and follows only the sponsor's leader.</summary>
+internal sealed class Sponsorship
+{
+    private long? _leader;
+
+    /// <summary>The server whose history this one is to take; null if it keeps its own.</summary>
+    public long? Sponsor { get; set; }
+
+    /// <summary>A new election begins.</summary>
+    public void Forget() => _leader = null;
+
+    public void OnHeard(long from, in Notification heard)
+    {
+        if (from == Sponsor)
+            _leader = heard.State == ServerState.Looking ? null : heard.Vote.Leader;
+    }
+
+    public bool ListensTo(long server) => Sponsor is null || Sponsor == server;
+
+    public bool MayFollow(long leader) => Sponsor is null || _leader == leader;
+}
