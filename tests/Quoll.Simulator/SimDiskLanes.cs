@@ -48,8 +48,8 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
     /// <summary>The folders that the server's log has named, with files that it has set aside.</summary>
     public List<string> NamedFolders { get; } = [];
 
-    /// <summary>True until the record of the history is on disk.</summary>
-    public bool SavesRecord => _queue.ForSnapshots.Any(effect => effect.Kind == DiskEffectKind.SaveRecord);
+    /// <summary>True until the log and the record of the history are on disk. A server that stops in order waits for that.</summary>
+    public bool DelaysStop => _logBusy || _queue.ForSnapshots.Any(effect => effect.Kind == DiskEffectKind.SaveRecord);
 
     public void Begin(bool writesSnapshot)
     {

@@ -57,7 +57,7 @@ internal sealed class Site(Simulation simulation)
         }
 
         server.Do(peer => peer.OnStopping());
-        simulation.RunUntil(() => server.Peer is null || !server.Lanes.SavesRecord, Patience);
+        simulation.RunUntil(() => server.Peer is null || !server.Lanes.DelaysStop, Patience);
         server.Kill();
     }
 
