@@ -89,6 +89,11 @@ public sealed class Introspection
     /// <summary>True for the superuser, and for a user to whom the root's ACL grants everything by name.</summary>
     internal bool OwnsRoot(ProvedIdentity[] identities) => IsNamed(Tree.Acls[Tree[DataTree.Root].Acl], Permissions.All, identities);
 
+    /// <summary>True if the root's ACL grants everything to the address of these identities.</summary>
+    internal bool AddressOwnsRoot(ProvedIdentity[] identities) => Tree.Acls[Tree[DataTree.Root].Acl].Entries.Any(entry =>
+        entry is { Scheme: "ip", Permissions: Permissions.All }
+        && identities.Any(identity => identity.Scheme == "ip" && IpAddressText.Matches(identity.Name, entry.Name!)));
+
     /// <summary>True for the superuser, and for a user whom the ACL of any znode names.</summary>
     internal bool Knows(ProvedIdentity[] identities) =>
         OwnsRoot(identities) || Tree.Acls.All().Any(acl => IsNamed(acl.List, Permissions.None, identities));

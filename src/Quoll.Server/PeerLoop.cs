@@ -4,7 +4,6 @@ using Quoll.Core;
 using Quoll.Core.Requests;
 using Quoll.Hosting;
 using Quoll.Protocol;
-using Quoll.Server.Audit;
 using Quoll.Server.Clients;
 using Quoll.Server.Peers;
 
@@ -52,8 +51,8 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     /// <summary>The links to other servers; null for a standalone server.</summary>
     public PeerLinks? Links { get; set; }
 
-    /// <summary>Null if the server writes no audit log.</summary>
-    public AuditLog? Audit { get; init; }
+    /// <summary>Takes failed logins, and all records for the audit log if there is one.</summary>
+    public Action<List<AuditRecord>>? OnAudited { get; init; }
 
     public SlowClients SlowClients { get; init; } = new(TimeSpan.FromSeconds(10));
 
@@ -357,7 +356,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         foreach (var notice in outbox.Notices)
             _onNotice(notice);
         if (outbox.Audited.Count > 0)
-            Audit!.Take(outbox.Audited);
+            OnAudited?.Invoke(outbox.Audited);
         if (outbox.Tickets.Count > 0)
             Tickets!.Take(outbox.Tickets, this);
         outbox.Clear();

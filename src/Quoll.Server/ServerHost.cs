@@ -6,6 +6,7 @@ using Quoll.Core;
 using Quoll.Core.Quorum;
 using Quoll.Hosting;
 using Quoll.Server.Admin;
+using Quoll.Server.Api;
 using Quoll.Server.Audit;
 using Quoll.Server.Clients;
 using Quoll.Server.Config;
@@ -98,7 +99,8 @@ internal sealed class ServerHost : IAsyncDisposable
         _counters.Security = () => _certificates.Figures().Concat(_ports?.Figures ?? []);
         await ListenAsync(stop);
         _ports?.Start();
-        await _admin.OpenAsync(Current, _counters, _directory!, () => EndPoints, _loop!, _loggers, _logger);
+        var served = new AdminSubject(Current, _counters, _directory!, () => EndPoints, _loop!, new Gate(Current, options, _strangers));
+        await _admin.OpenAsync(served, _certificates, _strangers, _loggers, _logger);
         var tick = TimeSpan.FromMilliseconds(Math.Clamp(options.TickTime / 4, 10, 500));
         _ticks = new Timer(_ => Tick(), null, tick, tick);
         _trim = new Timer(_ => _ = TrimAsync(), null, HeapTrimmer.Interval, HeapTrimmer.Interval);
@@ -170,6 +172,7 @@ internal sealed class ServerHost : IAsyncDisposable
     private void Tick()
     {
         _certificates!.ForPeers?.LetIn();
+        _admin.LetIn();
         if (_certificates.ForClients?.LetIn() == true)
             _loop!.Tell(peer => peer.OnCrowd());
         _loop!.Post(new Input(InputKind.Tick));
@@ -264,7 +267,7 @@ internal sealed class ServerHost : IAsyncDisposable
             SlowClients = new SlowClients(_config.Listen.SessionlessTimeout) { OnExpired = () => _counters.SessionlessExpired++ },
             OnCutOff = connection => _logger.CutOff(connection.Client!.SessionId, connection.Address),
             OnTooLong = (connection, length) => _strangers.OnTooLong(connection.Address, length, _config.Limits.MaxFrame),
-            Audit = _audit,
+            OnAudited = _strangers.Take,
             Tickets = TicketDesk.Open(_config.Sasl),
         };
         _counters.SerialPercent = () => _loop.SerialPercent;

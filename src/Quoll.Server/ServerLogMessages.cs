@@ -151,15 +151,6 @@ internal static partial class ServerLogMessages
             case NoticeKind.ClientAheadOfServer:
                 logger.ClientAhead(notice.Text, notice.Value);
                 break;
-            case NoticeKind.AuthenticationFailed when notice.Value == 2:
-                logger.TicketRefused(notice.Id, notice.Text);
-                break;
-            case NoticeKind.AuthenticationFailed when notice.Value != 0:
-                logger.AuthenticationMissing(notice.Id, notice.Text);
-                break;
-            case NoticeKind.AuthenticationFailed:
-                logger.AuthenticationFailed(notice.Id, notice.Text);
-                break;
             case NoticeKind.QuotaExceeded:
                 logger.QuotaExceeded(notice.Text);
                 break;
@@ -202,14 +193,8 @@ internal static partial class ServerLogMessages
     [LoggerMessage(25, LogLevel.Warning, "refused {Address}: the client has seen 0x{Zxid:x}, which this server does not have yet")]
     private static partial void ClientAhead(this ILogger logger, string? address, long zxid);
 
-    [LoggerMessage(26, LogLevel.Warning, "session 0x{Id:x} failed to authenticate with the scheme '{Scheme}'")]
-    private static partial void AuthenticationFailed(this ILogger logger, long id, string? scheme);
-
-    [LoggerMessage(210, LogLevel.Warning, "session 0x{Id:x} failed to log in by Kerberos: {Why}")]
-    private static partial void TicketRefused(this ILogger logger, long id, string? why);
-
-    [LoggerMessage(90, LogLevel.Warning, "session 0x{Id:x} was refused: it did not authenticate with the scheme {Schemes}")]
-    private static partial void AuthenticationMissing(this ILogger logger, long id, string? schemes);
+    [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
+    public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);
 
     [LoggerMessage(27, LogLevel.Warning, "quota of {What}")]
     private static partial void QuotaExceeded(this ILogger logger, string? what);

@@ -142,6 +142,7 @@ export interface Changes {
   more: boolean;
   next: string | null;
   changes: Change[];
+  withheld: number;
 }
 export interface ZnodeDifference {
   path: string;
@@ -154,6 +155,12 @@ export interface Comparison {
   from: number;
   total: number;
   znodes: ZnodeDifference[];
+  withheld: number;
+}
+/** A change was made, but its znode cannot be shown. */
+export interface Made {
+  path: string;
+  hidden: string;
 }
 
 export interface Directory {

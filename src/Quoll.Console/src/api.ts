@@ -70,7 +70,8 @@ async function request<T>(question: string, read: (answer: Response) => Promise<
   if (patience === SOON) pending.add(started);
   try {
     const headers = { ...(init.body != null && { 'Content-Type': 'application/json' }), ...(used && { Authorization: `token ${used}` }) };
-    const answer = await fetch(`/api/v1/${question}`, { cache: 'no-store', credentials: 'omit', ...init, headers, signal: end.signal });
+    // With the default credentials, the browser shows the user's certificate if the server asks for one.
+    const answer = await fetch(`/api/v1/${question}`, { cache: 'no-store', ...init, headers, signal: end.signal });
     const result = answer.ok ? await read(answer) : await refusalOf(answer);
     heard = Date.now();
     failedSince = 0;

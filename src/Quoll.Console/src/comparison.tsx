@@ -20,7 +20,8 @@ export function ThenAndNow({ below, since }: { below: string; since: string }) {
           </h2>
           {data && (
             <p>
-              {data.total ? `Changes to ${plural(data.total, 'znode')}.` : 'Nothing is different.'}
+              {data.total ? `Changes to ${plural(data.total, 'znode')}.` : data.withheld ? '' : 'Nothing is different.'}
+              {data.withheld > 0 && ` Not shown: ${plural(data.withheld, 'znode')} that you may not list.`}
               {data.total > data.znodes.length && ` These are the ${count(data.znodes.length)} that changed last.`}
             </p>
           )}

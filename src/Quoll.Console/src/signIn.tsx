@@ -11,12 +11,12 @@ export function SignIn({ action = 'Sign in', next }: { action?: string; next?: (
     [typed, type] = useState(name),
     [password, setPassword] = useState(''),
     [trouble, say] = useState('');
-  const submit = async (event: Event) => {
+  const submit = async (event: Event, user: string | null = typed) => {
     event.preventDefault();
     setPassword('');
     say('');
     try {
-      await signIn(typed, password);
+      await signIn(user, password);
       await next?.();
     } catch (refusal) {
       say((refusal as Refusal).message);
@@ -39,6 +39,11 @@ export function SignIn({ action = 'Sign in', next }: { action?: string; next?: (
         />
       </label>
       <button class="button main">{action}</button>
+      {location.protocol === 'https:' && (
+        <button class="button" type="button" onClick={event => submit(event, null)}>
+          Use my certificate
+        </button>
+      )}
       {(trouble || !isKnown) && (
         <p class="warn" role="alert">
           {trouble || UNKNOWN}

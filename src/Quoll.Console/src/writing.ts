@@ -44,8 +44,8 @@ export function useUser(): User {
   return user;
 }
 
-/** Sends the password once. From then on a token stands for it. */
-export async function signIn(name: string, password: string) {
+/** Sends the password once. From then on a token stands for it. Without a name, the user is the owner of the browser's certificate. */
+export async function signIn(name: string | null, password: string) {
   const answer = await send<{ token: string; user: string; isKnown: boolean }>('POST', 'sign-in', { user: name, password });
   set({ name: answer.user, isKnown: answer.isKnown, until: 0, wasSignedOut: false });
   setToken(answer.token);

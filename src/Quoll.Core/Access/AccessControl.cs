@@ -23,6 +23,10 @@ internal sealed class AccessControl(PeerOptions options)
     public const string Super = "super";
     private const string X509 = "x509";
 
+    /// <summary>True if one of the identities is of a scheme that every client must use. Only then may a caller ask for anything.</summary>
+    public bool Admits(ProvedIdentity[] identities) =>
+        options.EnforcedAuthSchemes.Count == 0 || identities.Any(identity => options.EnforcedAuthSchemes.Contains(identity.Scheme));
+
     /// <summary>True if one of the identities has one of the wanted permissions.</summary>
     public bool Allows(AclList acl, Permissions wanted, ProvedIdentity[] identities)
     {

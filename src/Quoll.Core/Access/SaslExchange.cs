@@ -16,6 +16,9 @@ internal sealed class SaslExchange(SaslUsers users, string nonce)
 
     private bool _isOver;
 
+    /// <summary>The user that the client claims to be; null before it has named one.</summary>
+    public string? ClaimedUser { get; private set; }
+
     /// <summary>The token that the server sends first.</summary>
     public byte[] Challenge => Encoding.Latin1.GetBytes(
         $"realm={SaslDirectives.Quote(users.Service.Realm)},nonce={SaslDirectives.Quote(nonce)},charset=utf-8,algorithm=md5-sess");
@@ -28,13 +31,15 @@ internal sealed class SaslExchange(SaslUsers users, string nonce)
     {
         var isFirst = !_isOver;
         _isOver = true;
-        if (!isFirst || response.Length > LongestResponse || SaslDirectives.Parse(response) is not { } directives || !Fits(directives))
+        if (!isFirst || response.Length > LongestResponse || SaslDirectives.Parse(response) is not { } directives)
             return null;
-        if (!directives.TryGetValue("username", out var name) || !directives.TryGetValue("cnonce", out var clientNonce)
+        if (!directives.TryGetValue("username", out var name))
+            return null;
+        var user = ClaimedUser = TextOf(name);
+        if (!Fits(directives) || !directives.TryGetValue("cnonce", out var clientNonce)
             || !directives.TryGetValue("response", out var proof))
             return null;
         var exchange = new DigestMd5(nonce, clientNonce, directives["digest-uri"], directives.GetValueOrDefault("authzid"));
-        var user = TextOf(name);
         var isKnown = users.TryFind(user, out var secrets);
 
         // Always try both, so that the time does not reveal whether the user exists.

@@ -43,6 +43,11 @@ internal sealed class SaslUsers
         return isKnown;
     }
 
+    /// <summary>True if this is the user's password.</summary>
+    public bool HasPassword(string user, string password) =>
+        TryFind(user, out var secrets)
+        & CryptographicOperations.FixedTimeEquals(secrets.Latin1, DigestMd5.SecretOf(user, Service.Realm, password));
+
     private byte[] Derive(long number, long time)
     {
         Span<byte> input = stackalloc byte[16];

@@ -15,19 +15,21 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
     private const int LongestScheme = 100;
     private const int LongestTicket = 64 * 1024;
     private const string Sasl = "sasl";
+    private const string Kerberos = "Kerberos";
 
     /// <summary>Handles an <c>auth</c> or <c>sasl</c> request. False if the connection must be closed.</summary>
     public bool OnRequest(Client client, in RequestHeader header, ReadOnlySpan<byte> body) =>
         (OpCode)header.Type == OpCode.Auth ? OnAuth(client, header.Xid, body) : OnSasl(client, header.Xid, body);
 
     /// <summary>True if the client has an identity of a scheme that every client must use.</summary>
-    public bool HasEnforcedIdentity(Client client) =>
-        options.EnforcedAuthSchemes.Count == 0
-        || client.Identities.Any(identity => options.EnforcedAuthSchemes.Contains(identity.Scheme));
+    public bool HasEnforcedIdentity(Client client) => access.Admits(client.Identities);
 
     /// <summary>The client has no such identity: the connection must be closed.</summary>
-    public void OnRefused(Client client) => outbox.Notices.Add(
-        new Notice(NoticeKind.AuthenticationFailed, client.SessionId, 1, string.Join(" or ", options.EnforcedAuthSchemes)));
+    public void OnRefused(Client client)
+    {
+        var schemes = string.Join(" or ", options.EnforcedAuthSchemes);
+        OnFailed(client, 1, new LoginFault(schemes, null, $"it did not authenticate with the scheme {schemes}"));
+    }
 
     private bool OnAuth(Client client, int xid, ReadOnlySpan<byte> body)
     {
@@ -42,9 +44,7 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         outbox.Clients.Reply(client, xid, 0, identities is null ? ErrorCode.AuthFailed : ErrorCode.Ok);
         if (identities is null)
         {
-            outbox.Notices.Add(new Notice(NoticeKind.AuthenticationFailed, client.SessionId, 0, scheme));
-            if (options.Audits)
-                outbox.Audited.Add(AuditTrail.FailedLogin(client, scheme));
+            OnFailed(client, 0, new LoginFault(scheme, null, "the server does not accept it"));
             return false;
         }
 
@@ -85,8 +85,7 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         if (result is not { } answer)
         {
             // The check may still be under way, so this connection cannot have another. A client without an answer tries again.
-            outbox.Notices.Add(new Notice(
-                NoticeKind.AuthenticationFailed, client.SessionId, 2, "the server did not check its ticket in time"));
+            OnFailed(client, 2, new LoginFault(Kerberos, null, "the server did not check its ticket in time"));
             return false;
         }
 
@@ -126,9 +125,19 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
 
     private ErrorCode OnSaslFailed(Client client, string? ticketFault)
     {
-        outbox.Notices.Add(new Notice(NoticeKind.AuthenticationFailed, client.SessionId, ticketFault is null ? 0 : 2, ticketFault ?? Sasl));
+        if (ticketFault is null)
+            OnFailed(client, 0, new LoginFault(Sasl, client.Login?.ClaimedUser, "the user or the password is wrong"));
+        else
+            OnFailed(client, 2, new LoginFault(Kerberos, null, ticketFault));
         if (options.EnforcedAuthSchemes.Contains(Sasl))
             return ErrorCode.SessionClosedRequireSaslAuth;
         return options.Sasl.ServesFailedClients ? ErrorCode.Ok : ErrorCode.AuthFailed;
+    }
+
+    // The notice's value is 0 for a failed login, 1 for a missing one, and 2 for a bad ticket.
+    private void OnFailed(Client client, int kind, LoginFault fault)
+    {
+        outbox.Notices.Add(new Notice(NoticeKind.AuthenticationFailed, client.SessionId, kind, kind == 2 ? fault.Why : fault.Scheme));
+        outbox.Audited.Add(AuditTrail.FailedLogin(client.SessionId, client.Address, client.Identities, fault));
     }
 }

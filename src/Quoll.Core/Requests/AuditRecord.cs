@@ -27,9 +27,15 @@ internal sealed record AuditRecord(OpCode Op, long SessionId)
 
     public ErrorCode Error { get; init; }
 
-    /// <summary>The scheme of a failed authentication.</summary>
-    public string? Scheme { get; init; }
+    /// <summary>Null unless the operation is a failed login.</summary>
+    public LoginFault? Login { get; init; }
 }
+
+/// <summary>A failed login.</summary>
+/// <param name="Scheme">The scheme that the client tried, or those that it had to use.</param>
+/// <param name="User">The user that it claimed to be; null if it named none.</param>
+/// <param name="Why">The reason, for people.</param>
+internal sealed record LoginFault(string Scheme, string? User, string Why);
 
 /// <summary>A change in progress that the audit log will record.</summary>
 /// <param name="Record">The record as it will be if the change fails, except for the error.</param>

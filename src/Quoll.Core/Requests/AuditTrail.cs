@@ -1,3 +1,4 @@
+using Quoll.Core.Access;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -73,14 +74,19 @@ internal sealed class AuditTrail(List<AuditRecord> records)
         }
     }
 
-    /// <summary>Returns the record of a client that failed to authenticate with this scheme.</summary>
-    public static AuditRecord FailedLogin(Client client, string scheme) => new(OpCode.Auth, client.SessionId)
+    /// <summary>Returns the record of a failed login. A stranger chooses its texts, so they are cut.</summary>
+    public static AuditRecord FailedLogin(long session, string? address, ProvedIdentity[] identities, LoginFault fault)
     {
-        Address = client.Address,
-        Identities = client.Identities,
-        Scheme = scheme,
-        Error = ErrorCode.AuthFailed,
-    };
+        return new AuditRecord(OpCode.Auth, session)
+        {
+            Address = address,
+            Identities = identities,
+            Login = fault with { Scheme = Cut(fault.Scheme), User = fault.User is { } user ? Cut(user) : null },
+            Error = ErrorCode.AuthFailed,
+        };
+
+        static string Cut(string text) => text.Length > 100 ? text[..100] : text;
+    }
 
     /// <summary>This server has refused a change that the leader never received.</summary>
     public void OnRefused(in Read request, ErrorCode error)

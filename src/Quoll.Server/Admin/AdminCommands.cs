@@ -1,9 +1,10 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quoll.Core;
+using Quoll.Core.Access;
 using Quoll.Core.Tree;
+using Quoll.Server.Api;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
 using Quoll.Storage;
@@ -11,8 +12,7 @@ using Quoll.Storage;
 namespace Quoll.Server.Admin;
 
 /// <summary>The commands of Apache's admin server, with its names and fields.</summary>
-internal sealed class AdminCommands(
-    Func<ServerConfig> configuration, ServerCounters counters, DataDirectory directory, Func<IReadOnlyList<IPEndPoint>> bound)
+internal sealed class AdminCommands(AdminSubject subject)
 {
     private const string NotServing = "This ZooKeeper instance is not currently serving requests";
 
@@ -26,7 +26,7 @@ internal sealed class AdminCommands(
         new("connection_stat_reset", "crst") { Ask = (_, asked) => ResetConnections(asked.About) },
         new("connections", "cons") { Ask = (_, asked) => Clients(asked.About) },
         new("dirs") { Ask = (own, _) => own.Directories },
-        new("dump") { Ask = (own, asked) => Fields(new SessionDump(asked.About, own.Config.Quorum.HasLocalSessions).Write) },
+        new("dump") { Ask = (own, asked) => own.Dump(asked), NamesZnodes = true },
         new("environment", "env", "envi") { Ask = (_, _) => SystemProperties(Environments.All()), NeedsService = false },
         new("get_trace_mask", "gtmk") { Ask = (own, _) => own.TraceMask, NeedsService = false },
         new("hash") { Ask = (_, asked) => Digests(asked.About) },
@@ -45,33 +45,40 @@ internal sealed class AdminCommands(
         new("system_properties", "sysp") { Ask = (_, _) => SystemProperties(Environments.OfSystem()) },
         new("voting_view") { Ask = (own, _) => EnsembleView.Voters(own.Config.Quorum) },
         new("watch_summary", "wchs") { Ask = (_, asked) => Watches(asked.About.DataWatches) },
-        new("watches", "wchc") { Ask = (_, asked) => Fields(new WatchReport(asked.About).WriteByConnection) },
-        new("watches_by_path", "wchp") { Ask = (_, asked) => Fields(new WatchReport(asked.About).WriteByPath) },
+        new("watches", "wchc") { Ask = (_, asked) => Watches(asked, byPath: false), NamesZnodes = true },
+        new("watches_by_path", "wchp") { Ask = (_, asked) => Watches(asked, byPath: true), NamesZnodes = true },
         new("zabstate") { Ask = (own, asked) => own.ZabState(asked.About), NeedsService = false },
     ];
 
+    private readonly ServerCounters _counters = subject.Counters;
+    private readonly DataDirectory _directory = subject.Directory;
+
     public static IEnumerable<string> Names => All.Select(command => command.Name);
 
-    private ServerConfig Config => configuration();
+    private ServerConfig Config => subject.Configuration();
 
-    private string? Fault => counters.Fault;
+    private string? Fault => _counters.Fault;
 
-    public async Task<string> AnswerAsync(string name, IQueryCollection query, PeerLoop loop)
+    /// <exception cref="ApiException">The answer would name znodes, and the caller is not admitted.</exception>
+    public async Task<string> AnswerAsync(string name, HttpRequest request)
     {
         if (Array.Find(All, command => command.Name == name || command.ShortNames.Contains(name)) is not { } command)
             return Write(name, _ => $"Unknown command: {name}");
-        var answer = await loop.AskAsync(peer => peer.Serves || !command.NeedsService
-            ? command.Ask(this, new Question(peer.Introspection, query))
+        var caller = command.NamesZnodes ? subject.Gate.Identify(request) : null;
+        if (caller is not null)
+            subject.Gate.Admit(caller);
+        var answer = await subject.Loop.AskAsync(peer => peer.Serves || !command.NeedsService
+            ? command.Ask(this, new Question(peer.Introspection, request.Query, caller?.Identities ?? []))
             : _ => NotServing);
         return Write(command.Name, answer);
     }
 
     /// <summary>The numbers of <c>monitor</c> for Prometheus.</summary>
-    public async Task<string> MeasureAsync(PeerLoop loop)
+    public async Task<string> MeasureAsync()
     {
-        var status = await loop.AskAsync(peer => new ServerStatus(peer.Introspection, counters, asking: 0));
-        var numbers = MonitorReport.ReadNumbers(status, counters, Config.Quorum, OpenFiles.Count());
-        return MetricsText.Render(status, numbers, MonitorReport.SummariesOf(status, counters));
+        var status = await subject.Loop.AskAsync(peer => new ServerStatus(peer.Introspection, _counters, asking: 0));
+        var numbers = MonitorReport.ReadNumbers(status, _counters, Config.Quorum, OpenFiles.Count());
+        return MetricsText.Render(status, numbers, MonitorReport.SummariesOf(status, _counters));
     }
 
     public static string Write(string name, Func<Utf8JsonWriter, string?> answer) => AdminJson.Write(json =>
@@ -89,9 +96,9 @@ internal sealed class AdminCommands(
 
     private string? Configuration(Utf8JsonWriter json)
     {
-        json.WriteNumber("client_port", Config.Listen.Port is null ? -1 : bound()[0].Port);
-        json.WriteString("data_dir", directory.Snapshots);
-        json.WriteString("data_log_dir", directory.Logs);
+        json.WriteNumber("client_port", Config.Listen.Port is null ? -1 : subject.Bound()[0].Port);
+        json.WriteString("data_dir", _directory.Snapshots);
+        json.WriteString("data_log_dir", _directory.Logs);
         json.WriteNumber("tick_time", Config.Peer.TickTime);
         json.WriteNumber("max_client_cnxns", Config.Limits.ConnectionsPerAddress);
         json.WriteNumber("min_session_timeout", Config.Peer.MinSessionTimeout);
@@ -100,6 +107,26 @@ internal sealed class AdminCommands(
         json.WriteNumber("client_port_listen_backlog", Config.Listen.Backlog);
         return null;
     }
+
+    private Func<Utf8JsonWriter, string?> Dump(Question asked)
+    {
+        var guard = new NameGuard(asked.About, asked.Identities);
+        return Guarded(guard, new SessionDump(asked.About, Config.Quorum.HasLocalSessions, guard).Write);
+    }
+
+    private static Func<Utf8JsonWriter, string?> Watches(Question asked, bool byPath)
+    {
+        var guard = new NameGuard(asked.About, asked.Identities);
+        var report = new WatchReport(asked.About, guard);
+        return Guarded(guard, byPath ? report.WriteByPath : report.WriteByConnection);
+    }
+
+    private static Func<Utf8JsonWriter, string?> Guarded(NameGuard guard, Action<Utf8JsonWriter> write) => Fields(json =>
+    {
+        write(json);
+        if (guard.Withheld > 0)
+            json.WriteNumber("withheld_paths", guard.Withheld);
+    });
 
     private static Func<Utf8JsonWriter, string?> Clients(Introspection about)
     {
@@ -115,14 +142,14 @@ internal sealed class AdminCommands(
 
     private Func<Utf8JsonWriter, string?> Reset(Introspection about)
     {
-        counters.Reset(about);
+        _counters.Reset(about);
         return Fields(_ => { });
     }
 
     private string? Directories(Utf8JsonWriter json)
     {
-        json.WriteNumber("datadir_size", DataDirectory.SizeOf(directory.Snapshots));
-        json.WriteNumber("logdir_size", DataDirectory.SizeOf(directory.Logs));
+        json.WriteNumber("datadir_size", DataDirectory.SizeOf(_directory.Snapshots));
+        json.WriteNumber("logdir_size", DataDirectory.SizeOf(_directory.Logs));
         return null;
     }
 
@@ -134,7 +161,7 @@ internal sealed class AdminCommands(
 
     private string? TraceMask(Utf8JsonWriter json)
     {
-        json.WriteNumber("tracemask", counters.TraceMask);
+        json.WriteNumber("tracemask", _counters.TraceMask);
         return null;
     }
 
@@ -143,7 +170,7 @@ internal sealed class AdminCommands(
         const string Fault = "setTraceMask requires long traceMask argument";
         if (!long.TryParse(text, CultureInfo.InvariantCulture, out var mask))
             return _ => text is null ? Fault : $"{Fault}, got {text}";
-        counters.TraceMask = mask;
+        _counters.TraceMask = mask;
         return TraceMask;
     }
 
@@ -170,7 +197,7 @@ internal sealed class AdminCommands(
 
     private string? LastSnapshot(Utf8JsonWriter json)
     {
-        if (DataFiles.Snapshots(directory.Disk, directory.Snapshots) is not [.., var (zxid, path)])
+        if (DataFiles.Snapshots(_directory.Disk, _directory.Snapshots) is not [.., var (zxid, path)])
             return "there is no snapshot";
         json.WriteString("zxid", $"{zxid.Value:x}");
         json.WriteNumber("timestamp", new DateTimeOffset(File.GetLastWriteTimeUtc(path)).ToUnixTimeSeconds());
@@ -179,10 +206,10 @@ internal sealed class AdminCommands(
 
     private Func<Utf8JsonWriter, string?> Monitor(Introspection about)
     {
-        var status = new ServerStatus(about, counters, asking: 0);
+        var status = new ServerStatus(about, _counters, asking: 0);
         return Fields(json =>
         {
-            foreach (var reading in MonitorReport.Read(status, counters, Config.Quorum, OpenFiles.Count()))
+            foreach (var reading in MonitorReport.Read(status, _counters, Config.Quorum, OpenFiles.Count()))
             {
                 json.WritePropertyName(reading.Key);
                 if (reading.Kind == ReadingKind.Text)
@@ -195,7 +222,7 @@ internal sealed class AdminCommands(
 
     private Func<Utf8JsonWriter, string?> ServerStats(Introspection about, bool withClients)
     {
-        var status = new ServerStatus(about, counters, asking: 0);
+        var status = new ServerStatus(about, _counters, asking: 0);
         var clients = withClients ? new ClientReport(about, from: null) : null;
         return Fields(json =>
         {
@@ -204,19 +231,19 @@ internal sealed class AdminCommands(
             json.WriteStartObject("server_stats");
             json.WriteNumber("packets_sent", status.Sent);
             json.WriteNumber("packets_received", status.Received);
-            json.WriteNumber("fsync_threshold_exceed_count", counters.SlowSyncs);
-            json.WriteNumber("auth_failed_count", counters.CountOf(NoticeKind.AuthenticationFailed));
+            json.WriteNumber("fsync_threshold_exceed_count", _counters.SlowSyncs);
+            json.WriteNumber("auth_failed_count", _counters.CountOf(NoticeKind.AuthenticationFailed));
             json.WriteString("server_state", status.Mode);
             json.WriteNumber("outstanding_requests", status.Outstanding);
             json.WriteNumber("min_latency", status.Latency.Min);
             json.WritePropertyName("avg_latency");
             json.WriteRawValue(StatusReport.Average(status.Latency));
             json.WriteNumber("max_latency", status.Latency.Max);
-            json.WriteNumber("data_dir_size", DataDirectory.SizeOf(directory.Snapshots));
-            json.WriteNumber("log_dir_size", DataDirectory.SizeOf(directory.Logs));
+            json.WriteNumber("data_dir_size", DataDirectory.SizeOf(_directory.Snapshots));
+            json.WriteNumber("log_dir_size", DataDirectory.SizeOf(_directory.Logs));
             json.WriteNumber("last_processed_zxid", status.LastProcessed.Value);
             json.WriteNumber("num_alive_client_connections", status.Connections);
-            json.WriteNumber("uptime", (long)(DateTimeOffset.UtcNow - counters.Started).TotalMilliseconds);
+            json.WriteNumber("uptime", (long)(DateTimeOffset.UtcNow - _counters.Started).TotalMilliseconds);
             json.WriteEndObject();
             WriteProposals(json, status);
             json.WriteNumber("node_count", status.Znodes);
@@ -244,11 +271,11 @@ internal sealed class AdminCommands(
 
     private Func<Utf8JsonWriter, string?> ZabState(Introspection about)
     {
-        var status = new ServerStatus(about, counters, asking: 0);
-        return json => EnsembleView.WriteState(json, status, Config.Quorum, bound());
+        var status = new ServerStatus(about, _counters, asking: 0);
+        return json => EnsembleView.WriteState(json, status, Config.Quorum, subject.Bound());
     }
 
-    private readonly record struct Question(Introspection About, IQueryCollection Query);
+    private readonly record struct Question(Introspection About, IQueryCollection Query, ProvedIdentity[] Identities);
 
     private sealed record Command(string Name, params string[] ShortNames)
     {
@@ -256,5 +283,8 @@ internal sealed class AdminCommands(
 
         /// <summary>False if the command is also answered while the server serves no clients.</summary>
         public bool NeedsService { get; init; } = true;
+
+        /// <summary>The answer has paths, so the gate and the ACLs decide who sees them.</summary>
+        public bool NamesZnodes { get; init; }
     }
 }

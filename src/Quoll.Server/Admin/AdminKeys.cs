@@ -22,19 +22,15 @@ internal static class AdminKeys
         Choice("admin.console", "read", ["read", "write", "off"], (c, v) =>
             c with { Admin = c.Admin with { HasConsole = v != "off", TakesChanges = v == "write" } }),
         Words("admin.hosts", "", (c, v) => c with { Admin = c.Admin with { Hosts = v } }),
+        Flag("admin.snapshot.enabled", "true", (c, v) => c with { Admin = c.Admin with { SendsSnapshots = v } }),
+        Millis("admin.rateLimiterIntervalInMS", "0", 0, (c, v) => c with { Admin = c.Admin with { SnapshotPause = v } }),
         Text("metricsProvider.className", null, "a class", (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { IsOn = v.EndsWith(Prometheus, StringComparison.Ordinal) })),
         Text("metricsProvider.httpHost", "0.0.0.0", AnAddress, (c, v) =>
             TryReadAddress(v, out var address) ? WithMetrics(c, c.Admin.Metrics with { Address = address }) : null),
-        Int("metricsProvider.httpPort", "7000", 0, (c, v) => WithMetrics(c, c.Admin.Metrics with { Port = v }), max: 65535),
+        Int("metricsProvider.httpPort", "7000", -1, (c, v) => WithMetrics(c, c.Admin.Metrics with { Port = v }), max: 65535),
         Flag("metricsProvider.counterSuffix", "false", (c, v) => c with { Admin = c.Admin with { CountersEndInTotal = v } }),
     ];
-
-    /// <summary>Turns the admin server off if it would be open to more than the operator wants.</summary>
-    public static ServerConfig Complete(ServerConfig config, ConfigReport report) =>
-        report.Given.Any(setting => setting is { Key: "admin.forceHttps" or "admin.needClientAuth", Value: "true" })
-            ? With(config, config.Admin.Http with { IsOn = false })
-            : config;
 
     private static ServerConfig With(ServerConfig config, HttpSettings http) => config with { Admin = config.Admin with { Http = http } };
 

@@ -2,45 +2,75 @@ using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Quoll.Server.Api;
+using Quoll.Server.Clients;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
+using Quoll.Server.Tls;
 
 namespace Quoll.Server.Admin;
+
+/// <summary>The parts of a server about which the ports for HTTP answer, and the gate before them.</summary>
+internal sealed record AdminSubject(
+    Func<ServerConfig> Configuration, ServerCounters Counters, DataDirectory Directory, Func<IReadOnlyList<IPEndPoint>> Bound,
+    PeerLoop Loop, Gate Gate);
 
 /// <summary>The ports for HTTP that the configuration asks for, and the metrics that the environment asks for.</summary>
 internal sealed class AdminPorts : IAsyncDisposable
 {
     private readonly List<HttpPort> _ports = [];
+    private readonly List<ConnectionSecurity> _secured = [];
     private SnapshotCommand? _snapshot;
     private ApiServer? _api;
     private OtlpSender? _sender;
 
     /// <summary>Opens them, now or later.</summary>
+    /// <exception cref="StoreException">A store for HTTPS can't be used.</exception>
     public async Task OpenAsync(
-        Func<ServerConfig> configuration, ServerCounters counters, DataDirectory directory, Func<IReadOnlyList<IPEndPoint>> bound,
-        PeerLoop loop, ILoggerFactory loggers, ILogger logger)
+        AdminSubject subject, Certificates certificates, StrangerLog strangers, ILoggerFactory loggers, ILogger logger)
     {
-        var settings = configuration().Admin;
-        _snapshot = new SnapshotCommand(configuration, directory, loop);
-        _api = new ApiServer(configuration, counters, directory, bound, loop);
-        var admin = new AdminServer(configuration, new AdminCommands(configuration, counters, directory, bound), _snapshot, _api, loop);
+        var settings = subject.Configuration().Admin;
+        _snapshot = new SnapshotCommand(settings, subject.Gate, subject.Directory, subject.Loop);
+        _api = new ApiServer(subject);
+        var admin = new AdminServer(subject.Configuration, new AdminCommands(subject), _snapshot, _api, subject.Loop);
         if (settings.Http.IsOn)
         {
             _ports.Add(new HttpPort(settings.Http, "operators and the console (admin.serverPort)", admin.AnswerAsync, loggers, logger)
             {
                 TakesChanges = path => path.StartsWithSegments(ApiServer.Root.TrimEnd('/')),
+                Door = DoorOf("admin", settings.Http),
             });
         }
 
         var console = settings.HasConsole ? _ports.FirstOrDefault() : null;
         var isLocal = settings.Http.Address is { } address && IPAddress.IsLoopback(address);
-        counters.Console = () =>
-            JsonSerializer.Serialize(new OwnConsole(console?.Number, isLocal, counters.Events.Read()), PeerJson.Default.OwnConsole);
-        if (settings.Metrics.IsOn)
-            _ports.Add(new HttpPort(settings.Metrics, "metrics (metricsProvider.httpPort)", admin.AnswerMetricsAsync, loggers, logger));
+        subject.Counters.Console = () => JsonSerializer.Serialize(
+            new OwnConsole(console?.Number, isLocal, subject.Counters.Events.Read(), !settings.Http.AllowsPlain),
+            PeerJson.Default.OwnConsole);
+        foreach (var metrics in settings.MetricsPorts)
+        {
+            var purpose = $"metrics (metricsProvider.{(metrics.Tls is null ? "httpPort" : "httpsPort")})";
+            _ports.Add(new HttpPort(metrics, purpose, admin.AnswerMetricsAsync, loggers, logger) { Door = DoorOf("metrics", metrics) });
+        }
+
         foreach (var port in _ports)
             await port.StartAsync();
+        StartSender(subject, logger);
 
+        HttpsDoor? DoorOf(string name, HttpSettings port)
+        {
+            if (port.Tls is not { } tls)
+                return null;
+            _secured.Add(certificates.Add(name, tls));
+            return new HttpsDoor(_secured[^1], port.AllowsPlain, strangers) { OfClients = certificates.ForClients };
+        }
+    }
+
+    /// <inheritdoc cref="ConnectionSecurity.LetIn"/>
+    public void LetIn() => _secured.ForEach(security => security.LetIn());
+
+    private void StartSender(AdminSubject subject, ILogger logger)
+    {
+        var (configuration, counters, _, bound, loop, _) = subject;
         var (collector, fault) = OtlpSettings.Read(Environment.GetEnvironmentVariable);
         if (fault is not null)
             logger.MetricsOff(fault);

@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Quoll.Server.Api;
 using Quoll.Server.Config;
 
@@ -16,7 +17,7 @@ internal sealed class AdminServer(
     {
         var path = request.Path.Value!;
         var isForBrowsers = path.StartsWith(ApiServer.Root, StringComparison.Ordinal) || path == "/";
-        if (!IsOwnName(request.Host.Host) && (isForBrowsers || !IsOpen))
+        if (!IsMeant(request) && (isForBrowsers || !IsOpen))
         {
             return HttpAnswer.Of(
                 StatusCodes.Status421MisdirectedRequest,
@@ -32,13 +33,11 @@ internal sealed class AdminServer(
         if (path.StartsWith(_settings.Commands + "/", StringComparison.Ordinal))
         {
             var name = path[(_settings.Commands.Length + 1)..];
-            if (name is SnapshotCommand.Name or "snap")
-                return await snapshot.AnswerAsync(request);
-            return new HttpAnswer(StatusCodes.Status200OK, "application/json", await commands.AnswerAsync(name, request.Query, loop));
+            return await RunAsync(name is "snap" ? SnapshotCommand.Name : name, request);
         }
 
         if (isForBrowsers && _settings.HasConsole)
-            return path == "/" ? ConsolePage.With(await api.TryReadOverviewAsync()) : await api.AnswerAsync(request);
+            return path == "/" ? ConsolePage.With(await api.TryReadOverviewAsync(request)) : await api.AnswerAsync(request);
         return path switch
         {
             "/livez" or "/startupz" => HttpAnswer.Of(StatusCodes.Status200OK, await loop.AskAsync(_ => "ok\n")),
@@ -55,9 +54,25 @@ internal sealed class AdminServer(
         ? await MeasureAsync()
         : HttpAnswer.Of(StatusCodes.Status404NotFound, $"There is only {MetricsPath} here.\n");
 
+    private async Task<HttpAnswer> RunAsync(string name, HttpRequest request)
+    {
+        try
+        {
+            return name == SnapshotCommand.Name
+                ? await snapshot.AnswerAsync(request)
+                : new HttpAnswer(StatusCodes.Status200OK, "application/json", await commands.AnswerAsync(name, request));
+        }
+        catch (ApiException e)
+        {
+            // As in Apache's server, a header that proves nothing is a failed login.
+            var status = e.Status == StatusCodes.Status400BadRequest ? StatusCodes.Status401Unauthorized : e.Status;
+            return new HttpAnswer(status, "application/json", AdminCommands.Write(name, _ => e.Message));
+        }
+    }
+
     private async Task<HttpAnswer> MeasureAsync()
     {
-        var text = await commands.MeasureAsync(loop);
+        var text = await commands.MeasureAsync();
         return new HttpAnswer(
             StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8",
             _settings.CountersEndInTotal ? MetricsText.WithTotals(text) : text);
@@ -66,6 +81,10 @@ internal sealed class AdminServer(
     private string LinkTo(string command) => $"<a href=\"{_settings.Commands}/{command}\">{command}</a>\n<br/>\n";
 
     private bool IsOpen => _settings.Http.Address is not { } address || !IPAddress.IsLoopback(address);
+
+    // With HTTPS, the browser has compared the name with this server's certificate.
+    private bool IsMeant(HttpRequest request) =>
+        request.HttpContext.Features.Get<HttpsConnection>() is not null || IsOwnName(request.Host.Host);
 
     // A page in the operator's browser can make its own name stand for this machine, and then read all answers. It cannot do so with an
     // address, nor with the names in the configuration. Old probes send no name.

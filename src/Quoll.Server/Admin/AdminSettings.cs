@@ -1,4 +1,5 @@
 using System.Net;
+using Quoll.Server.Config;
 
 namespace Quoll.Server.Admin;
 
@@ -14,6 +15,34 @@ internal sealed record HttpSettings
 
     /// <summary>The longest pause between two requests on a connection.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Null if the port has no HTTPS.</summary>
+    public TlsOptions? Tls { get; init; }
+
+    public bool AllowsPlain { get; init; } = true;
+}
+
+/// <summary>The values of the keys for HTTPS, from which <see cref="HttpsKeys"/> derives the settings of each port.</summary>
+internal sealed record HttpsSettings
+{
+    public bool IsForced { get; init; }
+
+    /// <summary>The admin server speaks both HTTP and HTTPS.</summary>
+    public bool IsOffered { get; init; }
+
+    public bool NeedsCertificate { get; init; }
+
+    public int? MetricsPort { get; init; }
+
+    public TlsOptions Metrics { get; init; } = new("metricsProvider.ssl.");
+
+    public bool MetricsNeedCertificate { get; init; }
+
+    public bool MetricsWantCertificate { get; init; }
+
+    public CertificateDemand DemandOfMetrics => MetricsNeedCertificate ? CertificateDemand.Need
+        : MetricsWantCertificate && Metrics.Stores.TrustPath is not null ? CertificateDemand.Want
+        : CertificateDemand.None;
 }
 
 /// <summary>The settings of the admin server and of the port for metrics.</summary>
@@ -33,7 +62,19 @@ internal sealed record AdminSettings
     /// <summary>Further names under which browsers may open the console.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
+    public HttpsSettings Https { get; init; } = new();
+
+    /// <summary>The command <c>snapshot</c> is on.</summary>
+    public bool SendsSnapshots { get; init; } = true;
+
+    /// <summary>The least time between two snapshots for that command.</summary>
+    public TimeSpan SnapshotPause { get; init; }
+
+    /// <summary>The values of the keys for the plain port for metrics.</summary>
     public HttpSettings Metrics { get; init; } = new();
+
+    /// <summary>The ports for metrics that are opened.</summary>
+    public IReadOnlyList<HttpSettings> MetricsPorts { get; init; } = [];
 
     /// <summary>The names of counters end in <c>_total</c>.</summary>
     public bool CountersEndInTotal { get; init; }

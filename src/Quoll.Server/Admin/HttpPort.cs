@@ -51,6 +51,9 @@ internal sealed class HttpPort(
     /// <summary>True for the paths that also take other requests than GET.</summary>
     public Func<PathString, bool> TakesChanges { get; init; } = _ => false;
 
+    /// <summary>Null if the port has no HTTPS.</summary>
+    public HttpsDoor? Door { get; init; }
+
     /// <summary>The number of the port; null while it is not open.</summary>
     public int? Number { get; private set; }
 
@@ -124,9 +127,9 @@ internal sealed class HttpPort(
         options.Limits.MaxConcurrentConnections = MostConnections;
         options.Limits.MaxRequestBodySize = LongestBody;
         if (settings.Address is { } address)
-            options.Listen(address, settings.Port);
+            options.Listen(address, settings.Port, Secure);
         else
-            options.ListenAnyIP(settings.Port);
+            options.ListenAnyIP(settings.Port, Secure);
         var kestrel = new KestrelServer(Options.Create(options), KestrelSockets.Create(loggers, _ => { }), loggers);
         try
         {
@@ -141,7 +144,13 @@ internal sealed class HttpPort(
         _kestrel = kestrel;
         var opened = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.First();
         Number = BindingAddress.Parse(opened).Port;
-        logger.HttpPortOpen(purpose, opened);
+        logger.HttpPortOpen(purpose, Door is null ? opened : opened.Replace("http:", "https:", StringComparison.Ordinal));
         return null;
+    }
+
+    private void Secure(ListenOptions listen)
+    {
+        if (Door is { } door)
+            listen.Use(http => connection => door.ServeAsync(connection, http));
     }
 }

@@ -1,37 +1,34 @@
-using System.Text;
+using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
-using Quoll.Core.Access;
-using Quoll.Protocol.Jute;
-using Quoll.Server.Config;
+using Quoll.Server.Api;
 using Quoll.Storage;
 
 namespace Quoll.Server.Admin;
 
 /// <summary>The command <c>snapshot</c>: writes a snapshot of the newest state, and sends the file.</summary>
-internal sealed class SnapshotCommand(Func<ServerConfig> configuration, DataDirectory directory, PeerLoop loop) : IDisposable
+internal sealed class SnapshotCommand(AdminSettings settings, Gate gate, DataDirectory directory, PeerLoop loop) : IDisposable
 {
     public const string Name = "snapshot";
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private readonly SemaphoreSlim _one = new(1);
+    private long? _lastAt;
 
+    /// <exception cref="ApiException">The caller may not have a snapshot.</exception>
     public async Task<HttpAnswer> AnswerAsync(HttpRequest request)
     {
-        if (request.Headers.Authorization.ToString().Split(' ', 2) is not [{ Length: > 0 } scheme, var secret])
+        if (!settings.SendsSnapshots)
+            return Refuse(StatusCodes.Status503ServiceUnavailable, "This command is off (admin.snapshot.enabled).");
+        if (request.Headers.Authorization.ToString().Split(' ')[0] is not { Length: > 0 } scheme)
             return Refuse(StatusCodes.Status401Unauthorized, "Auth info is missing for the command");
-        var user = new AccessControl(configuration().Peer).Authenticate(
-            scheme, new JuteBytes(Encoding.UTF8.GetBytes(secret)), []) ?? [];
-        if (!await loop.AskAsync(peer => peer.Introspection.OwnsRoot(user)))
-        {
-            return Refuse(
-                StatusCodes.Status403Forbidden, "A snapshot has the data of all znodes: only the superuser may read it, and users to whom "
-                + "the ACL of / grants everything by name.");
-        }
-
+        await CheckAsync(gate.Identify(request), scheme);
         if (!await _one.WaitAsync(0))
             return Refuse(StatusCodes.Status429TooManyRequests, "Another snapshot is being written for this command.");
         try
         {
+            if (_lastAt is { } before && Stopwatch.GetElapsedTime(before) < settings.SnapshotPause)
+                return Refuse(StatusCodes.Status429TooManyRequests, "The last snapshot is too recent (admin.rateLimiterIntervalInMS).");
+            _lastAt = Stopwatch.GetTimestamp();
             return await FindAsync(request.HttpContext.RequestAborted) is var (last, path)
                 ? Answer(last, new FileInfo(path), isSent: request.Query["streaming"] != "false")
                 : Refuse(StatusCodes.Status500InternalServerError, $"There was no snapshot within {Patience.TotalSeconds} s: see the log.");
@@ -43,6 +40,20 @@ internal sealed class SnapshotCommand(Func<ServerConfig> configuration, DataDire
     }
 
     public void Dispose() => _one.Dispose();
+
+    private async Task CheckAsync(Caller caller, string scheme)
+    {
+        gate.Admit(caller);
+        var identities = caller.Identities;
+        var isOwner = await loop.AskAsync(peer =>
+            scheme == "ip" ? peer.Introspection.AddressOwnsRoot(identities) : peer.Introspection.OwnsRoot(identities));
+        if (isOwner)
+            return;
+        gate.OnFailed(caller, scheme, caller.User, "it may not have a snapshot");
+        throw ApiException.NoAuth(
+            "A snapshot has the data of all znodes: only the superuser may read it, and users or addresses to which the ACL of / "
+            + "grants everything by name.");
+    }
 
     private async Task<(string Last, string Path)?> FindAsync(CancellationToken stop)
     {

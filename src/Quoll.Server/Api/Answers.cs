@@ -30,7 +30,8 @@ internal sealed record EventAnswer(long At, string Weight, string Text, int Coun
 /// <param name="Port">The port of the console; null if it is off, or not open.</param>
 /// <param name="IsLocal">Only the server's own machine can connect to it.</param>
 /// <param name="Events">The server's last events.</param>
-internal sealed record OwnConsole(int? Port, bool IsLocal, IReadOnlyList<EventAnswer> Events);
+/// <param name="NeedsHttps">The port answers no plain HTTP.</param>
+internal sealed record OwnConsole(int? Port, bool IsLocal, IReadOnlyList<EventAnswer> Events, bool NeedsHttps = false);
 
 /// <summary>A server whose part of an answer is missing, with the address of its console if that is known.</summary>
 internal sealed record UnaskedServer(string Server, string? Console, string Why);
@@ -109,6 +110,13 @@ internal sealed record ZnodeAnswer(string Path, byte[]? Data, int Length, string
     public required IReadOnlyList<AclAnswer> Acl { get; init; }
 }
 
+/// <summary>The answer to a change that was made, if the znode cannot be shown.</summary>
+internal sealed record MadeAnswer(string Path, string Hidden);
+
+internal sealed record RoutesAnswer(IReadOnlyList<RouteAnswer> Routes);
+
+internal sealed record RouteAnswer(string Method, string Path);
+
 internal sealed record OwnerAnswer(string Session, string? Client);
 
 internal sealed record AclAnswer(string Scheme, string Id, string Permissions);
@@ -138,11 +146,11 @@ internal sealed record RecipeMember(
     public string? Server { get; init; }
 }
 
-internal sealed record ChangesAnswer(long? ReachesBack, bool More, string? Next, IReadOnlyList<ChangeAnswer> Changes);
+internal sealed record ChangesAnswer(long? ReachesBack, bool More, string? Next, IReadOnlyList<ChangeAnswer> Changes, int Withheld = 0);
 
 internal sealed record ChangeAnswer(string Zxid, long At, string Kind, string? Path, string Session, string? Client, string Detail);
 
-internal sealed record DifferenceAnswer(long From, int Total, IReadOnlyList<ZnodeDifference> Znodes);
+internal sealed record DifferenceAnswer(long From, int Total, IReadOnlyList<ZnodeDifference> Znodes, int Withheld);
 
 /// <summary>A znode then and now. Both data are null if <paramref name="Hidden"/> gives a reason.</summary>
 internal sealed record ZnodeDifference(string Path, string Kind, byte[]? Before, byte[]? After, string? Hidden);
@@ -182,7 +190,10 @@ internal sealed record SignInBody(string? User, string? Password);
 
 internal sealed record WritingBody(bool On);
 
-[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+// The generated writers of the other mode turn a null array of bytes into an empty text.
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(MadeAnswer))]
+[JsonSerializable(typeof(RoutesAnswer))]
 [JsonSerializable(typeof(ErrorAnswer))]
 [JsonSerializable(typeof(OverviewAnswer))]
 [JsonSerializable(typeof(ZnodeAnswer))]

@@ -1,12 +1,9 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
-using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Server.Admin;
-using Quoll.Server.Config;
 using Quoll.Server.Status;
 using Quoll.Storage;
 
@@ -18,41 +15,30 @@ internal sealed class ApiServer : IAsyncDisposable
     public const string Root = "/api/v1/";
     private const int MostAtOnce = 1000;
     private static readonly TimeSpan PagePatience = TimeSpan.FromMilliseconds(100);
-    private readonly PeerLoop _loop;
-    private readonly SignIns _signIns;
+    private readonly Guards _guards;
     private readonly Overview _overview;
     private readonly NumberHistory _history;
-    private readonly ZnodeReader _znodes;
-    private readonly SubtreeReader _subtrees;
-    private readonly RecipeFinder _recipes;
-    private readonly SessionList _sessions;
-    private readonly ChangeReader _changes;
-    private readonly DifferenceReader _differences;
-    private readonly SettingsReader _settings;
     private readonly OtherServers _others;
     private readonly RecentEvents _events;
-    private readonly ChangeRequests _writer;
+    private readonly ApiRoute[] _routes;
 
-    public ApiServer(
-        Func<ServerConfig> configuration, ServerCounters counters, DataDirectory directory, Func<IReadOnlyList<IPEndPoint>> bound,
-        PeerLoop loop)
+    public ApiServer(AdminSubject subject)
     {
-        _loop = loop;
-        _signIns = new SignIns(configuration);
+        var (configuration, counters, _, bound, loop, gate) = subject;
+        _guards = new Guards(configuration().Admin, gate, loop);
         _overview = new Overview(configuration, counters, bound, loop);
         _history = new NumberHistory(configuration, _overview);
         counters.History = _history.Render;
-        _znodes = new ZnodeReader(loop);
-        _subtrees = new SubtreeReader(_znodes);
         _events = counters.Events;
         _others = new OtherServers(configuration);
-        _recipes = new RecipeFinder(loop, _others, _overview);
-        _sessions = new SessionList(loop, _recipes, _others, _overview);
-        _changes = new ChangeReader(directory, loop, _others);
-        _differences = new DifferenceReader(directory, _znodes);
-        _settings = new SettingsReader(configuration, directory, _others, _overview);
-        var writer = new ZnodeWriter(new LocalClients(configuration, loop), _znodes, _subtrees, loop);
-        _writer = new ChangeRequests(configuration, _signIns, writer, loop);
+        var znodes = new ZnodeReader(loop);
+        var subtrees = new SubtreeReader(znodes);
+        var writer = new ZnodeWriter(new LocalClients(configuration, loop), znodes, subtrees, loop);
+        _routes =
+        [
+            Get("", Clearance.Anyone, _ => Task.FromResult(ListRoutes()), ApiJson.Default.RoutesAnswer),
+            .. OfZnodes(znodes, subtrees), .. OfServers(subject, znodes), .. new ChangeRequests(gate, writer, loop).Routes,
+        ];
     }
 
     public async Task<HttpAnswer> AnswerAsync(HttpRequest request)
@@ -61,9 +47,8 @@ internal sealed class ApiServer : IAsyncDisposable
         {
             Guards.CheckOrigin(request);
             var (topic, path) = Split(request.Path.Value![Root.Length..]);
-            if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method))
-                return await ReadAsync(topic, path, _signIns.Identify(request), request);
-            return await _writer.AnswerAsync(topic, path, request);
+            var route = RouteOf(HttpMethods.IsHead(request.Method) ? HttpMethods.Get : request.Method, topic);
+            return await route.Answer(new ApiRequest(await _guards.PassAsync(request, route.Needs), path, request));
         }
         catch (ApiException e)
         {
@@ -79,19 +64,26 @@ internal sealed class ApiServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the overview for the console's page; null if a slow server would delay the page.</summary>
-    public async Task<OverviewAnswer?> TryReadOverviewAsync()
+    /// <summary>The overview for the console's page; null if the caller may not see it, or a slow server would delay the page.</summary>
+    public async Task<OverviewAnswer?> TryReadOverviewAsync(HttpRequest request)
     {
         using var stop = new CancellationTokenSource();
         try
         {
-            return await _overview.ReadAsync(stop.Token).WaitAsync(PagePatience);
+            return await ReadAsync().WaitAsync(PagePatience);
         }
-        catch (Exception e) when (e is TimeoutException or IOException)
+        catch (Exception e) when (e is TimeoutException or IOException or ApiException)
         {
             // The page asks for the overview itself, and shows the reason.
             await stop.CancelAsync();
             return null;
+        }
+
+        async Task<OverviewAnswer> ReadAsync()
+        {
+            var left = stop.Token;
+            await _guards.PassAsync(request, Clearance.ReaderOfRoot);
+            return await _overview.ReadAsync(left);
         }
     }
 
@@ -109,49 +101,60 @@ internal sealed class ApiServer : IAsyncDisposable
     private static HttpAnswer Refuse(ApiException e) =>
         Answer(e.Status, new ErrorAnswer(new Fault(e.Code, e.Message)) { Znode = e.Znode }, ApiJson.Default.ErrorAnswer);
 
-    private async Task<HttpAnswer> ReadAsync(string topic, string path, Caller caller, HttpRequest request)
-    {
-        var (query, identities, left) = (request.Query, caller.Identities, request.HttpContext.RequestAborted);
-        switch (topic)
-        {
-            case "overview":
-                return Answer(await _overview.ReadAsync(left), ApiJson.Default.OverviewAnswer);
-            case "history":
-                return Answer(await _history.ReadAsync(left), ApiJson.Default.HistoryAnswer);
-            case "znodes":
-                return Answer(await _znodes.ReadAsync(path, isWhole: query["data"] == "all", identities), ApiJson.Default.ZnodeAnswer);
-            case "children":
-                return Answer(await _znodes.ListAsync(path, query["after"], Limit(query, 200), identities), ApiJson.Default.ChildrenAnswer);
-            case "delete-plan":
-                return Answer(await _subtrees.PlanAsync(path, identities, left), ApiJson.Default.DeletePlanAnswer);
-            case "export":
-                // A znode that is missing or closed needs an answer of its own, before the file begins.
-                await _znodes.ReadAsync(path, isWhole: false, identities);
-                return HttpAnswer.Download(
-                    $"{path.Split('/')[^1]}.jsonl", target => _subtrees.ExportAsync(path, identities, target, left));
-        }
+    private static ApiRoute Get<T>(string topic, Clearance needs, Func<ApiRequest, Task<T>> read, JsonTypeInfo<T> type) =>
+        new(HttpMethods.Get, topic, needs, async asked => Answer(await read(asked), type));
 
-        // The others belong to no znode.
-        if (!await _loop.AskAsync(peer => peer.Introspection.MayUse(DataTree.Root, Permissions.Read, identities)))
-            throw ApiException.NoAuth("Only those who may read the znode / see this.");
-        var below = query["below"].ToString().TrimEnd('/');
-        return topic switch
-        {
-            "events" => Answer(await ReadEventsAsync(), ApiJson.Default.EventsAnswer),
-            "recipes" => Answer(await _recipes.FindEverywhereAsync(identities, left), ApiJson.Default.RecipesAnswer),
-            "sessions" => Answer(await _sessions.ReadAsync(SearchIn(query), identities, left), ApiJson.Default.SessionsAnswer),
-            "clients" => Answer(await _sessions.ReadOwnAsync(SearchIn(query) with { Ids = IdsIn(query) }), ApiJson.Default.SessionsAnswer),
-            "changes" => Answer(
-                await _changes.ReadAsync(below, ReadHex("before", query["before"]), Limit(query, 100), left),
-                ApiJson.Default.ChangesAnswer),
-            "difference" => Answer(
-                await _differences.ReadAsync(below, new Zxid(ReadHex("since", query["since"].ToString())!.Value), identities, left),
-                ApiJson.Default.DifferenceAnswer),
-            "servers" => Answer(_settings.Read(), ApiJson.Default.SettingsAnswer),
-            "ensemble" => Answer(await _settings.ReadAllAsync(left), ApiJson.Default.EnsembleAnswer),
-            _ => throw new ApiException(StatusCodes.Status404NotFound, "no-topic", $"There is no {Root}{topic}."),
-        };
+    private static ApiRoute[] OfZnodes(ZnodeReader znodes, SubtreeReader subtrees) =>
+    [
+        Get("znodes", Clearance.Client, asked => znodes.ReadAsync(asked.Path, isWhole: asked.Query["data"] == "all", asked.Identities),
+            ApiJson.Default.ZnodeAnswer),
+        Get("children", Clearance.Client,
+            asked => znodes.ListAsync(asked.Path, asked.Query["after"], Limit(asked.Query, 200), asked.Identities),
+            ApiJson.Default.ChildrenAnswer),
+        Get("delete-plan", Clearance.Client, asked => subtrees.PlanAsync(asked.Path, asked.Identities, asked.Left),
+            ApiJson.Default.DeletePlanAnswer),
+        new(HttpMethods.Get, "export", Clearance.Client, subtrees.ExportAsync),
+    ];
+
+    // These belong to no single znode.
+    private ApiRoute[] OfServers(AdminSubject subject, ZnodeReader znodes)
+    {
+        var (configuration, _, directory, _, loop, _) = subject;
+        var (json, names) = (ApiJson.Default, new LoggedNames(directory, loop));
+        var recipes = new RecipeFinder(loop, _others, _overview);
+        var sessions = new SessionList(loop, recipes, _others, _overview);
+        var (changes, differences) = (new ChangeReader(directory, loop, _others, names), new DifferenceReader(directory, znodes, names));
+        var settings = new SettingsReader(configuration, directory, _others, _overview);
+        return
+        [
+            Of("overview", asked => _overview.ReadAsync(asked.Left), json.OverviewAnswer),
+            Of("history", asked => _history.ReadAsync(asked.Left), json.HistoryAnswer),
+            Of("events", _ => ReadEventsAsync(), json.EventsAnswer),
+            Of("recipes", asked => recipes.FindEverywhereAsync(asked.Identities, asked.Left), json.RecipesAnswer),
+            Of("sessions", asked => sessions.ReadAsync(SearchIn(asked.Query), asked.Identities, asked.Left), json.SessionsAnswer),
+            Of("clients", asked => sessions.ReadOwnAsync(SearchIn(asked.Query) with { Ids = IdsIn(asked.Query) }), json.SessionsAnswer),
+            Of("changes", asked => changes.ReadAsync(
+                Below(asked), ReadHex("before", asked.Query["before"]), Limit(asked.Query, 100), asked.Identities, asked.Left),
+                json.ChangesAnswer),
+            Of("difference", asked => differences.ReadAsync(
+                Below(asked), new Zxid(ReadHex("since", asked.Query["since"].ToString())!.Value), asked.Identities, asked.Left),
+                json.DifferenceAnswer),
+            Of("servers", _ => Task.FromResult(settings.Read()), json.SettingsAnswer),
+            Of("ensemble", asked => settings.ReadAllAsync(asked.Left), json.EnsembleAnswer),
+        ];
+
+        static ApiRoute Of<T>(string topic, Func<ApiRequest, Task<T>> read, JsonTypeInfo<T> type) =>
+            Get(topic, Clearance.ReaderOfRoot, read, type);
+
+        static string Below(ApiRequest asked) => asked.Query["below"].ToString().TrimEnd('/');
     }
+
+    private ApiRoute RouteOf(string method, string topic) =>
+        Array.Find(_routes, route => route.Method == method && route.Topic == topic) ?? throw (method == HttpMethods.Get
+            ? new ApiException(StatusCodes.Status404NotFound, "no-topic", $"There is no {Root}{topic}.")
+            : new ApiException(StatusCodes.Status405MethodNotAllowed, "no-topic", $"There is no {method} for {Root}{topic}."));
+
+    private RoutesAnswer ListRoutes() => new([.. _routes.Select(route => new RouteAnswer(route.Method, Root + route.Topic))]);
 
     private async Task<EventsAnswer> ReadEventsAsync()
     {

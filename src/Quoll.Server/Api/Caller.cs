@@ -12,8 +12,22 @@ internal sealed record Caller(IPEndPoint From, ProvedIdentity[] Identities)
     /// <summary>Null for whoever sends no token.</summary>
     public SignIn? SignIn { get; init; }
 
+    /// <summary>The address of this server at which the request has arrived.</summary>
+    public required IPEndPoint To { get; init; }
+
+    /// <summary>The request has come by HTTPS.</summary>
+    public bool IsEncrypted { get; init; }
+
     /// <summary>The address, as ACLs name it.</summary>
     public string Address => ClientListener.AddressOf(From);
+
+    /// <summary>The sender is on the server's machine.</summary>
+    public bool IsLocal => IPAddress.IsLoopback(From.Address);
+
+    /// <summary>Nobody on the network can read the request or its answer.</summary>
+    public bool IsPrivate => IsEncrypted || IsLocal;
+
+    public bool HasCertificate => Identities.Any(identity => identity.Scheme == "x509");
 
     public bool HasUser => Identities.Any(identity => identity.Scheme != "ip");
 

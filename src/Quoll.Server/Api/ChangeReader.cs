@@ -1,3 +1,5 @@
+using Quoll.Core.Access;
+using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 using Quoll.Server.Backups;
@@ -7,20 +9,20 @@ using Quoll.Storage;
 namespace Quoll.Server.Api;
 
 /// <summary>Reads the newest changes from the log files, which needs nothing of the running server.</summary>
-internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, OtherServers others)
+internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, OtherServers others, LoggedNames names)
 {
     private const int MostFiles = 8;
     private static readonly SemaphoreSlim One = new(1);
 
     /// <summary>Returns the newest changes below a path and before a zxid.</summary>
-    public async Task<ChangesAnswer> ReadAsync(string below, long? before, int limit, CancellationToken stop)
+    public async Task<ChangesAnswer> ReadAsync(string below, long? before, int limit, ProvedIdentity[] identities, CancellationToken stop)
     {
         // The end of the newest file may be half written: read only what the server has confirmed.
         var last = await loop.AskAsync(peer => peer.LastProcessed);
         var clients = (await ConnectedClients.ReadAsync(loop)).ToLookup(
             client => $"0x{client.SessionId:x}", client => ClientReport.RemoteOf(client)[1..]);
         var until = Math.Min(last.Value, before - 1 ?? long.MaxValue);
-        var read = await ReadFilesAsync(() => Read(below, until, limit, stop), stop);
+        var read = await WithholdAsync(await ReadFilesAsync(() => Read(below, until, limit, stop), stop), below, identities, stop);
         var elsewhere = await others.FindSessionsAsync(read.Changes.Select(each => each.Session).Where(id => !clients.Contains(id)), stop);
         return read with
         {
@@ -43,6 +45,16 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
         {
             One.Release();
         }
+    }
+
+    private async Task<ChangesAnswer> WithholdAsync(ChangesAnswer read, string below, ProvedIdentity[] identities, CancellationToken stop)
+    {
+        if (read.Changes is not [.., var oldest])
+            return read;
+        var since = new Zxid(ApiServer.ReadHex("zxid", oldest.Zxid)!.Value);
+        var shown = await names.ShownAsync([.. read.Changes.Select(each => each.Path).OfType<string>()], since, below, identities, stop);
+        List<ChangeAnswer> changes = [.. read.Changes.Where(each => each.Path is null || shown.Contains(each.Path))];
+        return read with { Changes = changes, Withheld = read.Changes.Count - changes.Count };
     }
 
     private ChangesAnswer Read(string below, long until, int limit, CancellationToken stop)

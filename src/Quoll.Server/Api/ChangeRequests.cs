@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Quoll.Client;
 using Quoll.Server.Admin;
-using Quoll.Server.Config;
 using Quoll.Server.Subtrees;
 
 namespace Quoll.Server.Api;
@@ -13,58 +12,57 @@ namespace Quoll.Server.Api;
 internal sealed record ArchivedZnode(string Below, byte[] Data, CreateOptions Options);
 
 /// <summary>Answers the requests that sign users in and change something.</summary>
-internal sealed class ChangeRequests(Func<ServerConfig> configuration, SignIns signIns, ZnodeWriter writer, PeerLoop loop)
+internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, PeerLoop loop)
 {
     private const long LargestImport = 64 << 20;
     private static readonly TimeSpan WritingTime = TimeSpan.FromMinutes(15);
 
-    public async Task<HttpAnswer> AnswerAsync(string topic, string path, HttpRequest request)
-    {
-        Guards.CheckChange(request);
-        var (method, caller) = (request.Method, signIns.Identify(request));
-        switch (method, topic)
-        {
-            case ("POST", "sign-in"):
-                return ApiServer.Answer(await SignInAsync(request), ApiJson.Default.SignInAnswer);
-            case ("DELETE", "sign-in"):
-                signIns.Remove(SignInOf(caller));
-                return ApiServer.Answer(new WritingAnswer(null), ApiJson.Default.WritingAnswer);
-        }
+    public IEnumerable<ApiRoute> Routes =>
+    [
+        new("POST", "sign-in", Clearance.Anyone, async asked => ApiServer.Answer(await SignInAsync(asked), ApiJson.Default.SignInAnswer)),
+        new("DELETE", "sign-in", Clearance.Anyone, asked => Task.FromResult(SignOut(asked.Caller))),
+        new("POST", "writing", Clearance.KnownUser, async asked => ApiServer.Answer(
+            TurnOn(SignInOf(asked.Caller), await ReadAsync(asked.Request, ApiJson.Default.WritingBody)), ApiJson.Default.WritingAnswer)),
+        Change("PUT", "znodes", ApiJson.Default.SetBody, writer.SetAsync),
+        Change("POST", "znodes", ApiJson.Default.CreateBody, writer.CreateAsync),
+        Change("PUT", "acls", ApiJson.Default.AclBody, writer.SetAclAsync),
+        Change("DELETE", "znodes", DeleteAsync, ApiJson.Default.DeletedAnswer),
+        Change("POST", "import", ImportAsync, ApiJson.Default.ImportedAnswer),
+        Change("DELETE", "sessions", (caller, path, _) => EndAsync(caller, path), ApiJson.Default.EndedAnswer),
+    ];
 
-        await Guards.CheckWriterAsync(caller, configuration().Admin, loop);
-        if ((method, topic) == ("POST", "writing"))
-        {
-            var wanted = await ReadAsync(request, ApiJson.Default.WritingBody);
-            return ApiServer.Answer(TurnOn(SignInOf(caller), wanted), ApiJson.Default.WritingAnswer);
-        }
+    private static ApiRoute Change<TBody>(
+        string method, string topic, JsonTypeInfo<TBody> body, Func<Caller, string, TBody, Task<HttpAnswer>> change) =>
+        new(method, topic, Clearance.Writer, async asked => await change(asked.Caller, asked.Path, await ReadAsync(asked.Request, body)));
 
-        Guards.CheckTurnedOn(caller);
-        return (method, topic) switch
-        {
-            ("PUT", "znodes") => Znode(await writer.SetAsync(caller, path, await ReadAsync(request, ApiJson.Default.SetBody))),
-            ("POST", "znodes") => Znode(await writer.CreateAsync(caller, path, await ReadAsync(request, ApiJson.Default.CreateBody))),
-            ("PUT", "acls") => Znode(await writer.SetAclAsync(caller, path, await ReadAsync(request, ApiJson.Default.AclBody))),
-            ("DELETE", "znodes") => ApiServer.Answer(await DeleteAsync(caller, path, request), ApiJson.Default.DeletedAnswer),
-            ("POST", "import") => ApiServer.Answer(await ImportAsync(caller, path, request), ApiJson.Default.ImportedAnswer),
-            ("DELETE", "sessions") => ApiServer.Answer(await EndAsync(caller, path), ApiJson.Default.EndedAnswer),
-            _ => throw new ApiException(
-                StatusCodes.Status405MethodNotAllowed, "no-topic", $"There is no {method} for {ApiServer.Root}{topic}."),
-        };
-    }
-
-    private static HttpAnswer Znode(ZnodeAnswer znode) => ApiServer.Answer(znode, ApiJson.Default.ZnodeAnswer);
+    private static ApiRoute Change<TAnswer>(
+        string method, string topic, Func<Caller, string, HttpRequest, Task<TAnswer>> change, JsonTypeInfo<TAnswer> answer) =>
+        new(method, topic, Clearance.Writer, async asked =>
+            ApiServer.Answer(await change(asked.Caller, asked.Path, asked.Request), answer));
 
     private static SignIn SignInOf(Caller caller) =>
         caller.SignIn ?? throw ApiException.BadRequest("Expected the header Authorization: token …, from sign-in.");
 
-    private async Task<SignInAnswer> SignInAsync(HttpRequest request)
+    // Without a user, the caller signs in as the owner of its certificate. That identity stays with the connection.
+    private async Task<SignInAnswer> SignInAsync(ApiRequest asked)
     {
-        var body = await ReadAsync(request, ApiJson.Default.SignInBody);
-        if (string.IsNullOrEmpty(body.User) || body.User.Contains(':', StringComparison.Ordinal))
-            throw ApiException.BadRequest("user: expected a name without a colon.");
-        var (token, signIn) = signIns.Add(body.User, body.Password ?? "");
-        var isKnown = await loop.AskAsync(peer => peer.Introspection.Knows(signIn.Identities));
-        return new SignInAnswer(token, body.User, isKnown);
+        var (body, caller) = (await ReadAsync(asked.Request, ApiJson.Default.SignInBody), asked.Caller);
+        var isByCertificate = body.User is null && caller.HasCertificate;
+        if (!isByCertificate && (string.IsNullOrEmpty(body.User) || body.User.Contains(':', StringComparison.Ordinal)))
+            throw ApiException.BadRequest("user: expected a name without a colon, or a certificate that clients can use.");
+        var identities = isByCertificate ? [] : gate.IdentitiesOf(body.User!, body.Password ?? "");
+        gate.Admit(caller with { Identities = [.. identities, .. caller.Identities] });
+        var isProved = isByCertificate || identities.Any(identity => identity.Scheme == "sasl");
+        var isKnown = await loop.AskAsync(peer => peer.Introspection.Knows(isByCertificate ? caller.Identities : identities));
+        if (!isProved && !isKnown)
+            gate.OnFailed(caller, "digest", body.User, "no ACL names this identity");
+        return new SignInAnswer(gate.SignIns.Add(identities), body.User ?? caller.User, isKnown || isProved);
+    }
+
+    private HttpAnswer SignOut(Caller caller)
+    {
+        gate.SignIns.Remove(SignInOf(caller));
+        return ApiServer.Answer(new WritingAnswer(null), ApiJson.Default.WritingAnswer);
     }
 
     private static WritingAnswer TurnOn(SignIn signIn, WritingBody body)

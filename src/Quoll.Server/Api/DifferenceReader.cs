@@ -10,7 +10,7 @@ using Quoll.Storage;
 namespace Quoll.Server.Api;
 
 /// <summary>Compares the znodes below a path as they were before a change with how they are now.</summary>
-internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znodes)
+internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znodes, LoggedNames names)
 {
     private const int MostChanged = 10_000;
     private const int MostShown = 20;
@@ -20,11 +20,23 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     {
         // The end of the newest file may be half written, but all that the server has applied is on its disk.
         var last = await znodes.AskAsync(about => about.LastProcessed);
-        var (from, total, shown, earlier) = await ChangeReader.ReadFilesAsync(() => Read(below, since, last, stop), stop);
+        var source = new BackupSource(directory.Snapshots, directory.Logs);
+        var snapshot = DataFiles.Snapshots(source.Disk, source.Snapshots).FindLast(file => file.Zxid < since);
+        if (snapshot.Path is null)
+            throw NoHistory(since);
+        var (from, all) = await ChangeReader.ReadFilesAsync(() => Read(source, snapshot.Zxid, below, since, last, stop), stop);
+        var named = await names.ShownAsync(all.Keys, since, below, identities, stop);
+        var shown = named.Select(path => all[path]).OrderByDescending(each => each.Last).Take(MostShown).ToList();
+        var earlier = await ChangeReader.ReadFilesAsync(() =>
+        {
+            var then = new EarlierZnodes(shown.Where(each => each.Existed).Select(each => each.Path), since, stop);
+            then.Read(source, snapshot.Zxid, snapshot.Path, last);
+            return then;
+        }, stop);
         var compared = new List<ZnodeDifference>();
         foreach (var changed in shown)
             compared.Add(await znodes.AskAsync(about => Compare(about, changed, earlier.Find(changed.Path), identities)));
-        return new DifferenceAnswer(from, total, compared);
+        return new DifferenceAnswer(from, named.Count, compared, all.Count - named.Count);
     }
 
     // A user sees data only if the ACLs then and now allow it. After a change of the ACL, the earlier one is not certain: a snapshot of
@@ -47,15 +59,11 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         return new ZnodeDifference(changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null);
     }
 
-    private (long From, int Total, List<Changed> Shown, EarlierZnodes Earlier) Read(
-        string below, Zxid since, Zxid last, CancellationToken stop)
+    private static (long From, Dictionary<string, Changed> All) Read(
+        BackupSource source, Zxid snapshot, string below, Zxid since, Zxid last, CancellationToken stop)
     {
-        var source = new BackupSource(directory.Snapshots, directory.Logs);
-        var snapshot = DataFiles.Snapshots(source.Disk, source.Snapshots).FindLast(file => file.Zxid < since);
-        if (snapshot.Path is null)
-            throw NoHistory(since);
         var (from, all) = (default(long?), new Dictionary<string, Changed>(StringComparer.Ordinal));
-        var isWhole = source.Read(snapshot.Zxid, last, (zxid, txn) =>
+        var isWhole = source.Read(snapshot, last, (zxid, txn) =>
         {
             stop.ThrowIfCancellationRequested();
             foreach (var change in zxid < since ? [] : LoggedChange.In(txn))
@@ -67,13 +75,7 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
 
             return true;
         });
-        if (!isWhole || from is null)
-            throw NoHistory(since);
-
-        var shown = all.Values.OrderByDescending(each => each.Last).Take(MostShown).ToList();
-        var earlier = new EarlierZnodes(shown.Where(each => each.Existed).Select(each => each.Path), since, stop);
-        earlier.Read(source, snapshot.Zxid, snapshot.Path, last);
-        return (from.Value, all.Count, shown, earlier);
+        return isWhole && from is not null ? (from.Value, all) : throw NoHistory(since);
     }
 
     private static ApiException NoHistory(Zxid since) =>

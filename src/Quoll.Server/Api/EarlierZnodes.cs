@@ -25,8 +25,7 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
     {
         if (_paths.Count == 0)
             return;
-        using (var reader = new SnapshotReader(source.Disk, file, BackupSource.MaxTxn))
-            reader.ReadAll(this);
+        ReadSnapshot(source, file);
         var reached = false;
         source.Read(snapshot, last, (zxid, txn) =>
         {
@@ -42,6 +41,14 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
         });
         if (!reached)
             throw new InvalidDataException("A log file was deleted while it was read.");
+    }
+
+    public void ReadSnapshot(BackupSource source, string file)
+    {
+        if (_paths.Count == 0)
+            return;
+        using var reader = new SnapshotReader(source.Disk, file, BackupSource.MaxTxn);
+        reader.ReadAll(this);
     }
 
     public void OnAcl(long key, JuteVector<Acl> acl) => _acls[key] = AclList.Decode(acl);

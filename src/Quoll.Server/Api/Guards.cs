@@ -1,14 +1,31 @@
-using System.Net;
 using Microsoft.AspNetCore.Http;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
 using Quoll.Server.Admin;
 
 namespace Quoll.Server.Api;
 
-/// <summary>
-/// Refuses requests that a page from elsewhere sends through the operator's browser, and changes by whoever may make none.
-/// </summary>
-internal static class Guards
+/// <summary>Checks each request of the API for the clearance of its route, and refuses those of pages from elsewhere.</summary>
+internal sealed class Guards(AdminSettings settings, Gate gate, PeerLoop loop)
 {
+    /// <summary>Returns the sender of a request.</summary>
+    /// <exception cref="ApiException">The request is refused.</exception>
+    public async Task<Caller> PassAsync(HttpRequest request, Clearance needs)
+    {
+        var caller = gate.Identify(request);
+        if (!HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
+            CheckChange(request, caller);
+        if (needs != Clearance.Anyone)
+            gate.Admit(caller);
+        if (needs == Clearance.ReaderOfRoot)
+            await CheckReaderOfRootAsync(caller);
+        if (needs is Clearance.KnownUser or Clearance.Writer)
+            await CheckKnownAsync(caller);
+        if (needs == Clearance.Writer && caller.SignIn?.WritesUntil < DateTimeOffset.UtcNow)
+            throw Refuse("writing-ended", "The time for changes is over. Turn them on again.");
+        return caller;
+    }
+
     /// <exception cref="ApiException">The request comes from another page.</exception>
     public static void CheckOrigin(HttpRequest request)
     {
@@ -20,16 +37,9 @@ internal static class Guards
             throw Foreign();
     }
 
-    /// <exception cref="ApiException">The sender is on another machine, or the body is no JSON.</exception>
-    public static void CheckChange(HttpRequest request)
+    private static void CheckChange(HttpRequest request, Caller caller)
     {
-        if (request.HttpContext.Connection.RemoteIpAddress is not { } address || !IPAddress.IsLoopback(address))
-        {
-            throw new ApiException(
-                StatusCodes.Status403Forbidden, "no-tls",
-                "The admin server has no TLS, so it takes sign-ins and changes only from its own machine. Use an SSH tunnel: "
-                + $"ssh -L 8080:localhost:{request.HttpContext.Connection.LocalPort} {request.Host.Host}");
-        }
+        Gate.CheckPrivate(caller);
 
         // A form in a page can send no JSON.
         if (!HttpMethods.IsDelete(request.Method) && !request.HasJsonContentType())
@@ -39,25 +49,22 @@ internal static class Guards
         }
     }
 
-    /// <exception cref="ApiException">The sender may not change znodes.</exception>
-    public static async Task CheckWriterAsync(Caller caller, AdminSettings settings, PeerLoop loop)
+    private async Task CheckReaderOfRootAsync(Caller caller)
+    {
+        if (!await loop.AskAsync(peer => peer.Introspection.MayUse(DataTree.Root, Permissions.Read, caller.Identities)))
+            throw ApiException.NoAuth("Only those who may read the znode / see this.");
+    }
+
+    private async Task CheckKnownAsync(Caller caller)
     {
         if (!settings.TakesChanges)
             throw Refuse("writing-off", "This server takes no changes by HTTP. Its configuration allows them with admin.console=write.");
-        if (!await loop.AskAsync(peer => caller.HasUser && peer.Introspection.Knows(caller.Identities)))
-        {
-            throw Refuse(
-                "unknown-user", caller.HasUser
-                    ? $"No ACL names {caller.User} with this password. Sign in as a user in an ACL, or as the superuser."
-                    : "Sign in to change something, as a user in an ACL or as the superuser.");
-        }
-    }
-
-    /// <exception cref="ApiException">The user has not turned writing on, or its time is over.</exception>
-    public static void CheckTurnedOn(Caller caller)
-    {
-        if (caller.SignIn is { } signIn && signIn.WritesUntil < DateTimeOffset.UtcNow)
-            throw Refuse("writing-ended", "The time for changes is over. Turn them on again.");
+        if (!caller.HasUser)
+            throw Refuse("unknown-user", "Sign in to change something, as a user in an ACL or as the superuser.");
+        if (await loop.AskAsync(peer => peer.Introspection.Knows(caller.Identities)))
+            return;
+        gate.OnFailed(caller, caller.Identities[^1].Scheme, caller.User, "no ACL names this identity");
+        throw Refuse("unknown-user", $"No ACL names {caller.User} with this password. Sign in as a user in an ACL, or as the superuser.");
     }
 
     private static ApiException Foreign() => Refuse("foreign-page", "A page from another address may not use this server.");

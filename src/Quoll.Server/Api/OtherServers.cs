@@ -139,6 +139,8 @@ internal sealed class OtherServers(Func<ServerConfig> configuration) : IDisposab
             null or { Port: null } => new Found(address, "its console is off") { Own = own },
             { IsLocal: true } when !await IsLoopbackAsync(host) =>
                 new Found(address, "its console is open only to its own machine (admin.serverAddress)") { Own = own },
+            { NeedsHttps: true } =>
+                new Found(address, "its console answers only by HTTPS") { Own = own, Console = $"https://{host}:{own.Port}" },
             _ => new Found(address, "") { Own = own, Console = $"http://{host}:{own.Port}" },
         };
     }

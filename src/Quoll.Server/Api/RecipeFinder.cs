@@ -1,6 +1,7 @@
 using System.Text;
 using Quoll.Core;
 using Quoll.Core.Access;
+using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Server.Status;
 
@@ -79,13 +80,13 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
     private static int Copy(
         Introspection about, List<long> sessions, int from, ProvedIdentity[] identities, List<Ephemeral> found)
     {
-        var (tree, seen) = (about.Tree, 0);
+        var (tree, seen, guard) = (about.Tree, 0, new NameGuard(about, identities));
         for (; from < sessions.Count && seen < Slice; from++)
         {
             var node = tree.Owned.FirstEphemeral(sessions[from]);
             for (var own = 0; node != 0 && own < MostOfSession; own++, seen++, node = tree.BranchOf(node).NextOwned)
             {
-                if (Read(about, node, identities) is { } ephemeral)
+                if (Read(about.Tree, node, guard) is { } ephemeral)
                     found.Add(ephemeral with { Session = sessions[from], Czxid = tree.PersistedStatOf(node).Czxid });
             }
         }
@@ -94,10 +95,9 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
     }
 
     // Null for a znode that this user may not read, or that belongs to no recipe.
-    private static Ephemeral? Read(Introspection about, int node, ProvedIdentity[] identities)
+    private static Ephemeral? Read(DataTree tree, int node, NameGuard guard)
     {
-        var tree = about.Tree;
-        if (!about.MayUse(node, Permissions.Read, identities) || !about.MayUse(tree[node].Parent, Permissions.Read, identities))
+        if (!guard.MayList(node) || !guard.Shows(Encoding.UTF8.GetString(tree.PathOf(node))))
             return null;
         var data = tree.DataOf(node);
         var (parent, name) = (Encoding.UTF8.GetString(tree.PathOf(tree[node].Parent)), Encoding.UTF8.GetString(tree.NameOf(node)));

@@ -5,6 +5,7 @@ using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol.Records;
+using Quoll.Server.Admin;
 using Quoll.Server.Subtrees;
 
 namespace Quoll.Server.Api;
@@ -44,8 +45,27 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
         return new DeletePlanAnswer(root, count, ephemerals, sessions.Count, $"0x{zxid.Value:x}");
     }
 
-    /// <summary>Writes the lines of <c>quoll export</c>, without the ephemeral znodes.</summary>
-    public async Task ExportAsync(string root, ProvedIdentity[] identities, Stream target, CancellationToken stop)
+    /// <summary>The lines of <c>quoll export</c>, without the ephemeral znodes. All rights are checked before the file begins.</summary>
+    public async Task<HttpAnswer> ExportAsync(ApiRequest asked)
+    {
+        var (root, identities) = (asked.Path, asked.Identities);
+        await znodes.ReadAsync(root, isWhole: false, identities);
+        await WalkAsync(root, hasData: true, identities, asked.Left).CountAsync(asked.Left);
+        return HttpAnswer.Download($"{root.Split('/')[^1]}.jsonl", async target =>
+        {
+            try
+            {
+                await WriteAsync(root, identities, target, asked.Left);
+            }
+            catch (ApiException)
+            {
+                // An ACL has changed meanwhile, or the quorum is lost. Without its last chunk, no caller takes the answer for whole.
+                asked.Request.HttpContext.Abort();
+            }
+        });
+    }
+
+    private async Task WriteAsync(string root, ProvedIdentity[] identities, Stream target, CancellationToken stop)
     {
         await using var lines = new StreamWriter(target, leaveOpen: true) { NewLine = "\n" };
         await foreach (var znode in WalkAsync(root, hasData: true, identities, stop))
@@ -76,9 +96,21 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
             if (znode.HasChildren)
             {
                 var parent = znode.Path == "/" ? "" : znode.Path;
-                var names = await znodes.NamesAsync(znode.Path, identities);
+                var names = await NamesAsync(znode.Path, identities);
                 open.Push(new Siblings([.. names.Select(name => $"{parent}/{name}").Where(path => !IsOfServer(path))]));
             }
+        }
+    }
+
+    private async Task<string[]> NamesAsync(string path, ProvedIdentity[] identities)
+    {
+        try
+        {
+            return await znodes.NamesAsync(path, identities);
+        }
+        catch (ApiException e) when (e.Code == "no-node")
+        {
+            return [];   // it was deleted since it was read
         }
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Quoll.Client;
 using Quoll.Protocol;
+using Quoll.Server.Admin;
 using Quoll.Server.Subtrees;
 
 namespace Quoll.Server.Api;
@@ -11,7 +12,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
     private const int MostAtOnce = 1000;
     private const int MostBytesAtOnce = 200_000;
 
-    public Task<ZnodeAnswer> SetAsync(Caller caller, string path, SetBody body) => ChangeAsync(caller, path, async client =>
+    public Task<HttpAnswer> SetAsync(Caller caller, string path, SetBody body) => ChangeAsync(caller, path, async client =>
     {
         if (body.Data is null)
             throw ApiException.BadRequest("data: expected a text in base64.");
@@ -19,7 +20,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         return path;
     });
 
-    public Task<ZnodeAnswer> CreateAsync(Caller caller, string path, CreateBody body) => ChangeAsync(caller, path, async client =>
+    public Task<HttpAnswer> CreateAsync(Caller caller, string path, CreateBody body) => ChangeAsync(caller, path, async client =>
     {
         var mode = (body.Kind, body.Sequential) switch
         {
@@ -33,7 +34,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         return (await client.CreateAsync(path, body.Data, options)).Path;
     });
 
-    public Task<ZnodeAnswer> SetAclAsync(Caller caller, string path, AclBody body) => ChangeAsync(caller, path, async client =>
+    public Task<HttpAnswer> SetAclAsync(Caller caller, string path, AclBody body) => ChangeAsync(caller, path, async client =>
     {
         await client.SetAclAsync(path, Read(body.Acl ?? []), body.Version ?? -1);
         return path;
@@ -135,20 +136,41 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         {
             throw Explain(e, e.Path ?? root, $" {writes.Done} znodes were imported before.");
         }
+        catch (ApiException e) when (client is not null)
+        {
+            await FinishAsync(writes, root);
+            throw new ApiException(e.Status, e.Code, $"{e.Message} {writes.Done} znodes were imported before.");
+        }
 
         return new ImportedAnswer(created, replaced, same, skipped);
     }
 
-    private async Task<ZnodeAnswer> ChangeAsync(Caller caller, string path, Func<ZooKeeperClient, Task<string>> change)
+    private static async Task FinishAsync(OrderedWrites writes, string root)
+    {
+        try
+        {
+            await writes.FinishAsync();
+        }
+        catch (ZooKeeperException e)
+        {
+            throw Explain(e, e.Path ?? root, $" {writes.Done} znodes were imported before.");
+        }
+    }
+
+    private async Task<HttpAnswer> ChangeAsync(Caller caller, string path, Func<ZooKeeperClient, Task<string>> change)
     {
         try
         {
             await using var client = clients.Open(caller);
-            return await znodes.ReadAsync(await change(client), isWhole: false, caller.Identities);
+            var changed = await change(client);
+            var (znode, hidden) = await TryReadAsync(changed, caller);
+            return znode is null
+                ? ApiServer.Answer(new MadeAnswer(changed, hidden), ApiJson.Default.MadeAnswer)
+                : ApiServer.Answer(znode, ApiJson.Default.ZnodeAnswer);
         }
         catch (ZooKeeperException e) when (e is BadVersionException or NodeExistsException)
         {
-            var now = await znodes.ReadAsync(path, isWhole: false, caller.Identities);
+            var (now, _) = await TryReadAsync(path, caller);
             throw ApiException.Changed(e is BadVersionException ? $"Somebody has changed {path}." : $"There is a {path} already.", now);
         }
         catch (ZooKeeperException e)
@@ -158,6 +180,19 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         catch (ArgumentException e)
         {
             throw ApiException.BadRequest(e.Message);
+        }
+    }
+
+    // The status of a change tells whether it was made, whatever happens to the znode afterwards.
+    private async Task<(ZnodeAnswer? Znode, string Hidden)> TryReadAsync(string path, Caller caller)
+    {
+        try
+        {
+            return (await znodes.ReadAsync(path, isWhole: false, caller.Identities), "");
+        }
+        catch (ApiException e)
+        {
+            return (null, e.Message);
         }
     }
 
@@ -179,7 +214,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
     {
         try
         {
-            return [.. entries.SelectMany(entry => AclText.Parse($"{entry.Scheme}:{entry.Id}:{entry.Permissions}"))];
+            return [.. entries.Select(entry => AclText.ParseEntry($"{entry.Scheme}:{entry.Id}:{entry.Permissions}"))];
         }
         catch (FormatException e)
         {

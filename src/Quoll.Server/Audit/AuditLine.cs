@@ -45,7 +45,7 @@ internal sealed record AuditLine(string Operation, string Result)
             Znode = record.Path is { } path ? JavaText.Decode(path) : null,
             ZnodeType = TypeOf(record.Mode),
             Acl = record.Acl is { } acl ? TextOf(acl) : null,
-            Reason = record.Scheme is { } scheme ? $"scheme {scheme}"
+            Reason = record.Login is { } login ? $"scheme {login.Scheme}{(login.User is null ? "" : $", user {login.User}")}"
                 : hasReasons && record.Error != ErrorCode.Ok ? record.Error.ToString()
                 : null,
         };

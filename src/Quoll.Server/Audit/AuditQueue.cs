@@ -14,7 +14,8 @@ internal readonly record struct AuditEntry(DateTimeOffset Time, AuditRecord? Rec
 
     private static long LengthOf(AuditRecord record)
     {
-        var length = (record.Path?.Length ?? 0) + (record.Acl?.Length ?? 0) + (2L * (record.Scheme?.Length ?? 0));
+        var login = record.Login is { } fault ? fault.Scheme.Length + fault.Why.Length + (fault.User?.Length ?? 0) : 0;
+        var length = (record.Path?.Length ?? 0) + (record.Acl?.Length ?? 0) + (2L * login);
         foreach (var identity in record.Identities)
             length += 2L * identity.Name.Length;
         return length;

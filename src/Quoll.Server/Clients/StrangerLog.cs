@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
+using Quoll.Core.Requests;
 using Quoll.Server.Audit;
 using Quoll.Server.Ports;
 
@@ -12,7 +13,8 @@ internal sealed class StrangerLog(ILogger logger)
 {
     private const int Interval = 60_000;
     private const int MostKept = 1_000;
-    private readonly Dictionary<(string? Address, string Reason), Instant> _told = [];
+    private const int MostFailedLogins = 10;
+    private readonly Dictionary<(string? Address, string Reason), (Instant Since, int Count)> _told = [];
 
     /// <summary>Null if the server writes no audit log. It receives every refusal.</summary>
     public AuditLog? Audit { get; set; }
@@ -33,6 +35,21 @@ internal sealed class StrangerLog(ILogger logger)
             logger.ConnectionRefused(address, reason);
     }
 
+    /// <summary>Passes records to the audit log, and writes the first failed logins of each address and minute to the server's log.</summary>
+    public void Take(List<AuditRecord> records)
+    {
+        foreach (var record in records)
+        {
+            if (record.Login is { } login && IsNews(record.Address, nameof(LoginFault), MostFailedLogins))
+            {
+                var user = login.User is null ? "" : $", as {Printable(login.User)},";
+                logger.LoginFailed(record.Address, record.SessionId, user, Printable(login.Scheme), login.Why);
+            }
+        }
+
+        Audit?.Take(records);
+    }
+
     /// <summary>The server refuses all new clients. Logs this once a minute for all addresses together.</summary>
     public void OnDescriptorsShort(long most)
     {
@@ -40,15 +57,19 @@ internal sealed class StrangerLog(ILogger logger)
             logger.DescriptorsShort(most, DescriptorReserve.SizeFor(most));
     }
 
-    private bool IsNews(string? address, string reason)
+    private static string Printable(string text) => string.Concat(text.Select(letter => char.IsControl(letter) ? '?' : letter));
+
+    private bool IsNews(string? address, string reason, int most = 1)
     {
         lock (_told)
         {
-            if (_told.TryGetValue((address, reason), out var last) && PeerLoop.Now - last < Interval)
+            if (!_told.TryGetValue((address, reason), out var last) || PeerLoop.Now - last.Since >= Interval)
+                last = (PeerLoop.Now, 0);
+            if (last.Count == most)
                 return false;
             if (_told.Count >= MostKept)
                 _told.Clear();
-            _told[(address, reason)] = PeerLoop.Now;
+            _told[(address, reason)] = (last.Since, last.Count + 1);
             return true;
         }
     }

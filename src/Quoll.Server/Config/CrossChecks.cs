@@ -12,8 +12,7 @@ internal static class CrossChecks
         config = WithCommands(WithSessionTimeouts(config, report), report);
         CheckAuth(config, report);
         config = SessionSecretKeys.Complete(config, report);
-        config = AdminKeys.Complete(config, report);
-        config = TlsChecks.Complete(config, report);
+        config = HttpsKeys.Complete(TlsChecks.Complete(config, report), report);
         var logins = config.Sasl.LoginFile is { } file ? JaasFile.Read(file, report) : null;
         config = PeerLoginKeys.Complete(SaslChecks.Complete(config, logins, report), logins, report);
 

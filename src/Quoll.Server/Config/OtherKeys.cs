@@ -44,8 +44,6 @@ internal static class OtherKeys
     private static IEnumerable<ConfigKey> Warned() =>
     [
         Warn("admin.*", "the admin server has no such setting"),
-        Warn("admin.forceHttps", "the admin server speaks only plain HTTP, so it is not started", "false"),
-        Warn("admin.needClientAuth", "the admin server knows no certificates, so it is not started", "false"),
         Warn("syncEnabled", "an observer keeps its log on disk", "true"),
         Warn("leaderServes", "a leader serves clients too", "yes"),
         Warn("forceSnapshotSync", "a leader sends only the part of the log that a learner lacks, if it still has that part", "false"),
@@ -69,6 +67,7 @@ internal static class OtherKeys
     private static IEnumerable<ConfigKey> Refused() =>
     [
         Refuse("ssl.*", "Quoll does not know this setting of TLS; remove it") with { Secret = true },
+        Refuse("metricsProvider.ssl.*", "Quoll does not know this setting of TLS; remove it") with { Secret = true },
         Refuse("ssl.context.supplier.class", "Quoll cannot load Java classes; name the files in ssl.keyStore.location"),
         Refuse("ssl.quorum.context.supplier.class", "Quoll cannot load Java classes; name the files in ssl.quorum.keyStore.location"),
         Refuse("ssl.authProvider", "Quoll cannot load this authentication provider; remove it", "x509"),

@@ -20,6 +20,7 @@ internal static class SupportedKeys
     [
         .. Server(), .. Quorum(), .. Limits(), .. Storage(), .. Tree(), .. Auth(),
         .. TlsKeys.All, .. SaslKeys.All, .. PeerLoginKeys.All, .. SessionSecretKeys.All, .. AuditKeys.All, .. AdminKeys.All,
+        .. HttpsKeys.All,
     ];
 
     private static ConfigKey[] Server() =>

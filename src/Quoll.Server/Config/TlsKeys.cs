@@ -20,8 +20,8 @@ internal static class TlsKeys
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         .. Ports(),
-        .. Options("ssl.", callers: "false", tls => tls.Clients, (c, o) => c with { Tls = c.Tls with { Clients = o } }),
-        .. Options("ssl.quorum.", callers: "true", tls => tls.Peers, (c, o) => c with { Tls = c.Tls with { Peers = o } }),
+        .. Options("ssl.", callers: "false", c => c.Tls.Clients, (c, o) => c with { Tls = c.Tls with { Clients = o } }),
+        .. Options("ssl.quorum.", callers: "true", c => c.Tls.Peers, (c, o) => c with { Tls = c.Tls with { Peers = o } }),
     ];
 
     /// <summary>The settings of a client that sets none of the keys.</summary>
@@ -48,8 +48,8 @@ internal static class TlsKeys
             v.Contains('=', StringComparison.Ordinal) ? c with { Tls = c.Tls with { SuperUser = v } } : null),
     ];
 
-    private static ConfigKey[] Options(
-        string prefix, string callers, Func<TlsSettings, TlsOptions> of, Func<ServerConfig, TlsOptions, ServerConfig> with)
+    public static ConfigKey[] Options(
+        string prefix, string callers, Func<ServerConfig, TlsOptions> of, Func<ServerConfig, TlsOptions, ServerConfig> with)
     {
         return
         [
@@ -62,25 +62,25 @@ internal static class TlsKeys
             Store("trustStore.password", "a password", (s, v) => s with { TrustPassword = v }) with { Secret = true },
             Store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = v }),
             Choice(prefix + "clientAuth", "need", ["need", "want", "none"], (c, v) =>
-                with(c, of(c.Tls) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) })),
+                with(c, of(c) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) })),
             Option("protocol", "TLSv1.2 or TLSv1.3", (o, v) => UpTo(v) is { } highest ? o with { UpTo = highest } : null),
             Option("enabledProtocols", "TLSv1.2, TLSv1.3 or both, separated by a comma", (o, v) =>
                 Versions(v) is { } versions ? o with { Versions = versions } : null),
             Option("ciphersuites", SuitesExpected(OperatingSystem.IsLinux()), (o, v) =>
                 Suites(v, OperatingSystem.IsLinux()) is { } suites ? o with { Suites = suites } : null),
-            Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c.Tls) with { ChecksNames = v })),
-            Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c.Tls) with { ChecksCallers = v })),
-            Flag(prefix + "crl", "false", (c, v) => with(c, of(c.Tls) with { ChecksRevocation = of(c.Tls).ChecksRevocation || v })),
-            Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c.Tls) with { ChecksRevocation = of(c.Tls).ChecksRevocation || v })),
+            Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v })),
+            Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v })),
+            Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ChecksRevocation = of(c).ChecksRevocation || v })),
+            Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { ChecksRevocation = of(c).ChecksRevocation || v })),
             Millis(prefix + "handshakeDetectionTimeoutMillis", "5000", int.MinValue, (c, v) =>
-                with(c, of(c.Tls) with { HandshakeTimeout = v > TimeSpan.Zero ? v : TimeSpan.FromSeconds(5) })),
+                with(c, of(c) with { HandshakeTimeout = v > TimeSpan.Zero ? v : TimeSpan.FromSeconds(5) })),
         ];
 
         ConfigKey Store(string name, string expected, Func<StoreSettings, string, StoreSettings> set) =>
             Option(name, expected, (o, v) => o with { Stores = set(o.Stores, v) });
 
         ConfigKey Option(string name, string expected, Func<TlsOptions, string, TlsOptions?> set) =>
-            Text(prefix + name, null, expected, (c, v) => set(of(c.Tls), v) is { } changed ? with(c, changed) : null);
+            Text(prefix + name, null, expected, (c, v) => set(of(c), v) is { } changed ? with(c, changed) : null);
     }
 
     // A version means all versions up to it, as in Java.

@@ -3,18 +3,20 @@ using System.Text;
 using System.Text.Json;
 using Quoll.Core;
 using Quoll.Core.Election;
+using Quoll.Server.Api;
 
 namespace Quoll.Server.Status;
 
 /// <summary>The answer to <c>dump</c>: sessions, their ephemerals, and connections. They are copied on the peer's turn.</summary>
-internal sealed class SessionDump(Introspection about, bool hasLocal)
+internal sealed class SessionDump(Introspection about, bool hasLocal, NameGuard? guard = null)
 {
     private readonly bool _isTracker = about.State is null or ServerState.Leading;
     private readonly List<(long Expiry, IReadOnlyList<long> Sessions)> _local = [.. about.SessionBuckets(local: true).Select(Dated(about))];
     private readonly List<(long Expiry, IReadOnlyList<long> Sessions)> _global =
         [.. about.SessionBuckets(local: false).Select(Dated(about))];
     private readonly List<KeyValuePair<long, int>> _known = [.. about.Sessions];
-    private readonly List<(long Session, List<byte[]> Paths)> _ephemerals = [.. about.Ephemerals()];
+    private readonly List<(long Session, List<byte[]> Paths)> _ephemerals =
+        [.. guard?.Filter(about.Ephemerals()) ?? about.Ephemerals()];
     private readonly List<Core.Requests.Client> _clients = [.. about.Clients];
 
     public override string ToString()

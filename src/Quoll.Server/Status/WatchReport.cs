@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Quoll.Core;
+using Quoll.Server.Api;
 
 namespace Quoll.Server.Status;
 
@@ -9,10 +10,9 @@ namespace Quoll.Server.Status;
 /// The answers to <c>wchs</c>, <c>wchc</c> and <c>wchp</c>. As in Apache's server, they cover data watches only. The list is copied on the
 /// peer's turn.
 /// </summary>
-internal sealed class WatchReport(Introspection about)
+internal sealed class WatchReport(Introspection about, NameGuard? guard = null)
 {
-    private readonly List<(long Session, List<byte[]> Paths)> _watches =
-        [.. about.WatchesByClient().Select(watching => (watching.Client.SessionId, watching.Paths))];
+    private readonly List<(long Session, List<byte[]> Paths)> _watches = [.. guard?.Filter(WatchesOf(about)) ?? WatchesOf(about)];
 
     public static Func<string> Summary(Introspection about)
     {
@@ -76,6 +76,9 @@ internal sealed class WatchReport(Introspection about)
 
         return text.Append('\n').ToString();
     }
+
+    private static IEnumerable<(long Session, List<byte[]> Paths)> WatchesOf(Introspection about) =>
+        about.WatchesByClient().Select(watching => (watching.Client.SessionId, watching.Paths));
 
     private IEnumerable<IGrouping<string, long>> Paths() =>
         (from watching in _watches

@@ -46,7 +46,9 @@ internal static class AclText
     public static string Write(Permissions permissions) =>
         new([.. Letters.Where(each => permissions.HasFlag(each.Permission)).Select(each => each.Letter)]);
 
-    private static AclEntry ParseEntry(string text)
+    /// <summary>Reads one entry, whose id may contain commas.</summary>
+    /// <exception cref="FormatException">The text is not an entry.</exception>
+    public static AclEntry ParseEntry(string text)
     {
         // Ids may contain colons.
         var (first, last) = (text.IndexOf(':', StringComparison.Ordinal), text.LastIndexOf(':'));

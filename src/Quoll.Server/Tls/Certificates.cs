@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Quoll.Server.Config;
@@ -13,7 +14,8 @@ internal sealed class Certificates : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private readonly ILogger _logger;
     private readonly TimeProvider _clock;
-    private readonly ITimer? _timer;
+    private readonly ITimer _timer;
+    private readonly ConcurrentDictionary<string, ConnectionSecurity> _forHttp = [];
     private DateTimeOffset _warned;
 
     /// <exception cref="StoreException">A store can't be used.</exception>
@@ -22,8 +24,7 @@ internal sealed class Certificates : IDisposable
         (_logger, _clock) = (logger, clock);
         ForClients = settings.ForClients ? Load(settings.Clients) : null;
         ForPeers = settings.ForPeers ? Load(settings.Peers) : null;
-        if (All.Any())
-            _timer = clock.CreateTimer(_ => Look(), null, Interval, Timeout.InfiniteTimeSpan);
+        _timer = clock.CreateTimer(_ => Look(), null, Interval, Timeout.InfiniteTimeSpan);
         WarnOfExpiry();
     }
 
@@ -33,12 +34,17 @@ internal sealed class Certificates : IDisposable
     /// <summary>Secures connections between servers; null without TLS.</summary>
     public ConnectionSecurity? ForPeers { get; }
 
-    private IEnumerable<ConnectionSecurity> All => new[] { ForClients, ForPeers }.OfType<ConnectionSecurity>();
+    private IEnumerable<ConnectionSecurity> All => new[] { ForClients, ForPeers }.OfType<ConnectionSecurity>().Concat(_forHttp.Values);
+
+    /// <summary>Loads the stores of a port for HTTPS, and watches them like the others.</summary>
+    /// <exception cref="StoreException">A store can't be used.</exception>
+    public ConnectionSecurity Add(string name, TlsOptions options) => _forHttp[name] = Load(options);
 
     /// <summary>The values for <c>mntr</c>.</summary>
     public IEnumerable<(string Key, long Value)> Figures()
     {
-        foreach (var (name, security) in new[] { ("client", ForClients), ("quorum", ForPeers) })
+        foreach (var (name, security) in _forHttp.Select(each => (each.Key, (ConnectionSecurity?)each.Value))
+            .Prepend(("quorum", ForPeers)).Prepend(("client", ForClients)))
         {
             if (security is null)
                 continue;
@@ -48,7 +54,7 @@ internal sealed class Certificates : IDisposable
         }
     }
 
-    public void Dispose() => _timer?.Dispose();
+    public void Dispose() => _timer.Dispose();
 
     private ConnectionSecurity Load(TlsOptions options)
     {
@@ -73,7 +79,7 @@ internal sealed class Certificates : IDisposable
         WarnOfExpiry();
 
         // Start the timer only now: while a disk hangs, no further threads must wait for it.
-        _timer!.Change(Interval, Timeout.InfiniteTimeSpan);
+        _timer.Change(Interval, Timeout.InfiniteTimeSpan);
     }
 
     // Once a day.

@@ -31,6 +31,11 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
     public Task<SecureConnection> AcceptAsync(ConnectionContext plain) =>
         SecureAsync(plain, stream => stream.AuthenticateAsServerAsync(AsServer()));
 
+    /// <summary>True if the certificate that the caller has shown at another port would be accepted here.</summary>
+    public Task<bool> AcceptsAsync(SecureConnection other, string address) => Task.FromResult(
+        PeerTrust.WhyRefused(other.Certificate!, [], stores.Current.Trusted, CertificateFacts.ClientUse, DateTimeOffset.UtcNow) is null
+        && (!options.ChecksCallers || CertificateFacts.Names(other.Certificate!, address)));
+
     /// <summary>Secures a connection that this server has made.</summary>
     /// <param name="plain">The connection.</param>
     /// <param name="host">The host to which this server wants to talk.</param>

@@ -15,7 +15,7 @@ internal static class FurtherPorts
         if (Value("admin.enableServer") != "false")
             keys.Add("admin.serverPort");
         if (Value("metricsProvider.className").EndsWith("PrometheusMetricsProvider", StringComparison.Ordinal))
-            keys.Add("metricsProvider.httpPort");
+            keys.AddRange("metricsProvider.httpPort", "metricsProvider.httpsPort");
         return [.. keys.Select(Number).Where(port => port > 0)];
 
         string Value(string key) => settings[key].LastOrDefault("");

@@ -29,6 +29,7 @@ export function ChangesPage({ below, since }: { below: string; since?: string })
     [trouble, setTrouble] = useState('');
   const all = [data, ...older].filter(one => one !== null),
     changes = all.flatMap(one => one.changes),
+    withheld = all.reduce((sum, one) => sum + one.withheld, 0),
     last = all.at(-1);
   const go = (event: Event) => {
     event.preventDefault();
@@ -57,6 +58,7 @@ export function ChangesPage({ below, since }: { below: string; since?: string })
               {last?.reachesBack
                 ? `Read from this server’s log, which was searched back to ${clock(last.reachesBack)}.`
                 : 'Read from this server’s log.'}
+              {withheld > 0 && ` Not shown: ${plural(withheld, 'change')} to znodes that you may not list.`}
             </p>
           </div>
           {data && (
@@ -76,7 +78,7 @@ export function ChangesPage({ below, since }: { below: string; since?: string })
           )}
         </div>
         <Trouble answer={answer} what="the log" />
-        {data && !changes.length && (
+        {data && !changes.length && !withheld && (
           <div class="note">
             <p>{below ? `Nothing below ${below} has changed in that time.` : 'The log has no changes yet.'}</p>
           </div>

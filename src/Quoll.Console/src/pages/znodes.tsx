@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import type { Recipes, Znode } from '../answers';
+import type { Recipes, Made, Znode } from '../answers';
 import { ask, serverNow } from '../api';
 import { bytesOf, textOf } from '../data';
 import { DataViewer } from '../dataViewer';
@@ -84,9 +84,9 @@ function Detail({ path, search, renew }: { path: string; search: (text: string) 
     renew();
     location.hash = addressOf('znodes', to);
   };
-  const show = (known?: Znode) => {
+  const show = (known?: Znode | Made) => {
     setBegun(false);
-    answer.again(known);
+    answer.again(known && 'hidden' in known ? undefined : known);
   };
   const text = useMemo(() => (znode?.data ? textOf(bytesOf(znode.data)) : null), [znode?.data]),
     meaning = meaningOf(path, text);

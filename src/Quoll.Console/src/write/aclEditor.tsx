@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { ALL, digestOf } from '../acl';
-import type { Acl, Znode } from '../answers';
+import type { Acl, Made, Znode } from '../answers';
 import type { Refusal } from '../api';
 import { Ask } from '../dialog';
 import { RIGHTS, rightsOf, whoOf } from '../meaning';
@@ -87,12 +87,12 @@ function Add({ add }: { add: (entry: Acl) => void }) {
   );
 }
 
-export function ChangeAcl({ znode, close, saved }: { znode: Znode; close: () => void; saved: (znode: Znode) => void }) {
+export function ChangeAcl({ znode, close, saved }: { znode: Znode; close: () => void; saved: (znode: Znode | Made) => void }) {
   const [acl, set] = useState(znode.acl),
     [read, setRead] = useState(znode);
   const submit = async () => {
     try {
-      saved(await change<Znode>('PUT', `acls${encodePath(znode.path)}`, { acl, version: read.aversion }));
+      saved(await change<Znode | Made>('PUT', `acls${encodePath(znode.path)}`, { acl, version: read.aversion }));
     } catch (refusal) {
       // The user sees the ACL of the other, and can send this one all the same.
       if ((refusal as Refusal).znode) setRead((refusal as Refusal).znode!);

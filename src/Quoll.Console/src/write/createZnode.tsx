@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { inherit } from '../acl';
-import type { Znode } from '../answers';
+import type { Made, Znode } from '../answers';
 import { Ask } from '../dialog';
 import { toBase64 } from '../editing';
 import { rightsOf, whoOf } from '../meaning';
@@ -14,7 +14,7 @@ const KINDS: [string, { kind: string; sequential: boolean }][] = [
   ['Container: goes with its last child', { kind: 'container', sequential: false }],
 ];
 
-export function CreateZnode({ parent, close, created }: { parent: Znode; close: () => void; created: (znode: Znode) => void }) {
+export function CreateZnode({ parent, close, created }: { parent: Znode; close: () => void; created: (znode: Znode | Made) => void }) {
   const { name: user } = useUser(),
     [inherited] = useState(() => inherit(parent.acl, user));
   const [name, type] = useState(''),
@@ -24,7 +24,7 @@ export function CreateZnode({ parent, close, created }: { parent: Znode; close: 
     [isOpen, open] = useState(!acl.length || inherited.lost.length > 0);
   const submit = async () =>
     created(
-      await change<Znode>('POST', `znodes${encodePath(below(parent.path, name))}`, {
+      await change<Znode | Made>('POST', `znodes${encodePath(below(parent.path, name))}`, {
         data: toBase64(new TextEncoder().encode(data)),
         ...KINDS[kind]![1],
         acl,

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { Znode } from '../answers';
+import type { Made, Znode } from '../answers';
 import { ask, type Refusal } from '../api';
 import { textOf } from '../data';
 import { merge } from '../difference';
@@ -17,7 +17,7 @@ interface Props {
   /** The user has just begun to edit, and does not only pass by. */
   isNew: boolean;
   close: () => void;
-  saved: (znode: Znode) => void;
+  saved: (znode: Znode | Made) => void;
 }
 
 /** Edits the data of a znode: write it, look at the difference, save it if nobody was faster. */
@@ -50,7 +50,7 @@ export function Editor({ path, isNew, close, saved }: Props) {
     busy(true);
     refuse(null);
     try {
-      const znode = await change<Znode>('PUT', `znodes${encodePath(path)}`, { data: toBase64(bytes), version: over.version });
+      const znode = await change<Znode | Made>('PUT', `znodes${encodePath(path)}`, { data: toBase64(bytes), version: over.version });
       dropDraft(path);
       saved(znode);
     } catch (error) {

@@ -104,7 +104,7 @@ public sealed class AuditTrailTests
         _client.Call(Ask.AddAuth("kerberos", "ann"));
 
         var record = Assert.Single(_driver.Audited);
-        Assert.Equal((OpCode.Auth, "kerberos", ErrorCode.AuthFailed), (record.Op, record.Scheme, record.Error));
+        Assert.Equal((OpCode.Auth, "kerberos", ErrorCode.AuthFailed), (record.Op, record.Login!.Scheme, record.Error));
     }
 
     [Fact]

@@ -84,7 +84,7 @@ public sealed class AuditLogTests : ILogger, IDisposable
         foreach (var settings in new[] { Settings, Settings with { HasFailedLogins = true, HasRefusedConnections = true } })
         {
             var log = Open(settings);
-            log.Take([new AuditRecord(OpCode.Auth, 1) { Address = "10.0.0.7", Scheme = "kerberos", Error = ErrorCode.AuthFailed }]);
+            log.Take([AuditTrail.FailedLogin(1, "10.0.0.7", [], new LoginFault("kerberos", null, ""))]);
             log.OnRefused("10.0.0.8", "it has 60 connections already");
             log.Dispose();
         }

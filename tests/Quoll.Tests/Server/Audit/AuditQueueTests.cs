@@ -57,7 +57,8 @@ public sealed class AuditQueueTests
         var queue = new AuditQueue(capacity: 1024, waits: false);
         var text = new string('x', 1000);
 
-        queue.Add([Record with { Path = new byte[1000] }, Record with { Acl = new byte[1000] }, Record with { Scheme = text }]);
+        queue.Add([Record with { Path = new byte[1000] }, Record with { Acl = new byte[1000] }]);
+        queue.Add([Record with { Login = new LoginFault(text, null, "") }]);
         queue.Add([Record with { Identities = [new ProvedIdentity("digest", text)] }]);
 
         Assert.Equal((0, 4L), (queue.Count, queue.TakeDropped()));

@@ -26,8 +26,8 @@ public class KeyStandingTests : ConfigScratch
     }
 
     [Theory]
-    [InlineData("admin.portUnification=true", "the admin server has no such setting")]
-    [InlineData("admin.forceHttps=true", "it is not started")]
+    [InlineData("admin.httpVersion=11", "the admin server has no such setting")]
+    [InlineData("admin.forceHttps=true", "needs ssl.quorum.keyStore.location, so the admin server is not started")]
     public void An_unsupported_setting_is_a_warning_that_says_what_happens_instead(string line, string instead)
     {
         var warning = OnlyWarning(line);
