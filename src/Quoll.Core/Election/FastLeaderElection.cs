@@ -62,7 +62,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     /// <summary>This server receives nothing from its leader: its messages ask others whether they do.</summary>
     public bool MissesLeader { get; set; }
 
-    /// <summary>This server is empty, or its voters are not those of its last leader. Others may have a leader.</summary>
+    /// <summary>This server is empty, or knows of no leader with its voters. Others may have a leader.</summary>
     public bool IsNewcomer { get; set; }
 
     public Sponsorship Sponsorship { get; } = new();

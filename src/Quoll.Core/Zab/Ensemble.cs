@@ -70,8 +70,8 @@ internal sealed record Ensemble(
     /// <summary>True if a person has given this server other voters than its last leader had.</summary>
     public bool HasEditedVoters => Config.IsFromFile && Keeper.Voters is { } last && last != Config.VotersText;
 
-    /// <summary>True if this server has never had a leader, or none with its voters.</summary>
-    public bool IsNewcomer => HasEditedVoters || Epochs.Current == 0;
+    /// <summary>True if this server has never had a leader, or knows of none with its voters.</summary>
+    public bool IsNewcomer => Epochs.Current == 0 || (Config.IsFromFile && Keeper.Voters != Config.VotersText);
 
     /// <summary>The last transaction that this server can answer for; -1 if it does not know.</summary>
     public Zxid KnownLast => IsLost ? Zxids.Unknown : History.Last;

@@ -1,5 +1,7 @@
 using Quoll.Core;
 using Quoll.Core.Quorum;
+using Quoll.Storage;
+using Quoll.Tests.Storage;
 
 namespace Quoll.Tests.Core.Zab;
 
@@ -68,6 +70,19 @@ public sealed class EditedListTests : IDisposable
 
         Assert.Equal([1], Leaders());
         Assert.Equal(["/paid"], _ensemble.AssertSame());
+    }
+
+    [Fact]
+    public void A_server_that_does_not_know_its_last_voters_asks_for_a_leader_before_it_leads()
+    {
+        Begin(ListOf("1 (2)"));
+        _ensemble.Stop(2);
+        _ensemble[2].Disk.Delete($"{LogFiles.Directory}/{MemberNotes.History}");
+
+        _ensemble.Restart(2, ListOf("(1) 2"));
+        _ensemble.Run(2_000);
+
+        Assert.Equal([1], Leaders());
     }
 
     [Fact]
