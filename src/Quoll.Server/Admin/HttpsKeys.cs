@@ -74,5 +74,6 @@ internal static class HttpsKeys
         return missing is null;
     }
 
-    private static ServerConfig With(ServerConfig config, HttpsSettings https) => config with { Admin = config.Admin with { Https = https } };
+    private static ServerConfig With(ServerConfig config, HttpsSettings https) =>
+        config with { Admin = config.Admin with { Https = https } };
 }

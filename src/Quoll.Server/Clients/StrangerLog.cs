@@ -35,7 +35,7 @@ internal sealed class StrangerLog(ILogger logger)
             logger.ConnectionRefused(address, reason);
     }
 
-    /// <summary>Passes records to the audit log, and writes the first failed logins of each address and minute to the server's log.</summary>
+    /// <summary>Passes records to the audit log, and logs the first failed logins of each address and minute.</summary>
     public void Take(List<AuditRecord> records)
     {
         foreach (var record in records)

@@ -108,7 +108,7 @@ public sealed class AuditTrailTests
     }
 
     [Fact]
-    public void Nothing_is_recorded_while_the_audit_log_is_off()
+    public void Only_failed_logins_are_recorded_while_the_audit_log_is_off()
     {
         var driver = new PeerDriver();
         var client = driver.Connect();
@@ -118,7 +118,7 @@ public sealed class AuditTrailTests
         client.Call(Ask.AddAuth("kerberos", "ann"));
         driver.Connect().Do(Ask.Delete("/a"));
 
-        Assert.Empty(driver.Audited);
+        Assert.Equal(OpCode.Auth, Assert.Single(driver.Audited).Op);
     }
 
     [Fact]
