@@ -2,6 +2,7 @@
 # Start the shell, or run one command, with the options of Apache's script.
 . "$(dirname "$(readlink -f "$0")")/zkEnv.sh"
 
+export QUOLL_CLIENT_FLAGS="${CLIENT_JVMFLAGS-} ${JVMFLAGS-}"
 timeout=30000
 while [ $# -gt 0 ]; do
   case $1 in

@@ -6,12 +6,29 @@ value_of() {
   sed -n "s/^[[:space:]]*$1[[:space:]]*[=:][[:space:]]*//p" "${2:-$ZOOCFG}" 2> /dev/null | sed -n '$s/[[:space:]]*$//p'
 }
 
+# The operator's files are written for bash, in which Apache's scripts run.
+if [ -n "${BASH_VERSION-}" ]; then
+  set +o posix
+elif command -v bash > /dev/null; then
+  case $(readlink -f -- "$0") in */zk*.sh) exec bash "$0" "$@" ;; esac
+fi
+
 if [ "${1-}" = --config ] && [ $# -gt 1 ]; then
   ZOOCFGDIR=$2
   shift 2
 fi
 : "${ZOOCFGDIR:=/etc/quoll}"
-[ ! -f "$ZOOCFGDIR/zookeeper-env.sh" ] || . "$ZOOCFGDIR/zookeeper-env.sh"
+export QUOLL_INHERITED_FLAGS="${SERVER_JVMFLAGS-} ${JVMFLAGS-}"
+quoll_is_sourced=${BASH_VERSION-}
+for quoll_file in zookeeper-env.sh ${BASH_VERSION:+java.env}; do
+  quoll_file=$ZOOCFGDIR/$quoll_file
+  [ -f "$quoll_file" ] || continue
+  # If bash cannot read all of a file, the server checks the files itself, and refuses to lose a setting.
+  bash -O extglob -n "$quoll_file" 2> /dev/null || quoll_is_sourced=
+  . "$quoll_file"
+done
+[ -z "${ZOO_DATADIR_AUTOCREATE_DISABLE-}" ] || SERVER_JVMFLAGS="-Dzookeeper.datadir.autocreate=false ${SERVER_JVMFLAGS-}"
+export SERVER_JVMFLAGS JVMFLAGS QUOLL_SOURCED="${quoll_is_sourced:+$ZOOCFGDIR}"
 : "${ZOOCFG:=zoo.cfg}" "${ZOO_LOG_DIR:=/var/log/quoll}" "${QUOLL:=quoll}"
 case $ZOOCFG in
   */*) ;;

@@ -99,11 +99,14 @@ status() {
   find_port
   echo "Client port found: $port. Client address: $address. Client SSL: $tls."
   case $address in *:*:*) address="[$(echo "$address" | tr -d '[]')]" ;; esac
+  if [ "$tls" = true ] && [ -n "${CLIENT_JVMFLAGS-}" ]; then
+    export QUOLL_CLIENT_FLAGS="$CLIENT_JVMFLAGS -Dzookeeper.client.secure=true"
+  fi
   if mode=$("$QUOLL" status --server "$address:$port" -o json 2> /dev/null); then
     echo "$mode" | sed -n 's/.*"mode": *"\([^"]*\)".*/Mode: \1/p'
     return
   fi
-  [ "$tls" = false ] || echo "The port needs TLS: name a file with its settings in QUOLL_CLIENT_CONFIGURATION." >&2
+  [ "$tls" = false ] || echo "The port needs TLS: set CLIENT_JVMFLAGS, or name a file in QUOLL_CLIENT_CONFIGURATION." >&2
   echo "Error contacting service. It is probably not running."
   exit 1
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Prepare a container as the official image of ZooKeeper does, from the same variables, and run the command.
-set -e
+set -ef
 
 # Only a server changes the owners, and runs as the user that its volumes are for.
 if [ "$1" = zkServer.sh ] && [ "$(id -u)" = 0 ]; then

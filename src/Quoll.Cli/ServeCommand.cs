@@ -66,6 +66,8 @@ internal static class ServeCommand
             return ExitCode.Usage;
         }
 
+        UnusualSettings.Log(config, logger);
+        KerberosConfiguration.Use(config.Sasl.KerberosFile);
         SocketSettings.UseThreads(config.Listen.Threads);
         return await ServeAsync(config, loggers);
     }

@@ -102,7 +102,7 @@ internal static class BackupCommand
         var server = invocation.Shell.Settings.Client(invocation.Parsed).ConnectionString;
         if (!Directory.Exists(data))
         {
-            var read = ServerConfigReader.Read(data, [], Environment.GetEnvironmentVariable);
+            var read = ServerConfigReader.ReadForTool(data, Environment.GetEnvironmentVariable);
             if (read.Config is not { } config)
                 throw new UsageException(string.Join('\n', read.Errors));
             (data, logs) = (config.Storage.DataDir, logs ?? config.Storage.LogDir);

@@ -25,7 +25,7 @@ internal static class DoctorCommands
             var servers = StatusCommands.Servers(invocation).ToArray();
             if (invocation.Get(file) is { } path)
             {
-                var report = ServerConfigReader.Read(path, [], Environment.GetEnvironmentVariable);
+                var report = ServerConfigReader.ReadForTool(path, Environment.GetEnvironmentVariable);
                 findings.AddRange(MachineChecks.CheckConfiguration(report));
                 if (report.Config is { } config)
                 {

@@ -45,7 +45,7 @@ internal static class RejoinCommand
     {
         if (!File.Exists(file))
             throw new UsageException($"{file} does not exist.");
-        var read = ServerConfigReader.Read(file, [], Environment.GetEnvironmentVariable);
+        var read = ServerConfigReader.ReadForTool(file, Environment.GetEnvironmentVariable);
         if (read.Config is not { } config)
             throw new UsageException(string.Join('\n', read.Errors));
         if (config.Quorum.Ensemble is not { } list)

@@ -10,17 +10,36 @@ namespace Quoll.Cli.Shell;
 /// </summary>
 /// <param name="Tls">The options for TLS; null if the file does not turn it on.</param>
 /// <param name="Login">The user who logs in; null if the file names none.</param>
-internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>? Tls, Credential? Login)
+/// <param name="KerberosFile">The <c>krb5.conf</c>; null for that of the system.</param>
+internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>? Tls, Credential? Login, string? KerberosFile)
 {
+    private const string Flags = "CLIENT_JVMFLAGS";
+
+    /// <param name="path">The file; null or empty if there is none.</param>
+    /// <param name="flags">The flags that <c>zkCli.sh</c> would pass to Java. The file overrides their properties.</param>
     /// <exception cref="UsageException">The file can't be read, or has an invalid value.</exception>
-    public static ClientConfiguration Read(string path)
+    public static ClientConfiguration Read(string? path, string? flags = null)
     {
-        var login = new ClientLogin(path);
-        return new ClientConfiguration(ReadTls(path, login), login.Read());
+        var settings = new Dictionary<string, Setting>(StringComparer.Ordinal);
+        var properties = JavaProperties.In(flags ?? "").Where(flag => flag.IsOfZooKeeper);
+        foreach (var setting in properties.Select(flag => JvmFlags.SettingOf(flag, new ShellText("", Flags))).Concat(ReadFile(path)))
+            settings[setting.Key] = setting;
+        var kerberosFile = settings.TryGetValue(SaslKeys.KerberosFile, out var named) ? SaslKeys.PathOf(named.Value) : null;
+        return new ClientConfiguration(ReadTls(settings), new ClientLogin(settings).Read(), kerberosFile);
     }
 
-    private static Func<SslClientAuthenticationOptions>? ReadTls(string path, ClientLogin login)
+    /// <summary>Reads a truth value; null if the key is not set.</summary>
+    /// <exception cref="UsageException">The value is invalid.</exception>
+    public static bool? FlagIn(Dictionary<string, Setting> settings, string key) => settings.TryGetValue(key, out var at)
+        ? KeyKinds.ReadFlag(at.Value) ?? throw new UsageException($"{PlaceOf(at)}: {key}={at.Value}: expected true or false")
+        : null;
+
+    private static string PlaceOf(Setting setting) => setting.Line is { } line ? $"{setting.File}:{line}" : $"{setting.File}";
+
+    private static IEnumerable<Setting> ReadFile(string? path)
     {
+        if (string.IsNullOrEmpty(path))
+            return [];
         ZooCfgFile file;
         try
         {
@@ -31,33 +50,31 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
             throw new UsageException($"--client-configuration {path}: {e.Message}");
         }
 
-        bool? isOn = null;
-        var options = TlsKeys.ClientDefaults;
         foreach (var fault in file.Faults)
             throw new UsageException($"{path}:{fault.Line}: {fault.Key}: {fault.Message}");
-        foreach (var entry in file.Entries)
+        return file.Entries.Select(entry => new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, path, entry.Line));
+    }
+
+    private static Func<SslClientAuthenticationOptions>? ReadTls(Dictionary<string, Setting> settings)
+    {
+        // Java's client would connect without TLS, and send passwords in clear. Flags may be those of a server.
+        var isOn = FlagIn(settings, "client.secure");
+        var inFile = settings.Values.FirstOrDefault(at => !at.IsJavaProperty && at.Key.StartsWith("ssl.", StringComparison.Ordinal));
+        if (isOn is null && inFile is not null)
+            throw new UsageException($"{inFile.File}: client.secure is missing: set it to true to use TLS, or to false");
+        if (isOn is not true)
+            return null;
+
+        var options = TlsKeys.ClientDefaults;
+        foreach (var setting in settings.Values)
         {
-            var key = ConfigKeys.Canonical(entry.Key);
-            if (login.TryTake(key, entry.Value))
-                continue;
-            if (key == "client.secure")
+            if (TlsKeys.All.FirstOrDefault(known => known.Name == setting.Key) is { } known)
             {
-                isOn = bool.TryParse(entry.Value, out var on)
-                    ? on
-                    : throw new UsageException($"{path}:{entry.Line}: client.secure={entry.Value}: expected true or false");
-            }
-            else if (TlsKeys.All.FirstOrDefault(known => known.Name == key) is { } known)
-            {
-                options = known.Apply(options, entry.Value)
-                    ?? throw new UsageException($"{path}:{entry.Line}: {key}: expected {known.Expected}");
+                options = known.Apply(options, setting.Value)
+                    ?? throw new UsageException($"{PlaceOf(setting)}: {setting.Key}: expected {known.Expected}");
             }
         }
 
-        // Java's client would connect without TLS, and send passwords in clear.
-        if (isOn is null && file.Entries.Any(entry => ConfigKeys.Canonical(entry.Key).StartsWith("ssl.", StringComparison.Ordinal)))
-            throw new UsageException($"{path}: client.secure is missing: set it to true to use TLS, or to false");
-        if (isOn is not true)
-            return null;
         try
         {
             var tls = options.Tls.Clients;
@@ -71,7 +88,7 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
         }
         catch (StoreException e)
         {
-            throw new UsageException($"{path}: {e.Message}");
+            throw new UsageException($"{settings["client.secure"].File}: {e.Message}");
         }
     }
 }

@@ -4,33 +4,18 @@ using Quoll.Server.Config;
 namespace Quoll.Cli.Shell;
 
 /// <summary>The user for a login by SASL. The keys of Apache's client name the section of a JAAS file that has it.</summary>
-/// <param name="path">The file with the keys, for messages.</param>
-internal sealed class ClientLogin(string path)
+internal sealed class ClientLogin(Dictionary<string, Setting> settings)
 {
-    private readonly Dictionary<string, string> _keys = new(StringComparer.Ordinal)
-    {
-        ["sasl.client"] = "true",
-        ["sasl.clientconfig"] = "Client",
-        ["sasl.client.username"] = "zookeeper",
-    };
-
-    /// <summary>Takes a key if it concerns the login.</summary>
-    public bool TryTake(string key, string value)
-    {
-        if (key is not (SaslKeys.LoginFile or "server.principal" or "server.realm") && !_keys.ContainsKey(key))
-            return false;
-        _keys[key] = value;
-        return true;
-    }
-
     /// <summary>Returns the user; null if the client does not log in.</summary>
     /// <exception cref="UsageException">The JAAS file has no user.</exception>
     public Credential? Read()
     {
-        if (!_keys.TryGetValue(SaslKeys.LoginFile, out var value) || _keys["sasl.client"] == "false")
+        if (!settings.TryGetValue(SaslKeys.LoginFile, out var named) || ClientConfiguration.FlagIn(settings, "sasl.client") == false)
             return null;
-        var file = SaslKeys.PathOf(value) ?? throw new UsageException($"{path}: {SaslKeys.LoginFile}: expected a JAAS file");
-        var section = _keys["sasl.clientconfig"];
+        var file = SaslKeys.PathOf(named.Value) ?? throw new UsageException($"{named.File}: {SaslKeys.LoginFile}: expected a JAAS file");
+        var section = ValueOf("sasl.clientconfig") ?? "Client";
+        if (named.IsJavaProperty && ValueOf("sasl.clientconfig") is null && !HasSection(file, section))
+            return null;
         var module = ModuleIn(file, section);
         if (KerberosModule.Is(module))
         {
@@ -48,6 +33,16 @@ internal sealed class ClientLogin(string path)
         return module.Options.GetValueOrDefault("username") is { Length: > 0 } name && password is not null
             ? Credential.Sasl(name, password)
             : throw new UsageException($"{file}:{module.Line}: section {section} needs username and password");
+    }
+
+    // JVMFLAGS may name the server's file, which has no user for clients, or which they cannot read. Java's client then does not log in.
+    private static bool HasSection(string file, string section)
+    {
+        var report = new ConfigReport();
+        var jaas = JaasFile.Read(file, report);
+        foreach (var problem in report.Errors)
+            Console.Error.WriteLine($"quoll: connecting without a login: {problem}");
+        return jaas?.Sections.ContainsKey(section) == true;
     }
 
     private static JaasModule ModuleIn(string file, string section)
@@ -69,12 +64,14 @@ internal sealed class ClientLogin(string path)
             : throw new UsageException($"{file}: there is no section {section} with a login module");
     }
 
+    private string? ValueOf(string key) => settings.GetValueOrDefault(key)?.Value;
+
     private string? ServerPrincipal()
     {
-        if (_keys.TryGetValue("server.principal", out var principal))
+        if (ValueOf("server.principal") is { } principal)
             return principal;
-        var name = _keys["sasl.client.username"];
-        if (_keys.TryGetValue("server.realm", out var realm))
+        var name = ValueOf("sasl.client.username") ?? "zookeeper";
+        if (ValueOf("server.realm") is { } realm)
             return $"{name}/_HOST@{realm}";
         return name == "zookeeper" ? null : name + "/_HOST";
     }

@@ -133,14 +133,16 @@ internal sealed class ShellSettings
         var logins = identities.Count(identity => identity.Scheme == Sasl);
         if (logins > 1)
             throw new UsageException("--auth sasl: a client can log in as one user only.");
-        var configuration = Get(parsed, _configuration) is { Length: > 0 } file ? ClientConfiguration.Read(file) : null;
+        var flags = Environment.GetEnvironmentVariable("QUOLL_CLIENT_FLAGS");
+        var configuration = ClientConfiguration.Read(Get(parsed, _configuration), flags);
+        KerberosConfiguration.Use(configuration.KerberosFile);
         var options = new ZooKeeperClientOptions
         {
             ConnectionString = IsGiven(parsed, _server) || Server is null ? Get(parsed, _server)! : Server,
             SessionTimeout = patience,
             RequestTimeout = patience,
-            Tls = configuration?.Tls,
-            Credentials = logins == 0 && configuration?.Login is { } login ? [login, .. identities] : identities,
+            Tls = configuration.Tls,
+            Credentials = logins == 0 && configuration.Login is { } login ? [login, .. identities] : identities,
         };
         try
         {

@@ -69,9 +69,8 @@ internal sealed partial class AuthToLocal
             try
             {
                 return !isGood ? null : new Rule(
-                    parts, format, match.Groups["pattern"] is { Success: true, Value: var pattern } ? New($@"\A(?:{pattern})\z") : null,
-                    match.Groups["from"] is { Success: true, Value: var from } ? New(from) : null, match.Groups["to"].Value,
-                    match.Groups["all"].Success);
+                    parts, format, New(match.Groups["pattern"], @"\A(?:", @")\z"), New(match.Groups["from"], "", ""),
+                    JavaPatterns.Replacement(match.Groups["to"].Value), match.Groups["all"].Success);
             }
             catch (ArgumentException)
             {
@@ -92,6 +91,7 @@ internal sealed partial class AuthToLocal
             return From?.Replace(name, To, All ? -1 : 1) ?? name;
         }
 
-        private static Regex New(string pattern) => new(pattern, RegexOptions.CultureInvariant, Patience);
+        private static Regex? New(Group pattern, string before, string after) =>
+            pattern.Success ? new(before + JavaPatterns.Pattern(pattern.Value) + after, RegexOptions.CultureInvariant, Patience) : null;
     }
 }

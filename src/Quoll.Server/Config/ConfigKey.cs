@@ -30,6 +30,9 @@ internal sealed record ConfigKey(string Name, KeySupport Support)
     /// <summary>Returns the configuration with this value, or null if the value is invalid.</summary>
     public Func<ServerConfig, string, ServerConfig?> Apply { get; init; } = static (config, _) => config;
 
+    /// <summary>Returns the standard spelling of a value, such as <c>true</c> for <c>True</c>. Later checks compare only that.</summary>
+    public Func<string, string> Spelling { get; init; } = static text => text;
+
     /// <summary>As in Apache's server, a smaller number is raised to this one, with a warning.</summary>
     public long? Floor { get; init; }
 

@@ -1,9 +1,14 @@
 namespace Quoll.Server.Config;
 
-/// <summary>A setting from the file or the command line, with its canonical key.</summary>
+/// <summary>A setting with its canonical key. For a Java property, the file may be a variable of the environment.</summary>
 internal sealed record Setting(string Key, string Value, string? File, int? Line)
 {
     public bool FromCommandLine { get; init; }
+
+    public bool IsJavaProperty { get; init; }
+
+    /// <summary>The file names the key with <c>zookeeper.</c>, so Apache's server ignores the line.</summary>
+    public bool HasPrefix { get; init; }
 }
 
 /// <summary>The result of reading a configuration: the effective settings, the configuration or all its errors, and the warnings.</summary>

@@ -11,6 +11,7 @@ internal static class CrossChecks
         CheckRequired(config, report);
         config = WithCommands(WithSessionTimeouts(config, report), report);
         CheckAuth(config, report);
+        WarnOfSkippedAcls(config, report);
         config = SessionSecretKeys.Complete(config, report);
         config = HttpsKeys.Complete(TlsChecks.Complete(config, report), report);
         var logins = config.Sasl.LoginFile is { } file ? JaasFile.Read(file, report) : null;
@@ -35,10 +36,19 @@ internal static class CrossChecks
         return config;
     }
 
+    private static void WarnOfSkippedAcls(ServerConfig config, ConfigReport report)
+    {
+        if (!config.Peer.SkipAcl || report.Find("skipACL") is not { } at)
+            return;
+        var difference = at.HasPrefix ? " (Apache's server ignores this line, because it begins with zookeeper.)" : "";
+        report.Warn(at, $"skipACL=yes: the server checks no ACL, so every client can read and change all znodes{difference}");
+    }
+
     // In a mixed ensemble, a leader with a larger limit would accept requests that the other servers refuse.
     private static void WarnOfJavaOptions(ConfigReport report)
     {
-        foreach (var setting in report.Given.Where(setting => setting.Key.StartsWith("jute.maxbuffer", StringComparison.Ordinal)))
+        var inFile = report.Given.Where(setting => !setting.IsJavaProperty);
+        foreach (var setting in inFile.Where(setting => setting.Key.StartsWith("jute.maxbuffer", StringComparison.Ordinal)))
             report.Warn(setting, $"{setting.Key}: Apache's servers read it from -D{setting.Key} only, and all servers need the same value");
     }
 

@@ -40,6 +40,8 @@ internal static class KerberosModule
     private static bool KeytabOf(JaasModule module, Action<string> onFault, out string? keytab)
     {
         keytab = module.Options.GetValueOrDefault("keyTab");
+        if (keytab?.StartsWith("file:", StringComparison.OrdinalIgnoreCase) == true)
+            keytab = keytab["file:".Length..];
         if (keytab is null || File.Exists(keytab))
             return true;
         onFault($"keyTab={keytab}: file not found");

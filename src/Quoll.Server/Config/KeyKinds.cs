@@ -21,24 +21,39 @@ internal static class KeyKinds
         Number(name, byDefault, min, long.MaxValue / 1024, (config, value) => set(config, Math.Max(0, value) * 1024));
 
     /// <summary>
-    /// Java reads every text except "true" as false. The server refuses such texts, because a "yes" that means no would mislead.
+    /// Java reads every text except "true" as false. The server accepts those that mean false, and refuses the others, because a "yes"
+    /// that means no would mislead.
     /// </summary>
     public static ConfigKey Flag(string name, string byDefault, Func<ServerConfig, bool, ServerConfig> set) =>
-        Choice(name, byDefault, ["true", "false"], (config, value) => set(config, value == "true"));
+        new(name, KeySupport.Supported)
+        {
+            Default = byDefault,
+            Expected = "true or false",
+            Spelling = text => ReadFlag(text) is { } value ? (value ? "true" : "false") : text,
+            Apply = (config, text) => ReadFlag(text) is { } value ? set(config, value) : null,
+        };
+
+    /// <summary>Reads the value of a <see cref="Flag"/>; null if it is invalid.</summary>
+    public static bool? ReadFlag(string text) => text.ToUpperInvariant() switch
+    {
+        "TRUE" => true,
+        "FALSE" or "NO" or "OFF" or "0" => false,
+        _ => null,
+    };
 
     /// <summary>
-    /// A boolean as Java reads it: one word means true or false, and every other text means the opposite. The server warns about values
-    /// that look like the other answer.
+    /// A boolean as Java reads it: one word, in lower case, turns a protection off, and every other text means the default. The server
+    /// warns about such texts.
     /// </summary>
     public static ConfigKey Word(string name, string byDefault, string unless, Func<ServerConfig, bool, ServerConfig> set) =>
         new(name, KeySupport.Supported)
         {
             Default = byDefault,
             Expected = "yes or no",
-            Apply = (config, text) => text.Contains('#', StringComparison.Ordinal)
-                ? null
-                : set(config, text.Equals(unless, StringComparison.OrdinalIgnoreCase) == (unless == "yes")),
-            Surprise = text => text.ToUpperInvariant() is "YES" or "NO" ? null : $"this means {byDefault}; only '{unless}' means {unless}",
+            Spelling = text => text.Equals(byDefault, StringComparison.OrdinalIgnoreCase) ? byDefault : text,
+            Apply = (config, text) =>
+                text.Contains('#', StringComparison.Ordinal) ? null : set(config, (text == unless ? unless : byDefault) == "yes"),
+            Surprise = text => text is "yes" or "no" ? null : $"this means {byDefault}; only '{unless}' means {unless}",
         };
 
     /// <summary>One of the listed words, in any case; <paramref name="set"/> receives it as listed.</summary>
@@ -47,6 +62,7 @@ internal static class KeyKinds
         {
             Default = byDefault,
             Expected = string.Join(" or ", words.Select(word => word.Length == 0 ? "nothing" : word)),
+            Spelling = text => Array.Find(words, word => word.Equals(text, StringComparison.OrdinalIgnoreCase)) ?? text,
             Apply = (config, text) =>
                 Array.Find(words, word => word.Equals(text, StringComparison.OrdinalIgnoreCase)) is { } word ? set(config, word) : null,
         };

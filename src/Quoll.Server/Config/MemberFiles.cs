@@ -27,14 +27,14 @@ internal sealed class MemberFiles(string configuration)
         var path = File.ResolveLinkTarget(configuration, returnFinalTarget: true)?.FullName ?? configuration;
         var listed = $"{configuration}{Suffix}{list.Version:x}";
         var lines = list.ToString().Split('\n').Where(line => !line.StartsWith("version=", StringComparison.Ordinal));
-        Replace(listed, Encoding.UTF8.GetBytes(string.Join('\n', lines.Order(StringComparer.Ordinal))));
+        Replace(listed, Encoding.UTF8.GetBytes(string.Join('\n', lines.Order(StringComparer.Ordinal))), modeOf: listed);
         var before = File.ReadAllBytes(path);
         var after = Edit(before, listed, self);
         if (!before.AsSpan().SequenceEqual(after))
         {
             if (NamesMembers(before))
-                Replace(configuration + ".bak", before);
-            Replace(path, after);
+                Replace(configuration + ".bak", before, modeOf: path);
+            Replace(path, after, modeOf: path);
         }
 
         foreach (var old in Directory.GetFiles(Path.GetDirectoryName(configuration)!, Path.GetFileName(configuration) + Suffix + "*")
@@ -90,17 +90,23 @@ internal sealed class MemberFiles(string configuration)
             ? version
             : null;
 
-    private static void Replace(string path, byte[] bytes)
+    // A configuration may have passwords, so no copy of it is readable by more users, even for a moment.
+    private static void Replace(string path, byte[] bytes, string modeOf)
     {
         var temporary = path + ".tmp";
-        using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write, FileShare.None))
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
+        if (!OperatingSystem.IsWindows() && File.Exists(modeOf))
+            options.UnixCreateMode = File.GetUnixFileMode(modeOf);
+        File.Delete(temporary);
+        using (var file = new FileStream(temporary, options))
         {
             file.Write(bytes);
             file.Flush(flushToDisk: true);
         }
 
-        if (!OperatingSystem.IsWindows() && File.Exists(path))
-            File.SetUnixFileMode(temporary, File.GetUnixFileMode(path));
+        // The umask has removed permissions.
+        if (!OperatingSystem.IsWindows() && options.UnixCreateMode is { } mode)
+            File.SetUnixFileMode(temporary, mode);
         File.Move(temporary, path, overwrite: true);
     }
 }

@@ -31,11 +31,13 @@ internal static class OtherKeys
         .. Ignored("the log is synced as soon as the disk is free, all that waits at once; waiting longer gains nothing",
             "flushDelay", "maxWriteQueuePollTime", "maxBatchSize"),
         .. Ignored("it belongs to the Java machine", "jvm.pause.*", "jmx.*", "com.sun.*", "sun.*", "java.net.*"),
+        .. Ignored("it configures Java's logging; Quoll writes its log to the standard output",
+            "log.*", "root.logger", "console.threshold", "tracelog.*", "auditlog.*"),
         .. Ignored("it is a client's setting",
             "client.secure", "clientCnxnSocket", "request.timeout", "disableAutoWatchReset", "shuffleDnsResponse", "hostProvider.*",
             "sasl.client", "sasl.client.*", "sasl.clientconfig", "server.principal", "server.realm"),
         .. Ignored("the Kerberos library does this by itself, as krb5.conf says",
-            "kerberos.*", "quorum.auth.kerberos.*", "requireKerberosConfig", "kinit"),
+            "kerberos.*", "quorum.auth.kerberos.*", "requireKerberosConfig", "kinit", "jaasLoginRenew"),
         .. Ignored("it has no effect unless its feature is on, and the key that turns that on is warned about or refused",
             "metricsProvider.*", "messageTracker.BufferSize", "pathStats.*",
             "IPAuthenticationProvider.usexforwardedfor", "ensembleAuthName"),
@@ -59,6 +61,8 @@ internal static class OtherKeys
         Warn("pathStats.enabled", "no statistics by path are collected", "false"),
         Warn("ssl.allowReverseDnsLookup", "the server never looks up names of addresses", "false"),
         Warn("ssl.quorum.allowReverseDnsLookup", "the server never looks up names of addresses", "false"),
+        Warn("java.security.krb5.*", $"the Kerberos library reads only krb5.conf; name that file in {SaslKeys.KerberosFile}"),
+        Warn("requireClientAuthScheme", $"as on Apache's servers, clients need no login; {SaslKeys.Required}=true demands one"),
         Warn("controllerPort", "the test controller is not started"),
         Warn("testingonly.initialZxid", "a new database starts at zxid 0"),
         Warn("test.allowDiscontinuousProposals", "zxids stay continuous", "false"),
@@ -88,5 +92,7 @@ internal static class OtherKeys
         Named(name, KeySupport.Refused, instead) with { Harmless = harmless };
 
     private static ConfigKey Named(string name, KeySupport standing, string instead) =>
-        new(name.TrimEnd('*'), standing) { Instead = instead, IsPrefix = name.EndsWith('*') };
+        new(name.TrimEnd('*'), standing) { Instead = instead, IsPrefix = name.EndsWith('*'), Spelling = Truth };
+
+    private static string Truth(string text) => bool.TryParse(text, out var value) ? (value ? "true" : "false") : text;
 }

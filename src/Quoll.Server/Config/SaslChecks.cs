@@ -7,9 +7,13 @@ internal static class SaslChecks
     private const string SuperUser = "super";
     private const string Digest = "org.apache.zookeeper.server.auth.DigestLoginModule";
 
+    /// <summary>Apache's server reads the users from any module, and guides for Kafka name this one.</summary>
+    private const string KafkasPlain = "org.apache.kafka.common.security.plain.PlainLoginModule";
+
     public static ServerConfig Complete(ServerConfig config, JaasFile? logins, ConfigReport report)
     {
-        var demand = report.Given.FirstOrDefault(setting => IsDemand(config.Sasl, setting));
+        var demand = DemandIn(config, report);
+        var wish = demand ?? report.Given.FirstOrDefault(IsWish);
         if (config.Sasl is { IsRequired: true, Options.IsInAcls: false })
         {
             var required = report.Given.First(setting => setting.Key == SaslKeys.Required);
@@ -18,7 +22,10 @@ internal static class SaslChecks
 
         if (config.Sasl.LoginFile is null && demand is not null)
             report.Error(demand, $"{demand.Key} needs {SaslKeys.LoginFile}: the JAAS file with the users");
-        if (logins is not null && FindModules(logins, config.Sasl, demand, report) is { } modules)
+        else if (config.Sasl.LoginFile is null && wish is not null)
+            report.Warn(wish, $"{wish.Key}: no client can log in by SASL without {SaslKeys.LoginFile}, the JAAS file with the users");
+        CheckKerberosFile(config.Sasl, logins, report);
+        if (logins is not null && FindModules(logins, config.Sasl, demand, wish, report) is { } modules)
             config = config with { Sasl = WithUsers(config.Sasl, modules, report) };
         if (config.Sasl is { Passwords: null, Service: null })
             WarnOfUnusedKeys(report);
@@ -34,7 +41,7 @@ internal static class SaslChecks
     {
         if (!file.Sections.TryGetValue(section, out var modules))
             report.Error(new ConfigProblem($"has no section {section} with a login module", SaslKeys.LoginFile, path, null));
-        else if (modules.FirstOrDefault(module => module.ClassName != Digest && !KerberosModule.Is(module)) is { } other)
+        else if (modules.FirstOrDefault(module => !HasPasswords(module) && !KerberosModule.Is(module)) is { } other)
             report.Error(new ConfigProblem($"Quoll cannot use {other.ClassName}; use {Digest}", SaslKeys.LoginFile, path, other.Line));
         else
             return modules;
@@ -46,26 +53,41 @@ internal static class SaslChecks
         options.Where(option => option.Key.StartsWith(UserPrefix, StringComparison.Ordinal))
             .ToDictionary(option => option.Key[UserPrefix.Length..], option => option.Value, StringComparer.Ordinal);
 
-    /// <summary>True for a setting with which the operator expects clients to log in by SASL.</summary>
-    private static bool IsDemand(SaslSettings sasl, Setting setting) => setting.Key switch
+    private static bool HasPasswords(JaasModule module) => module.ClassName is Digest or KafkasPlain;
+
+    /// <summary>The setting with which the server serves nobody without a login by SASL; null if there is none.</summary>
+    private static Setting? DemandIn(ServerConfig config, ConfigReport report) => config switch
     {
-        SaslKeys.Required => sasl.IsRequired,
-        SaslKeys.Section => true,
-        _ => setting.Key.StartsWith("authProvider.", StringComparison.Ordinal)
-            && setting.Value.Equals(SaslKeys.Provider, StringComparison.OrdinalIgnoreCase),
+        { Sasl.IsRequired: true } => report.Find(SaslKeys.Required),
+        { Auth: { Enforced: true, EnforcedSchemes: ["sasl"] } } => report.Find("enforce.auth.schemes"),
+        _ => null,
     };
 
-    private static IReadOnlyList<JaasModule>? FindModules(JaasFile file, SaslSettings sasl, Setting? demand, ConfigReport report)
+    /// <summary>True for a setting with which the operator expects that clients can log in by SASL.</summary>
+    private static bool IsWish(Setting setting) => setting.Key == SaslKeys.Section
+        || (setting.Key.StartsWith("authProvider.", StringComparison.Ordinal)
+            && setting.Value.Equals(SaslKeys.Provider, StringComparison.OrdinalIgnoreCase));
+
+    // The library would take a missing file for an empty one.
+    private static void CheckKerberosFile(SaslSettings sasl, JaasFile? logins, ConfigReport report)
+    {
+        var usesKerberos = logins?.Sections.Values.Any(modules => modules.Any(KerberosModule.Is)) == true;
+        if (usesKerberos && report.Find(SaslKeys.KerberosFile) is { } at && !File.Exists(sasl.KerberosFile))
+            report.Error(at, $"{at.Key}={at.Value}: file not found");
+    }
+
+    private static IReadOnlyList<JaasModule>? FindModules(
+        JaasFile file, SaslSettings sasl, Setting? demand, Setting? wish, ConfigReport report)
     {
         if (file.Sections.TryGetValue(sasl.Section, out var modules))
             return modules;
 
         // A file may be only for connections between servers.
-        if (demand is not null || !file.Sections.ContainsKey("QuorumServer"))
+        if (wish is not null || !file.Sections.ContainsKey("QuorumServer"))
         {
-            var others = file.Sections.Count == 0 ? "no section" : "only " + string.Join(", ", file.Sections.Keys);
-            report.Error(new ConfigProblem(
-                $"has no section {sasl.Section} with a login module, but {others}: clients could not log in",
+            var others = file.Sections.Count == 0 ? "" : ", but only " + string.Join(", ", file.Sections.Keys);
+            (demand is null ? report.Warnings : report.Errors).Add(new ConfigProblem(
+                $"has no section {sasl.Section} with a login module{others}: no client can log in by SASL",
                 SaslKeys.LoginFile, sasl.LoginFile, null));
         }
 
@@ -79,7 +101,7 @@ internal static class SaslChecks
         {
             if (KerberosModule.Is(module))
                 sasl = sasl with { Service = KerberosModule.ServiceOf(module, fault => Error(module, fault)) };
-            else if (module.ClassName != Digest)
+            else if (!HasPasswords(module))
                 Error(module, $"Quoll cannot load the login module {module.ClassName}; use {Digest}");
             foreach (var (option, value) in module.Options.Where(option => option.Key.StartsWith(UserPrefix, StringComparison.Ordinal)))
                 passwords[option[UserPrefix.Length..]] = value;

@@ -6,6 +6,7 @@ namespace Quoll.Server.Config;
 internal static class SaslKeys
 {
     public const string LoginFile = "java.security.auth.login.config";
+    public const string KerberosFile = "java.security.krb5.conf";
     public const string Section = "sasl.serverconfig";
     public const string Required = "sessionRequireClientSASLAuth";
     public const string Provider = Apache + "SASLAuthenticationProvider";
@@ -18,6 +19,8 @@ internal static class SaslKeys
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         Text(LoginFile, null, "a JAAS file", (c, v) => PathOf(v) is { } file ? c with { Sasl = c.Sasl with { LoginFile = file } } : null),
+        Text(KerberosFile, null, "a file", (c, v) =>
+            PathOf(v) is { } file ? c with { Sasl = c.Sasl with { KerberosFile = file } } : null),
         Text(Section, "Server", "the name of a section of the JAAS file", (c, v) =>
             v.Length > 0 ? c with { Sasl = c.Sasl with { Section = v } } : null),
         Text("authProvider.", null,

@@ -9,6 +9,9 @@ internal sealed record SaslSettings
     /// <summary>The JAAS file with the users; null if there is none.</summary>
     public string? LoginFile { get; init; }
 
+    /// <summary>The <c>krb5.conf</c>; null for that of the system.</summary>
+    public string? KerberosFile { get; init; }
+
     /// <summary>The section of the file that has the users.</summary>
     public string Section { get; init; } = "";
 

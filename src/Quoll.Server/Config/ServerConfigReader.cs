@@ -3,8 +3,8 @@ using System.Net;
 namespace Quoll.Server.Config;
 
 /// <summary>
-/// Reads a configuration from a file and the <c>--set</c> options of the command line. It reports all errors at once, so that the operator
-/// can correct the file in one go.
+/// Reads a configuration from Java properties, a file and the <c>--set</c> options of the command line; each overrides those before it.
+/// All settings pass the same checks. It reports all errors at once, so that the operator can correct them in one go.
 /// </summary>
 internal static class ServerConfigReader
 {
@@ -15,24 +15,41 @@ internal static class ServerConfigReader
     /// <param name="overrides">The settings of the command line.</param>
     /// <param name="environment">Returns the value of an environment variable; null for none.</param>
     public static ConfigReport Read(
-        string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?>? environment = null)
+        string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?>? environment = null) =>
+        Read(file, overrides, environment ?? (_ => null), isTool: false);
+
+    /// <summary>
+    /// Reads the configuration of a server for a tool. The tool serves nobody, so Java properties that the server refuses are warnings.
+    /// </summary>
+    public static ConfigReport ReadForTool(string file, Func<string, string?> environment) => Read(file, [], environment, isTool: true);
+
+    private static ConfigReport Read(
+        string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?> environment, bool isTool)
     {
         var report = new ConfigReport();
         var path = file is null ? null : Path.GetFullPath(Directory.Exists(file) ? Path.Combine(file, "zoo.cfg") : file);
-        var settings = environment is null ? [] : JvmFlags.Read(path, environment, report);
+        var flags = new JvmFlags(path, environment, report);
+        List<Setting> settings = [.. flags.Settings];
         if (path is not null)
             ReadFile(path, settings, report);
         foreach (var (key, value) in overrides)
             settings.Add(new Setting(ConfigKeys.Canonical(key.Trim()), value.Trim(), null, null) { FromCommandLine = true });
 
         var config = Defaults(path);
-        report.Given = Effective(settings, report);
+        report.Given = Effective([.. settings.Select(InStandardSpelling)], report);
+        flags.Doubts.Report(report, refuses: !isTool);
+        if (isTool)
+        {
+            var assumed = flags.Doubts.Assumable.Where(setting => report.Find(setting.Key) is null).DistinctBy(setting => setting.Key);
+            report.Given = [.. assumed.Select(InStandardSpelling), .. report.Given];
+        }
+
         config = config with { Given = report.Given };
         var members = new List<Setting>();
         foreach (var setting in report.Given)
         {
             if (ConfigKeys.Find(setting.Key) is { } key)
-                config = Take(config, key, setting, report);
+                config = Take(config, key, setting, report, refuses: !isTool || !setting.IsJavaProperty);
             else if (EnsembleLines.IsOne(setting.Key))
                 members.Add(setting);
             else
@@ -44,6 +61,9 @@ internal static class ServerConfigReader
         report.Config = report.Errors.Count == 0 ? config : null;
         return report;
     }
+
+    private static Setting InStandardSpelling(Setting setting) =>
+        ConfigKeys.Find(setting.Key) is { } key ? setting with { Value = key.Spelling(setting.Value) } : setting;
 
     /// <summary>
     /// Returns the settings that list the servers. They are in the configuration, or in a separate file that has no other settings.
@@ -89,7 +109,10 @@ internal static class ServerConfigReader
         foreach (var fault in parsed.Faults)
             report.Error(new ConfigProblem($"{fault.Key}: {fault.Message}", fault.Key, path, fault.Line));
         foreach (var entry in parsed.Overridden.Concat(parsed.Entries).OrderBy(entry => entry.Line))
-            settings.Add(new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, path, entry.Line));
+        {
+            var hasPrefix = entry.Key.StartsWith("zookeeper.", StringComparison.Ordinal);
+            settings.Add(new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, path, entry.Line) { HasPrefix = hasPrefix });
+        }
     }
 
     /// <summary>The defaults of all keys. Without a file, only this machine can reach the server.</summary>
@@ -120,7 +143,7 @@ internal static class ServerConfigReader
         foreach (var setting in settings)
         {
             if (setting.Line is { } line && last.TryGetValue(setting.Key, out var earlier) && earlier.Line is not null
-                && earlier.Value != setting.Value)
+                && !earlier.IsJavaProperty && earlier.Value != setting.Value)
                 TellOfTwo(earlier, line, report);
             last[setting.Key] = setting;
         }
@@ -137,7 +160,7 @@ internal static class ServerConfigReader
             report.Warn(earlier, $"{earlier.Key} is set again on line {line}; this line has no effect");
     }
 
-    private static ServerConfig Take(ServerConfig config, ConfigKey key, Setting setting, ConfigReport report)
+    private static ServerConfig Take(ServerConfig config, ConfigKey key, Setting setting, ConfigReport report, bool refuses)
     {
         if (key.Support == KeySupport.Supported)
             return Apply(config, key, setting, report);
@@ -146,7 +169,7 @@ internal static class ServerConfigReader
         if (asksForNothing)
             return config;
 
-        if (key.Support == KeySupport.Warned)
+        if (key.Support == KeySupport.Warned || !refuses)
             report.Warn(setting, $"{setting.Key} is not supported: {key.Instead}");
         else
             report.Error(setting, $"{Shown(key, setting)} is refused: {key.Instead}");

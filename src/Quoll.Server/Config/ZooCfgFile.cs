@@ -41,7 +41,7 @@ internal sealed partial record ZooCfgFile(
     }
 
     /// <summary>Java reads Latin-1, but most files are UTF-8. Latin-1 text with accents is practically never valid UTF-8.</summary>
-    private static string Decode(ReadOnlySpan<byte> bytes)
+    public static string Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.StartsWith((ReadOnlySpan<byte>)[0xEF, 0xBB, 0xBF]))
             bytes = bytes[3..];

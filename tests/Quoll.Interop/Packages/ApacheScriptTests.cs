@@ -46,6 +46,37 @@ public sealed class ApacheScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task The_scripts_read_the_files_with_flags_as_bash_does_and_give_each_program_its_own()
+    {
+        const string Module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
+        await File.WriteAllTextAsync(_home.File("server.jaas"), $"Server {{ {Module} user_bob=hush; }};");
+        await File.WriteAllTextAsync(_home.File("client.jaas"), $"Client {{ {Module} username=bob password=hush; }};");
+        await File.WriteAllTextAsync(_home.File("zookeeper-env.sh"), """
+            flags=(-Dzookeeper.authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider)
+            if [[ -f $ZOOCFGDIR/server.jaas ]]; then flags+=(-Dzookeeper.sessionRequireClientSASLAuth=true); fi
+            SERVER_JVMFLAGS="${flags[*]}"
+            """);
+        await File.WriteAllTextAsync(_home.File("java.env"), """
+            SERVER_JVMFLAGS+=" -Djava.security.auth.login.config=$(dirname "$BASH_SOURCE")/server.jaas"
+            if false; then JVMFLAGS=-Dzookeeper.skipACL=yes; fi
+            CLIENT_JVMFLAGS=-Djava.security.auth.login.config=$ZOOCFGDIR/client.jaas
+            """);
+
+        (await RunAsync("zkServer.sh", "start")).Success();
+        try
+        {
+            Assert.Contains("sasl: bob", (await RunAsync("zkCli.sh", "-server", $"127.0.0.1:{_port}", "whoami")).Success());
+            var log = await File.ReadAllTextAsync(Directory.GetFiles(_home.File("logs")).Single());
+            Assert.Matches("settings from SERVER_JVMFLAGS of zookeeper-env.sh or java.env: .*sessionRequireClientSASLAuth=true", log);
+            Assert.DoesNotContain("skipACL", log, StringComparison.Ordinal);
+        }
+        finally
+        {
+            (await RunAsync("zkServer.sh", "stop")).Success();
+        }
+    }
+
+    [Fact]
     public async Task ZkServer_says_why_a_server_did_not_start()
     {
         await File.WriteAllTextAsync(_home.File("bad.cfg"), $"dataDir={Data}\n", TestContext.Current.CancellationToken);

@@ -57,6 +57,20 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
     }
 
     [Fact, Trait("server", "Quoll")]
+    public async Task Javas_property_names_the_configuration_with_the_default_realm()
+    {
+        var file = realm.Write("own.jaas", $"Server {{ {realm.ModuleOf("zookeeper/localhost").Replace("keyTab=\"", "keyTab=\"file:")} }};");
+        var environment = realm.Environment;
+        environment["KRB5_CONFIG"] = realm.Write("system.conf", "[libdefaults]\ndefault_realm = OTHER.TEST\n");
+        environment["SERVER_JVMFLAGS"] = $"{realm.JavaFlag} -Djava.security.auth.login.config={file}";
+
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, environment, Provider, "kerberos.removeRealmFromPrincipal=true");
+
+        Assert.Contains("sasl: alice", await QuollAsync(server, "whoami", "--auth", "kerberos"));
+    }
+
+    [Fact, Trait("server", "Quoll")]
     public async Task A_server_without_its_keys_does_not_start()
     {
         var module = realm.ModuleOf("alice").Replace("principal=\"alice", "principal=\"zookeeper/localhost", StringComparison.Ordinal);

@@ -46,6 +46,25 @@ public sealed class ClientConfigurationTests : IDisposable
         Assert.Contains("login.conf", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Flags_for_Java_name_the_user_too_and_the_file_overrides_them()
+    {
+        var flags = "-Xmx1g -D" + Login($$"""Client { {{Digest}} username=bob password=hush; };""");
+        Read("sasl.client=False");
+
+        Assert.Equal("bob:hush", Text(ClientConfiguration.Read(null, flags).Login));
+        Assert.Null(ClientConfiguration.Read(Path.Combine(_home, "client.cfg"), flags).Login);
+    }
+
+    [Fact]
+    public void The_flags_of_a_server_do_not_disturb_a_client()
+    {
+        var flags = "-Dzookeeper.ssl.keyStore.location=/keys -D" + Login($$"""Server { {{Digest}} user_bob=hush; };""");
+
+        Assert.Equal(new ClientConfiguration(null, null, null), ClientConfiguration.Read(null, flags));
+        Assert.Throws<UsageException>(() => ClientConfiguration.Read(null, flags + " -Dzookeeper.client.secure=TRUE"));
+    }
+
     private static string Text(Credential? credential) => System.Text.Encoding.UTF8.GetString(credential!.Secret.Span);
 
     private string Login(string text)

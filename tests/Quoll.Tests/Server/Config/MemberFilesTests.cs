@@ -24,6 +24,21 @@ public sealed class MemberFilesTests : IDisposable
     }
 
     [Fact]
+    public void The_copy_of_the_configuration_is_as_private_as_the_original()
+    {
+        if (OperatingSystem.IsWindows())
+            return;
+        const UnixFileMode Private = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        Write("ssl.keyStore.password=hush\nserver.1=a:1:2\n");
+        System.IO.File.SetUnixFileMode(File("zoo.cfg"), Private);
+
+        Save(1, "server.1=a:1:2;2181");
+
+        Assert.Equal(Private, System.IO.File.GetUnixFileMode(File("zoo.cfg")));
+        Assert.Equal(Private, System.IO.File.GetUnixFileMode(File("zoo.cfg.bak")));
+    }
+
+    [Fact]
     public void A_configuration_that_was_edited_since_is_kept_too()
     {
         Write("server.1=a:1:2\n");

@@ -28,6 +28,12 @@ public sealed class PrincipalNamesTests
     [InlineData("RULE:[2:$1-$2](app-.*)s/p/q/g", "app/host@HOME", "aqq-host")]
     [InlineData("RULE:[2:$1-$2](pp-.*)", "app/host@HOME", "app/host@HOME")]
     [InlineData("RULE:[1:$1@$0]", "alice@HOME", "alice@HOME")]
+    [InlineData(@"RULE:[2:$1@$0](.*@\QA.B\E$)s/@\QA.B\E$//", "app/host@A.B", "app")]
+    [InlineData(@"RULE:[2:$1@$0](.*@\QA.B\E$)s/@.*//", "app/host@AxB", "app/host@AxB")]
+    [InlineData(@"RULE:[1:$1](\p{Lower}++\_[\p{Digit}x]\P{Alpha})s/\_/\-\$/", "ab_12@HOME", "ab-$12")]
+    [InlineData(@"RULE:[1:$1]s/(ab)*+(.)/$2$1/", "ababc@HOME", "cab")]
+    [InlineData(@"RULE:[1:$1](a*+a)s/a/b/", "aa@HOME", "aa@HOME")]
+    [InlineData(@"RULE:[1:$1](\w+)s/.*/admin/", "zoë@HOME", "zoë@HOME")]
     public void Rules_shorten_names(string rules, string principal, string expected)
     {
         var names = new PrincipalNames { RemovesHost = true, RemovesRealm = true, Rules = AuthToLocal.Parse(rules)! };
@@ -43,5 +49,6 @@ public sealed class PrincipalNamesTests
     [InlineData("RULE:[1:$x]")]
     [InlineData("RULE:[1:$1](*)")]
     [InlineData("DEFAULT, DEFAULT")]
+    [InlineData("RULE:[1:$1]([a-z&&[^b]])")]
     public void Malformed_rules_are_refused(string rules) => Assert.Null(AuthToLocal.Parse(rules));
 }

@@ -52,20 +52,27 @@ public sealed class SaslKeysTests : ConfigScratch
     [Theory]
     [InlineData("sasl.serverconfig=Server")]
     [InlineData(Provider)]
-    public void SASL_without_a_file_is_refused(string line) =>
-        Assert.Contains("needs java.security.auth.login.config", OnlyError(line).Message, StringComparison.Ordinal);
+    public void SASL_without_a_file_has_a_warning(string line) =>
+        Assert.Contains("without java.security.auth.login.config", OnlyWarning(line).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("sessionRequireClientSASLAuth=true")]
+    [InlineData("enforce.auth.enabled=true\nenforce.auth.schemes=sasl")]
+    public void A_demand_for_SASL_without_a_file_is_refused(string lines) =>
+        Assert.Contains("needs java.security.auth.login.config", OnlyError(Provider, lines).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("")]
     [InlineData("Server { };")]
     [InlineData("server { a.B required user_bob=x; };")]
     [InlineData("Client { a.B required username=bob password=x; };")]
-    public void A_file_without_the_section_is_refused(string text)
+    public void A_file_without_the_section_is_refused_only_if_clients_must_log_in(string text)
     {
         Write(text);
 
-        var error = OnlyError(LoginFile);
+        var error = OnlyError(LoginFile, Provider, "sessionRequireClientSASLAuth=true");
 
+        Assert.Equal(error, OnlyWarning(LoginFile, Provider));
         Assert.Equal(File, error.File);
         Assert.Contains("has no section Server with a login module", error.Message, StringComparison.Ordinal);
     }
@@ -76,7 +83,7 @@ public sealed class SaslKeysTests : ConfigScratch
         Write($$"""QuorumServer { {{Login}} user_s1="x"; }; QuorumLearner { {{Login}} username=s1 password=x; };""");
 
         Assert.Null(Good(LoginFile).Sasl.Passwords);
-        Assert.Contains("has no section Server", OnlyError(LoginFile, Provider).Message, StringComparison.Ordinal);
+        Assert.Contains("has no section Server", OnlyWarning(LoginFile, Provider).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -130,6 +137,36 @@ public sealed class SaslKeysTests : ConfigScratch
         Write($"Server {{ {Kerberos} {options}; }};");
 
         Assert.Contains(reason, OnlyError(LoginFile).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("file:")]
+    [InlineData("FILE:")]
+    [InlineData("file://")]
+    public void The_file_with_the_keys_may_be_written_as_for_Java(string before)
+    {
+        Write($$"""Server { {{Kerberos}} useKeyTab=true keyTab="{{before}}{{File}}" principal="zookeeper/host@HOME"; };""");
+
+        Assert.Equal(File, Path.GetFullPath(Good(LoginFile).Sasl.Service!.Keytab!));
+    }
+
+    [Fact]
+    public void The_configuration_of_Kerberos_must_exist_if_it_is_used()
+    {
+        const string Missing = "java.security.krb5.conf=/no/such/file";
+        Write($$"""Server { {{Kerberos}} useKeyTab=true keyTab="{{File}}" principal="zookeeper/host@HOME"; };""");
+
+        Assert.Equal(File, Good(LoginFile, "java.security.krb5.conf=" + File).Sasl.KerberosFile);
+        Assert.EndsWith("file not found", OnlyError(LoginFile, Missing).Message, StringComparison.Ordinal);
+        Assert.Empty(ReadWith(Missing).Errors);
+    }
+
+    [Fact]
+    public void Users_may_be_options_of_Kafkas_module()
+    {
+        Write("""Server { org.apache.kafka.common.security.plain.PlainLoginModule required username=a password=b user_kafka="x"; };""");
+
+        Assert.Equal(["kafka"], Good(LoginFile, Provider).Sasl.Passwords!.Keys);
     }
 
     [Fact]

@@ -279,13 +279,12 @@ public class ServerConfigReaderTests : ConfigScratch
         File.WriteAllText(Path.Combine(Root, "java.env"), "# -Djute.maxbuffer=1\nexport JVMFLAGS=\"-Xmx1g -Djute.maxbuffer=5000000\"\n");
 
         var read = ServerConfigReader.Read(CfgPath, [], name => name == "SERVER_JVMFLAGS"
-            ? "-Dzookeeper.snapCount=900 -Dzookeeper.extendedTypesEnabled=true -Dzookeeper.watchManagerName=Own -Dother=1"
+            ? "-Dzookeeper.snapCount=900 -Dzookeeper.extendedTypesEnabled=true -Dzookeeper.log.dir=/logs -Dother=1"
             : null);
 
         var config = read.Config!;
         Assert.Equal((500, true, 5_000_000), (config.Peer.SnapCount, config.Peer.ExtendedTypesEnabled, config.Limits.MaxFrame));
-        Assert.Equal(
-            "SERVER_JVMFLAGS: has settings that are not supported here: watchManagerName", Assert.Single(read.Warnings).ToString());
+        Assert.Empty(read.Warnings);
     }
 
     [Fact]

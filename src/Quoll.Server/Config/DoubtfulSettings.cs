@@ -1,0 +1,109 @@
+namespace Quoll.Server.Config;
+
+/// <summary>
+/// Settings that the operator may expect, but that the server cannot take. The server refuses to start rather than guess, unless the
+/// configuration file settles the key.
+/// </summary>
+internal sealed class DoubtfulSettings
+{
+    private const string Cure = "Set it in the configuration file, or start the server with zkServer.sh";
+
+    /// <summary>The beginnings of the keys that keep somebody out.</summary>
+    private static readonly string[] Guards =
+    [
+        "enforce.auth.", SaslKeys.Required, "authProvider.", SaslKeys.LoginFile, "quorum.auth.", "ssl", "fips-mode", "audit.enable",
+        "DigestAuthenticationProvider.enabled", "clientPortAddress", "secureClientPortAddress", "admin.enableServer",
+        "admin.serverAddress", "admin.forceHttps", "admin.needClientAuth", "admin.snapshot.", "admin.console", "admin.rateLimiter",
+        "metricsProvider.ssl.", "metricsProvider.httpsPort", "metricsProvider.httpHost", "sessionSecret",
+    ];
+
+    private readonly List<Setting> _unevaluated = [];
+    private readonly List<(Setting Setting, string Reason, bool MayBeServers)> _ignored = [];
+    private readonly List<(ConfigProblem Problem, bool Refuses)> _problems = [];
+
+    /// <summary>The unevaluated settings that have a complete value. A tool can assume them: it serves nobody.</summary>
+    public IEnumerable<Setting> Assumable => _unevaluated.Where(setting =>
+        setting.Key != "skipACL" && !setting.Value.AsSpan().ContainsAny(ShellWords.Unknown, '$')
+        && ConfigKeys.Find(setting.Key) is { Support: KeySupport.Supported });
+
+    /// <summary>Adds a setting that depends on a condition or on a command.</summary>
+    public void AddUnevaluated(Setting setting) => _unevaluated.Add(setting);
+
+    /// <summary>Adds the settings in the commands of scripts, and the files that could not be read.</summary>
+    public void AddUnevaluated(ShellVariables variables)
+    {
+        variables.Unevaluated.ForEach(AddMentioned);
+        _problems.AddRange(variables.Unread);
+    }
+
+    /// <summary>Adds the settings in a file of flags for Java.</summary>
+    public void AddFile(string path, ShellText origin)
+    {
+        var read = new ConfigReport();
+        if (path.Contains(ShellWords.Unknown, StringComparison.Ordinal) || path.Contains('\0', StringComparison.Ordinal))
+            AddUnknown("the name of a file with flags", origin);
+        else if (ServerConfigReader.ReadBytes(path, read) is { } bytes)
+        {
+            var lines = ZooCfgFile.Decode(bytes).Split('\n').Where(line => !line.TrimStart().StartsWith('#'));
+            AddMentioned(new ShellText(string.Join('\n', lines), path));
+        }
+
+        _problems.AddRange(read.Errors.Select(problem => (problem, true)));
+    }
+
+    /// <summary>Adds a text that could be any setting.</summary>
+    public void AddUnknown(string subject, ShellText at)
+    {
+        var message = $"only a shell can evaluate {subject}. Write it out, or start the server with zkServer.sh";
+        _problems.Add((new ConfigProblem(message, null, at.Source, at.Line), true));
+    }
+
+    /// <summary>Adds a setting that has no effect where it stands.</summary>
+    public void AddIgnored(Setting setting, string reason, bool mayBeServers = true) => _ignored.Add((setting, reason, mayBeServers));
+
+    /// <summary>Reports the settings that would make a difference.</summary>
+    /// <param name="report">Has the settings that apply.</param>
+    /// <param name="refuses">False if the reader is a tool, which only warns.</param>
+    public void Report(ConfigReport report, bool refuses)
+    {
+        foreach (var (problem, isError) in _problems)
+            (isError && refuses ? report.Errors : report.Warnings).Add(problem);
+        var unevaluated = _unevaluated.Where(setting => Matters(setting, report)).DistinctBy(setting => setting.Key).ToList();
+        foreach (var setting in unevaluated)
+            Tell(setting, $"only a shell can tell whether and how {setting.Key} is set here. {Cure}", isError: true);
+        foreach (var (setting, reason, mayBeServers) in _ignored.DistinctBy(each => (each.Setting.Key, each.MayBeServers)))
+        {
+            if (report.Find(setting.Key) is not null || !Matters(setting, report) || unevaluated.Exists(other => other.Key == setting.Key))
+                continue;
+            var isGuard = mayBeServers && IsGuard(setting);
+            Tell(setting, $"{setting.Key} has no effect: {reason}. Set it in the configuration file, or remove it", isGuard);
+        }
+
+        void Tell(Setting at, string message, bool isError) =>
+            (isError && refuses ? report.Errors : report.Warnings).Add(new ConfigProblem(message, at.Key, at.File, at.Line));
+    }
+
+    private void AddMentioned(ShellText text) => _unevaluated.AddRange(
+        JavaProperties.MentionedIn(text.Text).Where(flag => flag.IsOfZooKeeper).Select(flag => JvmFlags.SettingOf(flag, text)));
+
+    private static bool Matters(Setting setting, ConfigReport report)
+    {
+        if (ConfigKeys.Find(setting.Key) is not { } key)
+            return false;
+        var value = key.Spelling(setting.Value);
+        if (key.Support == KeySupport.Ignored || key.Harmless.Contains(value, StringComparer.OrdinalIgnoreCase))
+            return false;
+        if (key.Support == KeySupport.Warned && !IsGuard(setting))
+            return false;
+        return report.Find(setting.Key) is { } given ? given.IsJavaProperty && given.Value != value : key.Default != value;
+    }
+
+    private static bool IsGuard(Setting setting) => setting.Key == SaslKeys.LoginFile
+        ? HasUsersOfServer(setting.Value)
+        : Array.Exists(Guards, guard => setting.Key.StartsWith(guard, StringComparison.Ordinal));
+
+    // On a machine with Kafka's broker, the same variables name the broker's JAAS file.
+    private static bool HasUsersOfServer(string value) =>
+        SaslKeys.PathOf(value) is { } path && JaasFile.Read(path, new ConfigReport()) is { } file
+        && (file.Sections.ContainsKey("Server") || file.Sections.ContainsKey("QuorumServer"));
+}
