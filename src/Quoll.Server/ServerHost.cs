@@ -268,7 +268,7 @@ internal sealed class ServerHost : IAsyncDisposable
             OnCutOff = connection => _logger.CutOff(connection.Client!.SessionId, connection.Address),
             OnTooLong = (connection, length) => _strangers.OnTooLong(connection.Address, length, _config.Limits.MaxFrame),
             OnAudited = _strangers.Take,
-            Tickets = TicketDesk.Open(_config.Sasl),
+            Tickets = TicketDesk.Open(_config.Sasl, _config.Storage.DataDir, _logger),
         };
         _counters.SerialPercent = () => _loop.SerialPercent;
         _log.Loop = _loop;
@@ -317,6 +317,7 @@ internal sealed class ServerHost : IAsyncDisposable
     {
         _config = EnsembleLines.WithLine(_config, self);
         _ports!.Move(self);
+        _certificates!.ForPeers?.Stores.HostNames = [.. self.Addresses.Select(address => address.Host)];
         await _open!.ChangeAsync(Ports(_listener!));
         EndPoints = [.. ClientPorts(_listener!).Select(_open.EndPointOf)];
     }

@@ -130,6 +130,7 @@ public class ArrowTests
     [
         "Microsoft.Extensions.Logging.Abstractions", "Microsoft.Extensions.Diagnostics.HealthChecks",
         "Microsoft.Extensions.Hosting.Abstractions", "Microsoft.Extensions.Options.ConfigurationExtensions", "System.IO.Pipelines",
+        "System.Security.Cryptography.Pkcs",
     ];
 
     [Fact]

@@ -78,6 +78,8 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
         try
         {
             var tls = options.Tls.Clients;
+            if (tls.ChecksRevocation)
+                SocketSettings.AllowBlocking();
             var stores = new TlsStores(tls.Stores, TimeProvider.System);
             var security = new ConnectionSecurity(tls, stores);
             return () =>

@@ -13,9 +13,14 @@ internal sealed unsafe class KerberosCredential() : SafeHandle(0, ownsHandle: tr
     public override bool IsInvalid => handle == 0;
 
     /// <summary>The keys with which a service checks tickets.</summary>
+    /// <param name="service">The service.</param>
+    /// <param name="replayCache">The file in which the library remembers logins; null for its own choice.</param>
     /// <exception cref="KerberosException">The file has no such keys, or the library is missing.</exception>
-    public static KerberosCredential OfService(KerberosIdentity service) =>
-        Acquire(service.Principal, Accepts, service.Keytab is null ? [] : ["keytab", service.Keytab]);
+    public static KerberosCredential OfService(KerberosIdentity service, string? replayCache = null)
+    {
+        string[] keys = service.Keytab is null ? [] : ["keytab", service.Keytab];
+        return Acquire(service.Principal, Accepts, replayCache is null ? keys : [.. keys, "rcache", $"file2:{replayCache}"]);
+    }
 
     /// <summary>The ticket of a user who logs in.</summary>
     /// <exception cref="KerberosException">There is no ticket and no key, or the library is missing.</exception>

@@ -31,7 +31,7 @@ internal static unsafe partial class KerberosLibrary
     public static void Check(uint major, uint minor)
     {
         if ((major & ErrorMask) != 0)
-            throw new KerberosException(minor != 0 ? TextOf(minor, OfMechanism) : TextOf(major, OfInterface));
+            throw new KerberosException(minor != 0 ? TextOf(minor, OfMechanism) : TextOf(major, OfInterface), minor);
     }
 
     /// <summary>An identifier whose bytes are constants, which never move.</summary>
@@ -199,9 +199,18 @@ internal static unsafe partial class KerberosLibrary
 /// A login by Kerberos is not possible. The message is the library's, and has no secret. It can quote a name that a client has chosen, so
 /// it is one line of limited length.
 /// </summary>
-internal sealed class KerberosException(string message) : Exception(Line(message))
+internal sealed class KerberosException(string message, uint code = 0) : Exception(Line(message))
 {
     private const int Longest = 250;
+
+    /// <summary>The library adds the error numbers of RFC 4120, section 7.5.9, to this one.</summary>
+    private const uint FirstCode = 0x96c7_3a00;
+
+    /// <summary>KDC_ERR_S_PRINCIPAL_UNKNOWN.</summary>
+    public bool IsUnknownService => code == FirstCode + 7;
+
+    /// <summary>KDC_ERR_PREAUTH_FAILED or KRB_AP_ERR_BAD_INTEGRITY.</summary>
+    public bool IsWrongKey => code is FirstCode + 24 or FirstCode + 31;
 
     private static string Line(string text) =>
         string.Concat(text.Take(Longest).Select(character => char.IsControl(character) ? '?' : character));

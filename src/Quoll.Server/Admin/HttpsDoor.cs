@@ -58,7 +58,7 @@ internal sealed class HttpsDoor(ConnectionSecurity security, bool allowsPlain, S
 
     private async Task ServeSecureAsync(ConnectionContext plain, string address, ConnectionDelegate http)
     {
-        await using var connection = await security.AcceptAsync(plain);
+        await using var connection = await security.AcceptAsync(plain, keepsPath: true);
         var isUser = connection.Subject is not null && (OfClients is null || await OfClients.AcceptsAsync(connection, address));
         connection.Features.Set(new HttpsConnection(isUser ? connection.Subject : null));
         await http(connection);

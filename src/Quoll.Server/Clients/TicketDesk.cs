@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging;
 using Quoll.Core.Requests;
 using Quoll.Protocol.Sasl;
 using Quoll.Server.Config;
@@ -22,20 +23,28 @@ internal sealed class TicketDesk
     private readonly PrincipalNames _names;
     private readonly SemaphoreSlim _turns = new(Environment.ProcessorCount);
 
-    private TicketDesk(KerberosIdentity service, PrincipalNames names)
+    private TicketDesk(KerberosIdentity service, PrincipalNames names, string dataDir)
     {
-        _keys = KerberosCredential.OfService(service);
+        _keys = ReplayCache.KeysOf(service, dataDir);
         _defaultRealm = KerberosLibrary.DefaultRealm();
         _names = names;
     }
 
     /// <summary>Returns null if clients cannot log in by Kerberos.</summary>
     /// <exception cref="StoreException">The server's keys can't be used.</exception>
-    public static TicketDesk? Open(SaslSettings sasl)
+    public static TicketDesk? Open(SaslSettings sasl, string dataDir, ILogger logger)
     {
+        if (sasl.Service is not { } service)
+            return null;
         try
         {
-            return sasl.Service is { } service ? new TicketDesk(service, sasl.Names) : null;
+            var desk = new TicketDesk(service, sasl.Names, dataDir);
+            if (KerberosTrial.Run(service, desk._keys) is not { } failed)
+                return desk;
+            if (failed.Cause != TrialCause.Undecided && sasl.Passwords is not { Count: > 0 })
+                throw new KerberosException($"no client could log in: {failed.Reason}");
+            logger.TrialLoginFailed(sasl.Section, failed.Reason);
+            return desk;
         }
         catch (KerberosException e)
         {

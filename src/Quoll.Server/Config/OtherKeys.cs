@@ -17,7 +17,7 @@ internal static class OtherKeys
             "connectToLearnerMasterLimit", "quorum.cnxn.threads.size", "quorumCnxnTimeoutMs", "leaderConnectDelayDuringRetryMs",
             "multiAddress.*", "leader.*", "learner.*", "follower.*", "observer.*", "fastleader.*",
             "commitLogCount", "snapshotSizeFactor", "forward_learner_requests_to_commit_processor_disabled", "enableEagerACLCheck",
-            "kerberos.canonicalizeHostNames", "observerMaster.*", "version"),
+            "observerMaster.*", "version"),
         .. Ignored("changed certificates are always read again", "client.certReload", "sslQuorumReloadCertFiles"),
         .. Ignored("only a few TLS handshakes run at a time; further clients wait", "netty.server.outstandingHandshake.limit"),
         .. Ignored("TLS is always that of the operating system", "ssl.sslProvider", "ssl.quorum.sslProvider"),

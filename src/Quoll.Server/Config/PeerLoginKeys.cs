@@ -18,6 +18,7 @@ internal static class PeerLoginKeys
             c with { PeerLogin = c.PeerLogin with { OwnSection = v } }),
         Text(Prefix + "kerberos.servicePrincipal", "zkquorum/localhost", "a name such as zkquorum/_HOST", (c, v) =>
             v.Contains('/', StringComparison.Ordinal) ? c with { PeerLogin = c.PeerLogin with { ServicePrincipal = v } } : null),
+        Flag("kerberos.canonicalizeHostNames", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { UsesCanonicalNames = v } }),
     ];
 
     /// <summary>Checks the keys, and reads the users that they need.</summary>

@@ -10,7 +10,9 @@ internal static class TlsChecks
             return config;
         var peers = config.Tls.Peers;
         var hosts = config.Quorum.Self.Addresses.Select(address => address.Host).Distinct().ToArray();
-        return config with { Tls = config.Tls with { Peers = peers with { Stores = peers.Stores with { HostNames = hosts } } } };
+        var isShown = config.Tls.ToPeers && peers.Demand != CertificateDemand.None && config.Quorum.Ensemble.Members.Count > 1;
+        var stores = peers.Stores with { HostNames = hosts, IsShownToServers = isShown };
+        return config with { Tls = config.Tls with { Peers = peers with { Stores = stores } } };
     }
 
     private static void Check(ServerConfig config, ConfigReport report)
@@ -20,13 +22,16 @@ internal static class TlsChecks
             report.Error(address, "secureClientPortAddress is set but secureClientPort is not");
         if (tls.OnClientPort && config.Listen.Port is null && report.Find("client.portUnification") is { } unified)
             report.Error(unified, "client.portUnification=true has no effect without clientPort");
+        if (tls is { ForClients: true, Clients.ChecksNames: false } && report.Find("ssl.clientHostnameVerification") is { } callers
+            && callers.Value.Equals("true", StringComparison.OrdinalIgnoreCase))
+            report.Warn(callers, $"{callers.Key}={callers.Value} has no effect with ssl.hostnameVerification=false");
         if (tls.ForClients && (report.Find("secureClientPort") ?? report.Find("client.portUnification")) is { } forClients)
             CheckStores(forClients, tls.Clients, needsTrust: tls.Clients.Demand != CertificateDemand.None, report);
         if (!tls.ForPeers || config.Quorum.Ensemble is null
             || (report.Find("sslQuorum") ?? report.Find("portUnification")) is not { } forPeers)
             return;
         CheckStores(forPeers, tls.Peers, needsTrust: true, report);
-        if (tls.Peers is { Demand: not CertificateDemand.Need } and not { ChecksNames: true, ChecksCallers: true }
+        if (tls.Peers is { Demand: CertificateDemand.None } or { Demand: CertificateDemand.Want, ChecksCallers: false }
             && report.Find("ssl.quorum.clientAuth") is { } demand)
             report.Warn(demand, $"{demand.Key}={demand.Value}: with neither certificates nor names checked, anybody can join as a server");
         if (config.Quorum.ElectionAlg == Core.Election.ElectionAlgorithm.Basic)

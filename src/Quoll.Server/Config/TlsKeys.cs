@@ -53,14 +53,14 @@ internal static class TlsKeys
     {
         return
         [
-            Store("keyStore.location", "a file or a directory", (s, v) => s with { KeyPath = v }),
+            Store("keyStore.location", "a file or a directory", (s, v) => s with { KeyPath = OrNone(v) }),
             Store("keyStore.type", StoreTypes, (s, v) => s with { KeyType = v }),
             Store("keyStore.password", "a password", (s, v) => s with { KeyPassword = v }) with { Secret = true },
-            Store("keyStore.passwordPath", "a file", (s, v) => s with { KeyPasswordPath = v }),
-            Store("trustStore.location", "a file", (s, v) => s with { TrustPath = v }),
+            Store("keyStore.passwordPath", "a file", (s, v) => s with { KeyPasswordPath = OrNone(v) }),
+            Store("trustStore.location", "a file", (s, v) => s with { TrustPath = OrNone(v) }),
             Store("trustStore.type", StoreTypes, (s, v) => s with { TrustType = v }),
             Store("trustStore.password", "a password", (s, v) => s with { TrustPassword = v }) with { Secret = true },
-            Store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = v }),
+            Store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = OrNone(v) }),
             Choice(prefix + "clientAuth", "need", ["need", "want", "none"], (c, v) =>
                 with(c, of(c) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) })),
             Option("protocol", "TLSv1.2 or TLSv1.3", (o, v) => UpTo(v) is { } highest ? o with { UpTo = highest } : null),
@@ -70,8 +70,8 @@ internal static class TlsKeys
                 Suites(v, OperatingSystem.IsLinux()) is { } suites ? o with { Suites = suites } : null),
             Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v })),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v })),
-            Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ChecksRevocation = of(c).ChecksRevocation || v })),
-            Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { ChecksRevocation = of(c).ChecksRevocation || v })),
+            Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v })),
+            Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { PrefersOcsp = v })),
             Millis(prefix + "handshakeDetectionTimeoutMillis", "5000", int.MinValue, (c, v) =>
                 with(c, of(c) with { HandshakeTimeout = v > TimeSpan.Zero ? v : TimeSpan.FromSeconds(5) })),
         ];
@@ -82,6 +82,9 @@ internal static class TlsKeys
         ConfigKey Option(string name, string expected, Func<TlsOptions, string, TlsOptions?> set) =>
             Text(prefix + name, null, expected, (c, v) => set(of(c), v) is { } changed ? with(c, changed) : null);
     }
+
+    // Templates leave a key empty to omit the file, as Apache's server allows.
+    private static string? OrNone(string path) => path.Length == 0 ? null : path;
 
     // A version means all versions up to it, as in Java.
     private static SslProtocols? UpTo(string name) => name.ToUpperInvariant() switch
@@ -115,7 +118,9 @@ internal static class TlsKeys
         if (!isLinux)
             return null;
         var suites = new List<TlsCipherSuite>();
-        foreach (var name in Split(list))
+
+        // Java lists this signal among its suites. The system's library sends it by itself.
+        foreach (var name in Split(list).Where(name => name != "TLS_EMPTY_RENEGOTIATION_INFO_SCSV"))
         {
             if (!Enum.TryParse<TlsCipherSuite>(name, out var suite) || !Enum.IsDefined(suite))
                 return null;

@@ -52,19 +52,37 @@ internal sealed record TlsOptions(string Prefix)
     /// <summary>The cipher suites to allow; empty leaves the choice to the system.</summary>
     public IReadOnlyList<TlsCipherSuite> Suites { get; init; } = [];
 
+    /// <summary>The versions that the keys for versions allow; <see cref="SslProtocols.None"/> if the system chooses.</summary>
+    public SslProtocols Allowed => Versions == SslProtocols.None ? UpTo : Versions;
+
+    /// <summary>Those of <see cref="Allowed"/> that have a cipher suite.</summary>
+    public SslProtocols Usable =>
+        Suites.Count == 0 ? Allowed : Allowed & Suites.Aggregate(SslProtocols.None, (all, suite) => all | VersionOf(suite));
+
     /// <summary>Between servers: the certificate must name the host of the other server's line.</summary>
     public bool ChecksNames { get; init; }
 
     /// <summary>
     /// Also checks the names in the certificates of those who connect: a client's must name the address from which it connects.
+    /// As for Apache's server, only together with <see cref="ChecksNames"/>.
     /// </summary>
-    public bool ChecksCallers { get; init; }
+    public bool ChecksCallers { get => field && ChecksNames; init; }
+
+    /// <summary>The value of the key <c>crl</c>.</summary>
+    public bool ReadsLists { get; init; }
+
+    /// <summary>The value of the key <c>ocsp</c>: ask a certificate's responder before its list.</summary>
+    public bool PrefersOcsp { get; init; }
 
     /// <summary>Ask the certificate's authority whether it was revoked, by its list or by OCSP.</summary>
-    public bool ChecksRevocation { get; init; }
+    public bool ChecksRevocation => ReadsLists || PrefersOcsp;
 
     /// <summary>The other side may be silent for this time during a handshake, in all.</summary>
     public TimeSpan HandshakeTimeout { get; init; }
+
+    private static SslProtocols VersionOf(TlsCipherSuite suite) => IsOfTls13(suite) ? SslProtocols.Tls13 : SslProtocols.Tls12;
+
+    private static bool IsOfTls13(TlsCipherSuite suite) => (int)suite >> 8 == 0x13;
 }
 
 /// <summary>The server's demand for a client's certificate.</summary>

@@ -21,13 +21,16 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     private const int WithoutTls = 1;
     private readonly TlsSettings _tls = config.Tls;
     private readonly Dialer _dialer = new(config.Quorum.ConnectTimeout, config.Quorum.TcpKeepAlive);
-    private readonly PeerLogin _login = new(config.PeerLogin, members, config.Quorum.ConnectTimeout);
+    private readonly PeerLogin _login = new(config.PeerLogin, members, config.Quorum.ConnectTimeout, config.Storage.DataDir);
     private readonly int[] _open = new int[2];
     private int _newcomers;
 
     /// <summary>The numbers of connections that other servers have made to this one, for <c>mntr</c>.</summary>
     public IEnumerable<(string Key, long Value)> Figures =>
         security is null ? [] : [("peer_connections_with_tls", _open[WithTls]), ("peer_connections_without_tls", _open[WithoutTls])];
+
+    /// <inheritdoc cref="PeerLogin.TryOut"/>
+    public void TryOutLogin() => _login.TryOut(Members.HostsOf(config.Quorum.ServerId).FirstOrDefault() ?? "", logger);
 
     /// <inheritdoc cref="PeerLogin.AcceptAsync"/>
     public Task<string?> AcceptLoginAsync(ConnectionContext connection) => _login.AcceptAsync(connection);
@@ -95,7 +98,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     {
         if (connection is not SecureConnection secure || security is not { Options.ChecksNames: true })
             return null;
-        if (secure.WasAccepted && !security.Options.ChecksCallers)
+        if (secure.WasAccepted && security.Options is { ChecksCallers: false } or { Demand: CertificateDemand.None })
             return null;
         const string Hint = "(ssl.quorum.hostnameVerification=false turns this check off)";
         string[] wanted = [.. Members.HostsOf(server)];

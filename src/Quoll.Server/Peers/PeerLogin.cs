@@ -4,8 +4,10 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
 using Quoll.Core.Access;
 using Quoll.Protocol.Sasl;
+using Quoll.Server.Clients;
 using Quoll.Server.Config;
 using Quoll.Server.Tls;
 
@@ -15,8 +17,9 @@ namespace Quoll.Server.Peers;
 /// <param name="settings">The users that may log in, and this server's own user.</param>
 /// <param name="members">The servers that may log in.</param>
 /// <param name="patience">The longest time that a login may take.</param>
+/// <param name="dataDir">The directory for the replay cache of Kerberos.</param>
 /// <exception cref="StoreException">The keys for Kerberos can't be used.</exception>
-internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, TimeSpan patience)
+internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, TimeSpan patience, string dataDir)
 {
     private const long Magic = 0x5f24_3501_3501_edcc;
     private const int HeaderLength = 16;
@@ -26,7 +29,8 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     private const int Failure = -1;
     private static readonly SaslService Service = new("zookeeper-quorum", "zk-quorum-sasl-md5");
     private readonly SaslUsers _users = new(Service, settings.Users, RandomNumberGenerator.GetBytes(32));
-    private readonly (KerberosCredential Keys, string Realm)? _service = OpenKeys(settings);
+    private readonly (KerberosCredential Keys, string Realm)? _service = OpenKeys(settings, dataDir);
+    private readonly CanonicalNames _names = new();
     private readonly object _hasLoggedIn = new();
     private long _logins;
 
@@ -74,8 +78,8 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
         using var end = new CancellationTokenSource(patience);
         if (settings.Self is { } self)
         {
-            var service = settings.ServicePrincipal.Replace("_HOST", host.ToLowerInvariant(), StringComparison.Ordinal);
-            return await TryAsync(() => ShowTicketsAsync(new KerberosClientLogin(self, service), connection, end.Token));
+            return await TryAsync(async () =>
+                await ShowTicketsAsync(new KerberosClientLogin(self, await ServiceAtAsync(host, end.Token)), connection, end.Token));
         }
 
         return await TryAsync(async () =>
@@ -95,6 +99,21 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     }
 
     /// <summary>
+    /// Tries this server's login against its own settings, which the others usually share. Logs a failure that they may not share.
+    /// </summary>
+    /// <param name="host">The host in this server's line.</param>
+    /// <param name="logger">The log.</param>
+    /// <exception cref="StoreException">No server can accept the login.</exception>
+    public void TryOut(string host, ILogger logger)
+    {
+        if (!settings.IsOn || (settings.Self is null ? TryPassword() : TryTickets(settings.Self, host)) is not var (reason, isCertain))
+            return;
+        if (isCertain && settings.LogsIn)
+            throw new StoreException($"{SaslKeys.LoginFile}: section {settings.OwnSection}: no server could log in: {reason}");
+        logger.TrialLoginFailed(settings.OwnSection, reason);
+    }
+
+    /// <summary>
     /// The host in the name of another server; null if that is not in this server's realm or has another form. Any service of the host may
     /// be a server, as for Apache's servers. In a name with a backslash, a slash can be part of a word.
     /// </summary>
@@ -103,19 +122,75 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
             ? host
             : null;
 
-    private static (KerberosCredential Keys, string Realm)? OpenKeys(PeerLoginSettings settings)
+    private static (KerberosCredential Keys, string Realm)? OpenKeys(PeerLoginSettings settings, string dataDir)
     {
         if (settings.Service is not { } service)
             return null;
         try
         {
-            var keys = KerberosCredential.OfService(service);
+            var keys = ReplayCache.KeysOf(service, dataDir);
             return (keys, service.Principal?.Split('@') is [_, var realm] ? realm : KerberosLibrary.DefaultRealm());
         }
         catch (KerberosException e)
         {
             throw new StoreException($"{SaslKeys.LoginFile}: section {settings.UsersSection}: {e.Message}");
         }
+    }
+
+    // Each server may list only the users of the others.
+    private (string Reason, bool IsCertain)? TryPassword()
+    {
+        if (!settings.Users.TryGetValue(settings.OwnUser, out var password))
+            return ($"section {settings.UsersSection} has no user {settings.OwnUser}", false);
+        return password == settings.OwnPassword
+            ? null
+            : ($"section {settings.UsersSection} has another password for the user {settings.OwnUser}", true);
+    }
+
+    private (string Reason, bool IsCertain)? TryTickets(KerberosIdentity self, string host)
+    {
+        if (_service is not var (keys, realm))
+            return ($"section {settings.UsersSection} has no keys for Kerberos", false);
+        using var end = new CancellationTokenSource(patience);
+        var lookups = end.Token;
+        var service = ServiceAtAsync(host, lookups).GetAwaiter().GetResult();
+        var failed = KerberosTrial.Run(self, service, keys, user => WhyNoMemberAsync(user, realm, lookups).GetAwaiter().GetResult());
+        if (failed is null)
+            return null;
+
+        // The others may have another host in this server's line, for example if its own has 0.0.0.0.
+        var isUsedByOthers = service == settings.ServicePrincipal || service.Split('@')[0] == settings.Service!.Principal?.Split('@')[0];
+        return ($"{failed.Reason} (the service is {service}, by quorum.auth.kerberos.servicePrincipal)",
+            failed.Cause == TrialCause.UserKeys || (failed.Cause == TrialCause.Service && isUsedByOthers));
+    }
+
+    private async Task<string> ServiceAtAsync(string host, CancellationToken end)
+    {
+        var name = settings.UsesCanonicalNames ? await _names.OfAsync(host, end) : host;
+        return settings.ServicePrincipal.Replace("_HOST", name.ToLowerInvariant(), StringComparison.Ordinal);
+    }
+
+    private async Task<string?> WhyNoMemberAsync(string principal, string realm, CancellationToken end)
+    {
+        if (HostOf(principal, realm) is { } host && (members.HasHost(host) || await IsCanonicalMemberAsync(host, end)))
+            return null;
+        return $"{principal} is not the name of a host in the list of servers, in the realm {realm}";
+    }
+
+    private async Task<bool> IsCanonicalMemberAsync(string host, CancellationToken end)
+    {
+        if (!settings.UsesCanonicalNames)
+            return false;
+
+        // The lookup for a server that is gone may hang, so the first match decides.
+        var hosts = members.Members.Values.SelectMany(member => member.Addresses).Select(address => address.Host).Distinct();
+        await foreach (var name in Task.WhenEach(hosts.Select(one => _names.OfAsync(one, end))))
+        {
+            if (host.Equals(await name, StringComparison.OrdinalIgnoreCase))
+                return true;
+        }
+
+        return false;
     }
 
     private async Task<string?> CheckTicketsAsync(
@@ -128,8 +203,8 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
             {
                 var token = received;
                 var (answer, principal) = await OnOwnThreadAsync(() => login.Take(keys, token), end);
-                if (principal is not null && !(HostOf(principal, realm) is { } host && members.HasHost(host)))
-                    throw new KerberosException($"{principal} is not the name of a host in the list of servers, in the realm {realm}");
+                if (principal is not null && await WhyNoMemberAsync(principal, realm, end) is { } reason)
+                    throw new KerberosException(reason);
                 await WriteAsync(connection.Transport.Output, principal is null ? InProgress : Success, answer ?? []);
                 if (principal is not null)
                     return null;

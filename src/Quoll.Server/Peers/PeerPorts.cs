@@ -38,6 +38,7 @@ internal sealed class PeerPorts : IAsyncDisposable
         if (MyIdFile.LineOfThisMachine(_settings) is { } other)
             _logger.MyIdOfAnotherMachine(_self.Id, other.Id, other.Addresses[0].Host, _self.Addresses[0].Host);
         _connections = new PeerConnections(config, new MemberList(config.Quorum), security, _logger);
+        _connections.TryOutLogin();
         _election = _settings.ElectionAlg == ElectionAlgorithm.Basic
             ? new ElectionDatagrams(_settings, loop, _connections.Names, _logger)
             : new ElectionPort(_settings, loop, _connections, _logger);

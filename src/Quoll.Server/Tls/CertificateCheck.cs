@@ -5,15 +5,15 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Quoll.Server.Tls;
 
-/// <summary>Decides in a TLS handshake whether this side trusts the certificate of the other.</summary>
+/// <summary>Decides in a TLS handshake whether this side trusts the certificate of the other, apart from revocation.</summary>
 internal static class CertificateCheck
 {
-    public static X509ChainPolicy PolicyFor(TlsMaterial material, string use, bool checksRevocation)
+    public static X509ChainPolicy PolicyFor(TlsMaterial material, string use)
     {
         var policy = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = checksRevocation ? X509RevocationMode.Online : X509RevocationMode.NoCheck,
+            RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };
         policy.ApplicationPolicy.Add(new Oid(use));
@@ -30,36 +30,28 @@ internal static class CertificateCheck
     /// <param name="chain">The framework's chain, by the policy of <see cref="PolicyFor"/>.</param>
     /// <param name="errors">The faults that the framework found.</param>
     /// <param name="trusted">The content of the trust store.</param>
+    /// <param name="path">The certificate and its authorities, if it is trusted. The framework may dispose them later.</param>
     public static string? Fault(
-        X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection trusted)
+        X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection trusted,
+        out List<X509Certificate2> path)
     {
+        path = [];
         if (certificate is not X509Certificate2 shown || chain is null)
             return "it has shown no certificate";
-        var isGood = (errors & SslPolicyErrors.RemoteCertificateChainErrors) == 0;
         var policy = chain.ChainPolicy;
-
-        // The framework asks the authority only about complete chains.
-        if (!isGood && policy.RevocationMode == X509RevocationMode.Online)
-        {
-            var found = string.Join(", ", chain.ChainStatus.Select(one => one.Status));
-            return $"its certificate is not valid, was revoked, or can't be checked: {found}";
-        }
-
-        if (isGood && (trusted.Count == 0 || HasReadableName(shown)))
-            return null;
-        return PeerTrust.WhyRefused(shown, policy.ExtraStore, trusted, policy.ApplicationPolicy[0].Value!, DateTimeOffset.UtcNow);
-    }
-
-    private static bool HasReadableName(X509Certificate2 certificate)
-    {
+        var use = policy.ApplicationPolicy[0].Value!;
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
+            return PeerTrust.WhyRefused(shown, policy.ExtraStore, trusted, use, DateTimeOffset.UtcNow, out path);
         try
         {
-            JavaName.Of(certificate);
-            return true;
+            // Later code relies on a readable name.
+            JavaName.Of(shown);
+            path = PeerTrust.PathOf(chain, trusted);
+            return CertificateStrength.WhyRefused(path, use);
         }
-        catch (AsnContentException)
+        catch (Exception e) when (e is CryptographicException or AsnContentException)
         {
-            return false;
+            return "its certificate is malformed";
         }
     }
 }

@@ -16,6 +16,10 @@ internal static class CertificateFacts
         certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages is not { } uses
             || uses.Cast<Oid>().Any(one => one.Value == use || one.Value == AnyUse);
 
+    /// <summary>True if the certificate permits this usage of its key. One that lists no usages permits all.</summary>
+    public static bool Permits(X509Certificate2 certificate, X509KeyUsageFlags usage) =>
+        certificate.Extensions.OfType<X509KeyUsageExtension>().All(extension => extension.KeyUsages.HasFlag(usage));
+
     /// <summary>True if the certificate is for this name or address.</summary>
     public static bool Names(X509Certificate2 certificate, string host)
     {
@@ -31,13 +35,13 @@ internal static class CertificateFacts
     }
 
     /// <summary>Lists the names and addresses for which the certificate is, for messages.</summary>
-    public static string NamesOf(X509Certificate2 certificate)
-    {
-        var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
-            .SelectMany(extension => extension.EnumerateDnsNames().Concat(extension.EnumerateIPAddresses().Select(ip => ip.ToString())))
-            .ToList();
-        return names.Count > 0 ? string.Join(", ", names) : JavaName.Of(certificate);
-    }
+    public static string NamesOf(X509Certificate2 certificate) =>
+        HostsOf(certificate).Any() ? string.Join(", ", HostsOf(certificate)) : JavaName.Of(certificate);
+
+    /// <summary>Returns the alternative names and addresses in the certificate.</summary>
+    public static IEnumerable<string> HostsOf(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
+            .SelectMany(extension => extension.EnumerateDnsNames().Concat(extension.EnumerateIPAddresses().Select(ip => ip.ToString())));
 
     /// <summary>Returns what builds chains to these certificates, without the system's authorities and without the network.</summary>
     public static X509Chain Chain(X509Certificate2Collection trusted, X509Certificate2Collection others, DateTimeOffset now)

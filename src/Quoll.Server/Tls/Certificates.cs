@@ -18,7 +18,7 @@ internal sealed class Certificates : IDisposable
     private readonly ConcurrentDictionary<string, ConnectionSecurity> _forHttp = [];
     private DateTimeOffset _warned;
 
-    /// <exception cref="StoreException">A store can't be used.</exception>
+    /// <exception cref="StoreException">A store can't be used, or no handshake is possible.</exception>
     public Certificates(TlsSettings settings, ILogger logger, TimeProvider clock)
     {
         (_logger, _clock) = (logger, clock);
@@ -59,9 +59,28 @@ internal sealed class Certificates : IDisposable
     private ConnectionSecurity Load(TlsOptions options)
     {
         var stores = new TlsStores(options.Stores, _clock);
+        var security = new ConnectionSecurity(options, stores) { OnAuthorityFault = _logger.AuthorityNotAsked };
+        if (security.WhyNoHandshake(stores.Current) is { } fault)
+            throw new StoreException(fault);
         foreach (var warning in stores.Current.Warnings)
             _logger.CertificateWarning(warning);
-        return new ConnectionSecurity(options, stores);
+        if (options is { ChecksRevocation: true, Stores.IsBetweenServers: true }
+            && Revocations.SourceFault(stores.Current.Certificate!.TargetCertificate) is { } missing)
+        {
+            _logger.CertificateWarning($"{options.Prefix}keyStore.location: the certificate {missing}: other servers may refuse it");
+        }
+
+        stores.Approve = material => Approve(security, material);
+        return security;
+    }
+
+    private void Approve(ConnectionSecurity security, TlsMaterial material)
+    {
+        var check = new RenewalCheck(security, material);
+        if ((security.WhyNoHandshake(material) ?? check.Fault()) is { } fault)
+            throw new StoreException(fault);
+        foreach (var warning in material.Warnings.Concat(check.Warnings()))
+            _logger.CertificateWarning(warning);
     }
 
     private void Look()

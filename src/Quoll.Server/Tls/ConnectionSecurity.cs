@@ -18,6 +18,12 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 
     public TlsStores Stores => stores;
 
+    /// <summary>Receives the reason whenever an authority can't be asked about revocations.</summary>
+    public Action<string>? OnAuthorityFault { get; set; }
+
+    /// <summary>Null if revocation is not checked.</summary>
+    public Revocations? Revocations => options.ChecksRevocation ? LazyInitializer.EnsureInitialized(ref field, NewRevocations) : null;
+
     /// <inheritdoc cref="HandshakeTurns.Look"/>
     public bool LetIn() => _turns.Look();
 
@@ -28,13 +34,23 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
     /// <exception cref="AuthenticationException">The other side has no right to connect, or the two have no TLS in common.</exception>
     /// <exception cref="IOException">The connection has ended.</exception>
     /// <exception cref="TimeoutException">The other side was silent for too long.</exception>
-    public Task<SecureConnection> AcceptAsync(ConnectionContext plain) =>
-        SecureAsync(plain, stream => stream.AuthenticateAsServerAsync(AsServer()));
+    public Task<SecureConnection> AcceptAsync(ConnectionContext plain, bool keepsPath = false) => SecureAsync(plain, stream =>
+    {
+        stream.KeepsPath = keepsPath;
+        return stream.AuthenticateAsServerAsync(AsServer());
+    });
 
     /// <summary>True if the certificate that the caller has shown at another port would be accepted here.</summary>
-    public Task<bool> AcceptsAsync(SecureConnection other, string address) => Task.FromResult(
-        PeerTrust.WhyRefused(other.Certificate!, [], stores.Current.Trusted, CertificateFacts.ClientUse, DateTimeOffset.UtcNow) is null
-        && (!options.ChecksCallers || CertificateFacts.Names(other.Certificate!, address)));
+    /// <param name="other">A connection that was accepted with <c>keepsPath</c>.</param>
+    /// <param name="address">The caller's address.</param>
+    public async Task<bool> AcceptsAsync(SecureConnection other, string address)
+    {
+        if (other.Path is not [var shown, ..] sent || (options.ChecksCallers && !CertificateFacts.Names(shown, address)))
+            return false;
+        var trusted = stores.Current.Trusted;
+        return PeerTrust.WhyRefused(shown, [.. sent], trusted, CertificateFacts.ClientUse, DateTimeOffset.UtcNow, out var path) is null
+            && (Revocations is not { } revocations || await revocations.WhyRefusedAsync(path) is null);
+    }
 
     /// <summary>Secures a connection that this server has made.</summary>
     /// <param name="plain">The connection.</param>
@@ -45,11 +61,13 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         var settings = ToServer();
         settings.TargetHost = host;
         settings.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-            stream.Accepts(CertificateCheck.Fault(certificate, chain, errors, stores.Current.Trusted));
+            Accepts(stream, certificate, chain, errors, stores.Current);
         return stream.AuthenticateAsClientAsync(settings);
     });
 
-    /// <summary>The options of a client that connects to a server.</summary>
+    /// <summary>
+    /// The options of a client that connects to a server. If they check revocation, they block the thread of the handshake meanwhile.
+    /// </summary>
     public SslClientAuthenticationOptions ToServer()
     {
         var material = stores.Current;
@@ -58,20 +76,66 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
             ClientCertificateContext = material.Certificate,
             EnabledSslProtocols = Versions,
             CipherSuitesPolicy = SuitesPolicy(),
-            CertificateChainPolicy = CertificateCheck.PolicyFor(material, CertificateFacts.ServerUse, options.ChecksRevocation),
+            CertificateChainPolicy = CertificateCheck.PolicyFor(material, CertificateFacts.ServerUse),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                var fault = CertificateCheck.Fault(certificate, chain, errors, material.Trusted);
+                var fault = CertificateCheck.Fault(certificate, chain, errors, material.Trusted, out var path);
                 if (fault is null && options.ChecksNames && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
                     fault = $"its certificate names {CertificateFacts.NamesOf((X509Certificate2)certificate!)} (ssl.hostnameVerification)";
+                fault ??= Revocations?.WhyRefusedAsync(path).GetAwaiter().GetResult();
                 return fault is null ? true : throw new AuthenticationException(fault);
             },
         };
     }
 
-    private SslProtocols Versions => options.Versions == SslProtocols.None ? options.UpTo : options.Versions;
+    /// <summary>Tries a handshake with itself. Returns why nobody could connect with this content of the stores, or null.</summary>
+    public string? WhyNoHandshake(TlsMaterial material)
+    {
+        var prefix = options.Prefix;
+        if (options.Allowed != SslProtocols.None && options.Usable == SslProtocols.None)
+            return $"{prefix}ciphersuites has no suite for the versions of TLS in {prefix}enabledProtocols or {prefix}protocol";
+        if (HandshakeTrial.Run(ServerOptions(material)) is not { } fault)
+            return null;
+        var (kind, bits, _) = CertificateStrength.KeyOf(material.Certificate!.TargetCertificate);
+        var suites = options.Suites.Count > 0 ? $" and the suites in {prefix}ciphersuites" : "";
+        return $"{prefix}keyStore.location: {options.Stores.KeyPath}: the system's TLS library completes no handshake with this "
+            + $"certificate ({kind} key of {bits} bits){suites}: {ReasonOf(fault)}";
+    }
 
+    private Revocations NewRevocations() => new(options.PrefersOcsp, stores.Clock, fault => OnAuthorityFault?.Invoke(fault));
+
+    private bool Accepts(TlsStream stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TlsMaterial material)
+    {
+        var fault = CertificateCheck.Fault(certificate, chain, errors, material.Trusted, out var path);
+        if (fault is null && (options.ChecksRevocation || stream.KeepsPath))
+            stream.Path = [.. path.Select(one => new X509Certificate2(one))];
+        return stream.Accepts(fault);
+    }
+
+    // The authority is asked after the handshake, so that a connection has neither a thread nor a turn while it waits.
     private async Task<SecureConnection> SecureAsync(ConnectionContext plain, Func<TlsStream, Task> authenticate)
+    {
+        var stream = await ShakeHandsAsync(plain, authenticate);
+        if (Revocations is not { } revocations || stream.RemoteCertificate is null)
+            return new SecureConnection(plain, stream);
+        try
+        {
+            var path = stream.Path ?? throw new AuthenticationException("its certificate was not checked in the handshake");
+            stream.Path = stream.KeepsPath ? path : null;
+            return await revocations.WhyRefusedAsync(path).WaitAsync(plain.ConnectionClosed) is { } fault
+                ? throw new AuthenticationException(fault)
+                : new SecureConnection(plain, stream);
+        }
+        catch (Exception e)
+        {
+            await stream.DisposeAsync();
+            if (e is OperationCanceledException)
+                throw new IOException("the connection ended while its certificate was checked for revocation", e);
+            throw;
+        }
+    }
+
+    private async Task<TlsStream> ShakeHandsAsync(ConnectionContext plain, Func<TlsStream, Task> authenticate)
     {
         using var handshake = new HandshakeTurn(_turns, options.HandshakeTimeout, plain.ConnectionClosed);
         var transport = new TransportStream(plain.Transport) { Handshake = handshake };
@@ -81,7 +145,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
             await handshake.TakeTurnAsync();
             await authenticate(stream);
             transport.Handshake = null;
-            return new SecureConnection(plain, stream);
+            return stream;
         }
         catch (Exception e)
         {
@@ -101,27 +165,35 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
             if (_asServer is not null && _material == material)
                 return _asServer;
             _material = material;
-            var intermediates = new Intermediates();
-            return _asServer = new SslServerAuthenticationOptions
-            {
-                ServerCertificateContext = material.Certificate,
-                ClientCertificateRequired = options.Demand != CertificateDemand.None,
-                EnabledSslProtocols = Versions,
-                CipherSuitesPolicy = SuitesPolicy(),
-                CertificateChainPolicy = CertificateCheck.PolicyFor(material, CertificateFacts.ClientUse, options.ChecksRevocation),
-                RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>
-                {
-                    if (certificate is null && options.Demand != CertificateDemand.Need)
-                        return true;
-                    var left = intermediates.Complete(certificate, chain, errors);
-                    var isAccepted = ((TlsStream)stream).Accepts(CertificateCheck.Fault(certificate, chain, left, material.Trusted));
-                    if (isAccepted)
-                        intermediates.Remember(chain);
-                    return isAccepted;
-                },
-            };
+            return _asServer = ServerOptions(material);
         }
     }
+
+    private SslServerAuthenticationOptions ServerOptions(TlsMaterial material)
+    {
+        var intermediates = new Intermediates();
+        return new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = material.Certificate,
+            ClientCertificateRequired = options.Demand != CertificateDemand.None,
+            EnabledSslProtocols = Versions,
+            CipherSuitesPolicy = SuitesPolicy(),
+            CertificateChainPolicy = CertificateCheck.PolicyFor(material, CertificateFacts.ClientUse),
+            RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>
+            {
+                if (certificate is null && options.Demand != CertificateDemand.Need)
+                    return true;
+                var left = intermediates.Complete(certificate, chain, errors);
+                var isAccepted = Accepts((TlsStream)stream, certificate, chain, left, material);
+                if (isAccepted)
+                    intermediates.Remember(chain);
+                return isAccepted;
+            },
+        };
+    }
+
+    // The framework refuses a version for which the list has no suite. If none is left, it must not choose by itself.
+    private SslProtocols Versions => options.Usable == SslProtocols.None ? options.Allowed : options.Usable;
 
     // The framework supports this only where OpenSSL does the work, and it turns off the resumption of TLS sessions.
     private CipherSuitesPolicy? SuitesPolicy() =>

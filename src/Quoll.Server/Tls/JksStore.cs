@@ -30,7 +30,7 @@ internal static class JksStore
         try
         {
             X509Certificate2Collection chain = [.. entry.Chain.Select(bytes => X509CertificateLoader.LoadCertificate(bytes))];
-            return StoredKey.Match(PrivateKeys.FromPkcs8(plain), chain)
+            return StoredKey.Match(file, PrivateKeys.FromPkcs8(plain), chain)
                 ?? throw file.Fault($"the key '{entry.Alias}' does not belong to its certificate");
         }
         catch (CryptographicException e)

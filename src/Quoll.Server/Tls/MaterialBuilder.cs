@@ -55,7 +55,11 @@ internal sealed class MaterialBuilder
         var faults = trusted.Select(WhyNotNow).OfType<string>().ToList();
         if (faults.Count == trusted.Count)
             throw file.Fault($"no trusted certificate is valid now: {faults[0]}");
-        _warnings.AddRange(faults.Select(file.Describe));
+        var weak = trusted.Select(one => CertificateStrength.KeyFault(one) is { } fault ? $"{JavaName.Of(one)} {fault}" : null)
+            .OfType<string>().ToList();
+        if (weak.Count == trusted.Count)
+            throw file.Fault($"no trusted certificate can be used: {weak[0]}");
+        _warnings.AddRange(faults.Concat(weak).Select(file.Describe));
         return trusted;
     }
 
@@ -84,8 +88,15 @@ internal sealed class MaterialBuilder
     private void CheckUse(StoreFile file, StoredKey key)
     {
         var name = JavaName.Of(key.Certificate);
+        var unfit = CertificateFacts.Permits(key.Certificate, CertificateFacts.ClientUse)
+            ? CertificateStrength.WhyRefused([key.Certificate], CertificateFacts.ClientUse)
+            : "its certificate has an extended key usage without clientAuth";
+        if (_settings.IsShownToServers && unfit is not null)
+            throw file.Fault($"no other server could accept this one: {unfit}");
         if (!CertificateFacts.Permits(key.Certificate, CertificateFacts.ServerUse))
             _warnings.Add(file.Describe($"the certificate of {name} is not for servers: clients may refuse it"));
+        if (CertificateStrength.OwnFault(key.Certificate) is { } weak)
+            _warnings.Add(file.Describe($"the certificate of {name} {weak}: others may refuse it"));
         if (_settings.IsBetweenServers && !CertificateFacts.Permits(key.Certificate, CertificateFacts.ClientUse))
             _warnings.Add(file.Describe($"the certificate of {name} is not for clients: other servers may refuse it"));
         if (_settings.HostNames.Count > 0 && !_settings.HostNames.Any(host => CertificateFacts.Names(key.Certificate, host)))

@@ -23,20 +23,28 @@ internal static class PeerTrust
     /// <param name="use">The use of the certificate by the other side.</param>
     /// <param name="now">The time.</param>
     public static string? WhyRefused(
-        X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection trusted, string use, DateTimeOffset now)
+        X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection trusted, string use,
+        DateTimeOffset now) => WhyRefused(certificate, sent, trusted, use, now, out _);
+
+    /// <summary>Also returns the path of a certificate that is trusted: see <see cref="PathOf"/>.</summary>
+    public static string? WhyRefused(
+        X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection trusted, string use, DateTimeOffset now,
+        out List<X509Certificate2> path)
     {
+        path = [];
         try
         {
             JavaName.Of(certificate);
             if (!CertificateFacts.Permits(certificate, use))
                 return $"its certificate is not for {(use == CertificateFacts.ClientUse ? "clients" : "servers")}";
 
-            var flags = Check(certificate, sent, trusted, now);
+            var best = Check(certificate, sent, trusted, now);
 
             // Of several authorities with one name, the framework may take a wrong one, if their certificates have no key identifiers.
-            if (flags.HasFlag(X509ChainStatusFlags.NotSignatureValid))
-                flags = WithoutNamesakes(trusted).Select(some => Check(certificate, sent, some, now)).Prepend(flags).Min();
-            return Describe(flags);
+            if (best.Flags.HasFlag(X509ChainStatusFlags.NotSignatureValid))
+                best = WithoutNamesakes(trusted).Select(some => Check(certificate, sent, some, now)).Prepend(best).MinBy(one => one.Flags);
+            path = best.Path;
+            return Describe(best.Flags) ?? CertificateStrength.WhyRefused(path, use);
         }
         catch (Exception e) when (e is CryptographicException or AsnContentException)
         {
@@ -44,15 +52,23 @@ internal static class PeerTrust
         }
     }
 
-    private static X509ChainStatusFlags Check(
+    /// <summary>Returns the certificates of a chain up to the first that is in the trust store. Java checks no further either.</summary>
+    public static List<X509Certificate2> PathOf(X509Chain chain, X509Certificate2Collection trusted)
+    {
+        var all = chain.ChainElements.Select(element => element.Certificate).ToList();
+        return all.FindIndex(one => Contains(trusted, one)) is >= 0 and var anchor ? all[..(anchor + 1)] : all;
+    }
+
+    private static (X509ChainStatusFlags Flags, List<X509Certificate2> Path) Check(
         X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection trusted, DateTimeOffset now)
     {
         using var chain = CertificateFacts.Chain(trusted, sent, now);
         if (chain.Build(certificate))
-            return X509ChainStatusFlags.NoError;
+            return (X509ChainStatusFlags.NoError, PathOf(chain, trusted));
 
         var flags = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);
-        return chain.ChainElements.Any(element => Contains(trusted, element.Certificate)) ? flags & ~NoRoot : flags;
+        var path = PathOf(chain, trusted);
+        return (path.Any(one => Contains(trusted, one)) ? flags & ~NoRoot : flags, path);
     }
 
     /// <summary>Returns the trust store once for each certificate that has namesakes, without these.</summary>

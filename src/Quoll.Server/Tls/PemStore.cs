@@ -12,6 +12,10 @@ internal static class PemStore
 
     private static ReadOnlySpan<byte> Begin => "-----BEGIN "u8;
 
+    private static ReadOnlySpan<byte> End => "-----END "u8;
+
+    private static ReadOnlySpan<byte> Dashes => "-----"u8;
+
     public static bool IsPem(ReadOnlySpan<byte> content) => content.IndexOf(Begin) >= 0;
 
     /// <summary>Returns the ending of the file that has the missing key or the missing certificates, or null.</summary>
@@ -49,10 +53,17 @@ internal static class PemStore
             throw file.Fault("contains no private key, and no file with the ending .key is beside it");
 
         var certificates = Certificates(file);
-        var matches = keys.Select(key => StoredKey.Match(key, certificates)).OfType<StoredKey>().ToList();
+        var matches = keys.Select(key => StoredKey.Match(file, key, certificates)).OfType<StoredKey>().ToList();
         return matches.Count > 0
             ? matches
             : throw file.Fault($"the private key does not belong to the certificate of {JavaName.Of(certificates[0])}");
+    }
+
+    public static byte[] Decode(ReadOnlySpan<byte> text, PemFields block)
+    {
+        var bytes = new byte[block.DecodedDataLength];
+        Base64.DecodeFromUtf8(text[block.Base64Data], bytes, out _, out _);
+        return bytes;
     }
 
     private static AsymmetricAlgorithm Key(StoreFile file, string label, byte[] bytes)
@@ -64,7 +75,8 @@ internal static class PemStore
             return label switch
             {
                 "PRIVATE KEY" => PrivateKeys.FromPkcs8(bytes),
-                EncryptedKey => PrivateKeys.FromEncryptedPkcs8(bytes, file.Password),
+                EncryptedKey => PrivateKeys.FromPkcs8(PrivateKeys.Decrypt(bytes, file.Password) ?? throw file.Fault(
+                    $"the private key can't be decrypted: wrong password in {file.PasswordKeys}, or a damaged file")),
                 "RSA PRIVATE KEY" => PrivateKeys.FromRsa(bytes),
                 "EC PRIVATE KEY" => PrivateKeys.FromEc(bytes),
                 _ => throw new CryptographicException($"its type is {label}, not RSA or EC"),
@@ -72,9 +84,7 @@ internal static class PemStore
         }
         catch (CryptographicException e)
         {
-            throw file.Fault(label == EncryptedKey
-                ? $"the private key can't be decrypted: wrong password in {file.PasswordKeys}, or a damaged file ({e.Message})"
-                : $"the private key can't be read: {e.Message}");
+            throw file.Fault($"the private key can't be read: {e.Message}");
         }
     }
 
@@ -85,22 +95,29 @@ internal static class PemStore
         while (rest.IndexOf(Begin) is >= 0 and var start)
         {
             rest = rest[start..];
-            if (!PemEncoding.TryFindUtf8(rest, out var block) || block.Location.Start.Value != 0)
+            if (!PemEncoding.TryFindUtf8(FirstBlock(rest), out var block) || block.Location.Start.Value != 0)
                 throw file.Fault(WhyNoBlock(rest));
 
-            var bytes = new byte[block.DecodedDataLength];
-            Base64.DecodeFromUtf8(rest[block.Base64Data], bytes, out _, out _);
-            blocks.Add((Encoding.UTF8.GetString(rest[block.Label]), bytes));
+            blocks.Add((Encoding.UTF8.GetString(rest[block.Label]), Decode(rest, block)));
             rest = rest[block.Location.End.Value..];
         }
 
         return blocks;
     }
 
+    // The framework demands white space after a block. Files that were joined often have none.
+    private static ReadOnlySpan<byte> FirstBlock(ReadOnlySpan<byte> rest)
+    {
+        var label = rest.IndexOf(End) + End.Length;
+        return label >= End.Length && rest[label..].IndexOf(Dashes) is >= 0 and var length
+            ? rest[..(label + length + Dashes.Length)]
+            : rest;
+    }
+
     private static string WhyNoBlock(ReadOnlySpan<byte> rest)
     {
         var afterLabel = rest[Begin.Length..];
-        var labelEnd = afterLabel.IndexOf("-----"u8);
+        var labelEnd = afterLabel.IndexOf(Dashes);
         var label = labelEnd is >= 0 and < 64 ? Encoding.UTF8.GetString(afterLabel[..labelEnd]) : "unknown type";
         return rest.IndexOf("Proc-Type: 4,ENCRYPTED"u8) is >= 0 and < 128
             ? $"the private key is encrypted in OpenSSL's old format: convert it with 'openssl pkcs8 -topk8'"

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.Pkcs;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Quoll.Server.Tls;
@@ -6,15 +7,16 @@ namespace Quoll.Server.Tls;
 /// <summary>Reads PKCS12 files, as Java and OpenSSL write them.</summary>
 internal static class Pkcs12Store
 {
-    private const int WrongPassword = unchecked((int)0x80070056);
-
-    // The framework allows 200 certificates. The public authorities of a JVM are more than half of that.
-    private static readonly Pkcs12LoaderLimits Limits = new(Pkcs12LoaderLimits.Defaults) { MaxCertificates = 10_000 };
+    private const string TrustedUsage = "2.16.840.1.113894.746875.1.1";
 
     public static IReadOnlyList<StoredKey> Keys(StoreFile file)
     {
-        var all = Load(file);
-        return [.. all.Where(one => one.HasPrivateKey).Select(one => new StoredKey(one, [.. all.Where(other => other != one)]))];
+        var (bags, password) = Open(file);
+        X509Certificate2Collection all = [.. CertificateBags(bags).Select(bag => bag.GetCertificate())];
+
+        // The order of the certificates means nothing in this format.
+        return [.. bags.Where(IsKey).Select(bag => StoredKey.Match(file, Key(file, bag, password), all))
+            .OfType<StoredKey>().Select(key => key with { IsFirst = true })];
     }
 
     /// <summary>
@@ -23,24 +25,65 @@ internal static class Pkcs12Store
     /// </summary>
     public static X509Certificate2Collection Trusted(StoreFile file)
     {
-        var all = Load(file);
-        X509Certificate2Collection trusted = [.. all.Where(one => one.HasPrivateKey)];
-        foreach (var marked in Pkcs12Marks.Trusted(file.Content, file.Password))
-            trusted.Add(X509CertificateLoader.LoadCertificate(marked));
-        return trusted.Count > 0 ? trusted : all;
+        var (bags, _) = Open(file);
+        var marked = CertificateBags(bags).Where(IsMarked).Select(bag => bag.GetCertificate()).ToList();
+        if (bags.Any(IsKey))
+            return [.. Keys(file).Select(key => key.Certificate), .. marked];
+        return [.. marked.Count > 0 ? marked : CertificateBags(bags).Select(bag => bag.GetCertificate())];
     }
 
-    private static X509Certificate2Collection Load(StoreFile file)
+    private static bool IsKey(Pkcs12SafeBag bag) => bag is Pkcs12KeyBag or Pkcs12ShroudedKeyBag;
+
+    private static bool IsMarked(Pkcs12CertBag bag) =>
+        bag.Attributes.Cast<CryptographicAttributeObject>().Any(attribute => attribute.Oid.Value == TrustedUsage);
+
+    private static IEnumerable<Pkcs12CertBag> CertificateBags(List<Pkcs12SafeBag> bags) =>
+        bags.OfType<Pkcs12CertBag>().Where(bag => bag.IsX509Certificate);
+
+    private static (List<Pkcs12SafeBag> Bags, string? Password) Open(StoreFile file)
     {
+        var info = Pkcs12Info.Decode(file.Content, out _);
+
+        // The format distinguishes an empty password from none, and programs write both.
+        string?[] passwords = file.Password.Length > 0 ? [file.Password] : ["", null];
+        if (info.IntegrityMode == Pkcs12IntegrityMode.Password)
+            passwords = [.. passwords.Where(password => info.VerifyMac(password))];
+        if (passwords.Length == 0)
+            throw file.Fault($"wrong password in {file.PasswordKeys}");
+
+        var bags = new List<Pkcs12SafeBag>();
+        foreach (var safe in info.AuthenticatedSafe.Where(safe => safe.ConfidentialityMode != Pkcs12ConfidentialityMode.PublicKey))
+        {
+            try
+            {
+                if (safe.ConfidentialityMode == Pkcs12ConfidentialityMode.Password)
+                    safe.Decrypt(passwords[0]);
+            }
+            catch (CryptographicException e)
+            {
+                throw file.Fault($"can't be decrypted: wrong password in {file.PasswordKeys}, or a damaged file ({e.Message})");
+            }
+
+            bags.AddRange(safe.GetBags());
+        }
+
+        return (bags, passwords[0]);
+    }
+
+    private static AsymmetricAlgorithm Key(StoreFile file, Pkcs12SafeBag bag, string? password)
+    {
+        var plain = bag is Pkcs12ShroudedKeyBag encrypted
+            ? PrivateKeys.Decrypt(encrypted.EncryptedPkcs8PrivateKey, password)
+            : ((Pkcs12KeyBag)bag).Pkcs8PrivateKey.ToArray();
+        if (plain is null)
+            throw file.Fault($"wrong password in {file.PasswordKeys}, or its key has another password than the file");
         try
         {
-            return X509CertificateLoader.LoadPkcs12Collection(file.Content, file.Password, X509KeyStorageFlags.DefaultKeySet, Limits);
+            return PrivateKeys.FromPkcs8(plain);
         }
         catch (CryptographicException e)
         {
-            throw file.Fault(e.HResult == WrongPassword
-                ? $"wrong password in {file.PasswordKeys}"
-                : $"damaged, or its key has another password than the file: {e.Message}");
+            throw file.Fault($"the private key can't be read: {e.Message}");
         }
     }
 }

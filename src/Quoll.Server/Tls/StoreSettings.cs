@@ -29,6 +29,9 @@ internal sealed record StoreSettings(string Prefix)
     /// <summary>Names and addresses by which others connect to this server. They help to choose and to check its certificate.</summary>
     public IReadOnlyList<string> HostNames { get; init; } = [];
 
+    /// <summary>This server cannot join its ensemble unless the others accept its certificate as that of a client.</summary>
+    public bool IsShownToServers { get; init; }
+
     /// <summary>True if <c>fips-mode=true</c> is configured, which excludes JKS files.</summary>
     public bool FipsMode { get; init; }
 

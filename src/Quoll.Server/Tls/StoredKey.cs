@@ -10,13 +10,17 @@ namespace Quoll.Server.Tls;
 internal sealed record StoredKey(X509Certificate2 Certificate, X509Certificate2Collection Others, bool IsFirst = true)
 {
     /// <summary>Finds the certificate to which the key belongs. Returns null if there is none.</summary>
-    public static StoredKey? Match(AsymmetricAlgorithm key, X509Certificate2Collection certificates)
+    public static StoredKey? Match(StoreFile file, AsymmetricAlgorithm key, X509Certificate2Collection certificates)
     {
         var publicKey = new PublicKey(key);
         foreach (var certificate in certificates)
         {
             if (!certificate.PublicKey.EncodedKeyValue.RawData.AsSpan().SequenceEqual(publicKey.EncodedKeyValue.RawData))
                 continue;
+
+            // The framework cannot attach an EC key that is only for key agreement.
+            if (key is ECDsa && certificate.GetECDsaPublicKey() is null)
+                throw file.Fault($"the certificate of {JavaName.Of(certificate)} has a key usage without digitalSignature");
             var withKey = key is RSA rsa ? certificate.CopyWithPrivateKey(rsa) : certificate.CopyWithPrivateKey((ECDsa)key);
             return new StoredKey(withKey, [.. certificates.Where(other => other != certificate)], certificate == certificates[0]);
         }

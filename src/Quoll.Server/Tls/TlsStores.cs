@@ -17,12 +17,21 @@ internal sealed class TlsStores
     {
         _settings = settings;
         _clock = clock;
+        HostNames = settings.HostNames;
         var files = StoreFiles.Read(settings);
         _current = MaterialBuilder.Build(settings, files, clock.GetUtcNow());
         _digest = files.Digest;
     }
 
     public TlsMaterial Current => _current;
+
+    public TimeProvider Clock => _clock;
+
+    /// <summary>The hosts in this server's line. They change if the server moves.</summary>
+    public IReadOnlyList<string> HostNames { get; set; }
+
+    /// <summary>Has the last word on new content. It throws a <see cref="StoreException"/> to refuse it.</summary>
+    public Action<TlsMaterial>? Approve { get; set; }
 
     /// <summary>The reason why the newest content is not used; null if it is.</summary>
     public string? Fault => _fault;
@@ -57,7 +66,9 @@ internal sealed class TlsStores
 
     private void Use(StoreFiles files)
     {
-        _current = MaterialBuilder.Build(_settings, files, _clock.GetUtcNow());
+        var material = MaterialBuilder.Build(_settings with { HostNames = HostNames }, files, _clock.GetUtcNow());
+        Approve?.Invoke(material);
+        _current = material;
         _digest = files.Digest;
         _fault = null;
     }

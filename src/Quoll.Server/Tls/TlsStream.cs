@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 
 namespace Quoll.Server.Tls;
 
@@ -9,6 +10,12 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
 
     /// <summary>The reason why the other side's certificate was refused.</summary>
     public string? Fault { get; private set; }
+
+    /// <summary>The other side's certificate and its authorities, if they must still be checked for revocation.</summary>
+    public IReadOnlyList<X509Certificate2>? Path { get; set; }
+
+    /// <summary>The path stays after the handshake, for a check against another trust store.</summary>
+    public bool KeepsPath { get; set; }
 
     public bool Accepts(string? fault)
     {

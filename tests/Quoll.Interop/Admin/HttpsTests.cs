@@ -79,6 +79,24 @@ public sealed class HttpsTests : IDisposable
     }
 
     [Fact, Trait("server", "Quoll")]
+    public async Task A_certificate_that_the_port_for_clients_knows_to_be_revoked_is_no_user()
+    {
+        using var ofClients = await OpenSslAuthority.StartAsync();
+        var (good, stolen) = (await ofClients.IssueAsync("good", ofClients.List), await ofClients.IssueAsync("stolen", ofClients.List));
+        await ofClients.RevokeAsync("stolen");
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll,
+        [
+            "admin.enableServer=true", $"admin.serverPort={_port}", "admin.needClientAuth=true", "ssl.crl=true",
+            $"ssl.quorum.keyStore.location={_serverKey}", $"ssl.quorum.trustStore.location={ofClients.Trust}",
+            $"secureClientPort={LoopbackPorts.Free()}", $"ssl.keyStore.location={_serverKey}", $"ssl.trustStore.location={ofClients.Trust}",
+        ]);
+        using var user = new WebCaller(_port, _authority.Trust, good);
+        using var thief = new WebCaller(_port, _authority.Trust, stolen);
+
+        Assert.Equal((200, 401), (await user.StatusAsync("/api/v1/znodes/", "x509"), await thief.StatusAsync("/api/v1/znodes/", "x509")));
+    }
+
+    [Fact, Trait("server", "Quoll")]
     public async Task The_admin_server_takes_a_new_certificate_while_it_runs()
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, [.. Admin(), "admin.forceHttps=true"]);

@@ -48,11 +48,39 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
         });
     }
 
-    /// <summary>The settings of a server that has the keys of a member, and logs in as <paramref name="learner"/>.</summary>
-    private string[] Settings(string learner)
+    [Fact]
+    public async Task Servers_whose_lines_have_aliases_log_in_by_their_canonical_names()
+    {
+        const string Canonical = "zkquorum/localhost";
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Quick(2, [.. Settings(Canonical, Canonical), "kerberos.canonicalizeHostNames=true"]) with
+            {
+                Environment = _ => realm.Environment,
+            });
+
+        await ensemble.AgreeAsync();
+        Assert.DoesNotContain("trial login", ensemble.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_server_does_not_start_if_the_key_server_does_not_know_the_service_of_the_ensemble()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(2) with { Environment = _ => realm.Environment });
+        var server = ensemble.Servers[1];
+        await server.StopAsync();
+
+        ensemble.Configure(server, [.. Settings(Member)[..^1], "quorum.auth.kerberos.servicePrincipal=zkquorum/unknown"]);
+        server.Begin();
+
+        await server.UntilSaidAsync($"no server could log in: Server zkquorum/unknown@{TestRealm.Name} not found");
+        Assert.Equal(2, await server.EndAsync());
+    }
+
+    /// <summary>The settings of a server that has the keys of a service, and logs in as <paramref name="learner"/>.</summary>
+    private string[] Settings(string learner, string service = Member)
     {
         var file = realm.Write(
-            $"{Guid.NewGuid()}.jaas", $"QuorumServer {{ {realm.ModuleOf(Member)} }}; QuorumLearner {{ {realm.ModuleOf(learner)} }};");
+            $"{Guid.NewGuid()}.jaas", $"QuorumServer {{ {realm.ModuleOf(service)} }}; QuorumLearner {{ {realm.ModuleOf(learner)} }};");
         return
         [
             $"java.security.auth.login.config={file}", "quorum.auth.enableSasl=true", "quorum.auth.learnerRequireSasl=true",

@@ -80,6 +80,60 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
         Assert.Contains("section Server: No key table entry found", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact, Trait("server", "Quoll")]
+    public async Task A_server_whose_keys_were_replaced_does_not_start()
+    {
+        var module = realm.ModuleOf("zookeeper/old");
+        await realm.AddWithOldKeysAsync("zookeeper/old");
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => StartWithAsync(ServerKind.Quoll, module));
+
+        Assert.Contains("no client could log in: the key server has other keys than the keytab", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact, Trait("server", "Quoll")]
+    public async Task A_server_does_not_start_if_its_replay_cache_cannot_be_written()
+    {
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => StartUnderAsync(environment => environment["KRB5RCACHEDIR"] = realm.File("missing")));
+
+        Assert.Contains("no client could log in", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(realm.File("missing"), failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact, Trait("server", "Quoll")]
+    public async Task The_replay_cache_is_in_the_data_directory()
+    {
+        await using var server = await StartUnderAsync(environment =>
+        {
+            environment.Remove("KRB5RCACHENAME");
+            environment.Remove("KRB5RCACHEDIR");
+            environment["TMPDIR"] = realm.File("missing");
+        });
+
+        Assert.Contains("sasl: " + Alice, await QuollAsync(server, "whoami", "--auth", "kerberos"));
+        Assert.NotEqual(0, new FileInfo(Path.Combine(server.DataDirectory, "kerberos.rcache")).Length);
+    }
+
+    [Fact, Trait("server", "Quoll")]
+    public async Task A_server_starts_and_accepts_tickets_although_it_cannot_reach_the_key_server()
+    {
+        var settings = $"[libdefaults]\ndefault_realm = {TestRealm.Name}\ndns_lookup_kdc = false\ndns_canonicalize_hostname = false\n";
+
+        await using var server = await StartUnderAsync(environment => environment["KRB5_CONFIG"] = realm.Write("alone.conf", settings));
+
+        await server.UntilSaidAsync("the server's trial login to itself failed");
+        Assert.Contains("sasl: " + Alice, await QuollAsync(server, "whoami", "--auth", "kerberos"));
+    }
+
+    private Task<ServerProcess> StartUnderAsync(Action<Dictionary<string, string>> change)
+    {
+        var file = realm.Write($"server{Guid.NewGuid()}.jaas", $"Server {{ {realm.ModuleOf("zookeeper/localhost")} }};");
+        var environment = realm.Environment;
+        change(environment);
+        return ServerProcess.StartAsync(ServerKind.Quoll, environment, [Provider, $"java.security.auth.login.config={file}"]);
+    }
+
     /// <summary>Writes the settings of a client that uses the tickets in a cache, by default those of Alice.</summary>
     private string LoginWith(string? cache, string more = "")
     {

@@ -11,7 +11,7 @@ namespace Quoll.Interop.Security;
 public sealed class SaslEnsembleTests : IDisposable
 {
     private const string Jaas = """
-        QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_zk="quorumsecret"; };
+        QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_zk="PASSWORD"; };
         QuorumLearner { org.apache.zookeeper.server.auth.DigestLoginModule required username="zk" password="PASSWORD"; };
         """;
 
@@ -71,6 +71,22 @@ public sealed class SaslEnsembleTests : IDisposable
             await third.UntilSaidAsync("it refused this server's user or password for SASL");
             await ensemble.AgreeAsync([ensemble.Servers[0], ensemble.Servers[1]]);
         });
+    }
+
+    [Fact]
+    public async Task A_server_whose_password_differs_from_that_in_its_own_list_does_not_start()
+    {
+        var file = JaasFile("right");
+        File.WriteAllText(file, File.ReadAllText(file).Replace("password=\"right", "password=\"wrong", StringComparison.Ordinal));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(2));
+        var server = ensemble.Servers[1];
+        await server.StopAsync();
+
+        ensemble.Configure(server, Settings(file));
+        server.Begin();
+
+        await server.UntilSaidAsync("no server could log in: section QuorumServer has another password for the user zk");
+        Assert.Equal(2, await server.EndAsync());
     }
 
     /// <summary>

@@ -12,7 +12,7 @@ public sealed class TestRealm : IAsyncLifetime
     private static readonly string[] Principals =
     [
         "alice", "zookeeper/localhost", "zookeeper/elsewhere", "zkquorum/127.0.0.1", "zkquorum/10.1.2.3",
-        "zkquorum/127.0.8.1", "zkquorum/127.0.8.2", "zkquorum/127.0.8.3",
+        "zkquorum/127.0.8.1", "zkquorum/127.0.8.2", "zkquorum/127.0.8.3", "zkquorum/localhost",
     ];
 
     private static readonly Prerequisites Tools = new("/usr/sbin/krb5kdc", "/usr/sbin/kadmin.local", "/usr/bin/kinit");
@@ -100,6 +100,14 @@ public sealed class TestRealm : IAsyncLifetime
         await Deadline.UntilAsync(
             TimeSpan.FromSeconds(30), "the key server gives a ticket", async () => await TryAsync(
                 "/usr/bin/kinit", "-k", "-t", KeysOf("alice"), "alice") == 0, _output.ToString);
+    }
+
+    /// <summary>Creates a principal whose file has keys that the key server has replaced since.</summary>
+    public async Task AddWithOldKeysAsync(string principal)
+    {
+        await RunAsync("/usr/sbin/kadmin.local", "addprinc", "-randkey", principal);
+        await RunAsync("/usr/sbin/kadmin.local", "ktadd", "-k", KeysOf(principal), principal);
+        await RunAsync("/usr/sbin/kadmin.local", "cpw", "-randkey", principal);
     }
 
     /// <summary>Makes a cache with a ticket for the server, of a client whose clock is an hour ahead.</summary>

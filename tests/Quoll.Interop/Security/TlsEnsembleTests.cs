@@ -63,6 +63,16 @@ public sealed class TlsEnsembleTests : IDisposable
     }
 
     [Fact]
+    public async Task Servers_that_ask_for_no_certificates_form_an_ensemble()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Quick(2, [.. Settings("127.0.0.1"), "sslQuorum=true", "ssl.quorum.clientAuth=none"]));
+
+        await ensemble.Servers[0].UntilSaidAsync("anybody can join as a server");
+        await ensemble.AgreeAsync();
+    }
+
+    [Fact]
     public async Task A_certificate_that_names_another_host_cannot_join()
     {
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, [.. Settings("127.0.0.1"), "sslQuorum=true"]));

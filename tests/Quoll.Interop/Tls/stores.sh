@@ -45,6 +45,17 @@ $export -in chain.pem -inkey server.key -out openssl.pfx
 $export -in chain.pem -inkey server.key -out legacy.p12 -legacy
 $export -in ec.pem -inkey ec.key -certfile issuer.pem -out ec.p12
 cat root.pem friends.pem | $export -nokeys -out trust-openssl.p12
+$export -in chain.pem -inkey server.key -out no-mac.p12 -nomac
+$export -in chain.pem -inkey server.key -out clear.p12 -keypbe NONE -certpbe NONE
+
+# Keys that the framework cannot use
+openssl genpkey -algorithm ed25519 -out ed.key
+openssl dsaparam -genkey -noout -out dsa.key 1024
+for name in ed dsa; do
+  sign $name issuer 'subjectAltName=DNS:localhost'
+  $export -in $name.pem -inkey $name.key -out $name.p12
+done
+openssl pkcs8 -topk8 -in ed.key -passout "pass:$pass" | cat ed.pem - > ed-pbes2.pem
 
 # Java's formats. Each run tells that it made progress.
 export JAVA_TOOL_OPTIONS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1'

@@ -50,6 +50,7 @@ public class TlsKeysTests : ConfigScratch
     [Theory]
     [InlineData("ssl.quorum.clientAuth=want", true)]
     [InlineData("ssl.quorum.clientAuth=need", false)]
+    [InlineData("ssl.quorum.clientAuth=none", true)]
     public void Servers_that_need_neither_certificate_nor_name_are_a_warning(string line, bool warns)
     {
         Directory.CreateDirectory(DataDir);
@@ -90,6 +91,26 @@ public class TlsKeysTests : ConfigScratch
         Assert.Null(TlsKeys.Suites("TLS_AES_128_GCM_SHA256", isLinux: false));
         Assert.Contains("Quoll can choose cipher suites only on Linux", TlsKeys.SuitesExpected(isLinux: false), StringComparison.Ordinal);
         Assert.Single(TlsKeys.Suites("TLS_AES_128_GCM_SHA256", isLinux: true)!);
+    }
+
+    [Fact]
+    public void An_empty_path_means_no_file()
+    {
+        var stores = Good("ssl.keyStore.passwordPath=", "ssl.trustStore.passwordPath=", "ssl.trustStore.location=").Tls.Clients.Stores;
+
+        Assert.Equal((null, null, null), (stores.KeyPasswordPath, stores.TrustPasswordPath, stores.TrustPath));
+    }
+
+    [Fact]
+    public void Without_the_check_of_names_those_of_clients_are_not_checked_either()
+    {
+        string[] lines = ["secureClientPort=2281", Stores, "ssl.clientHostnameVerification=true"];
+        Assert.True(Good(lines).Tls.Clients.ChecksCallers);
+
+        var read = ReadWith([.. lines, "ssl.hostnameVerification=false"]);
+
+        Assert.False(read.Config!.Tls.Clients.ChecksCallers);
+        Assert.EndsWith("no effect with ssl.hostnameVerification=false", Assert.Single(read.Warnings).Message, StringComparison.Ordinal);
     }
 
     [Fact]

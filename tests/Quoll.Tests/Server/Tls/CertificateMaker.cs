@@ -9,11 +9,13 @@ internal sealed class CertificateMaker(DateTimeOffset now)
     private long _serial;
 
     /// <summary>Returns an authority with its private key. Without an issuer it is a root.</summary>
-    public X509Certificate2 Authority(string name, int days = 1000, X509Certificate2? issuer = null)
+    public X509Certificate2 Authority(string name, int days = 1000, X509Certificate2? issuer = null, X509Extension? extension = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        if (extension is not null)
+            request.CertificateExtensions.Add(extension);
         return issuer is null
             ? request.CreateSelfSigned(now.AddDays(-10), now.AddDays(days))
             : Sign(request, issuer, now.AddDays(-10), now.AddDays(days)).CopyWithPrivateKey(key);
@@ -25,13 +27,17 @@ internal sealed class CertificateMaker(DateTimeOffset now)
     /// <param name="from">The first day on which it is valid, counted from now.</param>
     /// <param name="to">The last day on which it is valid, counted from now.</param>
     /// <param name="use">An extended key usage, if it has one.</param>
-    public X509Certificate2 Issue(X509Certificate2 issuer, string name, int from = -1, int to = 100, string? use = null)
+    /// <param name="extension">One more extension.</param>
+    public X509Certificate2 Issue(
+        X509Certificate2 issuer, string name, int from = -1, int to = 100, string? use = null, X509Extension? extension = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(name);
         request.CertificateExtensions.Add(names.Build());
+        if (extension is not null)
+            request.CertificateExtensions.Add(extension);
         if (use is not null)
             request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(use)], critical: false));
 

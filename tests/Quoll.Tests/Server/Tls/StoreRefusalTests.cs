@@ -72,6 +72,19 @@ public class StoreRefusalTests : StoreScratch
     }
 
     [Fact]
+    public void A_key_that_is_only_for_key_agreement_is_refused()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=a", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyAgreement, critical: false));
+        var now = Clock.GetUtcNow();
+        var certificate = request.Create(request.SubjectName, X509SignatureGenerator.CreateForECDsa(key), now, now.AddDays(1), [1]);
+        Write("server.pem", Pem(certificate) + key.ExportPkcs8PrivateKeyPem());
+
+        Assert.Equal("the certificate of CN=a has a key usage without digitalSignature", RefusalOfKey("server.pem"));
+    }
+
+    [Fact]
     public void An_encrypted_key_needs_its_password()
     {
         var certificate = Maker.Issue(Maker.Authority("CA"), "a");

@@ -166,6 +166,28 @@ public class TlsStoresTests : StoreScratch
         Assert.Equal(Clock.GetUtcNow().AddDays(500), stores.Current.Expires);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void PEM_blocks_need_no_line_ends_between_them(bool hasNoneAtAll)
+    {
+        var certificate = Maker.Issue(Maker.Authority("CA"), "a");
+        var text = KeyPem(certificate).Trim() + Pem(certificate).Trim() + "the end";
+        var path = Write("server.pem", hasNoneAtAll ? text.ReplaceLineEndings("") : text);
+
+        Assert.Equal("CN=a", Subject(Open(new StoreSettings("ssl.") { KeyPath = path })));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(null)]
+    public void A_PKCS12_file_may_have_an_empty_password_or_none(string? password)
+    {
+        var path = Write("server.p12", Maker.Issue(Maker.Authority("CA"), "a").Export(Pkcs12, password));
+
+        Assert.Equal("CN=a", Subject(Open(new StoreSettings("ssl.") { KeyPath = path })));
+    }
+
     [Fact]
     public void Settings_do_not_show_passwords()
     {

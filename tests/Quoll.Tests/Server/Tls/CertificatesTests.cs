@@ -1,0 +1,183 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Quoll.Server.Tls;
+
+namespace Quoll.Tests.Server.Tls;
+
+/// <summary>The server takes no certificates and settings with which nobody could connect.</summary>
+public sealed class CertificatesTests : SecurityScratch
+{
+    private const string Quorum = "sslQuorum=true";
+    private const string Suite12 = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
+
+    private static X509KeyUsageExtension NoSignatures => new(X509KeyUsageFlags.KeyEncipherment, critical: false);
+
+    [Theory]
+    [InlineData("ssl.enabledProtocols=TLSv1.2,TLSv1.3", Suite12)]
+    [InlineData("ssl.enabledProtocols=TLSv1.2,TLSv1.3", "TLS_AES_256_GCM_SHA384")]
+    [InlineData("ssl.protocol=TLSv1.3", Suite12 + ",TLS_EMPTY_RENEGOTIATION_INFO_SCSV")]
+    [InlineData("", Suite12)]
+    [InlineData("", "TLS_AES_256_GCM_SHA384")]
+    public async Task Suites_of_one_version_are_served_by_that_version(string versions, string suites)
+    {
+        Start(versions, $"ssl.ciphersuites={suites}");
+
+        Assert.Null(await RefusalOfAsync(Maker.Issue(Authority, "alice")));
+    }
+
+    [Theory]
+    [InlineData("ssl.enabledProtocols=TLSv1.3", Suite12, "ssl.ciphersuites has no suite for the versions of TLS")]
+    [InlineData("", "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384", "(EC key of 256 bits) and the suites in ssl.ciphersuites: no shared cipher")]
+    [InlineData("", "TLS_KRB5_WITH_RC4_128_MD5", "and the suites in ssl.ciphersuites")]
+    public void Suites_that_allow_no_handshake_are_refused_at_the_start(string versions, string suites, string reason)
+    {
+        var error = Assert.Throws<StoreException>(() => Start(versions, $"ssl.ciphersuites={suites}"));
+
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_key_that_the_system_refuses_is_refused_at_the_start_and_as_a_renewal()
+    {
+        Start();
+        using var key = RSA.Create(512);
+        using var certificate = new CertificateRequest("CN=a", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(Clock.GetUtcNow().AddDays(-1), Clock.GetUtcNow().AddDays(100));
+
+        Write("server.pem", key.ExportPkcs8PrivateKeyPem() + certificate.ExportCertificatePem());
+
+        const string Reason = "completes no handshake with this certificate (RSA key of 512 bits)";
+        AssertKept(Reason);
+        Assert.Contains(Reason, Assert.Throws<StoreException>(() => Start()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_member_whose_certificate_is_only_for_servers_starts_only_if_nobody_asks_for_it()
+    {
+        WriteKey(Maker.Issue(Authority, "a", use: CertificateFacts.ServerUse));
+
+        Assert.EndsWith("without clientAuth", Assert.Throws<StoreException>(() => Start(Quorum)).Message, StringComparison.Ordinal);
+        Start(Quorum, "ssl.quorum.clientAuth=none");
+    }
+
+    [Fact]
+    public void A_member_keeps_its_certificate_if_the_others_would_refuse_the_new_one()
+    {
+        Start(Quorum);
+
+        WriteKey(Maker.Issue(Authority, "b"));
+        AssertKept("its certificate is for b, not for a");
+        WriteKey(Maker.Issue(Maker.Authority("other"), "a"));
+        AssertKept("its certificate was not issued by a trusted authority");
+        WriteKey(Maker.Issue(Maker.Authority("department", issuer: Authority), "a"));
+        AssertKept("its certificate was not issued by a trusted authority");
+        WriteKey(Maker.Issue(Authority, "a", use: CertificateFacts.ClientUse));
+        AssertKept("its certificate is not for servers");
+        WriteKey(Maker.Issue(Authority, "a", use: CertificateFacts.ServerUse));
+        AssertKept("without clientAuth");
+        WriteKey(Maker.Issue(Authority, "a", extension: NoSignatures));
+        AssertKept("without digitalSignature");
+
+        WriteKey(Maker.Issue(Authority, "a"));
+        AssertTaken();
+        WriteTrust(Maker.Authority("other"));
+        AssertKept("its certificate was not issued by a trusted authority");
+    }
+
+    [Fact]
+    public void A_member_can_move_to_another_authority_and_to_another_host()
+    {
+        Start(Quorum);
+        var next = Maker.Authority("next");
+
+        WriteTrust(Authority, next);
+        AssertTaken();
+        WriteKey(Maker.Issue(next, "a"));
+        AssertTaken();
+        WriteTrust(next);
+        AssertTaken();
+        Security.Stores.HostNames = ["c"];
+        WriteKey(Maker.Issue(next, "c"));
+        AssertTaken();
+    }
+
+    [Fact]
+    public void A_fault_that_the_certificate_in_use_has_too_does_not_stop_a_renewal()
+    {
+        var own = Maker.Authority("own");
+        WriteKey(Maker.Issue(own, "elsewhere"));
+        Start(Quorum);
+
+        WriteKey(Maker.Issue(own, "elsewhere"));
+
+        AssertTaken();
+    }
+
+    [Fact]
+    public void A_server_keeps_its_certificate_if_clients_would_refuse_the_new_one()
+    {
+        var department = Maker.Authority("department", issuer: Authority);
+        WriteKey(Maker.Issue(department, "a"), department);
+        Start();
+
+        WriteKey(Maker.Issue(department, "a"));
+        AssertKept("its key store no longer has the certificate of CN=department");
+        WriteKey(Maker.Issue(department, "a", use: CertificateFacts.ClientUse), department);
+        AssertKept("its certificate is not for servers");
+        WriteKey(Maker.Issue(department, "a", extension: NoSignatures), department);
+        AssertKept("without digitalSignature");
+        var expired = Maker.Authority("expired", days: -1, issuer: Authority);
+        WriteKey(Maker.Issue(expired, "a"), expired);
+        AssertKept("the certificate of its authority expired");
+    }
+
+    [Fact]
+    public void Another_name_or_authority_for_clients_is_taken_with_a_warning()
+    {
+        Start();
+
+        WriteKey(Maker.Issue(Maker.Authority("public"), "b"));
+
+        AssertTaken();
+        Assert.Contains("the new certificate is for b, and no longer for a", Logged, StringComparison.Ordinal);
+        Assert.Contains("has another authority, which all others must trust: CN=public", Logged, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_authority_of_the_servers_own_certificate_can_be_closed_to_clients()
+    {
+        Start();
+
+        WriteTrust(Maker.Authority("clients"));
+
+        AssertTaken();
+        Assert.NotNull(await RefusalOfAsync(Maker.Issue(Authority, "alice")));
+    }
+
+    [Fact]
+    public async Task A_client_whose_key_may_not_sign_is_refused()
+    {
+        Start();
+
+        Assert.Equal(
+            "its certificate has a key usage without digitalSignature",
+            await RefusalOfAsync(Maker.Issue(Authority, "alice", extension: NoSignatures)));
+    }
+
+    private void AssertKept(string reason)
+    {
+        var before = Security.Stores.Current;
+        Clock.Advance(TimeSpan.FromSeconds(10));
+        Assert.Same(before, Security.Stores.Current);
+        Assert.Contains(reason, Security.Stores.Fault, StringComparison.Ordinal);
+        Assert.Contains(reason, Logged, StringComparison.Ordinal);
+    }
+
+    private void AssertTaken()
+    {
+        var before = Security.Stores.Current;
+        Clock.Advance(TimeSpan.FromSeconds(10));
+        Assert.Null(Security.Stores.Fault);
+        Assert.NotSame(before, Security.Stores.Current);
+    }
+}
