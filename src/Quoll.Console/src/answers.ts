@@ -74,9 +74,9 @@ export interface Znode {
 }
 export interface Child {
   name: string;
-  children: number;
-  length: number;
-  kind: Kind;
+  children: number | null;
+  length: number | null;
+  kind: Kind | null;
 }
 export interface Children {
   path: string;

@@ -160,7 +160,7 @@ function Item({ row, i, isChosen, go, turn, next }: ItemProps) {
         <>
           <span class="name cut">{row.path === '/' ? '/' : nameOf(row.path)}</span>
           {row.child?.kind === 'ephemeral' && <span class="ring" role="img" aria-label="ephemeral" />}
-          {has && <span class="count">{short(row.child!.children)}</span>}
+          {has && <span class="count">{short(row.child!.children!)}</span>}
         </>
       )}
     </div>

@@ -124,6 +124,7 @@ function changes(query) {
   );
   return {
     reachesBack: ago(5 * DAY),
+    withheld: 0,
     more: !before && !below,
     next: !before && !below ? '0x1c4d4f0001' : null,
     changes: found.map(([seconds, kind, path, detail, i]) => ({
@@ -142,6 +143,7 @@ const base64 = text => Buffer.from(text).toString('base64');
 const DIFFERENCE = {
   from: ago(184 * SECOND),
   total: 2,
+  withheld: 0,
   znodes: [
     {
       path: '/app/checkout/config',
@@ -204,7 +206,7 @@ function answer(topic, path, query, user, mock) {
     const none = {
       recipes: { more: false, recipes: [] },
       sessions: { total: 0, more: false, sessions: [], unasked: [] },
-      changes: { reachesBack: null, more: false, next: null, changes: [] },
+      changes: { reachesBack: null, more: false, next: null, withheld: 0, changes: [] },
     }[topic];
     if (none) return none;
   }

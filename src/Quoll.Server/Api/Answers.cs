@@ -123,7 +123,8 @@ internal sealed record AclAnswer(string Scheme, string Id, string Permissions);
 
 internal sealed record ChildrenAnswer(string Path, int Total, bool More, IReadOnlyList<ChildAnswer> Children);
 
-internal sealed record ChildAnswer(string Name, int Children, int Length, string Kind);
+/// <summary>Of a child that the caller may not read, only the name is known.</summary>
+internal sealed record ChildAnswer(string Name, int? Children, int? Length, string? Kind);
 
 internal sealed record SessionsAnswer(int Total, bool More, IReadOnlyList<SessionAnswer> Sessions, IReadOnlyList<UnaskedServer> Unasked);
 

@@ -2,7 +2,6 @@ using System.Text;
 using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
-using Quoll.Protocol;
 using Quoll.Server.Status;
 
 namespace Quoll.Server.Api;

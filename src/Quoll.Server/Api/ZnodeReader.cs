@@ -57,7 +57,7 @@ internal sealed class ZnodeReader(PeerLoop loop)
             foreach (var name in page)
             {
                 if (tree.Child(node, Encoding.UTF8.GetBytes(name)) is > 0 and var child)
-                    found.Add(new ChildAnswer(name, tree.ChildCountOf(child), Math.Max(tree[child].DataLength, 0), KindOf(tree, child)));
+                    found.Add(Describe(name, about, child, identities));
             }
 
             return found;
@@ -173,6 +173,11 @@ internal sealed class ZnodeReader(PeerLoop loop)
             .ToList();
         return who.Count == 0 ? "Only the superuser may." : $"These may: {string.Join(", ", who)}.";
     }
+
+    private static ChildAnswer Describe(string name, Introspection about, int child, ProvedIdentity[] identities) =>
+        about.MayUse(child, Permissions.Read, identities)
+            ? new(name, about.Tree.ChildCountOf(child), Math.Max(about.Tree[child].DataLength, 0), KindOf(about.Tree, child))
+            : new(name, null, null, null);
 
     private static OwnerAnswer OwnerOf(Introspection about, long session)
     {

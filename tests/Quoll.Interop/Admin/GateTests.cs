@@ -118,6 +118,8 @@ public sealed partial class GateTests : IAsyncDisposable
         Assert.Contains("\"data\":null", (await _web.AskAsync("/api/v1/znodes/large")).Text, StringComparison.Ordinal);
         Assert.Contains("\"after\":null", (await _web.AskAsync("/api/v1/difference?since=0x1")).Text, StringComparison.Ordinal);
         Assert.Equal(403, await _web.StatusAsync("/api/v1/export/large"));
+        Assert.Contains("\"length\":null", (await _web.AskAsync("/api/v1/children/large")).Text, StringComparison.Ordinal);
+        Assert.Contains("\"length\":0", (await _web.AskAsync("/api/v1/children/large", Ann)).Text, StringComparison.Ordinal);
         await _client.CreateAsync("/kept", default, new CreateOptions { Acl = AclEntry.Creator });
         var given = await _web.AskAsync("/api/v1/acls/large/mine", Ann, "PUT", ToOthers);
         Assert.Equal((200, "/large/mine"), (given.Status, JsonElement.Parse(given.Text).GetProperty("path").GetString()));

@@ -90,6 +90,10 @@ public sealed partial class AuditTests : IDisposable
         };
         string[] settings = kind == ServerKind.Quoll ? ["audit.enable=true", $"audit.file={file}"] : ["audit.enable=true"];
         await using var server = await ServerProcess.StartAsync(kind, environment, settings);
+
+        // Both servers take clients before they log their start.
+        await Deadline.UntilAsync(
+            TimeSpan.FromMinutes(1), "the first line", () => Task.FromResult(new FileInfo(file) is { Exists: true, Length: > 0 }));
         using (var session = await RawSession.OpenAsync(server.Port))
             await new AuditedWork(session).RunAsync();
         foreach (var users in new[] { 2, 7, 10, 11, 12, 13, 30 })
