@@ -87,6 +87,9 @@ internal sealed class SimServer
     /// <summary>The leader that the log names, because its tree differs from this server's.</summary>
     public long? HasOtherTreeThan { get; private set; }
 
+    /// <summary>The server has logged a digest mismatch, in this life or an earlier one.</summary>
+    public bool HasSeenWrongDigest { get; private set; }
+
     /// <summary>The end of the current or the last pause.</summary>
     public long PausedUntil { get; private set; }
 
@@ -308,6 +311,7 @@ internal sealed class SimServer
             _simulation.Say($"{Id} {notice.Kind} {notice.Id:x} {notice.Text}");
             if (notice.Kind is NoticeKind.TreesDiffer or NoticeKind.Looking)
                 HasOtherTreeThan = notice.Kind == NoticeKind.TreesDiffer ? notice.Id : null;
+            HasSeenWrongDigest |= notice.Kind == NoticeKind.DigestMismatch;
             if (notice.Kind == NoticeKind.Looking)
                 Rules.OnLooking();
             else if (notice.Kind == NoticeKind.RoleEnded)

@@ -78,15 +78,16 @@ public sealed class OperatorRun
             list.Members.Values, voters.ToDictionary(id => id, _ => 1L), new Dictionary<long, long> { [voters[0]] = 2 });
     }
 
-    // The steps of docs/operations.md: the new list names the leader, which restarts last. If that loses its vote, the
-    // new voters may lag behind it, so the clients stop writing first.
+    // The steps of docs/operations.md: the new list names the leader, which restarts last. If that loses its vote, or its
+    // quorum in a restart, the new voters may elect another, so the clients stop writing first.
     private void EditCarefully()
     {
         var leader = _simulation.Ledger.Leader()!;
         var before = _site.List;
         _site.List = AnyList(keeps: [leader.Id]);
         _site.Say("edits carefully");
-        if (!_site.List.Voters.Contains(leader.Id))
+        var losesQuorum = before.Voters.Any(id => id != leader.Id && !before.Verifier.IsQuorum([.. before.Voters.Except([id])]));
+        if (losesQuorum || !_site.List.Voters.Contains(leader.Id))
             _site.StopWrites();
         var servers = Shuffled(_site.Members).OrderBy(server => before.Members.ContainsKey(server.Id));
         foreach (var server in servers.Where(server => server != leader))

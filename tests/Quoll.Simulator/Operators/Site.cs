@@ -1,6 +1,7 @@
 using Quoll.Core;
 using Quoll.Core.Quorum;
 using Quoll.Simulator.Clients;
+using Quoll.Storage;
 
 namespace Quoll.Simulator.Operators;
 
@@ -74,8 +75,7 @@ internal sealed class Site(Simulation simulation)
         server.Configure(options => options with { Ensemble = list });
         if (simulation.Traits.OtherMakes && simulation.Chance(0.2))
             server.LoseRecord();
-        server.Start();
-        if (use != ClientUse.None)
+        if (TryStart(server) && use != ClientUse.None)
             StartClient(server, writes: use == ClientUse.Writes && !_areWritesStopped);
     }
 
@@ -155,6 +155,23 @@ internal sealed class Site(Simulation simulation)
             simulation.RunUntil(() => Checks.AreEqual() || WithOtherTree() is not null, Patience / 2);
             if (WithOtherTree() is { } server)
                 Rejoin(server, server.HasOtherTreeThan!.Value);
+        }
+    }
+
+    // A leader without a table may have continued another history in this log. To a standalone server, that looks like a missing file.
+    private bool TryStart(SimServer server)
+    {
+        try
+        {
+            server.Start();
+            return true;
+        }
+        catch (StorageException e)
+        {
+            simulation.Say($"{server.Id} refuses to start: {e.Message}");
+            if (server.Options.Ensemble is not null || !server.HasSeenWrongDigest)
+                simulation.Complain($"server {server.Id} refuses to start: {e.Message}");
+            return false;
         }
     }
 
