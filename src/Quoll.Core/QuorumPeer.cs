@@ -182,6 +182,18 @@ public sealed class QuorumPeer
     /// <inheritdoc cref="Connections.ClientService.OnCrowd"/>
     internal void OnCrowd() => _replica.Service?.OnCrowd();
 
+    /// <summary>
+    /// The host has closed its clients' connections, and wants to stop. False while a follower lacks proposals of this leader: after an
+    /// edit of the list, such followers can be a quorum, and would elect a leader without these writes.
+    /// </summary>
+    internal bool TryLeave()
+    {
+        if (_member?.Roles.Leader is not { } leader)
+            return true;
+        leader.IsLeaving = true;
+        return leader.AreFollowersLevel;
+    }
+
     /// <summary>The host is about to stop, and first carries out the effects that this leaves.</summary>
     internal void OnStopping() => _member?.Roles.Watch.SaveMark();
 

@@ -132,7 +132,11 @@ internal sealed class ServerHost : IAsyncDisposable
         await _admin.DisposeAsync();
         _listener?.AbortAll();
         if (_ports is not null)
+        {
+            await Departure.UntilFollowersAreLevelAsync(_loop!);
             await _ports.DisposeAsync();
+        }
+
         if (_members is not null)
             await _members.StopAsync();
         if (_open is not null)

@@ -58,6 +58,13 @@ internal abstract class LearnerMaster
     public bool NeedsHistory => Learners.Exists(learner => learner.State is HandlerState.Syncing or HandlerState.Synced
         || (learner is { State: HandlerState.Active, IsObserver: false } && learner.Acked < learner.Sent));
 
+    /// <summary>Each follower that serves has all proposals on its disk.</summary>
+    public bool AreFollowersLevel =>
+        !Learners.Exists(learner => learner is { State: HandlerState.Active, IsObserver: false } && learner.Acked < Proposals.Last);
+
+    /// <summary>The server is about to stop, and drops forwarded requests. Their clients lose their connections with it.</summary>
+    public bool IsLeaving { get; set; }
+
     /// <summary>A learner needs a snapshot that does not exist: the peer must begin one.</summary>
     public bool WantsSnapshot => Learners.Exists(learner => learner.State == HandlerState.AwaitingSnapshot);
 
@@ -128,7 +135,7 @@ internal abstract class LearnerMaster
             (PacketType.AckEpoch, HandlerState.Asked) => OnPromise(learner, packet),
             (PacketType.Ack, _) => OnAck(learner, new Zxid(packet.Zxid)),
             (PacketType.Ping, >= HandlerState.Syncing) => OnPong(learner, packet),
-            (PacketType.Request, HandlerState.Active) => _requests!.OnRequest(learner, packet),
+            (PacketType.Request, HandlerState.Active) => IsLeaving || _requests!.OnRequest(learner, packet),
             (PacketType.Revalidate, HandlerState.Active) => _requests!.OnRevalidate(learner, packet),
             _ => false,
         };

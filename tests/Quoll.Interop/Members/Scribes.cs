@@ -23,6 +23,9 @@ internal sealed class Scribes : IAsyncDisposable
         Array.ForEach(numbers, Add);
     }
 
+    /// <summary>The clients begin no further writes.</summary>
+    public bool ArePaused { get; set; }
+
     public void Add(int number)
     {
         var at = _site[number].EndPoint;
@@ -61,6 +64,8 @@ internal sealed class Scribes : IAsyncDisposable
         RawSession? session = null;
         while (!_stop.IsCancellationRequested && await pace.WaitForNextTickAsync())
         {
+            if (ArePaused)
+                continue;
             try
             {
                 session ??= await RawSession.OpenAsync(at, Patience);

@@ -83,7 +83,9 @@ public sealed class ShrinkingTests
 
         foreach (var number in five.All[2..])
             await site.StartAsync(five, number);
+        scribes.ArePaused = true;
         await site.RollAsync(five, await site.LeaderLastAsync(1, 2));
+        scribes.ArePaused = false;
         await scribes.FinishAsync(five.All);
     });
 

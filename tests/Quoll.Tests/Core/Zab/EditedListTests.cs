@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 using Quoll.Storage;
 using Quoll.Tests.Storage;
 
@@ -36,6 +37,29 @@ public sealed class EditedListTests : IDisposable
         Array.ForEach([.. Machines.Except(list.Members.Keys)], _ensemble.Stop);
         _ensemble.Run();
         Assert.Equal(written.Order(StringComparer.Ordinal), _ensemble.AssertSame());
+    }
+
+    [Fact]
+    public void The_only_voter_leaves_when_the_new_servers_have_its_writes()
+    {
+        var three = ListOf("1 2 3");
+        Begin(ListOf("1"));
+        RestartAll(three, 2, 3);
+        var (own, other) = (_ensemble.Client(1), _ensemble.Client(2));
+        _ensemble.Mute(1, 2);
+        _ensemble.Mute(1, 3);
+        Assert.Equal(ErrorCode.Ok, _ensemble.Ask(own, Ask.Create("/last")));
+
+        Assert.False(_ensemble[1].Peer.TryLeave());
+        other.Send(Ask.Create("/late"));
+        _ensemble.Heal();
+        _ensemble.Run(100);
+        Assert.True(_ensemble[1].Peer.TryLeave());
+
+        _ensemble.Stop(1);
+        _ensemble.Run();
+        RestartAll(three, 1);
+        Assert.Equal(["/last", "/paid"], _ensemble.AssertSame());
     }
 
     [Fact]
