@@ -61,6 +61,38 @@ public sealed class DivergingTests
         Assert.Equal("both quorum", await site.NamesAsideAsync(1));
     });
 
+    [Fact]
+    public Task The_history_of_the_ensemble_wins_while_clients_write() => Site.RunAsync(async site =>
+    {
+        await DivergeAsync(site);
+        await using var scribes = new Scribes(site, Three.All);
+        await scribes.UntilConfirmedAsync();
+
+        await site.QuollAsync(await site.UntilConflictAsync(3));
+
+        await scribes.FinishAsync(Three.All);
+        Assert.Equal("alone both", await site.NamesAsideAsync(3));
+    });
+
+    [Fact]
+    public Task The_history_of_one_server_wins_while_clients_write_and_the_other_is_kept() => Site.RunAsync(async site =>
+    {
+        await DivergeAsync(site);
+        await using var scribes = new Scribes(site, Three.All);
+        await scribes.UntilConfirmedAsync();
+        await site.UntilConflictAsync(3);
+
+        await site.StopAsync(1, 2);
+        await site.RejoinAsync(1, from: 3);
+        await site.RejoinAsync(2, from: 3);
+        var earlier = scribes.TakeConfirmed();
+        await site.StartAsync(Three, 1, 2);
+
+        await scribes.FinishAsync(Three.All);
+        Assert.Contains("alone", await site.NamesAsync(1));
+        Assert.Empty(earlier.Except((await site.NamesAsideAsync(1)).Split(' ')));
+    });
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]

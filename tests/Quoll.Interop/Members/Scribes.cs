@@ -39,6 +39,15 @@ internal sealed class Scribes : IAsyncDisposable
         return Deadline.UntilAsync(TimeSpan.FromSeconds(60), "confirmed writes", () => Task.FromResult(_confirmed.Count >= enough));
     }
 
+    /// <summary>Returns the names that were confirmed so far, and no longer expects them on the servers.</summary>
+    public List<string> TakeConfirmed()
+    {
+        var names = new List<string>();
+        while (_confirmed.TryDequeue(out var name))
+            names.Add(name);
+        return names;
+    }
+
     /// <summary>Stops the clients. These servers must have one leader, and all writes that any server has confirmed.</summary>
     public async Task FinishAsync(params int[] numbers)
     {
