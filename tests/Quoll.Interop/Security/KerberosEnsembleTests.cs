@@ -28,8 +28,10 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
         });
     }
 
-    [Fact]
-    public async Task A_ticket_of_another_host_is_refused()
+    [Theory]
+    [InlineData("zkquorum/10.1.2.3")]
+    [InlineData("alice")]
+    public async Task A_ticket_of_another_host_or_without_a_host_is_refused(string principal)
     {
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, Settings(Member)) with
         {
@@ -39,11 +41,11 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
         {
             var third = ensemble.Servers[2];
             await third.StopAsync();
-            ensemble.Configure(third, Settings("zkquorum/10.1.2.3"));
+            ensemble.Configure(third, Settings(principal));
             third.Begin();
             await third.UntilSaidAsync("it refused this server's login by Kerberos");
             await ensemble.Servers[0].UntilSaidAsync(
-                $"zkquorum/10.1.2.3@{TestRealm.Name} is not the name of a host in the list of servers");
+                $"{principal}@{TestRealm.Name} is not the name of a host in the list of servers");
             await ensemble.AgreeAsync([ensemble.Servers[0], ensemble.Servers[1]]);
         });
     }
