@@ -197,7 +197,7 @@ public enum DiskEffectKind
     /// </summary>
     SaveNextMembers,
 
-    /// <summary>Save the file <c>quoll.history</c>, in order with the snapshots; without bytes, delete it.</summary>
+    /// <summary>Save the file <c>quoll.history</c>, in order with the snapshots.</summary>
     SaveRecord,
 
     /// <summary>Save the file <c>quoll.alone</c>; without bytes, delete it.</summary>

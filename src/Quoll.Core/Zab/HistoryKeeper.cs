@@ -45,15 +45,15 @@ internal sealed class HistoryKeeper(HistoryRecord record, bool ranAlone, DiskLan
         if (_isReplaced || _saved == state || Voters is null)
             return false;
         _saved = state;
-        disk.Add(DiskEffectKind.SaveRecord, default, new HistoryRecord(Table, Mark, Voters).ToBytes());
+        Save(Table);
         return true;
     }
 
-    /// <summary>A leader's tree is about to reach the disk. The saved record must not describe it.</summary>
+    /// <summary>A leader's tree may now reach the disk, or not. The saved record keeps the mark, but no fingerprint.</summary>
     public void OnReplacing()
     {
         _isReplaced = true;
-        disk.Add(DiskEffectKind.SaveRecord, default);
+        Save(EpochTable.OfSnapshot(Table.Last));
     }
 
     /// <summary>The history is now that of a leader's tree, or what was read from disk again.</summary>
@@ -82,4 +82,6 @@ internal sealed class HistoryKeeper(HistoryRecord record, bool ranAlone, DiskLan
         TrySave();
         disk.Add(DiskEffectKind.SaveLoneRun, default);
     }
+
+    private void Save(EpochTable table) => disk.Add(DiskEffectKind.SaveRecord, default, new HistoryRecord(table, Mark, Voters).ToBytes());
 }

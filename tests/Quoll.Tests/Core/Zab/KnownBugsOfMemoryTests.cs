@@ -162,6 +162,26 @@ public sealed class KnownBugsOfMemoryTests
     }
 
     [Fact]
+    public void The_commit_mark_outlasts_a_tree_that_does_not_reach_the_disk()
+    {
+        using var server = Follower();
+        var first = new ScriptedLeader(server, 2).Elect();
+        first.Greet();
+        first.SendTree(Z.Of(1, 4), new DataDirectory().Log(1, 1, 4).Snapshot(Z.Of(1, 4))).NewLeader();
+        first.Say(PacketType.UpToDate, new Zxid(-1)).Propose(Z.Of(2, 1)).Commit(Z.Of(2, 1)).Vanish();
+        server.RunDisk();
+        Assert.Equal(Z.Of(2, 1), server.Reloaded().Record.Mark);
+
+        var second = new ScriptedLeader(server, 3).Elect();
+        second.Greet();
+        server.SnapshotsWait = true;
+        second.SendTree(Z.Of(2, 9), new DataDirectory().Log(1, 1, 4).Log(2, 1, 9).Snapshot(Z.Of(2, 9))).NewLeader();
+
+        Assert.Contains(DiskEffectKind.EndSnapshot, server.DiskQueue);
+        Assert.Equal(Z.Of(2, 1), server.Reloaded().Record.Mark);
+    }
+
+    [Fact]
     public void ZOOKEEPER_3104_transactions_committed_while_a_tree_is_written_are_sent_before_NEWLEADER()
     {
         using var server = new SteppedServer(
