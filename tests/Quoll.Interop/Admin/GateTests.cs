@@ -83,6 +83,7 @@ public sealed partial class GateTests : IAsyncDisposable
     }
 
     [Fact]
+    [Keys("audit.add")]
     public async Task A_user_of_the_JAAS_file_signs_in_and_failed_logins_are_in_both_logs()
     {
         var audit = _home.File("audit.log");
@@ -127,6 +128,7 @@ public sealed partial class GateTests : IAsyncDisposable
     }
 
     [Fact]
+    [Keys("admin.rateLimiterIntervalInMS")]
     public async Task A_snapshot_is_sent_to_an_address_that_owns_the_root_and_not_too_often()
     {
         await StartAsync("admin.rateLimiterIntervalInMS=600000");
@@ -139,6 +141,7 @@ public sealed partial class GateTests : IAsyncDisposable
     }
 
     [Fact]
+    [Keys("admin.snapshot.enabled")]
     public async Task The_snapshot_command_can_be_turned_off()
     {
         await StartAsync("admin.snapshot.enabled=False");

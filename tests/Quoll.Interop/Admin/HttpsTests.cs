@@ -29,6 +29,7 @@ public sealed class HttpsTests : IDisposable
     };
 
     [Theory, MemberData(nameof(Demands))]
+    [Keys("admin.forceHttps", "admin.portUnification", "admin.needClientAuth")]
     public async Task The_admin_server_answers_those_whom_its_keys_allow(ServerKind kind, string keys, bool inPlain, bool toAnyone)
     {
         await using var server = await ServerProcess.StartAsync(kind, [.. Admin(), .. keys.Split(' ')]);
@@ -40,6 +41,8 @@ public sealed class HttpsTests : IDisposable
     [InlineData("", false, false)]
     [InlineData("metricsProvider.ssl.need.client.auth=false", false, true)]
     [InlineData("metricsProvider.ssl.need.client.auth=false metricsProvider.httpPort=PORT", true, true)]
+    [Keys("metricsProvider.ssl.keyStore.location", "metricsProvider.ssl.trustStore.location")]
+    [Keys("metricsProvider.httpsPort", "metricsProvider.ssl.need.client.auth")]
     public async Task The_port_for_metrics_answers_those_whom_its_keys_allow(string keys, bool inPlain, bool toAnyone)
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll,
@@ -53,6 +56,7 @@ public sealed class HttpsTests : IDisposable
     }
 
     [Fact, Trait("server", "Quoll")]
+    [Keys("X509AuthenticationProvider.superUser")]
     public async Task A_certificate_is_a_user_only_if_the_port_for_clients_accepts_it()
     {
         using var ofClients = new TestAuthority("Clients");

@@ -29,6 +29,7 @@ public sealed partial class AuditTests : IDisposable
     private string AuditFile => _home.File("audit.log");
 
     [Fact]
+    [Keys("audit.enable", "audit.file")]
     public async Task The_audit_log_is_that_of_Apaches_server_to_the_byte()
     {
         var theirs = await LogOfAsync(ServerKind.Apache);
@@ -40,6 +41,7 @@ public sealed partial class AuditTests : IDisposable
     }
 
     [Fact]
+    [Keys("audit.whenFull")]
     public async Task If_the_operator_chose_so_clients_wait_while_the_audit_log_is_stuck_and_then_continue()
     {
         using (var mkfifo = Process.Start("mkfifo", [AuditFile]))

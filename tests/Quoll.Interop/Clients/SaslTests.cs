@@ -17,6 +17,7 @@ public sealed class SaslTests : IDisposable
     public void Dispose() => _home.Dispose();
 
     [Theory, EachServer]
+    [Keys("java.security.auth.login.config")]
     public async Task All_clients_log_in_and_share_ACLs(ServerKind kind)
     {
         await using var server = await StartAsync(kind);
@@ -85,6 +86,7 @@ public sealed class SaslTests : IDisposable
     }
 
     [Theory, EachServer]
+    [Keys("sessionRequireClientSASLAuth")]
     public async Task Where_a_login_is_required_others_are_refused(ServerKind kind)
     {
         await using var server = await StartAsync(kind, "sessionRequireClientSASLAuth=true");
@@ -121,6 +123,7 @@ public sealed class SaslTests : IDisposable
     }
 
     [Theory, EachServer]
+    [Keys("authProvider.*", "superUser.*", "letAnySaslUserDoX")]
     public async Task Super_users_may_do_everything_and_one_name_stands_for_all_users(ServerKind kind)
     {
         await using var server = await StartAsync(kind, "superUser.1=bob", "letAnySaslUserDoX=everybody");

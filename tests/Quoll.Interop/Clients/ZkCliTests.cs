@@ -116,6 +116,7 @@ public sealed class ZkCliTests
     }
 
     [Theory, EachServer]
+    [Keys("enforceQuota")]
     public async Task The_shell_sets_lists_and_deletes_quotas(ServerKind kind)
     {
         await using var server = await ServerProcess.StartAsync(kind, "enforceQuota=true");

@@ -69,6 +69,7 @@ public sealed class DamagedDirectoryTests
     }
 
     [Fact]
+    [Keys("snapshot.trust.empty")]
     public async Task A_log_without_a_snapshot_has_to_be_trusted_only_once()
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);

@@ -78,7 +78,8 @@ public sealed class DiskFailureTests
         await Assert.ThrowsAsync<IOException>(() => unheard);
     }
 
-    private static async Task<Dictionary<string, string>> FaultsAsync(TempDirectory directory, string trigger)
+    /// <summary>The environment of a server whose disk has the fault that the file <paramref name="trigger"/> names.</summary>
+    internal static async Task<Dictionary<string, string>> FaultsAsync(TempDirectory directory, string trigger)
     {
         var library = directory.File("diskfault.so");
         await CompilerRun.LibraryAsync(Path.Combine(AppContext.BaseDirectory, "Disk", "c", "diskfault.c"), library);

@@ -20,6 +20,7 @@ public sealed class AloneTests
     [InlineData(Apache)]
     [InlineData(Quoll)]
     [Trait("server", "Apache, Quoll")]
+    [Keys("readonlymode.enabled")]
     public async Task A_server_without_a_quorum_serves_read_only_clients(ServerKind kind)
     {
         await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(kind, kind, kind)
@@ -53,6 +54,7 @@ public sealed class AloneTests
     [InlineData(Apache, Quoll)]
     [InlineData(Quoll, Apache)]
     [Trait("server", "Apache, Quoll")]
+    [Keys("localSessionsEnabled", "localSessionsUpgradingEnabled")]
     public async Task Local_sessions_write_through_either_kind_of_leader(ServerKind leads, ServerKind follows)
     {
         await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(follows, leads, leads)

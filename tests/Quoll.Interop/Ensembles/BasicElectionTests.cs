@@ -11,6 +11,7 @@ public sealed class BasicElectionTests
     private const int Writes = 300;
 
     [Fact]
+    [Keys("electionAlg")]
     public async Task A_leader_is_killed_under_load_and_another_takes_over_while_a_stranger_sends_nonsense()
     {
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "electionAlg=0"));

@@ -21,6 +21,7 @@ public sealed class ObserverMasterTests
     };
 
     [Theory, MemberData(nameof(Mixtures))]
+    [Keys("observerMasterPort")]
     public async Task An_observer_follows_a_follower_and_another_one_if_that_is_killed(ServerKind[] votes, ServerKind[] observes)
     {
         await using var ensemble = await EnsembleRun.StartAsync(

@@ -75,6 +75,7 @@ public sealed class ReconfigTests
     }
 
     [Fact]
+    [Keys("reconfigEnabled", "skipACL")]
     public async Task Clients_spread_over_all_servers_when_an_ensemble_grows_and_none_loses_its_session()
     {
         const int Many = 1000;

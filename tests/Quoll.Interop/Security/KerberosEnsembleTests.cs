@@ -51,6 +51,7 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
     }
 
     [Fact]
+    [Keys("kerberos.canonicalizeHostNames")]
     public async Task Servers_whose_lines_have_aliases_log_in_by_their_canonical_names()
     {
         const string Canonical = "zkquorum/localhost";
@@ -65,6 +66,7 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
     }
 
     [Fact]
+    [Keys("quorum.auth.kerberos.servicePrincipal")]
     public async Task A_server_does_not_start_if_the_key_server_does_not_know_the_service_of_the_ensemble()
     {
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(2) with { Environment = _ => realm.Environment });

@@ -57,6 +57,7 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
     }
 
     [Fact, Trait("server", "Quoll")]
+    [Keys("java.security.krb5.conf", "kerberos.removeRealmFromPrincipal")]
     public async Task Javas_property_names_the_configuration_with_the_default_realm()
     {
         var file = realm.Write("own.jaas", $"Server {{ {realm.ModuleOf("zookeeper/localhost").Replace("keyTab=\"", "keyTab=\"file:")} }};");
@@ -68,6 +69,18 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
             ServerKind.Quoll, environment, Provider, "kerberos.removeRealmFromPrincipal=true");
 
         Assert.Contains("sasl: alice", await QuollAsync(server, "whoami", "--auth", "kerberos"));
+    }
+
+    [Fact, Trait("server", "Quoll")]
+    [Keys("security.auth_to_local", "kerberos.removeHostFromPrincipal")]
+    public async Task A_name_is_shortened_by_its_rule_and_loses_its_host()
+    {
+        await using var server = await StartAsync(
+            ServerKind.Quoll, "", "security.auth_to_local=RULE:[2:$1](zookeeper)s/zoo//", "kerberos.removeHostFromPrincipal=true");
+        var login = realm.Write("elsewhere.jaas", $"Client {{ {realm.ModuleOf("zookeeper/elsewhere")} }};");
+        var settings = realm.Write("elsewhere.cfg", "java.security.auth.login.config=" + login);
+
+        Assert.Contains($"sasl: keeper@{TestRealm.Name}", await QuollAsync(server, "whoami", "--client-configuration", settings));
     }
 
     [Fact, Trait("server", "Quoll")]

@@ -16,6 +16,7 @@ public sealed class RevocationTests
     [Theory]
     [InlineData("crl")]
     [InlineData("ocsp")]
+    [Keys("ssl.crl", "ssl.ocsp")]
     public async Task Neither_a_client_nor_a_server_with_a_revoked_certificate_is_accepted(string key)
     {
         using var authority = await OpenSslAuthority.StartAsync();
@@ -54,6 +55,7 @@ public sealed class RevocationTests
     [Theory]
     [InlineData("crl")]
     [InlineData("ocsp")]
+    [Keys("ssl.quorum.crl", "ssl.quorum.ocsp")]
     public async Task A_server_with_a_revoked_certificate_cannot_join(string key)
     {
         using var authority = await OpenSslAuthority.StartAsync();

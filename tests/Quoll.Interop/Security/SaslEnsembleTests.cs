@@ -46,6 +46,7 @@ public sealed class SaslEnsembleTests : IDisposable
     }
 
     [Fact]
+    [Keys("quorum.auth.enableSasl", "quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl")]
     public async Task A_server_that_does_not_log_in_or_has_a_wrong_password_is_refused()
     {
         await using var ensemble = await EnsembleRun.StartAsync(

@@ -56,6 +56,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Theory, EachServer]
+    [Keys("client.portUnification")]
     public async Task One_port_serves_clients_with_and_without_TLS(ServerKind kind)
     {
         await using var server = await ServerProcess.StartAsync(kind, [.. Settings(), "client.portUnification=true"]);
@@ -66,6 +67,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
+    [Keys("ssl.keyStore.location", "ssl.trustStore.location")]
     public async Task A_client_without_the_right_certificate_is_refused_with_the_reason_in_the_log()
     {
         using var strangers = new TestAuthority("Other CA");
@@ -86,6 +88,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
+    [Keys("ssl.clientAuth")]
     public async Task A_client_may_do_without_a_certificate_if_none_is_demanded()
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, [.. Settings(), "ssl.clientAuth=want"]);
@@ -104,6 +107,7 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
+    [Keys("maxClientCnxnsPerCertificate")]
     public async Task Clients_behind_one_address_are_limited_by_their_certificates()
     {
         await using var server = await ServerProcess.StartAsync(

@@ -37,6 +37,7 @@ public sealed class TlsEnsembleTests : IDisposable
     }
 
     [Fact]
+    [Keys("portUnification")]
     public async Task An_ensemble_moves_from_plain_to_TLS_while_clients_write()
     {
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, Settings("127.0.0.1")));
@@ -92,6 +93,7 @@ public sealed class TlsEnsembleTests : IDisposable
     }
 
     [Fact]
+    [Keys("sslQuorum", "ssl.quorum.keyStore.location", "ssl.quorum.trustStore.location")]
     public async Task Neither_the_owner_of_another_certificate_nor_a_server_without_TLS_can_join_at_any_port()
     {
         var settings = (string[])[.. Settings("127.0.7.1", "127.0.7.2", "127.0.7.3"), "sslQuorum=true"];

@@ -98,6 +98,7 @@ public sealed class ServeTests
     }
 
     [Fact]
+    [Keys("db.autocreate")]
     public async Task An_empty_directory_is_refused_if_db_autocreate_is_off()
     {
         using var home = new TempDirectory();

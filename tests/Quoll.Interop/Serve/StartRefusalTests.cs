@@ -52,6 +52,7 @@ public sealed class StartRefusalTests : IDisposable
     }
 
     [Fact]
+    [Keys("datadir.autocreate")]
     public async Task A_missing_directory_is_refused_if_datadir_autocreate_is_off()
     {
         var path = _home.File("nowhere");

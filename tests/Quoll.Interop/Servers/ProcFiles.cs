@@ -51,6 +51,9 @@ internal static class ProcFiles
         return long.Parse(words[1], CultureInfo.InvariantCulture) * 1024;
     }
 
+    public static int Threads(int process, string name) =>
+        Directory.GetDirectories($"/proc/{process}/task").Count(thread => TextOf($"{thread}/comm") == $"{name}\n");
+
     public static bool IsStopped(int process) =>
         Directory.GetDirectories($"/proc/{process}/task").All(thread => StateOf(thread) is null or 'T');
 
@@ -69,12 +72,14 @@ internal static class ProcFiles
         StatOf(process) is [_, var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : null;
 
     // The state and the fields after it; null if the task has ended. The name before them is in brackets and may contain any character.
-    private static string[]? StatOf(string task)
+    private static string[]? StatOf(string task) =>
+        TextOf($"{task}/stat") is { } text ? text[(text.LastIndexOf(')') + 2)..].Split(' ') : null;
+
+    private static string? TextOf(string file)
     {
         try
         {
-            var text = File.ReadAllText($"{task}/stat");
-            return text[(text.LastIndexOf(')') + 2)..].Split(' ');
+            return File.ReadAllText(file);
         }
         catch (IOException)
         {

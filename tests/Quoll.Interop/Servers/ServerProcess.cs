@@ -230,6 +230,9 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <summary>The number of open sockets.</summary>
     public int OpenSockets() => ProcFiles.Sockets(_process!.Id);
 
+    /// <summary>The number of threads with this name.</summary>
+    public int Threads(string name) => ProcFiles.Threads(_process!.Id, name);
+
     /// <summary>The resident memory.</summary>
     public long ResidentBytes() => ProcFiles.ResidentBytes(_process!.Id);
 

@@ -1,0 +1,70 @@
+using System.Diagnostics;
+using System.Net.Sockets;
+using Quoll.Interop.Clients;
+using Quoll.Interop.Ensembles;
+using Quoll.Interop.Faults;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Config;
+
+/// <summary>What the tests of keys share.</summary>
+internal static class Observations
+{
+    public const string Prometheus = "metricsProvider.className=PrometheusMetricsProvider";
+
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    /// <summary>The settings with which no session expires during a test.</summary>
+    public static readonly string[] LastingSessions = ["minSessionTimeout=600000", "maxSessionTimeout=600000"];
+
+    public static Task<ServerProcess> StartAsync(params string[] settings) => ServerProcess.StartAsync(ServerKind.Quoll, settings);
+
+    /// <summary>Starts an ensemble of one server. It has the ports for other servers, and no client has connected to it yet.</summary>
+    public static Task<EnsembleRun> StartAloneAsync(params string[] settings) =>
+        EnsembleRun.StartAsync(EnsemblePlan.Quick(1, ["standaloneEnabled=false", .. settings]));
+
+    public static async Task RestartAsync(ServerProcess server, params string[] settings)
+    {
+        await server.StopAsync();
+        server.Configure(settings);
+        await server.StartAsync();
+    }
+
+    /// <summary>Returns null if the server closes the connection instead of answering.</summary>
+    public static async Task<WireClient?> TryOpenAsync(ServerProcess server, WireClient? resumes = null)
+    {
+        try
+        {
+            return await WireClient.OpenAsync(server.Port, resumes: resumes);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Returns the error of a login by the scheme <c>digest</c>.</summary>
+    public static async Task<int> LogInAsync(WireClient client, string userAndPassword) =>
+        (await client.CallAsync(100, body => body.Int(0).String("digest").String(userAndPassword))).Error;
+
+    /// <summary>Returns the system's lines about TCP sockets, by the options and the filter of <c>ss</c>.</summary>
+    public static async Task<IReadOnlyList<string>> SocketsAsync(string arguments)
+    {
+        Prerequisites.Require("ss");
+        using var ss = ClientProgram.Start("ss", ["-Htn", .. arguments.Split(' ')]);
+        return await ss.FinishAsync();
+    }
+
+    /// <summary>Waits until a socket that fits this filter has the timer of TCP's keep-alive.</summary>
+    public static Task UntilKeptAliveAsync(string filter) => Deadline.UntilAsync(
+        Patience, $"keep-alive for {filter}",
+        async () => (await SocketsAsync($"-o {filter}")).Any(line => line.Contains("timer:(keepalive", StringComparison.Ordinal)));
+
+    /// <summary>Checks that something lasts for a time, or longer. By this process's clock, a server's timer may fire early.</summary>
+    public static async Task AssertLastsAsync(int milliseconds, Func<Task> wait)
+    {
+        var clock = Stopwatch.StartNew();
+        await wait();
+        Assert.InRange(clock.ElapsedMilliseconds, milliseconds - 200, long.MaxValue);
+    }
+}
