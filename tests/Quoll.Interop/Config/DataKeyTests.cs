@@ -110,10 +110,14 @@ public sealed class DataKeyTests
         foreach (var snapshot in Array.FindAll(Files(server, "snapshot.*"), HasOwner))
             Replace(snapshot, owner, long.MinValue | 1);
 
-        // The znode is there until the server looks for expired ones.
+        // Without the key, it would be an ephemeral znode, which can have no children.
         await RestartAsync(server, "digest.enabled=false", "emulate353TTLNodes=true", "znode.container.checkIntervalMs=2000000000");
         using (var witness = await WireClient.OpenAsync(server.Port))
-            Assert.True(await witness.ExistsAsync("/old"));
+        {
+            Assert.Equal(0, (await witness.CreateAsync("/old/child", [], flags: 1)).Error);
+            await witness.EndSessionAsync();
+        }
+
         await RestartAsync(server, "digest.enabled=false", "emulate353TTLNodes=true", ChecksOften);
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         await UntilGoneAsync(client, "/old");

@@ -47,15 +47,15 @@ public sealed class EnsembleKeyTests
         Assert.Equal((4, 1), (run.ExitCode, run.Output.AsSpan().Count("retrying in 1 s")));
     }
 
-    /// <summary>With the default of <c>leaderTimeout</c>, the follower would give up after 2.7 s.</summary>
+    /// <summary>With the default of <c>leaderTimeout</c>, the followers would give up after about a second.</summary>
     [Fact]
     [Keys("leaderTimeout", "syncLimit", "tcpKeepAlive")]
     public async Task A_follower_keeps_its_connection_alive_and_waits_for_a_silent_leader_for_syncLimit()
     {
         await using var ensemble = await EnsembleRun.StartAsync(
-            EnsemblePlan.Quick(2, "leaderTimeout=0", "tickTime=500", "syncLimit=10", "initLimit=1000", "tcpKeepAlive=true"));
+            EnsemblePlan.Quick(3, "leaderTimeout=0", "tickTime=500", "syncLimit=10", "initLimit=1000", "tcpKeepAlive=true"));
         var leader = await ensemble.LeaderAsync();
-        var follower = ensemble.Servers.Single(server => server != leader);
+        var follower = ensemble.Servers.First(server => server != leader);
         await UntilKeptAliveAsync($"dport = :{ensemble.QuorumPort(leader).Port}");
 
         await AssertLastsAsync(5000, async () =>
@@ -66,6 +66,8 @@ public sealed class EnsembleKeyTests
             leader.Suspend();
             await follower.UntilAsync("it has lost its leader", () => Losses() > before);
         });
+
+        Assert.DoesNotContain("a quorum has received nothing", ensemble.Output, StringComparison.Ordinal);
 
         int Losses() => follower.WholeOutput.AsSpan().Count("lost leader");
     }
