@@ -88,7 +88,7 @@ internal sealed class ClientListener(
         return (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
     }
 
-    private static void KeepAlive(ConnectionContext connection) =>
+    public static void KeepAlive(ConnectionContext connection) =>
         SocketOf(connection)?.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
 
     private static Socket? SocketOf(ConnectionContext connection) => connection.Features.Get<IConnectionSocketFeature>()?.Socket;

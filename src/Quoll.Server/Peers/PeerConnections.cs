@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
+using Quoll.Server.Clients;
 using Quoll.Server.Config;
 using Quoll.Server.Ports;
 using Quoll.Server.Tls;
@@ -45,6 +46,8 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     /// <summary>Serves a connection that another server has made, after its TLS handshake.</summary>
     public async Task ServeAsync(ConnectionContext connection, Func<ConnectionContext, Task> serve)
     {
+        if (config.Quorum.TcpKeepAlive)
+            ClientListener.KeepAlive(connection);
         if (await AcceptAsync(connection) is not { } accepted)
             return;
         var kind = accepted is SecureConnection ? WithTls : WithoutTls;

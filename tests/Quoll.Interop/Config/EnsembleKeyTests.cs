@@ -57,6 +57,7 @@ public sealed class EnsembleKeyTests
         var leader = await ensemble.LeaderAsync();
         var follower = ensemble.Servers.First(server => server != leader);
         await UntilKeptAliveAsync($"dport = :{ensemble.QuorumPort(leader).Port}");
+        await UntilKeptAliveAsync($"sport = :{ensemble.QuorumPort(leader).Port}");
 
         await AssertLastsAsync(5000, async () =>
         {
