@@ -6,8 +6,6 @@ namespace Quoll.Server.Config;
 /// </summary>
 internal sealed class DoubtfulSettings
 {
-    private const string Cure = "Set it in the configuration file, or start the server with zkServer.sh";
-
     /// <summary>The beginnings of the keys that keep somebody out.</summary>
     private static readonly string[] Guards =
     [
@@ -18,6 +16,7 @@ internal sealed class DoubtfulSettings
     ];
 
     private readonly List<Setting> _unevaluated = [];
+    private readonly HashSet<string?> _filesOfFlags = [];
     private readonly List<(Setting Setting, string Reason, bool MayBeServers)> _ignored = [];
     private readonly List<(ConfigProblem Problem, bool Refuses)> _problems = [];
 
@@ -40,6 +39,7 @@ internal sealed class DoubtfulSettings
     public void AddFile(string path, ShellText origin)
     {
         var read = new ConfigReport();
+        _filesOfFlags.Add(path);
         if (path.Contains(ShellWords.Unknown, StringComparison.Ordinal) || path.Contains('\0', StringComparison.Ordinal))
             AddUnknown("the name of a file with flags", origin);
         else if (ServerConfigReader.ReadBytes(path, read) is { } bytes)
@@ -68,12 +68,13 @@ internal sealed class DoubtfulSettings
     {
         foreach (var (problem, isError) in _problems)
             (isError && refuses ? report.Errors : report.Warnings).Add(problem);
-        var unevaluated = _unevaluated.Where(setting => Matters(setting, report)).DistinctBy(setting => setting.Key).ToList();
+        var unevaluated = _unevaluated.Where(setting => Matters(setting, report.Find(setting.Key))).DistinctBy(each => each.Key).ToList();
         foreach (var setting in unevaluated)
-            Tell(setting, $"only a shell can tell whether and how {setting.Key} is set here. {Cure}", isError: true);
+            Tell(setting, WhyUnevaluated(setting), isError: true);
         foreach (var (setting, reason, mayBeServers) in _ignored.DistinctBy(each => (each.Setting.Key, each.MayBeServers)))
         {
-            if (report.Find(setting.Key) is not null || !Matters(setting, report) || unevaluated.Exists(other => other.Key == setting.Key))
+            var isSettled = IsChanged(report.Find(setting.Key)) || unevaluated.Exists(other => other.Key == setting.Key);
+            if (isSettled || !Matters(setting, given: null))
                 continue;
             var isGuard = mayBeServers && IsGuard(setting);
             Tell(setting, $"{setting.Key} has no effect: {reason}. Set it in the configuration file, or remove it", isGuard);
@@ -86,7 +87,15 @@ internal sealed class DoubtfulSettings
     private void AddMentioned(ShellText text) => _unevaluated.AddRange(
         JavaProperties.MentionedIn(text.Text).Where(flag => flag.IsOfZooKeeper).Select(flag => JvmFlags.SettingOf(flag, text)));
 
-    private static bool Matters(Setting setting, ConfigReport report)
+    private string WhyUnevaluated(Setting setting) => _filesOfFlags.Contains(setting.File)
+        ? $"the server takes no flags from a file, such as {setting.Key}. Set it in the configuration file"
+        : $"only a shell can tell whether and how {setting.Key} is set here. Set it in the configuration file, "
+            + "or start the server with zkServer.sh";
+
+    // A line with the default may be older than the setting that was meant to replace it.
+    private static bool IsChanged(Setting? given) => given is not null && given.Value != ConfigKeys.Find(given.Key)?.Default;
+
+    private static bool Matters(Setting setting, Setting? given)
     {
         if (ConfigKeys.Find(setting.Key) is not { } key)
             return false;
@@ -95,7 +104,7 @@ internal sealed class DoubtfulSettings
             return false;
         if (key.Support == KeySupport.Warned && !IsGuard(setting))
             return false;
-        return report.Find(setting.Key) is { } given ? given.IsJavaProperty && given.Value != value : key.Default != value;
+        return given is not null ? given.IsJavaProperty && given.Value != value : key.Default != value;
     }
 
     private static bool IsGuard(Setting setting) => setting.Key == SaslKeys.LoginFile

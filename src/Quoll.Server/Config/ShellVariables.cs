@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Net;
 using System.Text.RegularExpressions;
 
@@ -18,6 +19,8 @@ internal sealed record ShellText(string Text, string Source, int? Line = null);
 internal sealed partial class ShellVariables(string directory, Func<string, string?> environment)
 {
     private const int MostFiles = 32;
+    private const string AnyVariable = "only a shell can tell which variables this sets. Write them out";
+    private static readonly SearchValues<char> NotLiteral = SearchValues.Create($"{ShellWords.Maybe}{ShellWords.Unknown}\0*?[{{");
     private readonly Dictionary<string, string?> _values = new(StringComparer.Ordinal);
     private readonly HashSet<string> _exported = new(StringComparer.Ordinal);
     private int _files;
@@ -77,16 +80,16 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
     private void Include(ShellText named, bool isConditional)
     {
         // A name such as $(dirname $0)/more.sh usually means a file beside the script.
-        var isKnown = !named.Text.AsSpan().ContainsAny(ShellWords.Maybe, ShellWords.Unknown, '\0');
+        var isKnown = Path.IsPathRooted(named.Text) && !named.Text.AsSpan().ContainsAny(NotLiteral);
         var path = isKnown ? named.Text : Path.Combine(Path.GetDirectoryName(named.Source)!, Path.GetFileName(named.Text));
         if (File.Exists(path))
             Read(Path.GetFullPath(path), isConditional || !isKnown);
         else if (!isKnown)
-        {
-            const string Message = "includes a file that only a shell can find. Write out its path, or start the server with zkServer.sh";
-            Unread.Add((new ConfigProblem(Message, null, named.Source, named.Line), IsOwn(named.Source)));
-        }
+            Refuse(named, "includes a file that only a shell can find. Write out its path");
     }
+
+    private void Refuse(ShellText at, string why) =>
+        Unread.Add((new ConfigProblem($"{why}, or start the server with zkServer.sh", null, at.Source, at.Line), IsOwn(at.Source)));
 
     [GeneratedRegex(@"\A(?<name>[A-Za-z_]\w*)(?<appends>\+)?=")]
     private static partial Regex Assignment();
@@ -171,6 +174,9 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
                 case "." or "source" when arguments.Count > 0:
                     variables.Include(Here(arguments[0].Value), IsConditional);
                     break;
+                case "." or "source" or "eval":
+                    variables.Refuse(Here(""), AnyVariable);
+                    break;
                 case "return" or "exit":
                     _mayHaveEnded = true;
                     break;
@@ -187,7 +193,7 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
             }
         }
 
-        // The command may set a variable that it names, as read, eval and ${name:=value} do.
+        // The command may set a variable that it names, as read, a loop and ${name:=value} do.
         private void Skip(List<(string Written, string Value)> command)
         {
             variables.Unevaluated.Add(Here(string.Join(' ', command.Select(word => word.Value))));
@@ -205,6 +211,8 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
             var name = match.Success ? match.Groups["name"].Value : word.Value;
             if (isExported)
                 variables._exported.Add(name);
+            if (!match.Success && name.Contains(ShellWords.Unknown, StringComparison.Ordinal))
+                variables.Refuse(Here(""), AnyVariable);
 
             // A function may run later, after other assignments.
             if (!match.Success || (_braces > 0 && !name.Contains("CLIENT", StringComparison.Ordinal)))
@@ -220,6 +228,6 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
         private ShellText Here(string value) => new(value, path, _line);
     }
 
-    [GeneratedRegex(@"\$\{(?<name>\w+):?=(?<value>[^}]*)|\b(?:read(?: -\w+)*|printf -v) (?<name>\w+)")]
+    [GeneratedRegex(@"\$\{(?<name>\w+):?=(?<value>[^}]*)|\b(?:read(?: -\w+)*|printf -v) (?<name>\w+)|\A(?<name>\w+) in\b")]
     private static partial Regex SetByCommand();
 }

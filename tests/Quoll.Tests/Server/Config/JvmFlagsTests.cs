@@ -57,6 +57,14 @@ public sealed class JvmFlagsTests : ConfigScratch
     [InlineData("JVMFLAGS=-Djava.security.auth.login.config=$(dirname $0)/jaas.conf")]
     [InlineData("JVMFLAGS=-Djava.security.auth.login.config=$ZOOBINDIR/jaas.conf")]
     [InlineData("source \"$(find /etc -name more.sh)\"")]
+    [InlineData("for f in /etc/zookeeper/env.d/*.sh; do . \"$f\"; done")]
+    [InlineData("for f in /a.sh /b.sh\ndo\n source $f\ndone")]
+    [InlineData(". /etc/zookeeper/env.d/*.sh")]
+    [InlineData(". more.sh")]
+    [InlineData("source <(cat /a.sh)")]
+    [InlineData("eval \"$(cat /a.sh)\"")]
+    [InlineData("export $(xargs < /a.env)")]
+    [InlineData("while read -r line; do export \"$line\"; done < /a.env")]
     public void A_setting_that_only_a_shell_can_evaluate_is_refused_but_does_not_stop_tools(string script)
     {
         var read = Read("java.env", script);
@@ -143,11 +151,23 @@ public sealed class JvmFlagsTests : ConfigScratch
     }
 
     [Fact]
+    public void A_guard_of_a_container_is_not_undone_by_an_older_file()
+    {
+        _environment["ZOO_CFG_EXTRA"] = "audit.enable=true";
+
+        Assert.Null(Read("java.env", "", "audit.enable=false").Config);
+        Assert.Empty(Read("java.env", "", "audit.enable=True").Errors);
+    }
+
+    [Fact]
     public void A_file_of_flags_for_Java_is_refused_if_it_has_a_setting()
     {
         File.WriteAllText(Path.Combine(Root, "flags"), Enforce);
 
-        Assert.Null(ReadFlags("JDK_JAVA_OPTIONS", $"@{Root}/flags").Config);
+        var read = ReadFlags("JDK_JAVA_OPTIONS", $"@{Root}/flags");
+
+        Assert.Null(read.Config);
+        Assert.All(read.Errors, error => Assert.EndsWith("Set it in the configuration file", error.Message, StringComparison.Ordinal));
     }
 
     [Fact]
