@@ -49,7 +49,10 @@ internal sealed class SnapshotCommand(AdminSettings settings, Gate gate, DataDir
             scheme == "ip" ? peer.Introspection.AddressOwnsRoot(identities) : peer.Introspection.OwnsRoot(identities));
         if (isOwner)
             return;
-        gate.OnFailed(caller, scheme, caller.User, "it may not have a snapshot");
+
+        // A wrong digest password shows only here.
+        if (scheme == "digest")
+            gate.OnFailed(caller, scheme, caller.User, "it may not have a snapshot");
         throw ApiException.NoAuth(
             "A snapshot has the data of all znodes: only the superuser may read it, and users or addresses to which the ACL of / "
             + "grants everything by name.");

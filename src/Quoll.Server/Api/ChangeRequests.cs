@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Quoll.Client;
+using Quoll.Core.Access;
 using Quoll.Server.Admin;
 using Quoll.Server.Subtrees;
 
@@ -50,14 +51,16 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, PeerLoop loo
         var isByCertificate = body.User is null && caller.HasCertificate;
         if (!isByCertificate && (string.IsNullOrEmpty(body.User) || body.User.Contains(':', StringComparison.Ordinal)))
             throw ApiException.BadRequest("user: expected a name without a colon, or a certificate that clients can use.");
-        var identities = isByCertificate ? [] : gate.IdentitiesOf(body.User!, body.Password ?? "");
+        var identities = isByCertificate ? [] : await gate.IdentitiesOfAsync(caller, body.User!, body.Password ?? "", IsKnownAsync);
         gate.Admit(caller with { Identities = [.. identities, .. caller.Identities] });
         var isProved = isByCertificate || identities.Any(identity => identity.Scheme == "sasl");
-        var isKnown = await loop.AskAsync(peer => peer.Introspection.Knows(isByCertificate ? caller.Identities : identities));
+        var isKnown = await IsKnownAsync(isByCertificate ? caller.Identities : identities);
         if (!isProved && !isKnown)
             gate.OnFailed(caller, "digest", body.User, "no ACL names this identity");
         return new SignInAnswer(gate.SignIns.Add(identities), body.User ?? caller.User, isKnown || isProved);
     }
+
+    private Task<bool> IsKnownAsync(ProvedIdentity[] identities) => loop.AskAsync(peer => peer.Introspection.Knows(identities));
 
     private HttpAnswer SignOut(Caller caller)
     {

@@ -42,13 +42,26 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
     }
 
     /// <summary>
-    /// The identities of a password: that of the JAAS file's user if it is right, and that of the scheme <c>digest</c>.
+    /// The identities of a password at a sign-in: that of the JAAS file's user if it is right, and that of the scheme <c>digest</c>.
     /// ZooKeeper takes any password there: a wrong one makes another user, whom no ACL knows.
     /// </summary>
-    public ProvedIdentity[] IdentitiesOf(string user, string password)
+    /// <exception cref="ApiException">A client with this password would get no answer.</exception>
+    public async Task<ProvedIdentity[]> IdentitiesOfAsync(
+        Caller caller, string user, string password, Func<ProvedIdentity[], Task<bool>> isKnown)
     {
-        ProvedIdentity[] known = options.Sasl.Users?.HasPassword(user, password) == true ? _access.WithSaslUser(user, []) : [];
-        return Authenticate("digest", $"{user}:{password}", known) ?? known;
+        CheckTls(caller);
+        ProvedIdentity[] bySasl = options.Sasl.Users?.HasPassword(user, password) == true ? _access.WithSaslUser(user, []) : [];
+        var byDigest = Authenticate("digest", $"{user}:{password}", []) ?? [];
+
+        // The entry "auth" of an ACL would store the digest, which outlives a change of the JAAS file.
+        if (bySasl.Length > 0 && Admits(bySasl) && !await isKnown(byDigest))
+            return bySasl;
+        ProvedIdentity[] both = [.. bySasl.Union(byDigest)];
+        return Admits(both)
+            ? both
+            : throw Failed(caller, string.Join(" or ", options.EnforcedAuthSchemes), user, "The user or the password is wrong.");
+
+        bool Admits(ProvedIdentity[] identities) => _access.Admits([.. identities, .. caller.Identities]);
     }
 
     /// <exception cref="ApiException">A client with these identities, at this address, would get no answer.</exception>

@@ -91,7 +91,7 @@ public sealed partial class GateTests : IAsyncDisposable
 
         var signedIn = await _web.AskAsync("/api/v1/sign-in", null, "POST", """{"user":"bob","password":"bobsecret"}""");
         Assert.Equal(200, await _web.StatusAsync("/api/v1/znodes/", $"token {JsonElement.Parse(signedIn.Text).GetProperty("token")}"));
-        Assert.Equal(403, (await _web.AskAsync("/api/v1/sign-in", null, "POST", """{"user":"carl","password":"x"}""")).Status);
+        Assert.Equal(401, (await _web.AskAsync("/api/v1/sign-in", null, "POST", """{"user":"carl","password":"x"}""")).Status);
         Assert.Equal(401, await _web.StatusAsync("/api/v1/znodes/", "sasl dora:x"));
         await Assert.ThrowsAnyAsync<ZooKeeperException>(() => ConnectAsync(Credential.Sasl("eve", "x")));
         for (var i = 0; i < 20; i++)
@@ -106,6 +106,20 @@ public sealed partial class GateTests : IAsyncDisposable
 
         Assert.Equal(10, Regex.Count(_server.Output, "failed to log in"));
         Assert.Equal(20, File.ReadLines(audit).Count(line => line.EndsWith("user fred", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task The_password_of_a_user_of_the_JAAS_file_gets_into_no_ACL()
+    {
+        await StartAsync();
+        await _client.CreateAsync("/known", default, new CreateOptions { Acl = AclEntry.Creator });
+        var signedIn = await _web.AskAsync("/api/v1/sign-in", null, "POST", """{"user":"bob","password":"bobsecret"}""");
+        var token = $"token {JsonElement.Parse(signedIn.Text).GetProperty("token")}";
+        await _web.AskAsync("/api/v1/writing", token, "POST", """{"on":true}""");
+
+        await _web.AskAsync("/api/v1/znodes/mine", token, "POST", """{"acl":[{"scheme":"auth","id":"","permissions":"cdrwa"}]}""");
+
+        Assert.Equal([new AclEntry(Permissions.All, "sasl", "bob")], (await _client.GetAclAsync("/mine")).Entries);
     }
 
     [Fact]
