@@ -79,9 +79,12 @@ find_port() {
     line=$(value_of "server\.$id")
     case $line in *\;*) ;; *) line=$(value_of "server\.$id" "$(value_of dynamicConfigFile)") ;; esac
     case $line in
-      *\;*:*) port=${line##*:} address=${line##*;} address=${address%:*} ;;
-      *\;*) port=${line##*;} ;;
+      *\;\;*) tls=true line=${line##*;} ;;
+      *\;*) line=${line#*;} line=${line%;*} ;;
+      *) line= ;;
     esac
+    port=${line##*:}
+    case $line in *:*) address=${line%:*} ;; esac
   fi
   if [ -z "$port" ]; then
     tls=true

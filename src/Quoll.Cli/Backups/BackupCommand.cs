@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Net;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
 using Quoll.Protocol;
@@ -117,8 +118,9 @@ internal static class BackupCommand
     /// <summary>The address at which programs on this machine reach a server.</summary>
     public static string AddressOf(ServerConfig config)
     {
-        var address = config.Listen.Address is { } own && !own.Equals(System.Net.IPAddress.Any) ? own : System.Net.IPAddress.Loopback;
-        return $"{new System.Net.IPEndPoint(address, config.Listen.Port ?? config.Tls.Port ?? 0)}";
+        var (own, port) = config.Listen.Port is { } plain ? (config.Listen.Address, plain) : (config.Tls.Address, config.Tls.Port ?? 0);
+        var isEvery = own is null || own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any);
+        return $"{new IPEndPoint(isEvery ? IPAddress.Loopback : own!, port)}";
     }
 
     private static async Task<Zxid> AskAsync(Invocation invocation, string server)

@@ -97,11 +97,11 @@ internal static class RestoreCommand
         }
 
         var answers = await new MemberStates(invocation).AskAsync(servers.Distinct());
-        if (Array.Find(answers, server => server.Serves) is { } living)
+        if (Array.Find(answers, server => server.Serves || server.IsMute) is { } living)
         {
             invocation.Confirm(
-                $"{living.Server} serves clients. If a server with the restored data can reach its ensemble, the whole ensemble takes over "
-                + "that data. For a copy beside it, use --exact. Restore nevertheless?");
+                $"{living.Server} {(living.Serves ? "serves" : "runs, and may serve")} clients. If a server with the restored data can "
+                + "reach its ensemble, the whole ensemble takes over that data. For a copy beside it, use --exact. Restore nevertheless?");
         }
     }
 }

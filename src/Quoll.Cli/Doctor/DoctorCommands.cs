@@ -67,7 +67,7 @@ internal static class DoctorCommands
     {
         Member[] members = [.. config.Quorum.Ensemble?.Members.Values ?? []];
         var hosts = members.Select(member => Member.InBrackets(member.Addresses[0].Host)).Distinct().ToArray();
-        string[] usual = hosts.Length == members.Length ? [.. hosts.Select(host => $"{host}:{config.Listen.Port}")] : [];
+        string[] usual = hosts.Length == members.Length ? [.. hosts.Select(host => $"{host}:{config.Listen.Port ?? config.Tls.Port}")] : [];
         return
         [
             BackupCommand.AddressOf(config),

@@ -16,6 +16,8 @@ internal static class EnsembleHeadline
     {
         if (asked is [{ Mode: "standalone" } alone])
             return Overview.Summarize([ServerAnswer.Of(alone, null)], null);
+        if (!asked.Any(server => server.Serves) && asked.Any(server => server.IsMute))
+            return new Headline("fault", "None of these servers has told its state. A port with TLS needs --client-configuration.");
         if (!asked.Any(server => server.Serves))
             return new Headline("fault", "None of these servers serves clients. More than half of the voters must run.");
         if (Overview.OfSeveralLeaders(asked.Count(server => server.Mode == "leader")) is { } several)

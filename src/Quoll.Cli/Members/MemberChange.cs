@@ -123,7 +123,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         if (change.Members.Count == 0 && !current.IsPlain)
             return "The list has groups or weights: give the whole new list, with -members or -file.";
         return "Check the lines: an added one is server.N=host:2888:3888;2181, with ports that no other server has. "
-            + "A voter must be left.";
+            + "With only TLS for clients, it ends in ;;2281. A voter must be left.";
     }
 
     private async Task<Znode> SendIfSafeAsync(Reconfiguration change, MemberPlan plan) =>

@@ -69,7 +69,7 @@ internal sealed class MemberStates(Invocation invocation)
     public static string? AddressOf(Member member, IReadOnlyCollection<Member> all, IReadOnlyCollection<string> named, bool isTls)
     {
         var host = member.Addresses[0].Host;
-        var (ownHost, port) = isTls && member.SecureClient is { } secure
+        var (ownHost, port) = (isTls || member.ClientPort is null) && member.SecureClient is { } secure
             ? (secure.Host, secure.Port)
             : (member.ClientHost, member.ClientPort);
         if (port is not null)

@@ -86,6 +86,7 @@ internal static class Failures
         ErrorCode.ReconfigDisabled => "reconfiguration is disabled. Set reconfigEnabled=true on the servers",
         ErrorCode.ReconfigInProgress => "another reconfiguration is in progress. Try again later",
         ErrorCode.NewConfigNoQuorum => "too few servers of the new configuration are synchronized. Start them first",
+        ErrorCode.SessionClosedRequireSaslAuth => "the server demands a login (-124). Set Credentials, or --auth in the shell",
         _ => $"the server answered {error} ({(int)error})",
     };
 }

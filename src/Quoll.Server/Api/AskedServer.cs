@@ -6,8 +6,13 @@ namespace Quoll.Server.Api;
 /// <summary>A server's answer to <c>srvr</c>, which every server allows.</summary>
 internal sealed record AskedServer(string Server, bool Answers, string Mode, string Version, IReadOnlyDictionary<string, string> Fields)
 {
+    private const string Mute = "closes the connection; its port may need TLS (--client-configuration)";
+
     /// <summary>The server has a role, and so serves clients.</summary>
     public bool Serves => Fields.ContainsKey("Mode");
+
+    /// <summary>The server has taken the connection, and closed it without a word. A port for TLS does that to a caller without.</summary>
+    public bool IsMute => Mode == Mute;
 
     /// <summary>The server belongs to an ensemble.</summary>
     public bool HasOthers => Mode is "leader" or "follower" or "observer";
@@ -48,7 +53,8 @@ internal sealed record AskedServer(string Server, bool Answers, string Mode, str
         }
 
         var version = fields.GetValueOrDefault("Zookeeper version", "").Split([',', ' ', '-'])[0];
-        return new AskedServer(server, true, fields.GetValueOrDefault("Mode", text.Trim().Split('\n')[0]), version, fields);
+        var firstLine = text.Trim().Split('\n')[0] is { Length: > 0 } said ? said : Mute;
+        return new AskedServer(server, true, fields.GetValueOrDefault("Mode", firstLine), version, fields);
     }
 
     public string Field(string name) => Fields.GetValueOrDefault(name, "");

@@ -17,7 +17,7 @@ internal static class NumberRules
         Warn("zk_avg_fsynctime", 20, "a write takes {0} ms to reach its disk", "Put dataLogDir on a faster disk, alone."),
         Warn("zk_avg_latency", 100, "requests take {0} ms on average", "quoll top shows the busiest clients."),
         Warn("zk_outstanding_requests", 1000, "{0} requests wait", "quoll top shows the busiest clients."),
-        Warn("zk_connection_rejected", 0, "{0} connections were refused", "Its log names the limit, such as maxClientCnxns."),
+        Warn("zk_connection_rejected", 0, "{0} connections were refused", "Its log says why: a limit such as maxClientCnxns, or TLS."),
         Warn("zk_approximate_data_size", 1L << 30, "the znodes have {0} bytes", "quoll du shows where. All of it is in memory."),
     ];
 
