@@ -103,6 +103,28 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
         });
     }
 
+    /// <summary>The procedure in operations.md: two new servers would be a quorum, and would elect each other.</summary>
+    [Fact]
+    public async Task Without_reconfig_an_ensemble_of_one_grows_to_three()
+    {
+        await using var machines = new MachineSet(host => ["standaloneEnabled=false", .. Tls(host)]);
+        await machines.ExplainAsync(async () =>
+        {
+            var old = (await machines.StartAsync(1))[0];
+            Machine[] list = [old, machines.Add(2), machines.Add(3)];
+            machines.Begin(list[1], list);
+            await old.Server.UntilSaidAsync("it says it is server 2");
+            await old.Shell.DoAsync("create", "/before");
+
+            await old.Server.StopAsync();
+            machines.Begin(old, list);
+            await list[1].Shell.DoAsync("stat", "/before", "--timeout", "60s");
+            machines.Begin(list[2], list);
+
+            await list[2].Shell.DoAsync("stat", "/before", "--timeout", "60s");
+        });
+    }
+
     private string[] Tls(string host) =>
     [
         "sslQuorum=true", $"ssl.quorum.keyStore.location={_authority.Issue("CN=server", [host])}",
