@@ -7,7 +7,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Config;
 
-/// <summary>What the tests of keys share.</summary>
+/// <summary>The servers and observations that the tests of keys share.</summary>
 internal static class Observations
 {
     public const string Prometheus = "metricsProvider.className=PrometheusMetricsProvider";
