@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Core.Quorum;
+using Quoll.Core.Zab;
 using Quoll.Storage;
 
 namespace Quoll.Hosting;
@@ -16,6 +17,7 @@ internal static class DirectoryOpener
         if (options.Ensemble is not null && RejoinRequest.Read(files, MemberNotes.Rejoin) is { } request)
             SetHistoryAside(files, options, request, events);
         var read = DirectoryReader.Read(files, options);
+        FinishReplacement(files, options, read.State, events);
         if (!read.State.RanAloneWithoutWrites || !IsAmongOthers(options, read.State))
             return read;
         UndoLoneRun(files, options, read.State, events);
@@ -37,6 +39,17 @@ internal static class DirectoryOpener
         using (var snapshots = new SnapshotLane(files, events))
             snapshots.WriteFirst(new QuorumPeer(options with { Ensemble = null }, new RecoveredState(options), default, 0));
         files.Notes.Rename(MemberNotes.Rejoin, MemberNotes.Rejoining);
+    }
+
+    // The server has stopped between saving a leader's tree and setting its own files aside. A purge would delete them.
+    private static void FinishReplacement(ServerFiles files, PeerOptions options, RecoveredState state, IFileEvents events)
+    {
+        var record = state.IsOfEnsemble ? HistoryRecord.Parse(files.Notes.Read(MemberNotes.History) ?? "") : null;
+        if (record?.Replacement is not var (tree, name) || state.Snapshot != tree || state.LastZxid != tree)
+            return;
+        var folder = new AsideFolder(files.Disk, name);
+        new NewestLogFile(files.Disk, files.Snapshots, files.Logs).Forget();
+        events.ReportFolders(folder, () => HistoryOf(files, options).KeepOnly(tree, folder));
     }
 
     // No quorum has granted the epoch of that run, so it must not win an election. The run has only sessions.

@@ -1,3 +1,4 @@
+using System.Text;
 using Quoll.Core.Election;
 using Quoll.Core.Forwarding;
 using Quoll.Core.Quorum;
@@ -24,6 +25,7 @@ internal sealed class RoleChanges : ILearnerHost
     private bool _returnsToMaster;
     private bool _isAppointed;   // the next leader was not elected
     private Zxid _adopted;
+    private byte[] _folderForCopy = [];
     private Instant _nextSnapshot;
 
     public RoleChanges(PeerOptions options, Replica replica, RecoveredState recovered, Outbox outbox, Instant now)
@@ -159,7 +161,7 @@ internal sealed class RoleChanges : ILearnerHost
         _nextSnapshot = _now;
         Master?.OnSnapshotSaved(zxid);
         if (Learner is { Phase: LearnerPhase.SavingHistory, MemoryIsUnknown: true, Ended: null } && zxid == _adopted)
-            _outbox.Disk.Add(DiskEffectKind.AdoptSnapshot, zxid, Learner.History!.FolderForCopy());
+            _outbox.Disk.Add(DiskEffectKind.AdoptSnapshot, zxid, _folderForCopy);
         Turn();
     }
 
@@ -202,7 +204,8 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.ApplyCommitted();
         _adopted = _replica.Database.LastProcessed;
         _replica.Database.DigestsComparableFrom = _adopted;
-        Ensemble.Keeper.OnReplacing();
+        _folderForCopy = Learner!.History!.FolderForCopy();
+        Ensemble.Keeper.OnReplacing(_adopted, Encoding.UTF8.GetString(_folderForCopy));
         _replica.Snapshots.Begin();
     }
 

@@ -14,6 +14,9 @@ internal sealed record HistoryRecord(EpochTable Table, Zxid Mark, string? Voters
     private const string Format = "format=1";
     private const string Checksum = "crc32=";
 
+    /// <summary>A leader's tree that is on its way to the disk, and the folder for the files that it replaces; null for none.</summary>
+    public (Zxid Tree, string Folder)? Replacement { get; init; }
+
     /// <summary>Null if the text is damaged, or has a later format.</summary>
     public static HistoryRecord? Parse(string text)
     {
@@ -32,7 +35,12 @@ internal sealed record HistoryRecord(EpochTable Table, Zxid Mark, string? Voters
         }
 
         var table = EpochTable.Of((int)firstEpoch, new Zxid(last), rows);
-        return table is null ? null : new HistoryRecord(table, new Zxid(mark), lines["voters"].FirstOrDefault());
+        return table is null ? null : new HistoryRecord(table, new Zxid(mark), lines["voters"].FirstOrDefault())
+        {
+            Replacement = NumbersIn(lines["tree"].FirstOrDefault()) is [var tree] && lines["aside"].FirstOrDefault() is { } folder
+                ? (new Zxid(tree), folder)
+                : null,
+        };
     }
 
     /// <summary>
@@ -56,6 +64,8 @@ internal sealed record HistoryRecord(EpochTable Table, Zxid Mark, string? Voters
         var text = new StringBuilder($"{Format}\nrange={Table.FirstEpoch:x} {Table.Last.Value:x} {Mark.Value:x}\n");
         if (Voters is not null)
             text.Append("voters=").Append(Voters).Append('\n');
+        if (Replacement is var (tree, folder))
+            text.Append(CultureInfo.InvariantCulture, $"tree={tree.Value:x}\naside={folder}\n");
         foreach (var (last, first) in Table.Rows)
             text.Append(CultureInfo.InvariantCulture, $"epoch={last.Value:x} {first.Time:x} {first.Session:x}\n");
         return Encoding.UTF8.GetBytes(Sealed(text.ToString()));

@@ -182,6 +182,24 @@ public sealed class KnownBugsOfMemoryTests
     }
 
     [Fact]
+    public void The_old_history_is_set_aside_after_a_crash_just_after_a_tree_has_reached_the_disk()
+    {
+        using var server = Follower();
+        var leader = new ScriptedLeader(server, 3).Elect();
+        leader.Greet();
+        server.DiskWaits = true;
+        leader.SendTree(Z.Of(2, 9), new DataDirectory().Log(2, 1, 9).Snapshot(Z.Of(2, 9))).NewLeader();
+        server.StepDiskThrough(DiskEffectKind.EndSnapshot);
+        Assert.Empty(server.FilesAside);
+
+        server.Crash();
+        server.Start();
+
+        Assert.Contains(server.FilesAside, path => path.EndsWith("/log.100000001", StringComparison.Ordinal));
+        Assert.Equal(Z.Of(2, 9), server.Reloaded().LastZxid);
+    }
+
+    [Fact]
     public void ZOOKEEPER_3104_transactions_committed_while_a_tree_is_written_are_sent_before_NEWLEADER()
     {
         using var server = new SteppedServer(
