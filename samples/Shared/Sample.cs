@@ -69,7 +69,8 @@ public sealed class Sample(string description, Func<SampleRun, Task> demonstrati
 
     private async Task DemonstrateAsync(SampleRun run)
     {
-        await run.OpenAsync();
+        if (!run.HasOwnServers)
+            await run.OpenAsync();
         await demonstration(run);
     }
 
@@ -97,6 +98,7 @@ public sealed class Sample(string description, Func<SampleRun, Task> demonstrati
             await run(new SampleRun
             {
                 ConnectionString = connect ?? ensemble!.LoopbackConnectionString,
+                HasOwnServers = connect is null,
                 SessionTimeout = TimeSpan.FromSeconds(parsed.GetValue(_timeout)),
                 Arguments = arguments,
                 Input = input.Reader,

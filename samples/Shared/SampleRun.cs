@@ -12,6 +12,9 @@ public sealed record SampleRun
     /// <summary>The addresses of the servers.</summary>
     public required string ConnectionString { get; init; }
 
+    /// <summary>The servers run in this process, and may need a while to start.</summary>
+    public bool HasOwnServers { get; init; }
+
     /// <summary>How long a process may be silent before the servers consider it dead.</summary>
     public required TimeSpan SessionTimeout { get; init; }
 
