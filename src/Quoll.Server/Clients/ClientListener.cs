@@ -23,6 +23,7 @@ internal sealed class ClientListener(
     private readonly ConcurrentDictionary<string, int> _bySource = new();
     private readonly ConcurrentDictionary<ConnectionContext, byte> _open = new();
     private readonly ConcurrentDictionary<ConnectionContext, Instant> _ending = new();
+    private volatile bool _isStopping;
 
     public int Open => _open.Count;
 
@@ -40,14 +41,19 @@ internal sealed class ClientListener(
         _open.TryAdd(connection, 0);
         try
         {
-            if (LimitReached(fromHere) is not { } reason)
+            if (_isStopping)
+            {
+                connection.Abort();
+            }
+            else if (LimitReached(fromHere) is { } reason)
+            {
+                Refuse(address, reason);
+                connection.Abort();
+            }
+            else
             {
                 await ServeAdmittedAsync(connection, address, protection);
-                return;
             }
-
-            Refuse(address, reason);
-            connection.Abort();
         }
         finally
         {
@@ -57,9 +63,10 @@ internal sealed class ClientListener(
         }
     }
 
-    /// <summary>Ends all connections: the server stops.</summary>
+    /// <summary>Ends all connections, also later ones: a server that stops must confirm nothing that the others would lack.</summary>
     public void AbortAll()
     {
+        _isStopping = true;
         foreach (var connection in _open.Keys.Concat(_ending.Keys))
             connection.Abort();
     }
