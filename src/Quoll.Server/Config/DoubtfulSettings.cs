@@ -18,7 +18,8 @@ internal sealed class DoubtfulSettings
     private readonly List<Setting> _unevaluated = [];
     private readonly HashSet<string?> _filesOfFlags = [];
     private readonly List<(Setting Setting, string Reason, bool MayBeServers)> _ignored = [];
-    private readonly List<(ConfigProblem Problem, bool Refuses)> _problems = [];
+    private readonly List<ConfigProblem> _problems = [];
+    private readonly Dictionary<string, Setting> _expectedLines = [];
 
     /// <summary>The unevaluated settings that have a complete value. A tool can assume them: it serves nobody.</summary>
     public IEnumerable<Setting> Assumable => _unevaluated.Where(setting =>
@@ -48,36 +49,38 @@ internal sealed class DoubtfulSettings
             AddMentioned(new ShellText(string.Join('\n', lines), path));
         }
 
-        _problems.AddRange(read.Errors.Select(problem => (problem, true)));
+        _problems.AddRange(read.Errors);
     }
 
     /// <summary>Adds a text that could be any setting.</summary>
     public void AddUnknown(string subject, ShellText at)
     {
         var message = $"only a shell can evaluate {subject}. Write it out, or start the server with zkServer.sh";
-        _problems.Add((new ConfigProblem(message, null, at.Source, at.Line), true));
+        _problems.Add(new ConfigProblem(message, null, at.Source, at.Line));
     }
 
     /// <summary>Adds a setting that has no effect where it stands.</summary>
     public void AddIgnored(Setting setting, string reason, bool mayBeServers = true) => _ignored.Add((setting, reason, mayBeServers));
+
+    /// <summary>Adds a line that a container writes only into a new configuration file.</summary>
+    public void AddExpectedLine(Setting setting) => _expectedLines[setting.Key] = setting;
 
     /// <summary>Reports the settings that would make a difference.</summary>
     /// <param name="report">Has the settings that apply.</param>
     /// <param name="refuses">False if the reader is a tool, which only warns.</param>
     public void Report(ConfigReport report, bool refuses)
     {
-        foreach (var (problem, isError) in _problems)
-            (isError && refuses ? report.Errors : report.Warnings).Add(problem);
+        (refuses ? report.Errors : report.Warnings).AddRange(_problems);
+        foreach (var setting in _expectedLines.Values.Where(setting => Differs(setting, FirstWord(report.Find(setting.Key)))))
+            Tell(setting, HasNoEffect(setting, "zoo.cfg exists already"), IsGuard(setting));
         var unevaluated = _unevaluated.Where(setting => Matters(setting, report.Find(setting.Key))).DistinctBy(each => each.Key).ToList();
         foreach (var setting in unevaluated)
             Tell(setting, WhyUnevaluated(setting), isError: true);
         foreach (var (setting, reason, mayBeServers) in _ignored.DistinctBy(each => (each.Setting.Key, each.MayBeServers)))
         {
             var isSettled = IsChanged(report.Find(setting.Key)) || unevaluated.Exists(other => other.Key == setting.Key);
-            if (isSettled || !Matters(setting, given: null))
-                continue;
-            var isGuard = mayBeServers && IsGuard(setting);
-            Tell(setting, $"{setting.Key} has no effect: {reason}. Set it in the configuration file, or remove it", isGuard);
+            if (!isSettled && Differs(setting, given: null))
+                Tell(setting, HasNoEffect(setting, reason), mayBeServers && IsGuard(setting));
         }
 
         void Tell(Setting at, string message, bool isError) =>
@@ -87,6 +90,12 @@ internal sealed class DoubtfulSettings
     private void AddMentioned(ShellText text) => _unevaluated.AddRange(
         JavaProperties.MentionedIn(text.Text).Where(flag => flag.IsOfZooKeeper).Select(flag => JvmFlags.SettingOf(flag, text)));
 
+    // A blank ends a line of ZOO_CFG_EXTRA. Bitnami's entry point writes the whole value into the file.
+    private static Setting? FirstWord(Setting? given) => given is null ? null : given with { Value = given.Value.Split(' ')[0] };
+
+    private static string HasNoEffect(Setting setting, string reason) =>
+        $"{setting.Key} has no effect: {reason}. Set it in the configuration file, or remove it";
+
     private string WhyUnevaluated(Setting setting) => _filesOfFlags.Contains(setting.File)
         ? $"the server takes no flags from a file, such as {setting.Key}. Set it in the configuration file"
         : $"only a shell can tell whether and how {setting.Key} is set here. Set it in the configuration file, "
@@ -95,7 +104,10 @@ internal sealed class DoubtfulSettings
     // A line with the default may be older than the setting that was meant to replace it.
     private static bool IsChanged(Setting? given) => given is not null && given.Value != ConfigKeys.Find(given.Key)?.Default;
 
-    private static bool Matters(Setting setting, Setting? given)
+    // A line of the configuration file wins over a Java property.
+    private static bool Matters(Setting property, Setting? given) => given is not { IsJavaProperty: false } && Differs(property, given);
+
+    private static bool Differs(Setting setting, Setting? given)
     {
         if (ConfigKeys.Find(setting.Key) is not { } key)
             return false;
@@ -104,7 +116,7 @@ internal sealed class DoubtfulSettings
             return false;
         if (key.Support == KeySupport.Warned && !IsGuard(setting))
             return false;
-        return given is not null ? given.IsJavaProperty && given.Value != value : key.Default != value;
+        return value != (given?.Value ?? key.Default);
     }
 
     private static bool IsGuard(Setting setting) => setting.Key == SaslKeys.LoginFile

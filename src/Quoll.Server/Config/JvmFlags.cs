@@ -44,7 +44,7 @@ internal sealed class JvmFlags
             Take(variables, name);
         DoubtTheRest(variables);
         foreach (var line in ZooCfgFile.Parse(Encoding.UTF8.GetBytes(ExtraLines())).Entries)
-            Doubts.AddIgnored(new Setting(ConfigKeys.Canonical(line.Key), line.Value, "ZOO_CFG_EXTRA", null), "zoo.cfg exists already");
+            Doubts.AddExpectedLine(new Setting(ConfigKeys.Canonical(line.Key), line.Value, "ZOO_CFG_EXTRA", null));
     }
 
     /// <summary>The settings that certainly apply; the last one of a key counts.</summary>

@@ -31,8 +31,8 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
     /// <summary>Commands and functions. Java properties in them may or may not reach the server.</summary>
     public List<ShellText> Unevaluated { get; } = [];
 
-    /// <summary>The files that could not be read. The flag is false for the system's scripts, which have no settings.</summary>
-    public List<(ConfigProblem Problem, bool IsOwn)> Unread { get; } = [];
+    /// <summary>The files and commands that could not be read. Each could hide any setting.</summary>
+    public List<ConfigProblem> Unread { get; } = [];
 
     /// <summary>The value of a variable; null if it is not set.</summary>
     public string? ValueOf(string name) => _values.TryGetValue(name, out var value) ? value : name switch
@@ -58,10 +58,8 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
             problems.Error(new ConfigProblem($"cannot be read: the scripts include more than {MostFiles} files", null, path, null));
         else if (ServerConfigReader.ReadBytes(path, problems) is { } bytes)
             new Script(this, path, ZooCfgFile.Decode(bytes).Replace("\r\n", "\n", StringComparison.Ordinal), isConditional).Run();
-        Unread.AddRange(problems.Errors.Select(problem => (problem, IsOwn(path))));
+        Unread.AddRange(problems.Errors);
     }
-
-    private bool IsOwn(string path) => Path.GetDirectoryName(path) == directory;
 
     private void Assign(string name, ShellText value, bool isConditional)
     {
@@ -89,7 +87,7 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
     }
 
     private void Refuse(ShellText at, string why) =>
-        Unread.Add((new ConfigProblem($"{why}, or start the server with zkServer.sh", null, at.Source, at.Line), IsOwn(at.Source)));
+        Unread.Add(new ConfigProblem($"{why}, or start the server with zkServer.sh", null, at.Source, at.Line));
 
     [GeneratedRegex(@"\A(?<name>[A-Za-z_]\w*)(?<appends>\+)?=")]
     private static partial Regex Assignment();
@@ -134,7 +132,9 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
             _isChained |= end is "|" or "&";
             if (command.Count > 0 && !_words.IsBroken)
                 Execute(command);
-            _isChained = end is "&&" or "||" or "|" || (_isChained && command.Count == 0 && end == "\n");
+            var isEmptyLine = command.Count == 0 && end == "\n";
+            if (!isEmptyLine)
+                _isChained = end is "&&" or "||" or "|";
             _brackets = Math.Max(0, _brackets + (end == "(" ? 1 : end == ")" ? -1 : 0));
         }
 

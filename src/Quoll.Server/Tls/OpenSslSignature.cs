@@ -22,7 +22,8 @@ internal static class OpenSslSignature
         var algorithm = Decode(DecodeAlgorithm, signature.Algorithm.ToArray());
         var value = Decode(DecodeBits, signature.EncodedValue.ToArray());
         var content = Decode(DecodeAny, signature.Content.ToArray());
-        var isGood = key != 0 && algorithm != 0 && value != 0 && content != 0 && Verify(AnyType(), algorithm, value, content, key) == 1;
+        ReadOnlySpan<nint> decoded = [key, algorithm, value, content];
+        var isGood = !decoded.Contains(0) && Verify(AnyType(), algorithm, value, content, key) == 1;
         FreeKey(key);
         FreeAlgorithm(algorithm);
         FreeBits(value);

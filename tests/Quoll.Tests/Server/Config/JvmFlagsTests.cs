@@ -67,11 +67,16 @@ public sealed class JvmFlagsTests : ConfigScratch
     [InlineData("while read -r line; do export \"$line\"; done < /a.env")]
     public void A_setting_that_only_a_shell_can_evaluate_is_refused_but_does_not_stop_tools(string script)
     {
-        var read = Read("java.env", script);
+        var elsewhere = Path.Combine(Directory.CreateDirectory(Path.Combine(Root, "elsewhere")).FullName, "java.env");
+        File.WriteAllText(elsewhere, script);
+        foreach (var text in (string[])[script, $". {elsewhere}"])
+        {
+            var read = Read("java.env", text);
 
-        Assert.Null(read.Config);
-        Assert.All(read.Errors, error => Assert.Matches("java.env.*only a shell.*zkServer.sh", error.ToString()));
-        Assert.False(ServerConfigReader.ReadForTool(CfgPath, _ => null).Config!.Peer.SkipAcl);
+            Assert.Null(read.Config);
+            Assert.All(read.Errors, error => Assert.Matches("java.env.*only a shell.*zkServer.sh", error.ToString()));
+            Assert.False(ServerConfigReader.ReadForTool(CfgPath, _ => null).Config!.Peer.SkipAcl);
+        }
     }
 
     [Fact]
@@ -150,13 +155,17 @@ public sealed class JvmFlagsTests : ConfigScratch
         Assert.Matches($"^{name}: .* has no effect", (closes ? read.Errors : read.Warnings)[0].ToString());
     }
 
-    [Fact]
-    public void A_guard_of_a_container_is_not_undone_by_an_older_file()
+    [Theory]
+    [InlineData("audit.enable", "True", "false")]
+    [InlineData("admin.serverAddress", "127.0.0.1", "0.0.0.0")]
+    [InlineData("clientPortAddress", "127.0.0.1", "0.0.0.0")]
+    [InlineData("ssl.enabledProtocols", "TLSv1.3, TLSv1.2", "TLSv1.2")]
+    public void A_guard_of_a_container_is_not_undone_by_an_older_file(string key, string wanted, string older)
     {
-        _environment["ZOO_CFG_EXTRA"] = "audit.enable=true";
+        _environment["ZOO_CFG_EXTRA"] = $"{key}={older} {key}={wanted}";
 
-        Assert.Null(Read("java.env", "", "audit.enable=false").Config);
-        Assert.Empty(Read("java.env", "", "audit.enable=True").Errors);
+        Assert.Contains("zoo.cfg exists", Assert.Single(Read("java.env", "", $"{key}={older}").Errors).Message, StringComparison.Ordinal);
+        Assert.Empty(Read("java.env", "", $"{key}={wanted}").Errors);
     }
 
     [Fact]
