@@ -53,7 +53,7 @@ internal static class DoctorCommands
         return shell.Define("health", help, async invocation =>
         {
             var server = await AskedServer.AskAsync(StatusCommands.Servers(invocation).First(), invocation.Tls, invocation.Stop);
-            var isRight = invocation.Get(ready) ? server.Serves : server.Answers;
+            var isRight = invocation.Get(ready) ? server.Serves : server is { Answers: true, IsMute: false };
             invocation.Show(
                 () => server.Answers ? server.Conflict ?? server.Mode : $"{server.Server} does not answer: {server.Why}",
                 () => StatusCommands.ToJson(server));

@@ -42,6 +42,8 @@ public sealed class OnlyTlsTests : IDisposable
                 .Select(line => JsonElement.Parse(line).GetProperty("what").GetString()!).ToList();
             Assert.DoesNotContain(findings, what => what.Contains($"127.0.0.1:{_port}", StringComparison.Ordinal));
             Assert.Contains("--client-configuration", string.Concat((await plain.RunAsync("status")).Printed), StringComparison.Ordinal);
+            Assert.Equal(1, (await plain.RunAsync("health")).Code);
+            (await RunAsync(["health", "--server", plain.Address, .. WithTls])).Success();
 
             (await RunAsync(["backup", _home.File("backup"), "--data", Configuration, .. WithTls])).Success();
             var restore = await RunAsync(["restore", _home.File("backup"), "--to", _home.File("restored")]);
