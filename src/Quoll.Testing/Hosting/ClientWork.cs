@@ -13,6 +13,7 @@ namespace Quoll.Testing.Hosting;
 /// </remarks>
 internal sealed class ClientWork : PipeScheduler, IThreadPoolWorkItem
 {
+    private const int MostLooks = 20;
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan LongEnough = TimeSpan.FromMilliseconds(100);
 
@@ -98,13 +99,28 @@ internal sealed class ClientWork : PipeScheduler, IThreadPoolWorkItem
         lock (_held)
             _held.Add((item, by));
 
-        _ = ReleaseLaterAsync(by);
+        _ = ReleaseLaterAsync(item, by, Thread.CurrentThread);
     }
 
-    private async Task ReleaseLaterAsync(object by)
+    // On a busy machine, a scheduler that has not reached its await may only be slow. Only a blocked one needs its answer.
+    private async Task ReleaseLaterAsync(Item item, object by, Thread scheduler)
     {
-        await Task.Delay(by == _elsewhere ? Moment : LongEnough).ConfigureAwait(false);
+        for (var looks = 1; ; looks++)
+        {
+            await Task.Delay(by == _elsewhere ? Moment : LongEnough).ConfigureAwait(false);
+            if (!IsHeld(item))
+                return;
+            if (by == _elsewhere || looks == MostLooks || scheduler.ThreadState.HasFlag(ThreadState.WaitSleepJoin))
+                break;
+        }
+
         Release(by);
+    }
+
+    private bool IsHeld(Item item)
+    {
+        lock (_held)
+            return _held.Exists(held => held.Item == item);
     }
 
     private void Release(object by)
