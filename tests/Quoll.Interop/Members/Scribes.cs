@@ -16,6 +16,8 @@ internal sealed class Scribes : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _tasks = [];
     private int _attempts;
+    private int _busy;
+    private volatile bool _arePaused;
 
     public Scribes(Site site, params int[] numbers)
     {
@@ -24,7 +26,17 @@ internal sealed class Scribes : IAsyncDisposable
     }
 
     /// <summary>The clients begin no further writes.</summary>
-    public bool ArePaused { get; set; }
+    public bool ArePaused { get => _arePaused; set => _arePaused = value; }
+
+    /// <summary>Pauses the clients, and returns when these servers have all that they have written.</summary>
+    public async Task PauseAsync(params int[] numbers)
+    {
+        ArePaused = true;
+        Interlocked.MemoryBarrier();
+        await Deadline.UntilAsync(TimeSpan.FromSeconds(60), "the last writes", () => Task.FromResult(Volatile.Read(ref _busy) == 0));
+        foreach (var number in numbers)
+            await _site.NamesAsync(number);
+    }
 
     public void Add(int number)
     {
@@ -73,10 +85,11 @@ internal sealed class Scribes : IAsyncDisposable
         RawSession? session = null;
         while (!_stop.IsCancellationRequested && await pace.WaitForNextTickAsync())
         {
-            if (ArePaused)
-                continue;
+            Interlocked.Increment(ref _busy);
             try
             {
+                if (ArePaused)
+                    continue;
                 session ??= await RawSession.OpenAsync(at, Patience);
                 var name = $"write-{Interlocked.Increment(ref _attempts)}";
                 var reply = await session.CreateAsync($"/{name}", "");
@@ -89,6 +102,10 @@ internal sealed class Scribes : IAsyncDisposable
                 // The server does not serve now.
                 session?.Dispose();
                 session = null;
+            }
+            finally
+            {
+                Interlocked.Decrement(ref _busy);
             }
         }
 

@@ -70,7 +70,11 @@ public sealed class ShrinkingTests
         await site.StartAsync(five, five.All);
         await using var scribes = new Scribes(site, 1, 2);
         await scribes.UntilConfirmedAsync();
+
+        // A write that the other three confirm without these two would be a conflict, which needs an operator.
+        await scribes.PauseAsync(1, 2);
         await site.StopAsync(1, 2);
+        scribes.ArePaused = false;
         for (var time = 0; time < 2; time++)
         {
             site.Kill(3, 4, 5);
