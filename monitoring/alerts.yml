@@ -55,3 +55,7 @@ groups:
         for: 1h
         annotations:
           summary: "The certificate of {{ $labels.instance }} is valid for {{ $value }} more days."
+      - alert: BackupIsOld
+        expr: quoll_backup_age_seconds > 26 * 3600
+        annotations:
+          summary: "The last good backup of {{ $labels.instance }} is {{ $value | humanizeDuration }} old. Run quoll backup there to see why."

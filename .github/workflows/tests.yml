@@ -32,7 +32,7 @@ jobs:
       image: debian:12
       options: --privileged --init --volume /tmp --volume /dev:/dev
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git libicu72
       - uses: actions/checkout@v5
         with:
           # The version of the packages counts the commits.
@@ -44,4 +44,9 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
+      # The tests install MinIO with micromamba, whose archive needs bzip2.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: .ci/run

@@ -50,6 +50,7 @@ Section: net
 Priority: optional
 Installed-Size: $(du --summarize --apparent-size --block-size=1024 "$root" | cut -f 1)
 Depends: libc6 (>= ${libc#GLIBC_}), libssl3 | libssl3t64, adduser, init-system-helpers
+Recommends: ca-certificates
 Suggests: libgssapi-krb5-2
 Description: ZooKeeper server, client and shell
  Quoll is Apache ZooKeeper in C#: the coordination service on which distributed

@@ -13,7 +13,7 @@ level=${COMPRESSION:-6}
 # What quoll needs, and what charts call in their probes and scripts.
 packages=(
   base-files base-passwd libc6 libssl3 libgssapi-krb5-2 tzdata netbase usr-is-merged
-  bash dash coreutils util-linux grep sed mawk findutils hostname procps curl netcat-openbsd openssl
+  bash dash coreutils util-linux grep sed mawk findutils hostname procps curl netcat-openbsd openssl gzip ca-certificates
 )
 
 if [ "$(stat --format=%s "$program")" -lt 5000000 ]; then
@@ -62,6 +62,8 @@ make_base() {
   ln -sf dash "$root/bin/sh"
   ln -sf mawk "$root/bin/awk"
   ln -sf nc.openbsd "$root/bin/nc"
+  # The script of ca-certificates would make this file, by which clients verify S3 and collectors.
+  cat "$root"/usr/share/ca-certificates/mozilla/*.crt > "$root/etc/ssl/certs/ca-certificates.crt"
   chmod 1777 "$root/tmp"
   # Container engines replace the first of these files with their own.
   printf '127.0.0.1 localhost\n::1 localhost ip6-localhost\n' > "$root/etc/hosts"

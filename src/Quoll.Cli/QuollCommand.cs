@@ -46,7 +46,10 @@ internal static class QuollCommand
         var prompt = PromptCommand.Create(shell, signals);
         settings.AddTo(prompt);
         root.Subcommands.Add(prompt);
-        Command[] forOperators = [BackupCommand.Create(shell), RestoreCommand.Create(shell), .. DoctorCommands.All(shell)];
+        Command[] forOperators =
+        [
+            BackupCommand.Create(shell), RestoreCommand.Create(shell), new PastCommands().History(shell), .. DoctorCommands.All(shell),
+        ];
         foreach (var command in ShellCommands.All(shell).Concat(forOperators))
         {
             settings.AddTo(command);

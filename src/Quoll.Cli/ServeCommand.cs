@@ -49,7 +49,7 @@ internal static class ServeCommand
             .AddSimpleConsole(console =>
             {
                 console.SingleLine = true;
-                console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
+                console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff'Z' ";
                 console.UseUtcTimestamp = true;
                 console.ColorBehavior = Console.IsOutputRedirected ? LoggerColorBehavior.Disabled : LoggerColorBehavior.Default;
             }));
@@ -69,7 +69,11 @@ internal static class ServeCommand
         UnusualSettings.Log(config, logger);
         KerberosConfiguration.Use(config.Sasl.KerberosFile);
         SocketSettings.UseThreads(config.Listen.Threads);
-        return await ServeAsync(config, loggers);
+        while (true)
+        {
+            if (await ServeAsync(config, loggers) is { } code)
+                return code;
+        }
     }
 
     private static bool TrySplit(string[] settings, out List<KeyValuePair<string, string>> overrides)
@@ -90,7 +94,8 @@ internal static class ServeCommand
         return true;
     }
 
-    private static async Task<int> ServeAsync(ServerConfig config, ILoggerFactory loggers)
+    // Null if the server must start again, with a restored snapshot.
+    private static async Task<int?> ServeAsync(ServerConfig config, ILoggerFactory loggers)
     {
         // If a file reaches its size limit, the write must return an error, as in a Java process, and not end the process silently.
         using var tooLarge = OperatingSystem.IsWindows()
@@ -137,11 +142,11 @@ internal static class ServeCommand
             return ExitCode.Port;
         }
 
-        await Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, stop.Token), host.Failed);
+        await Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, stop.Token), host.Failed, host.Restored);
         if (host.Failed.IsCompleted)
             return ExitCode.Failed;
         await host.StopAsync();
-        return host.Failed.IsCompleted ? ExitCode.Failed : ExitCode.Clean;
+        return host.Failed.IsCompleted ? ExitCode.Failed : stop.IsCancellationRequested ? ExitCode.Clean : null;
 
         void Stop(PosixSignalContext context)
         {

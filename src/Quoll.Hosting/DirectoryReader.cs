@@ -47,6 +47,14 @@ internal static class DirectoryReader
                 + "is missing. Restore the missing log file from a copy, or set digest.enabled=false to start without it");
         }
 
+        // Apache's follower may apply a change before it has logged it. A stand-alone server never does.
+        if (!state.IsOfEnsemble && report.LastZxid < report.SnapshotEnd)
+        {
+            throw new StorageException(
+                $"{report.Snapshot} ends at {report.SnapshotEnd}, but the log ends at {report.LastZxid}: they do not belong together. "
+                + "To start with that snapshot alone, move all other snapshots and the logs away");
+        }
+
         if (state.IsOfEnsemble)
             state.TakeRecord(HistoryRecord.Parse(files.Notes.Read(MemberNotes.History) ?? ""));
         return (state, report);

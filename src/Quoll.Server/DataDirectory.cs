@@ -20,6 +20,7 @@ internal sealed class DataDirectory : IDisposable
         Disk = disk;
         Snapshots = Path.Combine(settings.DataDir, DataFiles.Version);
         Logs = Path.Combine(settings.LogDir, DataFiles.Version);
+        Usable = ReadSnapshotsAgain();
         try
         {
             CreateAgain();
@@ -39,6 +40,12 @@ internal sealed class DataDirectory : IDisposable
     public string Snapshots { get; }
 
     public string Logs { get; }
+
+    /// <summary>The snapshots that count. A file that was whole once is not read again.</summary>
+    public UsableSnapshots Usable { get; }
+
+    /// <summary>The snapshots that count, for a caller whose data depends on the answer.</summary>
+    public UsableSnapshots ReadSnapshotsAgain() => new(Disk, Snapshots, Logs);
 
     /// <summary>Creates missing directories.</summary>
     public void CreateAgain()

@@ -44,11 +44,13 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
     private string SaveTree()
     {
         var last = loop.AskAsync(peer => peer.LastProcessed).GetAwaiter().GetResult();
+        var snapshots = directory.ReadSnapshotsAgain();
         for (var until = PeerLoop.Now + Patience; PeerLoop.Now < until; Thread.Sleep(Pause))
         {
             loop.Tell(peer => peer.BeginSnapshot());
-            if (DataFiles.Snapshots(directory.Disk, directory.Snapshots).Find(snapshot => snapshot.Zxid >= last).Path is { } path)
-                return path;
+            var now = loop.AskAsync(peer => peer.LastProcessed).GetAwaiter().GetResult();
+            if (snapshots.NewestFirst(name => name >= last && name <= now).FirstOrDefault() is { } snapshot)
+                return snapshot.Path;
         }
 
         throw new IOException($"no snapshot within {Patience / 1000} s");

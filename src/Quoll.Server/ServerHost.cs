@@ -8,6 +8,7 @@ using Quoll.Hosting;
 using Quoll.Server.Admin;
 using Quoll.Server.Api;
 using Quoll.Server.Audit;
+using Quoll.Server.Backups;
 using Quoll.Server.Clients;
 using Quoll.Server.Config;
 using Quoll.Server.Peers;
@@ -32,6 +33,7 @@ internal sealed class ServerHost : IAsyncDisposable
     private readonly HeapTrimmer _trimmer = new();
     private readonly StrangerLog _strangers;
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _restored = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private DataDirectory? _directory;
     private LogThread? _log;
     private SnapshotThread? _snapshots;
@@ -60,6 +62,9 @@ internal sealed class ServerHost : IAsyncDisposable
 
     /// <summary>Completes with the reason if the server cannot continue: its disk failed, or an invariant was broken.</summary>
     public Task<Exception> Failed => _failed.Task;
+
+    /// <summary>Completes when a snapshot waits for the next start. The server confirms no more changes, and must be stopped.</summary>
+    public Task Restored => _restored.Task;
 
     /// <summary>The addresses and ports for clients, the plain port first; known after the start.</summary>
     public IReadOnlyList<IPEndPoint> EndPoints { get; private set; } = [];
@@ -99,13 +104,24 @@ internal sealed class ServerHost : IAsyncDisposable
         _counters.Security = () => _certificates.Figures().Concat(_ports?.Figures ?? []);
         await ListenAsync(stop);
         _ports?.Start();
-        var served = new AdminSubject(Current, _counters, _directory!, () => EndPoints, _loop!, new Gate(Current, options, _strangers));
+        var served = new AdminSubject(Current, _counters, _directory!, () => EndPoints, _loop!, new Gate(Current, options, _strangers))
+        {
+            Restart = () =>
+            {
+                _listener!.AbortAll();
+                _restored.TrySetResult();
+            },
+        };
         await _admin.OpenAsync(served, _certificates, _strangers, _loggers, _logger);
         var tick = TimeSpan.FromMilliseconds(Math.Clamp(options.TickTime / 4, 10, 500));
         _ticks = new Timer(_ => Tick(), null, tick, tick);
         _trim = new Timer(_ => _ = TrimAsync(), null, HeapTrimmer.Interval, HeapTrimmer.Interval);
         if (_config.Storage.PurgeInterval > TimeSpan.Zero)
-            _purge = new Timer(_ => _ = PurgeAsync(), null, TimeSpan.Zero, _config.Storage.PurgeInterval);
+        {
+            var purging = new Purging(_directory!, _config.Storage.SnapshotsKept, _loop!, _logger);
+            _purge = new Timer(_ => _ = purging.RunAsync(), null, TimeSpan.Zero, _config.Storage.PurgeInterval);
+        }
+
         _logger.Serving(string.Join(" and ", EndPoints), (long)clock.Elapsed.TotalMilliseconds);
         _service = ServiceManager.Start(Environment.GetEnvironmentVariable, AskStatusAsync);
     }
@@ -127,6 +143,8 @@ internal sealed class ServerHost : IAsyncDisposable
     public async Task StopAsync()
     {
         _logger.Stopping();
+        if (!Restored.IsCompleted)
+            _service?.OnStopping();
         _service?.Dispose();
         await DisposeTimersAsync();
         await _admin.DisposeAsync();
@@ -203,6 +221,8 @@ internal sealed class ServerHost : IAsyncDisposable
             TrustEmptySnapshot = storage.TrustEmptySnapshot,
         };
         var events = new FileEventLog(_logger, _counters);
+        foreach (var aside in new PendingRestore(_directory).Install())
+            events.OnSetAside(aside);
         var (state, report) = DirectoryOpener.Open(files, options, events);
         events.OnRead(state, report);
         if (report.Empty)
@@ -364,24 +384,6 @@ internal sealed class ServerHost : IAsyncDisposable
         catch (OperationCanceledException)
         {
             // The peer has failed: the server stops.
-        }
-    }
-
-    private async Task PurgeAsync()
-    {
-        try
-        {
-            var last = await _loop!.AskAsync(peer => peer.LastProcessed);
-            if (Retention.OldestToKeep(_directory!.Disk, _directory.Snapshots, _config.Storage.SnapshotsKept, last) is { } oldest)
-                _loop.Tell(peer => peer.Purge(oldest));
-        }
-        catch (OperationCanceledException)
-        {
-            // The peer has failed: the server stops.
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            _logger.PurgeFailed(e.Message);
         }
     }
 

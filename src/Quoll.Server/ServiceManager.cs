@@ -43,9 +43,11 @@ internal sealed class ServiceManager : IDisposable
         return manager;
     }
 
+    /// <summary>The process is about to end. A server that only starts again must not say this.</summary>
+    public void OnStopping() => Send("STOPPING=1");
+
     public void Dispose()
     {
-        Send("STOPPING=1");
         _timer.Dispose();
         _socket.Dispose();
     }

@@ -21,7 +21,7 @@ public static class DataFiles
     /// <summary>The logs of a directory, oldest first, with the zxid of their first record.</summary>
     public static List<(Zxid Zxid, string Path)> Logs(IDisk disk, string directory) => Find(disk, directory, LogPrefix);
 
-    /// <summary>The snapshots of a directory, oldest first.</summary>
+    /// <summary>The files of a directory that are named as snapshots, oldest first. They may be damaged, or old copies.</summary>
     public static List<(Zxid Zxid, string Path)> Snapshots(IDisk disk, string directory) => Find(disk, directory, SnapshotPrefix);
 
     public static SnapshotCompression CompressionOf(string path) => Path.GetExtension(path) switch
@@ -30,6 +30,13 @@ public static class DataFiles
         ".snappy" => SnapshotCompression.Snappy,
         _ => SnapshotCompression.None,
     };
+
+    /// <summary>
+    /// The index of the first log that may have transactions after one. A copy of an old log under a newer name must not hide the log
+    /// before it, so a log counts only if it does not begin before its name.
+    /// </summary>
+    internal static int FirstLogAfter(IDisk disk, List<(Zxid Zxid, string Path)> logs, Zxid after) =>
+        Math.Max(logs.FindLastIndex(log => log.Zxid <= after.Next && !(TxnLogReader.FirstIn(disk, log.Path) < log.Zxid)), 0);
 
     /// <summary>The zxid of the first transaction, from a log's name; null if the name is not that of a log.</summary>
     internal static Zxid? FirstOf(string path) => ZxidIn(Path.GetFileName(path), LogPrefix);

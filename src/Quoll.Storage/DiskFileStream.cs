@@ -34,13 +34,25 @@ internal sealed class DiskFileStream(IDiskFile file, int syncEvery = 0) : Forwar
             Sync();
     }
 
-    /// <summary>Opens a file of a snapshot, and decompresses it if its name says so. The result owns the file.</summary>
-    public static Stream OpenSnapshot(DiskFileStream file, string path) => DataFiles.CompressionOf(path) switch
+    /// <summary>Opens a file of a snapshot, and decompresses it if it is compressed. The result owns the file.</summary>
+    public static Stream OpenSnapshot(DiskFileStream file, string path) => file.CompressionFor(path) switch
     {
         SnapshotCompression.Gzip => new GZipStream(file, CompressionMode.Decompress),
         SnapshotCompression.Snappy => new SnappyStream(file, CompressionMode.Decompress),
         _ => file,
     };
+
+    // A download from the admin server may have lost the suffix of its name.
+    private SnapshotCompression CompressionFor(string path)
+    {
+        Span<byte> first = stackalloc byte[2];
+        return (DataFiles.CompressionOf(path), first[..file.Read(0, first)].ToArray()) switch
+        {
+            (SnapshotCompression.None, [0x1F, 0x8B]) => SnapshotCompression.Gzip,
+            (SnapshotCompression.None, [0x82, (byte)'S']) => SnapshotCompression.Snappy,
+            var (named, _) => named,
+        };
+    }
 
     public void Sync()
     {

@@ -94,7 +94,7 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
     {
         var logs = DataFiles.Logs(disk, logDirectory);
         var last = after;
-        for (var i = Math.Max(logs.FindLastIndex(log => log.Zxid <= after.Next), 0); i < logs.Count && last < upTo; i++)
+        for (var i = DataFiles.FirstLogAfter(disk, logs, after); i < logs.Count && last < upTo; i++)
         {
             using var reader = new TxnLogReader(disk, logs[i].Path, maxTxn);
             while (last < upTo && reader.TryRead(out var txn))
@@ -126,7 +126,7 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
         var run = 0;
         var expected = runs[0].First;
         var logs = DataFiles.Logs(disk, logDirectory);
-        for (var i = Math.Max(logs.FindLastIndex(log => log.Zxid <= expected), 0); i < logs.Count; i++)
+        for (var i = DataFiles.FirstLogAfter(disk, logs, new Zxid(expected.Value - 1)); i < logs.Count; i++)
         {
             using var reader = new TxnLogReader(disk, logs[i].Path, maxTxn);
             while (reader.TryRead(out var txn))

@@ -19,6 +19,9 @@ public sealed record RecoveryReport
 
     public Zxid SnapshotZxid { get; init; }
 
+    /// <summary>The last transaction that the snapshot may contain.</summary>
+    internal Zxid SnapshotEnd { get; init; }
+
     public TimeSpan SnapshotTime { get; init; }
 
     public long Transactions { get; init; }
@@ -51,27 +54,30 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
     // The missing changes may be in a snapshot that a setting makes unusable.
     private string Cause => _newestUnusable is null ? "" : $". {_remarks.First}";
 
+    /// <summary>Change no file: the reader is a tool, and not the directory's server.</summary>
+    internal bool IsReadOnly { get; init; }
+
     public (T Target, RecoveryReport Report) Run<T>(Func<T> newTarget)
         where T : IRecoveryTarget
     {
-        SnapshotFileWriter.RemoveUnfinished(disk, snapshotDirectory);
-        SnapshotFileWriter.RemoveUnfinished(disk, logDirectory);
-
-        // After a failed sync, or a killed process, a snapshot may have its name only in memory. This server tells others that it has it.
-        disk.SyncDirectory(snapshotDirectory);
+        if (!IsReadOnly)
+            Prepare();
         var logs = DataFiles.Logs(disk, logDirectory);
         var clock = Stopwatch.StartNew();
-        var (target, snapshot, zxid) = LoadSnapshot(newTarget, logs);
+        var (target, snapshot) = LoadSnapshot(newTarget, logs);
+        var zxid = snapshot?.Zxid ?? default;
         var snapshotTime = clock.Elapsed;
         clock.Restart();
         var unfinished = logs.FindAll(log => IsUnfinished(log.Path));
         var (count, last) = ReplayLogs(target, [.. logs.Except(unfinished)], zxid);
         CheckReach(last);
-        unfinished.ForEach(log => Remove(log.Path));
+        if (!IsReadOnly)
+            unfinished.ForEach(log => Remove(log.Path));
         return (target, new RecoveryReport
         {
-            Snapshot = snapshot,
+            Snapshot = snapshot?.Path,
             SnapshotZxid = zxid,
+            SnapshotEnd = snapshot?.End ?? default,
             SnapshotTime = snapshotTime,
             Transactions = count,
             LogTime = clock.Elapsed,
@@ -81,21 +87,29 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         });
     }
 
-    private (T Target, string? Path, Zxid Zxid) LoadSnapshot<T>(Func<T> newTarget, List<(Zxid Zxid, string Path)> logs)
+    private void Prepare()
+    {
+        SnapshotFileWriter.RemoveUnfinished(disk, snapshotDirectory);
+        SnapshotFileWriter.RemoveUnfinished(disk, logDirectory);
+
+        // After a failed sync, or a killed process, a snapshot may have its name only in memory. This server tells others that it has it.
+        disk.SyncDirectory(snapshotDirectory);
+    }
+
+    private (T Target, UsableSnapshot? Snapshot) LoadSnapshot<T>(Func<T> newTarget, List<(Zxid Zxid, string Path)> logs)
         where T : IRecoveryTarget
     {
         var candidates = DataFiles.Snapshots(disk, snapshotDirectory);
+        var rule = new UsableSnapshots(disk, snapshotDirectory, logDirectory);
         for (var i = candidates.Count - 1; i >= 0; i--)
         {
             var (zxid, path) = candidates[i];
-            var target = newTarget();
             try
             {
-                using var reader = new SnapshotReader(disk, path, maxTxn);
-                target.Load(zxid, reader.ReadAll);
-                if (!(reader.EndsAt < zxid))
-                    return (target, path, zxid);
-                _remarks.Add($"skipped {path}: it ends at {reader.EndsAt}, and is a copy of that snapshot under another name");
+                var (target, end) = Load(newTarget(), zxid, path);
+                if (rule.Judge(candidates[i], end) is { } usable)
+                    return usable.Zxid == zxid ? (target, usable) : (Load(newTarget(), usable.Zxid, path).Target, Rename(usable));
+                _remarks.Add($"skipped {path}: it ends at {end}, and is a copy of that snapshot under another name");
             }
             catch (InvalidDataException e)
             {
@@ -113,7 +127,29 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
                 + "start once with snapshot.trust.empty=true");
         }
 
-        return (newTarget(), null, default);
+        return (newTarget(), null);
+    }
+
+    private (T Target, Zxid? End) Load<T>(T target, Zxid zxid, string path)
+        where T : IRecoveryTarget
+    {
+        using var reader = new SnapshotReader(disk, path, maxTxn);
+        target.Load(zxid, reader.ReadAll);
+        return (target, reader.LastFor(zxid));
+    }
+
+    // Apache's server, and a leader that sends the file, rely on its name.
+    private UsableSnapshot Rename(UsableSnapshot snapshot)
+    {
+        if (IsReadOnly)
+            return snapshot;
+        var path = Path.Combine(snapshotDirectory, DataFiles.SnapshotName(snapshot.Zxid, DataFiles.CompressionOf(snapshot.Path)));
+        if (disk.List(snapshotDirectory).Contains(Path.GetFileName(path)))
+            throw new StorageException($"{snapshot.Path} ends at {snapshot.Zxid}, but {path} exists and can't be used: move that away");
+        disk.Rename(snapshot.Path, path);
+        disk.SyncDirectory(snapshotDirectory);
+        _remarks.Add($"renamed {snapshot.Path} to {path}: it ends at {snapshot.Zxid}");
+        return snapshot with { Path = path };
     }
 
     // A log that begins with the very first transaction has everything, if it reaches the newest snapshot.
@@ -133,7 +169,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         where T : IRecoveryTarget
     {
         // The last log that begins at or before the snapshot may still hold what comes after it.
-        var first = Math.Max(logs.FindLastIndex(log => log.Zxid <= from.Next), 0);
+        var first = DataFiles.FirstLogAfter(disk, logs, from);
         var count = 0L;
         var last = from;
         for (var i = first; i < logs.Count; i++)
@@ -161,7 +197,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
             }
 
             CheckEnd(reader, logs[i].Path, here, from);
-            if (i == logs.Count - 1)
+            if (i == logs.Count - 1 && !IsReadOnly)
                 MakeLast(logs[i].Path, reader.Position);
         }
 

@@ -26,6 +26,7 @@ public sealed class SnapshotReader : IDisposable
     private bool _atEnd;
     private long _offset;
     private uint _checksum = 1;
+    private Zxid? _digestOf;
 
     /// <param name="disk">The disk.</param>
     /// <param name="path">The file.</param>
@@ -39,24 +40,14 @@ public sealed class SnapshotReader : IDisposable
         _stream = DiskFileStream.OpenSnapshot(_file, path);
     }
 
-    /// <summary>
-    /// A quick check (<c>SnapStream.isValidSnapshot</c>): a plain snapshot must have the right end, a compressed one the right beginning.
-    /// </summary>
-    internal static bool LooksWhole(IDisk disk, string path)
-    {
-        using var file = disk.Open(path);
-        Span<byte> bytes = stackalloc byte[8];
-        return DataFiles.CompressionOf(path) switch
-        {
-            SnapshotCompression.Gzip => file.Read(0, bytes) == 8 && bytes.StartsWith<byte>([0x1F, 0x8B]),
-            SnapshotCompression.Snappy => file.Read(0, bytes) == 8 && bytes.SequenceEqual<byte>([0x82, .. "SNAPPY"u8, 0]),
-            _ => file.Length > SnapshotFileWriter.HeaderLength
-                && file.Read(file.Length - 5, bytes) == 5 && bytes.StartsWith("\0\0\0\u0001/"u8),
-        };
-    }
-
     /// <summary>The snapshot's last transaction, known after reading; null in files of versions before 3.9.</summary>
     public Zxid? EndsAt { get; private set; }
+
+    internal long Length => _file.Length;
+
+    /// <summary>The last transaction in a snapshot of this name, known after reading; null if the file does not tell.</summary>
+    /// <remarks>Before 3.9, only the digest has a zxid. It is that of a transaction, so it says nothing about an epoch's start.</remarks>
+    internal Zxid? LastFor(Zxid name) => EndsAt ?? (name.Counter == 0 && _digestOf < name ? null : _digestOf);
 
     /// <summary>Reads the whole snapshot and passes its parts to the handler. They are valid only if this returns.</summary>
     public void ReadAll(ISnapshotHandler handler)
@@ -87,6 +78,7 @@ public sealed class SnapshotReader : IDisposable
     {
         var digest = Take(20);
         var zxid = new Zxid(BinaryPrimitives.ReadInt64BigEndian(digest));
+        _digestOf = zxid > default(Zxid) ? zxid : null;
         handler.OnDigest(zxid, BinaryPrimitives.ReadInt32BigEndian(digest[8..]), BinaryPrimitives.ReadInt64BigEndian(digest[12..]));
         CheckSeal();
     }

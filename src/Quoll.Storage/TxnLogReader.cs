@@ -70,6 +70,22 @@ public sealed class TxnLogReader : IDisposable
         return true;
     }
 
+    /// <summary>The zxid of a log's first transaction; null if that record is not whole.</summary>
+    internal static Zxid? FirstIn(IDisk disk, string path)
+    {
+        using var file = disk.Open(path);
+        Span<byte> prefix = stackalloc byte[TxnLogFormat.PrefixLength];
+        if (file.Read(TxnLogFormat.HeaderLength, prefix) < prefix.Length)
+            return null;
+        var length = BinaryPrimitives.ReadInt32BigEndian(prefix[8..]);
+        if (length is < TxnLogFormat.LeastTxn or > BlockSize)
+            return null;
+        var record = new byte[TxnLogFormat.RecordLength(length)];
+        var read = file.Read(TxnLogFormat.HeaderLength, record);
+        var isWhole = IsWhole(record.AsSpan(0, read), length, BinaryPrimitives.ReadInt64BigEndian(prefix));
+        return isWhole && TxnLogFormat.TryReadZxid(record.AsSpan(TxnLogFormat.PrefixLength), out var zxid) ? zxid : null;
+    }
+
     /// <summary>True if a crash came just after the file was created. The header is on disk before any record, so there is none.</summary>
     internal static bool IsUnfinished(IDiskFile file)
     {

@@ -254,7 +254,7 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
         simulation.Say($"{server.Id} disk snapshot {zxid}");
         simulation.Happens(server, Moment.SnapshotSaved);
         if (server.Peer is { LastProcessed: var last } && simulation.Chance(0.3)
-            && Retention.OldestToKeep(server.Disk, SimServer.Directory, SnapshotsKept, last) is { } oldest)
+            && Retention.OldestToKeep(server.Disk, SimServer.Directory, server.LogDirectory, SnapshotsKept, last) is { } oldest)
             server.Do(peer => peer.Purge(oldest));
     }
 

@@ -74,6 +74,8 @@ if [ "$(uname)" = Linux ]; then
   run_unit_tests
   wait "$compiling"
   [ -z "$installing" ] || wait "$installing"
+  PATH=$PATH:$PWD/artifacts/minio/bin
+  install_minio
   run_interop_tests
 else
   run_unit_tests

@@ -44,6 +44,14 @@ why_no_installation() {
   fi
 }
 
+# Debian has no small server for S3. Without this one, the test of buckets skips, and says so.
+install_minio() {
+  if ! command -v minio > /dev/null && command -v micromamba > /dev/null; then
+    micromamba create --yes --quiet --prefix "$PWD/artifacts/minio" --channel conda-forge minio-server > "$logs/minio" 2>&1 ||
+      leave_out "the installation of MinIO" "  because micromamba failed: $(tail -n 1 "$logs/minio")"
+  fi
+}
+
 # Installs those of the packages that are missing. If that fails, the tests that need them skip, and say so.
 install() {
   local missing command

@@ -1,12 +1,12 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Net;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
 using Quoll.Protocol;
+using Quoll.Server;
 using Quoll.Server.Api;
 using Quoll.Server.Backups;
-using Quoll.Server.Config;
+using Quoll.Storage;
 
 namespace Quoll.Cli.Backups;
 
@@ -15,122 +15,133 @@ internal static class BackupCommand
 {
     public static Command Create(ShellContext shell)
     {
-        var target = Target();
+        var (target, logs) = (Target(), DataLog());
         var data = new Option<string?>("--data")
         {
             Description = "The server's configuration file (zoo.cfg), or its data directory.",
             HelpName = "path",
             Required = true,
         };
-        var logs = ShellCommands.Value<string?>("--data-log", "Directory of the transaction logs, if it is another.", "directory");
         var stopped = new Option<bool>("--stopped") { Description = "The server is stopped: back up everything that is on disk." };
         var keep = ShellCommands.Time("--keep", "Then delete what no moment within this time needs, such as 30d.", isSeconds: false);
         var help = "Save what a running server has changed since the last backup, up to its last confirmed change.\n"
             + "quoll backup /backups --data /etc/zookeeper/conf/zoo.cfg --keep 30d";
         var command = shell.Define("backup", help, async invocation =>
         {
-            var store = Open(invocation.Get(target), mayBeNew: true);
-            var source = await FindAsync(invocation, invocation.Get(data)!, invocation.Get(logs), invocation.Get(stopped));
-            var run = await new BackupWriter(store, source, TimeProvider.System).RunAsync(invocation.Stop);
+            using var store = Sources.OpenStore(invocation, invocation.Get(target), mayBeNew: true);
+            var source = invocation.Get(stopped)
+                ? await OfStoppedAsync(invocation, Sources.OpenWholeServer(invocation.Get(data)!, invocation.Get(logs)))
+                : OfRunning(invocation, Sources.OpenServer(invocation.Get(data)!, invocation.Get(logs)));
+            var run = await new BackupWriter(store, source, TimeProvider.System, invocation.Console.Note).RunAsync(invocation.Stop);
             invocation.Show(() => Describe(run), () => ToJson(run));
-            if (invocation.Get(keep) is { } time
-                && await BackupRetention.DeleteBeforeAsync(store, run.Time - time, invocation.Stop) is > 0 and var deleted)
-                invocation.Console.Note($"{deleted} old files were deleted");
+            SaveNote(invocation, source, run);
+            if (invocation.Get(keep) is not { } time)
+                return;
+            var old = await BackupRetention.DeleteBeforeAsync(store, run, run.Time - time, invocation.Console.Note, invocation.Stop);
+            if (old > 0)
+                invocation.Console.Note($"{old} old files were deleted");
         }, target, data, logs, stopped, keep);
         command.Subcommands.Add(List(shell));
         command.Subcommands.Add(Verify(shell));
         return command;
     }
 
-    public static Argument<string> Target() => new("target") { Description = "Folder of the backups, or s3://bucket/prefix." };
+    public static Option<string?> DataLog() =>
+        ShellCommands.Value<string?>("--data-log", "Directory of the transaction logs, if it is another.", "directory");
 
-    public static IBackupStore Open(string target, bool mayBeNew)
-    {
-        if (target.StartsWith(S3Store.Scheme, StringComparison.Ordinal))
-            return new S3Store(target, Environment.GetEnvironmentVariable);
-        if (mayBeNew)
-            FolderStore.Create(target);
-        return new FolderStore(Path.GetFullPath(target));
-    }
+    private static Argument<string> Target() => new("target") { Description = "Folder of the backups, or s3://bucket/prefix." };
 
     private static Command List(ShellContext shell)
     {
         var target = Target();
         return shell.Define("list", "List the backups in a folder.\nquoll backup list /backups", async invocation =>
         {
-            var store = Open(invocation.Get(target), mayBeNew: false);
-            foreach (var name in BackupRun.In(await store.ListAsync(invocation.Stop)))
+            using var store = Sources.OpenStore(invocation, invocation.Get(target));
+            var list = await BackupList.ReadAsync(store, invocation.Console.Note, invocation.Stop);
+            foreach (var name in list.Descriptions)
             {
-                var run = await BackupRun.ReadAsync(store, name, invocation.Stop);
-                invocation.Show(() => Describe(run), () => ToJson(run));
+                try
+                {
+                    var run = await list.DescribeAsync(name);
+                    invocation.Show(() => Describe(run), () => ToJson(run));
+                }
+                catch (InvalidDataException e)
+                {
+                    invocation.Console.Error(e.Message);
+                    invocation.ExitCode = ExitCode.Refused;
+                }
             }
         }, target);
     }
 
     private static Command Verify(ShellContext shell)
     {
-        var (target, at) = (Target(), RestoreCommand.At());
+        var (target, at) = (Target(), MomentText.Option("Load the state of this moment; by default the newest."));
         var help = "Check every file, and load the newest state, or that of --at.\nquoll backup verify /backups";
         return shell.Define("verify", help, async invocation =>
         {
-            var store = Open(invocation.Get(target), mayBeNew: false);
-            using var reader = new BackupReader(store);
-            foreach (var name in BackupRun.In(await store.ListAsync(invocation.Stop)))
-            {
-                foreach (var file in (await BackupRun.ReadAsync(store, name, invocation.Stop)).Files)
-                {
-                    invocation.Console.Progress(file.Name);
-                    await reader.CheckAsync(file, invocation.Stop);
-                }
-            }
-
+            using var store = Sources.OpenStore(invocation, invocation.Get(target));
+            using var reader = new BackupReader(store, TimeProvider.System, invocation.Console.Note);
+            if (await reader.CheckAsync(invocation.Console.Progress, invocation.Stop) is [_, ..] faults)
+                throw new InvalidDataException(string.Join('\n', faults));
             var restored = await reader.LoadAsync(invocation.Get(at), invocation.Stop);
+            if (restored.Doubt is { } doubt)
+                throw new InvalidDataException($"{invocation.Get(target)}: {doubt}.");
             var state = restored.State;
-            if (state.DigestMismatches > 0)
-            {
-                throw new InvalidDataException(
-                    $"{state.DigestMismatches} transactions do not fit the znodes before them: changes are missing in the backup.");
-            }
-
             invocation.Show(
-                () => $"Everything is whole. The state up to {state.LastZxid} has {state.ZnodeCount} znodes.",
-                () => new JsonObject { ["zxid"] = $"{state.LastZxid}", ["znodes"] = state.ZnodeCount });
+                () => $"Everything is whole. The state up to {state.LastZxid} has {state.ZnodeCount} znodes.\n"
+                    + $"It is of {BackupPoint.TextOf(restored.Time)}.",
+                () => new JsonObject { ["zxid"] = $"{state.LastZxid}", ["znodes"] = state.ZnodeCount, ["time"] = Utc(restored.Time) });
         }, target, at);
     }
 
-    private static async Task<BackupSource> FindAsync(Invocation invocation, string data, string? logs, bool isStopped)
+    private static async Task<BackupSource> OfStoppedAsync(Invocation invocation, BackupSource source)
     {
-        var server = invocation.Shell.Settings.Client(invocation.Parsed).ConnectionString;
-        if (!Directory.Exists(data))
-        {
-            var read = ServerConfigReader.ReadForTool(data, Environment.GetEnvironmentVariable);
-            if (read.Config is not { } config)
-                throw new UsageException(string.Join('\n', read.Errors));
-            (data, logs) = (config.Storage.DataDir, logs ?? config.Storage.LogDir);
-            if (!invocation.Shell.Settings.IsServerGiven(invocation.Parsed))
-                server = AddressOf(config);
-        }
-
-        var source = BackupSource.In(data, logs ?? data);
-        return isStopped ? source : source with { Server = server, Ask = () => AskAsync(invocation, server) };
+        var isRunning = DataDirectory.IsLocked(source.DataDir)
+            || (source.Server is { } server && (await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop)).Answers);
+        return isRunning
+            ? throw new ShellException($"The server of {source.DataDir} runs, and may withdraw its newest changes. Omit --stopped.")
+            : source with { Server = null };
     }
 
-    /// <summary>The address at which programs on this machine reach a server.</summary>
-    public static string AddressOf(ServerConfig config)
+    private static BackupSource OfRunning(Invocation invocation, BackupSource source)
     {
-        var (own, port) = config.Listen.Port is { } plain ? (config.Listen.Address, plain) : (config.Tls.Address, config.Tls.Port ?? 0);
-        var isEvery = own is null || own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any);
-        return $"{new IPEndPoint(isEvery ? IPAddress.Loopback : own!, port)}";
+        var named = StatusCommands.Servers(invocation).ToList();
+        var isNamed = invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && named.Count == 1;
+        var server = (isNamed ? null : source.Server) ?? (named is [var one] ? one : throw new UsageException(
+            "A backup needs the one server that uses this directory. Name only that in --server, or its configuration file in --data."));
+        return source with { Server = server, Ask = () => AskAsync(invocation, server, source) };
     }
 
-    private static async Task<Zxid> AskAsync(Invocation invocation, string server)
+    private static async Task<Zxid> AskAsync(Invocation invocation, string server, BackupSource source)
     {
+        // A read-only server has applied its whole log, confirmed or not.
         var answer = await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
-        return answer.Serves && answer.Zxid is { } zxid
-            ? new Zxid(zxid)
-            : throw new ShellException(
+        if (answer is not { Serves: true, Mode: not "read-only", Zxid: { } last })
+        {
+            throw new ShellException(
                 $"{server} does not serve clients ({(answer.Answers ? answer.Mode : answer.Why)}), and only it knows which changes are "
                 + "confirmed. Name the server of this data directory in --server; if it is stopped, use --stopped.");
+        }
+
+        // The start of an epoch is in no log, so only this file shows that the directory has all changes before it.
+        var zxid = new Zxid(last);
+        if (answer.HasOthers && zxid.Counter == 0 && new EpochFiles(source.Disk, source.Snapshots).Read(default).Current < zxid.Epoch)
+            throw new ShellException($"{server} is in epoch {zxid.Epoch}, and {source.Snapshots} is not: another server uses it.");
+        return zxid;
+    }
+
+    // The backup is good even if the user may not write to the data directory.
+    private static void SaveNote(Invocation invocation, BackupSource source, BackupRun run)
+    {
+        try
+        {
+            BackupNote.Save(source.DataDir, run.Time);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            invocation.Console.Note($"The metrics and quoll doctor will not know of this backup: {e.Message}");
+        }
     }
 
     private static string Describe(BackupRun run)
@@ -145,9 +156,11 @@ internal static class BackupCommand
         return string.Create(CultureInfo.InvariantCulture, $"{run.Time:u}  {run.Files.Sum(file => file.Bytes),12:N0} bytes  {what}");
     }
 
+    private static string Utc(DateTimeOffset time) => StatText.Utc(time.ToUnixTimeMilliseconds());
+
     private static JsonObject ToJson(BackupRun run) => new()
     {
-        ["time"] = StatText.Utc(run.Time.ToUnixTimeMilliseconds()),
+        ["time"] = Utc(run.Time),
         ["zxid"] = $"{run.Last}",
         ["bytes"] = run.Files.Sum(file => file.Bytes),
         ["snapshot"] = run.Snapshot is null ? null : $"{run.SnapshotZxid}",

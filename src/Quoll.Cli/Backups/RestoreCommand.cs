@@ -9,12 +9,17 @@ using Quoll.Server.Backups;
 
 namespace Quoll.Cli.Backups;
 
-/// <summary><c>quoll restore</c>: writes a data directory from backups, or brings znodes back into a running ensemble.</summary>
+/// <summary><c>quoll restore</c>: writes a data directory from an earlier state, or brings znodes back into a running ensemble.</summary>
 internal static class RestoreCommand
 {
     public static Command Create(ShellContext shell)
     {
-        var (target, at) = (BackupCommand.Target(), At());
+        var source = new Argument<string>("source")
+        {
+            Description = "Backups (a folder, or s3://bucket/prefix); a server's zoo.cfg or data directory; or a file with a snapshot.",
+        };
+        var at = MomentText.Option("The last state at this time, or up to this zxid; by default the newest.");
+        var logs = BackupCommand.DataLog();
         var to = ShellCommands.Value<string?>("--to", "Write a new data directory.", "directory");
         var exact = new Option<bool>("--exact")
         {
@@ -24,62 +29,77 @@ internal static class RestoreCommand
         var into = ShellCommands.Value<string?>("--into", "Restore the subtree to another path.", "path");
         var overwrite = new Option<bool>("--overwrite") { Description = "Also restore znodes that have changed since." };
         var delete = new Option<bool>("--delete") { Description = "Also delete znodes that are newer." };
-        var help = "Restore the state at any moment since the first backup.\n"
-            + "quoll restore /backups --at \"2026-12-20 14:04:59\" --subtree /app\nquoll restore /backups --to /var/lib/quoll";
+        var ignore = new Option<bool>("--ignore-digests") { Description = "Accept a state whose digest says that changes are missing." };
+        var help = "Restore the state of an earlier moment, from backups or from a server's own files.\n"
+            + "quoll restore /etc/quoll/zoo.cfg --at 5m --subtree /app\nquoll restore /backups --to /var/lib/quoll";
         return shell.Define("restore", help, async invocation =>
         {
             if (invocation.Get(to) is null == invocation.Get(subtree) is null)
                 throw new UsageException("Use either --to, for a new data directory, or --subtree, for a running ensemble.");
-            using var reader = new BackupReader(BackupCommand.Open(invocation.Get(target), mayBeNew: false));
-            invocation.Console.Progress("loading the backup");
-            var restored = await reader.LoadAsync(invocation.Get(at), invocation.Stop);
+            var paths = invocation.Get(subtree) is { } path ? PathsOf(invocation, path, invocation.Get(into)) : default;
+            var restored = await Sources.LoadAsync(
+                invocation, invocation.Get(source), invocation.Get(logs), invocation.Get(at), invocation.Get(ignore));
             if (invocation.Get(to) is { } directory)
             {
                 await WriteAsync(invocation, restored, directory, invocation.Get(exact));
                 return;
             }
 
-            var path = invocation.Get(subtree)!;
-            var live = new SubtreeRestore(invocation, restored.State.Database.Tree, path, invocation.Get(into) ?? path)
+            invocation.Console.Note($"The state of {Sources.MomentOf(restored)}");
+            var live = new SubtreeRestore(invocation, new SavedTree(restored.State.Database.Tree), paths.From, paths.Into)
             {
                 Overwrites = invocation.Get(overwrite),
                 Deletes = invocation.Get(delete),
             };
             await live.RunAsync();
-        }, target, at, to, exact, subtree, into, overwrite, delete);
+        }, source, at, to, exact, subtree, into, overwrite, delete, logs, ignore);
     }
 
-    /// <summary>The option for a moment in the past.</summary>
-    public static Option<BackupPoint> At() => new("--at")
+    /// <summary>The path after the servers in <c>--server</c>; null without one.</summary>
+    public static string? ChrootOf(Invocation invocation)
     {
-        Description = "The last state at this time, or up to this zxid; by default the newest.",
-        HelpName = "time|zxid",
-        CustomParser = result =>
-        {
-            if (BackupPoint.Parse(result.Tokens[0].Value) is { } point)
-                return point;
-            result.AddError($"'{result.Tokens[0].Value}': expected a time such as \"2026-12-20 14:04:59\", or a zxid such as 0x100000001.");
-            return default;
-        },
-    };
+        var servers = invocation.Shell.Settings.Client(invocation.Parsed).ConnectionString.TrimEnd('/');
+        return servers.IndexOf('/', StringComparison.Ordinal) is >= 0 and var slash ? servers[slash..] : null;
+    }
+
+    private static (string From, string Into) PathsOf(Invocation invocation, string from, string? into)
+    {
+        if (into is null && ChrootOf(invocation) is { } chroot)
+            throw new UsageException($"--subtree is a whole path, but --server is below {chroot}. Remove that, or name a path in --into.");
+        var paths = (From: Check(from), Into: Check(into ?? from));
+        return Subtree.IsOfServer(paths.From)
+            ? throw new UsageException($"{from} belongs to the servers. For a quota, read it with get --at, and use setquota.")
+            : paths;
+
+        static string Check(string path) => path.StartsWith('/')
+            ? path.TrimEnd('/').PadLeft(1, '/')
+            : throw new UsageException($"{path}: a path must begin with a slash.");
+    }
 
     private static async Task WriteAsync(Invocation invocation, RestoredState restored, string directory, bool isExact)
     {
         var (state, now) = (restored.State, DateTimeOffset.UtcNow);
-        var sessions = state.SessionCount;
+        var (sessions, moment, last) = (state.SessionCount, Sources.MomentOf(restored), state.LastZxid);
         if (!isExact)
         {
             await RefuseBesideLivingAsync(invocation, restored);
-            RestoredDirectory.Renew(state, restored.Newest.Last, now);
+            RestoredDirectory.Renew(state, restored.Newest, now);
         }
 
         var file = RestoredDirectory.Write(state, Path.GetFullPath(directory), now);
         invocation.Show(
-            () => $"{file} has {state.ZnodeCount} znodes.\n" + (isExact
+            () => $"{file} has {state.ZnodeCount} znodes.\nIt is the state of {moment}.\n" + (isExact
                 ? "Start a server on it alone, with a configuration that names no other server."
                 : $"{sessions} sessions were ended, with their ephemeral znodes. Stop all servers, replace the data directory of each by a "
-                    + "copy of this one, keep its myid, and start them."),
-            () => new JsonObject { ["file"] = file, ["znodes"] = state.ZnodeCount, ["zxid"] = $"{state.LastZxid}" });
+                    + "copy of this one that belongs to the server's user, keep its myid, and start them."),
+            () => new JsonObject
+            {
+                ["file"] = file,
+                ["znodes"] = state.ZnodeCount,
+                ["zxid"] = $"{state.LastZxid}",
+                ["restoredZxid"] = $"{last}",
+                ["time"] = StatText.Utc(restored.Time.ToUnixTimeMilliseconds()),
+            });
     }
 
     // The restored data has the newest epoch: if a server with it reached the old ensemble, that would take over the restored data.
@@ -88,7 +108,7 @@ internal static class RestoreCommand
         var tree = restored.State.Database.Tree;
         var config = EnsembleConfig.Parse(Encoding.UTF8.GetString(tree.DataOf(tree.Find(Database.ConfigPath))));
         var servers = new List<string>();
-        if (restored.Newest.Server is { } asked)
+        if (restored.Server is { } asked)
             servers.Add(asked);
         if (config is not null)
         {

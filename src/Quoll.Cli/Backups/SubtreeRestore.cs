@@ -1,8 +1,5 @@
-using System.Text;
 using Quoll.Cli.Shell;
 using Quoll.Client;
-using Quoll.Core.Tree;
-using Quoll.Protocol;
 using Quoll.Server.Subtrees;
 
 namespace Quoll.Cli.Backups;
@@ -11,18 +8,14 @@ namespace Quoll.Cli.Backups;
 /// Brings a subtree of a restored state back into a running ensemble. Ephemeral znodes belong to sessions, and stay as they are.
 /// </summary>
 /// <param name="invocation">The command.</param>
-/// <param name="tree">The restored znodes.</param>
+/// <param name="saved">The restored znodes.</param>
 /// <param name="from">The subtree's root there.</param>
 /// <param name="into">Its root in the ensemble.</param>
-internal sealed class SubtreeRestore(Invocation invocation, DataTree tree, string from, string into)
+internal sealed class SubtreeRestore(Invocation invocation, SavedTree saved, string from, string into)
 {
     private const int MostShown = 40;
-    private const int MostAtOnce = 200;
-    private const int MostBytesAtOnce = 200_000;
-    private readonly List<string> _extra = [];
-    private readonly OrderedWrites _writes = new();
-    private Transaction _next = new();
-    private int _nextBytes;
+    private readonly List<Visited> _extra = [];
+    private readonly HashSet<string> _parentsOfEphemerals = [];
     private int _missing;
     private int _changed;
 
@@ -34,44 +27,64 @@ internal sealed class SubtreeRestore(Invocation invocation, DataTree tree, strin
 
     public async Task RunAsync()
     {
-        var root = tree.Find(Encoding.UTF8.GetBytes(from));
-        if (root == 0)
-            throw new ShellException($"The backup has no {from} at that time.");
+        if (saved.Find(from) is not { } root)
+            throw new ShellException($"There was no {from} at that moment.");
+        if (root.IsEphemeral)
+            throw new ShellException($"{from} was ephemeral: it belonged to a session, and can't be restored. get --at shows its data.");
         var client = await invocation.ConnectAsync();
-        await foreach (var difference in CompareAsync(client, root))
+        var isThere = await client.ExistsAsync(into, invocation.Stop) is not null;
+        await foreach (var difference in CompareAsync(client, isThere))
             Count(difference);
+        var held = _extra.RemoveAll(znode => _parentsOfEphemerals.Contains(znode.Path));
         var todo = _missing + (Overwrites ? _changed : 0) + (Deletes ? _extra.Count : 0);
         invocation.Console.Note(
             $"{_missing} znodes are missing, {_changed} have changed{(Overwrites ? "" : " (--overwrite)")}, "
-            + $"{_extra.Count} are newer{(Deletes ? "" : " (--delete)")}");
+            + $"{_extra.Count} are newer{(Deletes ? "" : " (--delete)")}"
+            + (held > 0 ? $"; {held} newer ones stay, because ephemeral znodes are below them" : ""));
+        var done = 0;
         if (todo > 0)
         {
             invocation.Confirm($"Create, change or delete {todo} znodes?");
-            if (into != "/")
-                await WriteCommands.CreateParentsAsync(client, into, invocation.Stop);
-            await foreach (var difference in CompareAsync(client, root))
-                await RestoreAsync(client, difference);
-
-            // Children come after their parents, so the reverse order is right.
-            foreach (var path in Deletes ? Enumerable.Reverse(_extra) : [])
-                await AddAsync(client, _next.Delete(path), path.Length);
-            await SendAsync(client);
-            await _writes.FinishAsync();
+            await Copying.RunAsync(invocation, into, async writer => done = await RestoreAsync(client, writer, isThere));
         }
 
-        invocation.Show(() => $"{todo} znodes were restored", () => todo);
+        invocation.Show(() => $"{done} znodes were restored", () => done);
     }
 
-    private async IAsyncEnumerable<Difference> CompareAsync(ZooKeeperClient client, int root)
+    private async IAsyncEnumerable<Difference> CompareAsync(ZooKeeperClient client, bool isThere)
     {
-        var living = await client.ExistsAsync(into, invocation.Stop) is null
-            ? AsyncEnumerable.Empty<Visited>()
-            : Subtree.WalkAsync(client, into, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop);
-        await foreach (var difference in SubtreeDiff.CompareAsync((Saved(root).ToAsyncEnumerable(), from), (living, into)))
+        var living = isThere
+            ? Subtree.WalkAsync(client, into, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop)
+            : AsyncEnumerable.Empty<Visited>();
+        var lasting = saved.Walk(from).Where(znode => !znode.IsEphemeral && !Subtree.IsOfServer(znode.Path));
+        string? taken = null;
+        await foreach (var difference in SubtreeDiff.CompareAsync((lasting.ToAsyncEnumerable(), from), (living, into)))
         {
-            if (difference is not ({ Left.IsEphemeral: true } or { Right.IsEphemeral: true }) && !Subtree.IsOfServer(PathOf(difference)))
+            var path = PathOf(difference);
+            if (difference.Right is { IsEphemeral: true })
+                KeepAncestorsOf(taken = path);
+            else if (!IsOfServer(client, path) && !IsBelow(path, taken) && Matters(difference))
                 yield return difference;
         }
+    }
+
+    private static bool IsOfServer(ZooKeeperClient client, string path) => Subtree.IsOfServer(client.Root + path);
+
+    private static bool IsBelow(string path, string? ephemeral) => ephemeral is not null && ZnodeCopy.IsWithin(path, ephemeral);
+
+    private static bool Matters(Difference difference) =>
+        difference is not { Left: { } then, Right: { } now } || !then.Data.AsSpan().SequenceEqual(now.Data) || !IsSame(then.Acl, now.Acl);
+
+    // The server may hide the hashes in the living ACL.
+    private static bool IsSame(IReadOnlyList<AclEntry> then, IReadOnlyList<AclEntry> now) =>
+        then.Count == now.Count && then.Zip(now, (old, shown) => old == shown || Hide(old) == shown).All(isSame => isSame);
+
+    private static AclEntry Hide(AclEntry entry) => entry.Scheme == "digest" ? entry with { Id = $"{entry.Id.Split(':')[0]}:x" } : entry;
+
+    private void KeepAncestorsOf(string path)
+    {
+        for (var slash = path.LastIndexOf('/'); slash > 0; slash = path.LastIndexOf('/', slash - 1))
+            _parentsOfEphemerals.Add(path[..slash]);
     }
 
     private void Count(Difference difference)
@@ -79,7 +92,7 @@ internal sealed class SubtreeRestore(Invocation invocation, DataTree tree, strin
         if (difference.Right is null)
             _missing++;
         else if (difference.Left is null)
-            _extra.Add(difference.Right.Path);
+            _extra.Add(difference.Right with { Data = [], Children = [] });
         else
             _changed++;
         var shown = _missing + _changed + _extra.Count;
@@ -94,79 +107,36 @@ internal sealed class SubtreeRestore(Invocation invocation, DataTree tree, strin
         }
     }
 
-    private string PathOf(Difference difference) => difference.Right?.Path ?? PathOf(difference.Left!);
+    private string PathOf(Difference difference) =>
+        difference.Right?.Path ?? ZnodeCopy.PathIn(into, Subtree.Below(from, difference.Left!.Path));
 
-    private string PathOf(Visited saved) => Subtree.Below(from, saved.Path) switch
+    // Returns the number of znodes.
+    private async Task<int> RestoreAsync(ZooKeeperClient client, SubtreeWriter writer, bool isThere)
     {
-        "" => into,
-        var below when into == "/" => below,
-        var below => into + below,
-    };
-
-    private async ValueTask RestoreAsync(ZooKeeperClient client, Difference difference)
-    {
-        if (difference is { Left: { } missing, Right: null })
+        var count = 0;
+        await foreach (var difference in CompareAsync(client, isThere))
         {
-            var path = PathOf(missing);
-            await AddAsync(client, _next.Create(path, missing.Data, OptionsOf(missing)), path.Length + missing.Data.Length);
+            if (difference is { Left: { } missing, Right: null })
+                await writer.CreateAsync(missing.CopyAt(PathOf(difference)));
+            else if (Overwrites && difference is { Left: { } then, Right: { } now })
+                await OverwriteAsync(writer, then, now);
+            else
+                continue;
+            invocation.Console.Progress(++count, "znodes restored");
         }
-        else if (Overwrites && difference is { Left: { } saved, Right: { } living })
-        {
-            await AddAsync(client, _next.Set(living.Path, saved.Data, living.Stat.Version), living.Path.Length + saved.Data.Length);
-            if (!saved.Acl.SequenceEqual(living.Acl))
-                await _writes.AddAsync(client.SetAclAsync(living.Path, saved.Acl, cancellationToken: invocation.Stop).AsTask());
-        }
+
+        // Children come after their parents, so the reverse order is right. A znode that has changed since it was shown stays.
+        var doomed = Deletes ? _extra.FindAll(znode => !_parentsOfEphemerals.Contains(znode.Path)) : [];
+        foreach (var znode in Enumerable.Reverse(doomed))
+            await writer.DeleteAsync(znode.Path, znode.Stat.Version);
+        return count + doomed.Count;
     }
 
-    // One transaction for many znodes: a server logs and answers it as fast as one for a single znode.
-    private async ValueTask AddAsync(ZooKeeperClient client, Transaction next, int bytes)
+    private static async Task OverwriteAsync(SubtreeWriter writer, Visited then, Visited now)
     {
-        _nextBytes += bytes;
-        if (next.Count >= MostAtOnce || _nextBytes >= MostBytesAtOnce)
-            await SendAsync(client);
-    }
-
-    private async ValueTask SendAsync(ZooKeeperClient client)
-    {
-        if (_next.Count > 0)
-            await _writes.AddAsync(client.CommitAsync(_next, invocation.Stop).AsTask());
-        (_next, _nextBytes) = (new Transaction(), 0);
-        invocation.Console.Progress($"{_writes.Done * MostAtOnce} znodes restored");
-    }
-
-    private CreateOptions OptionsOf(Visited saved)
-    {
-        var owner = tree.PersistedStatOf(tree.Find(Encoding.UTF8.GetBytes(saved.Path))).EphemeralOwner;
-        return tree.OwnerTypes.KindOf(owner) switch
-        {
-            OwnerKind.Container => saved.AsCreated with { Mode = CreateMode.Container },
-            OwnerKind.Ttl => saved.AsCreated with
-            {
-                Mode = CreateMode.PersistentTtl,
-                Ttl = TimeSpan.FromMilliseconds(tree.OwnerTypes.TtlOf(owner)),
-            },
-            _ => saved.AsCreated,
-        };
-    }
-
-    // Parents first and siblings by name, as in a walk through an ensemble.
-    private IEnumerable<Visited> Saved(int root)
-    {
-        var next = new Stack<(int Node, string Path, int Depth)>([(root, from, 0)]);
-        while (next.TryPop(out var at))
-        {
-            var (node, path, depth) = at;
-            yield return new Visited(path, depth, tree.StatOf(node), [])
-            {
-                Data = tree.DataOf(node).ToArray(),
-                IsDataNull = tree[node].DataLength < 0,
-                Acl = [.. tree.Acls[tree[node].Acl].Entries.Select(row => new AclEntry(row.Permissions, row.Scheme!, row.Name!))],
-            };
-            var children = new List<(int Node, string Path, int Depth)>();
-            for (var child = tree.FirstChildOf(node); child != 0; child = tree[child].NextSibling)
-                children.Add((child, Subtree.Join(path, Encoding.UTF8.GetString(tree.NameOf(child))), depth + 1));
-            children.Sort((left, right) => string.CompareOrdinal(right.Path, left.Path));
-            children.ForEach(next.Push);
-        }
+        if (!then.Data.AsSpan().SequenceEqual(now.Data))
+            await writer.SetAsync(now.Path, then.Data, now.Stat.Version);
+        if (!IsSame(then.Acl, now.Acl))
+            writer.SetAcl(now.Path, then.Acl);
     }
 }

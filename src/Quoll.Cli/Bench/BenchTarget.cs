@@ -1,7 +1,6 @@
 using System.Globalization;
 using Quoll.Cli.Shell;
 using Quoll.Client;
-using Quoll.Server.Subtrees;
 
 namespace Quoll.Cli.Bench;
 

@@ -30,6 +30,7 @@ internal static class DoctorCommands
                 if (report.Config is { } config)
                 {
                     findings.AddRange(MachineChecks.CheckDirectories(config.Storage));
+                    findings.Add(MachineChecks.CheckBackups(config.Storage));
                     findings.AddRange(await MachineChecks.CheckWaysAsync(config.Quorum, invocation.Stop));
                 }
 
@@ -70,7 +71,7 @@ internal static class DoctorCommands
         string[] usual = hosts.Length == members.Length ? [.. hosts.Select(host => $"{host}:{config.Listen.Port ?? config.Tls.Port}")] : [];
         return
         [
-            BackupCommand.AddressOf(config),
+            Sources.AddressOf(config),
             .. members.Where(member => member.Id != config.Quorum.ServerId)
                 .Select(member => MemberStates.AddressOf(member, members, usual, isTls: false)).OfType<string>(),
         ];

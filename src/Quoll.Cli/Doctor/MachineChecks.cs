@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using Quoll.Core.Quorum;
 using Quoll.Server.Api;
+using Quoll.Server.Backups;
 using Quoll.Server.Config;
 
 namespace Quoll.Cli.Doctor;
@@ -48,6 +49,18 @@ internal static class MachineChecks
                 yield return room;
             yield return CheckWrites(directory, isLog: directory == storage.LogDir);
         }
+    }
+
+    /// <summary>Another server of the ensemble may be the one that is backed up, so a server without backups is no fault.</summary>
+    public static Finding CheckBackups(StorageSettings storage)
+    {
+        if (BackupNote.AgeIn(storage.DataDir) is not { } age)
+            return Finding.Ok($"No backup of {storage.DataDir} is known. One server of an ensemble should run quoll backup");
+        var what = $"The last good backup of {storage.DataDir} is {(int)age.TotalHours} h {age.Minutes} min old";
+        var note = Path.Combine(storage.DataDir, BackupNote.Name);
+        return age < BackupNote.TooOld
+            ? Finding.Ok(what)
+            : Finding.Warn($"{what}.", $"Run quoll backup to see why. If this server needs no backups, delete {note}.");
     }
 
     /// <summary>Resolves the names of the members, and connects to the election ports of the others, which are always open.</summary>

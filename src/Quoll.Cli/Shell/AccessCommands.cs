@@ -20,7 +20,7 @@ internal static class AccessCommands
             var written = AclText.Write(acl.Entries);
             invocation.Show(
                 () => invocation.Get(stat) ? $"{written}\n{StatText.Write(acl.Stat)}" : written,
-                () => JsonAnswer.Acl(acl.Entries));
+                () => AclText.ToJson(acl.Entries));
         }, path, stat);
     }
 

@@ -1,14 +1,15 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Client;
+using Quoll.Server.Backups;
 using Quoll.Server.Subtrees;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>Commands that export, import and compare subtrees.</summary>
+/// <summary>Commands that export and compare subtrees.</summary>
 internal static class ArchiveCommands
 {
-    public static IEnumerable<Command> All(ShellContext shell) => [Export(shell), Import(shell), Diff(shell)];
+    public static IEnumerable<Command> All(ShellContext shell) => [Export(shell), ImportCommand.Create(shell), Diff(shell)];
 
     private static Command Export(ShellContext shell)
     {
@@ -32,11 +33,20 @@ internal static class ArchiveCommands
     // Replace an existing file only when the export is complete.
     private static async Task<T> WriteFileAsync<T>(FileInfo file, Func<TextWriter, Task<T>> write)
     {
+        // A device or a pipe must stay what it is. A pipe has no length, and can't seek.
+        var isDevice = file.DirectoryName is "/dev" or "/dev/fd";
+        if (isDevice || file is { Exists: true, Length: 0 })
+        {
+            await using var direct = new StreamWriter(file.Open(FileMode.Open, FileAccess.Write, FileShare.ReadWrite));
+            if (isDevice || !direct.BaseStream.CanSeek)
+                return await write(direct);
+        }
+
         var part = $"{file.FullName}.part";
         try
         {
             T result;
-            await using (var lines = new StreamWriter(part))
+            await using (var lines = new StreamWriter(PrivateFiles.Create(part)))
                 result = await write(lines);
             File.Move(part, file.FullName, overwrite: true);
             return result;
@@ -51,7 +61,7 @@ internal static class ArchiveCommands
     private static async Task<(int Count, int Left)> WriteAsync(
         ZooKeeperClient client, string root, TextWriter? lines, bool withEphemerals, Invocation invocation)
     {
-        var (count, left) = (0, 0);
+        var (count, left, hidden) = (0, 0, 0);
         await foreach (var visited in Subtree.WalkAsync(client, root, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop))
         {
             if (Subtree.IsOfServer(visited.Path))
@@ -62,6 +72,7 @@ internal static class ArchiveCommands
                 continue;
             }
 
+            hidden += visited.Acl.Any(ZnodeCopy.IsHidden) ? 1 : 0;
             var line = ArchiveLine.Write(
                 Subtree.Below(root, visited.Path), visited.IsDataNull ? null : visited.Data, visited.Acl);
             if (lines is null)
@@ -71,52 +82,14 @@ internal static class ArchiveCommands
             invocation.Console.Progress(++count, "znodes written");
         }
 
+        if (hidden > 0)
+        {
+            invocation.Console.Error(
+                $"The server has hidden the hashes of passwords in {hidden} ACLs, so import will refuse this export. For a whole one, "
+                + "use an identity that may change these ACLs.");
+        }
+
         return (count, left);
-    }
-
-    private static Command Import(ShellContext shell)
-    {
-        var path = ShellCommands.Path(shell);
-        var file = new Option<FileInfo?>("--file", "-f") { Description = "Input file; by default standard input." };
-        var overwrite = new Option<bool>("--overwrite") { Description = "Set the data of znodes that exist already." };
-        var skip = new Option<bool>("--skip") { Description = "Leave znodes unchanged that exist already." };
-        return shell.Define("import", "Create the znodes of an exported file.\nquoll import /copy -f app.jsonl", async invocation =>
-        {
-            var (client, root) = (await invocation.ConnectAsync(), invocation.Get(path));
-            using var source = invocation.Get(file) is { } from ? new StreamReader(from.FullName) : null;
-            var (writes, number) = (new OrderedWrites(), 0);
-            if (root != "/")
-                await WriteCommands.CreateParentsAsync(client, root, invocation.Stop);
-            while (await (source ?? invocation.Console.Input).ReadLineAsync(invocation.Stop) is { } line)
-            {
-                number++;
-                if (string.IsNullOrWhiteSpace(line))
-                    continue;
-                var (below, data, options) = Read(line, number);
-                var at = root == "/" && below.Length > 0 ? below : root + below;
-                if (at == "/" || Subtree.IsOfServer(at))
-                    continue;
-                await writes.AddAsync(invocation.Get(overwrite)
-                    ? CreateOrSetAsync(client, at, data, options, invocation.Stop)
-                    : CreateAsync(client, at, data, options, invocation.Get(skip), invocation.Stop));
-                invocation.Console.Progress(number, "znodes read");
-            }
-
-            await writes.FinishAsync();
-            invocation.Show(() => $"{writes.Done} znodes were read", () => writes.Done);
-        }, path, file, overwrite, skip);
-    }
-
-    private static (string Below, byte[] Data, CreateOptions Options) Read(string line, int number)
-    {
-        try
-        {
-            return ArchiveLine.Read(line);
-        }
-        catch (FormatException e)
-        {
-            throw new ShellException($"Line {number} was not written by export: {e.Message}");
-        }
     }
 
     private static Command Diff(ShellContext shell)
@@ -151,19 +124,5 @@ internal static class ArchiveCommands
                 ["path"] = path,
                 ["difference"] = sign switch { '-' => "left only", '+' => "right only", _ => what },
             });
-    }
-
-    private static async Task CreateAsync(
-        ZooKeeperClient client, string path, byte[] data, CreateOptions options, bool skip, CancellationToken stop)
-    {
-        if (await client.TryCreateAsync(path, data, options, stop) is null && !skip)
-            throw new ShellException($"Node already exists: {path}\nUse --overwrite to set its data, or --skip to leave it.");
-    }
-
-    private static async Task CreateOrSetAsync(
-        ZooKeeperClient client, string path, byte[] data, CreateOptions options, CancellationToken stop)
-    {
-        if (await client.TryCreateAsync(path, data, options, stop) is null)
-            await client.SetAsync(path, data, cancellationToken: stop);
     }
 }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Quoll.Client;
 using Quoll.Server.Subtrees;
 
 namespace Quoll.Cli.Shell;
@@ -8,7 +7,6 @@ namespace Quoll.Cli.Shell;
 internal static class CopyCommands
 {
     private const int MostAtOnce = 1000;
-    private const int MostBytesAtOnce = 500_000;
 
     public static IEnumerable<Command> All(ShellContext shell) => [Copy(shell), Move(shell)];
 
@@ -20,20 +18,19 @@ internal static class CopyCommands
         {
             var (client, source, target) = (await invocation.ConnectAsync(), invocation.Get(from), invocation.Get(to));
             RefuseInside(source, target);
-            var writes = new OrderedWrites();
-            await foreach (var visited in Subtree.WalkAsync(client, source, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop))
+            var writer = await Copying.RunAsync(invocation, root: null, async writer =>
             {
-                if (visited.Depth > 0 && !invocation.Get(recursive))
-                    break;
-                if (IsEphemeral(visited, invocation))
-                    continue;
-                var copy = client.CreateAsync(Moved(visited.Path, source, target), visited.Data, visited.AsCreated, invocation.Stop);
-                await writes.AddAsync(copy.AsTask());
-                invocation.Console.Progress(writes.Done, "znodes copied");
-            }
-
-            await writes.FinishAsync();
-            invocation.Show(() => $"{writes.Done} znodes were copied", () => writes.Done);
+                var count = 0;
+                await foreach (var visited in Subtree.WalkAsync(client, source, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop))
+                {
+                    if (visited.Depth > 0 && !invocation.Get(recursive))
+                        break;
+                    if (!IsEphemeral(visited, invocation))
+                        await writer.CreateAsync(visited.CopyAt(Moved(visited.Path, source, target)));
+                    invocation.Console.Progress(++count, "znodes copied");
+                }
+            });
+            invocation.Show(() => $"{writer.Done} znodes were copied", () => writer.Done);
         }, from, to, recursive);
     }
 
@@ -44,23 +41,23 @@ internal static class CopyCommands
         {
             var (client, source, target) = (await invocation.ConnectAsync(), invocation.Get(from), invocation.Get(to));
             RefuseInside(source, target);
-            var (found, bytes) = (new List<Visited>(), 0);
+            var found = new List<Visited>();
             await foreach (var visited in Subtree.WalkAsync(client, source, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop))
             {
                 if (visited.IsEphemeral)
                     throw new ShellException($"{visited.Path} is ephemeral: it belongs to a session, and cannot be moved.");
                 found.Add(visited);
-                bytes += visited.Data.Length + (2 * visited.Path.Length) + 100;
-                if (found.Count > MostAtOnce || bytes > MostBytesAtOnce)
+                if (found.Count > MostAtOnce)
                     throw new ShellException($"{source} is too large to move at once: use cp -r, check the copy, and use deleteall.");
             }
 
-            var transaction = new Transaction();
-            foreach (var visited in found)
-                transaction.Create(Moved(visited.Path, source, target), visited.Data, visited.AsCreated);
-            foreach (var visited in found.AsEnumerable().Reverse())
-                transaction.Delete(visited.Path, visited.Stat.Version);
-            await client.CommitAsync(transaction, invocation.Stop);
+            await Copying.RunAsync(invocation, root: null, async writer =>
+            {
+                foreach (var visited in found)
+                    await writer.CreateAsync(visited.CopyAt(Moved(visited.Path, source, target)));
+                foreach (var visited in Enumerable.Reverse(found))
+                    await writer.DeleteAsync(visited.Path, visited.Stat.Version);
+            }, isAtomic: true);
             invocation.Show(() => $"{found.Count} znodes were moved", () => found.Count);
         }, from, to);
     }
@@ -75,9 +72,9 @@ internal static class CopyCommands
 
     private static void RefuseInside(string source, string target)
     {
-        if (target == source || target.StartsWith(source == "/" ? source : source + "/", StringComparison.Ordinal))
+        if (ZnodeCopy.IsWithin(target, source))
             throw new UsageException($"{target} is inside {source}.");
     }
 
-    private static string Moved(string path, string source, string target) => target + Subtree.Below(source, path);
+    private static string Moved(string path, string source, string target) => ZnodeCopy.PathIn(target, Subtree.Below(source, path));
 }

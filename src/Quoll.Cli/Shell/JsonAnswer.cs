@@ -1,9 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Quoll.Client;
 using Quoll.Protocol.Records;
-using Quoll.Server.Subtrees;
 
 namespace Quoll.Cli.Shell;
 
@@ -36,13 +34,6 @@ internal static class JsonAnswer
         };
         return new(name, ZnodeBytes.Write(data, name == "base64" ? ByteFormat.Base64 : format));
     }
-
-    public static JsonArray Acl(IEnumerable<AclEntry> entries) => Array(entries, entry => new JsonObject
-    {
-        ["scheme"] = entry.Scheme,
-        ["id"] = entry.Id,
-        ["permissions"] = AclText.Write(entry.Permissions),
-    });
 
     /// <summary>A stat as a member.</summary>
     public static KeyValuePair<string, JsonNode?> Stat(Stat stat) => new("stat", new JsonObject

@@ -146,7 +146,7 @@ internal static class MoveAclCommand
 
         private void Show(string path, IReadOnlyList<AclEntry> before, IReadOnlyList<AclEntry> after) => invocation.Show(
             () => $"{path}: {string.Join(' ', Marked('-', before.Except(after)).Concat(Marked('+', after.Except(before))))}",
-            () => new JsonObject { ["path"] = path, ["before"] = JsonAnswer.Acl(before), ["after"] = JsonAnswer.Acl(after) });
+            () => new JsonObject { ["path"] = path, ["before"] = AclText.ToJson(before), ["after"] = AclText.ToJson(after) });
 
         private static IEnumerable<string> Marked(char mark, IEnumerable<AclEntry> entries) =>
             entries.Select(entry => $"{mark}{AclText.Join([entry])}");

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Quoll.Cli.Backups;
+using Quoll.Server.Subtrees;
 
 namespace Quoll.Cli.Shell;
 
@@ -74,7 +76,7 @@ internal sealed class Prompt : IAsyncDisposable
     public async Task<int> RunScriptAsync(bool keepGoing)
     {
         var (first, number) = (ExitCode.Clean, 0);
-        while (!_isOver && await _shell.Console.Input.ReadLineAsync(_stop).AsTask().WaitAsync(_stop) is { } line)
+        while (!_isOver && await StrictText.ReadLineAsync(_shell.Console.Input, _stop).AsTask().WaitAsync(_stop) is { } line)
         {
             number++;
             if (line.Trim() is "" or ['#', ..])
@@ -129,7 +131,7 @@ internal sealed class Prompt : IAsyncDisposable
             _shell.Console.Line($"connected to {client.State.Server}, session {client.Session}");
         }, servers);
         yield return _shell.Define("close", "End the session.", _ => _shell.CloseAsync().AsTask());
-        yield return _shell.Define("history", "List the last commands, with their numbers.", _ =>
+        yield return new PastCommands().History(_shell, () =>
         {
             foreach (var (number, line) in _history.Last(11))
                 _shell.Console.Line($"{number} - {line}");

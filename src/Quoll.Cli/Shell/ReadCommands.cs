@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Quoll.Cli.Backups;
 using Quoll.Client;
 
 namespace Quoll.Cli.Shell;
@@ -50,10 +51,14 @@ internal static class ReadCommands
         var (path, stat, watch) = (ShellCommands.Path(shell), ShellCommands.StatFlag(), new WatchFlag());
         var base64 = new Option<bool>("-b") { Description = "As base64." };
         var dump = new Option<bool>("-x") { Description = "As a hex dump." };
+        var (past, moment) = (new PastCommands(), MomentText.Option("As it was at this moment, from a server's files or from backups."));
         return shell.Define("get", "Show the data of a znode.\nquoll get -s /app/config", async invocation =>
         {
-            var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
-            var (znode, changed) = await WatchCommands.ReadAsync(
+            var (at, point) = (invocation.Get(path), invocation.Get(moment));
+            if (point == default ? invocation.Get(past.Data) is not null : watch.IsSet(invocation))
+                throw new UsageException("--data needs --at, and an earlier version can't be watched.");
+            var client = point == default ? await invocation.ConnectAsync() : null;
+            var (znode, changed) = client is null ? (await past.GetAsync(invocation, at, point), null) : await WatchCommands.ReadAsync(
                 watch.IsSet(invocation), () => client.GetAndWatchAsync(at, invocation.Stop), () => client.GetAsync(at, invocation.Stop));
             var format = invocation.Get(base64) ? ByteFormat.Base64 : invocation.Bytes;
 
@@ -71,7 +76,7 @@ internal static class ReadCommands
             }
 
             await WatchCommands.FollowAsync(invocation, changed);
-        }, path, stat, watch.Option, base64, dump, watch.Word);
+        }, path, stat, watch.Option, base64, dump, moment, past.Data, past.Logs, watch.Word);
     }
 
     private static string Text(in Znode znode, ByteFormat format, bool isDump, bool hasStat)

@@ -1,3 +1,5 @@
+using Quoll.Server.Subtrees;
+
 namespace Quoll.Cli.Shell;
 
 /// <summary>Writes results, errors and questions. Output that arrives while the user types appears above the typed line.</summary>
@@ -24,7 +26,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
         Console.IsOutputRedirected ? new StreamWriter(Console.OpenStandardOutput(), bufferSize: 1 << 16) : Console.Out,
         Console.Error,
         // Console.In blocks its caller even if it is awaited.
-        Console.IsInputRedirected ? new StreamReader(Console.OpenStandardInput()) : Console.In,
+        Console.IsInputRedirected ? StrictText.Open(Console.OpenStandardInput()) : Console.In,
         !Console.IsInputRedirected && !Console.IsOutputRedirected);
 
     /// <summary>Writes a line of a result. For a file or a pipe, lines are buffered until the command ends, at the latest.</summary>

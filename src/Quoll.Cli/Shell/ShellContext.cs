@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Security;
 using System.Text.Json.Nodes;
 using Quoll.Client;
+using Quoll.Server.Subtrees;
 using Quoll.Storage;
 
 namespace Quoll.Cli.Shell;
@@ -92,31 +93,10 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
             await run(invocation);
             return invocation.ExitCode;
         }
-        catch (FormatException e)
+        catch (Exception e) when (CodeOf(e, stop) is { } code)
         {
-            console.Error(e.Message);
-            return Cli.ExitCode.Usage;
-        }
-        catch (ZooKeeperException e)
-        {
-            console.Error(Errors.Explain(e, _client));
-            return Errors.ToExitCode(e);
-        }
-        catch (ArgumentException e)
-        {
-            // Remove the name of the parameter, which means nothing to the user.
-            console.Error(e.Message.Replace($" (Parameter '{e.ParamName}')", "", StringComparison.Ordinal));
-            return Cli.ExitCode.Usage;
-        }
-        catch (Exception e) when (
-            e is ShellException or IOException or UnauthorizedAccessException or StorageException or InvalidDataException)
-        {
-            console.Error(e.Message);
-            return Cli.ExitCode.Refused;
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return Cli.ExitCode.Interrupted;
+            Report(e);
+            return code;
         }
         finally
         {
@@ -125,6 +105,35 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
             if (!IsInteractive)
                 await CloseAsync();
         }
+    }
+
+    // Null for a fault of this program.
+    private static int? CodeOf(Exception e, CancellationToken stop) => e switch
+    {
+        CopyException { InnerException: { } cause } => CodeOf(cause, stop),
+        FormatException or ArgumentException => Cli.ExitCode.Usage,
+        ZooKeeperException refusal => Errors.ToExitCode(refusal),
+        ShellException or CopyException or IOException or UnauthorizedAccessException => Cli.ExitCode.Refused,
+        StorageException or InvalidDataException => Cli.ExitCode.Refused,
+        OperationCanceledException when stop.IsCancellationRequested => Cli.ExitCode.Interrupted,
+        _ => null,
+    };
+
+    private void Report(Exception e)
+    {
+        if (e is CopyException { InnerException: { } cause })
+            Report(cause);
+        var message = e switch
+        {
+            OperationCanceledException => null,
+            ZooKeeperException refusal => Errors.Explain(refusal, _client),
+
+            // The name of the parameter means nothing to the user.
+            ArgumentException wrong => wrong.Message.Replace($" (Parameter '{wrong.ParamName}')", "", StringComparison.Ordinal),
+            _ => e.Message,
+        };
+        if (message is not null)
+            console.Error(message);
     }
 }
 

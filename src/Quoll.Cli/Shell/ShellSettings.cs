@@ -119,6 +119,9 @@ internal sealed class ShellSettings
     public bool IsConnectionGiven(ParseResult parsed) =>
         new Option[] { _server, _timeout, _auth, _configuration }.Any(option => IsGiven(parsed, option));
 
+    /// <summary>The value of <c>--timeout</c>; null without that option.</summary>
+    public TimeSpan? GivenTimeout(ParseResult parsed) => Get(parsed, _timeout);
+
     /// <summary>The line has its own --server.</summary>
     public bool IsServerGiven(ParseResult parsed) => IsGiven(parsed, _server);
 

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Quoll.Client;
 using Quoll.Protocol.Records;
 using Quoll.Server.Api;
+using Quoll.Server.Subtrees;
 
 namespace Quoll.Cli.Shell;
 
@@ -39,10 +40,10 @@ internal sealed record Visited(string Path, int Depth, Stat Stat, string[] Child
 
     public bool IsEphemeral => Stat.EphemeralOwner != 0;
 
-    /// <summary>
-    /// The options for a copy. It is persistent, because servers do not report whether a znode is a container or has a time to live.
-    /// </summary>
-    public CreateOptions AsCreated => new() { Acl = Acl, IsDataNull = IsDataNull };
+    /// <summary>The mode and the time to live. Servers do not tell these to clients, so what a client has read is persistent.</summary>
+    public CreateOptions Kind { get; init; }
+
+    public ZnodeCopy CopyAt(string path) => new(path, IsDataNull ? null : Data, Acl) { Kind = Kind, Counter = ZnodeCopy.CounterOf(Stat) };
 }
 
 /// <summary>Reads a znode and all below it: parents before their children, and siblings in the order of their names.</summary>

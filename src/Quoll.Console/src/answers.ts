@@ -155,6 +155,7 @@ export interface Comparison {
   from: number;
   total: number;
   znodes: ZnodeDifference[];
+  until: string;
   withheld: number;
 }
 /** A change was made, but its znode cannot be shown. */

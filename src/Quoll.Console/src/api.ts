@@ -101,9 +101,9 @@ const json = (answer: Response) => answer.json();
 export const ask = <T>(question: string, left?: AbortSignal, patience = SOME_TIME): Promise<T> =>
   request(question, json, { signal: left }, patience);
 
-/** Sends a change. The body is an object, or text that is JSON already. */
+/** Sends a change. The body is an object, a file, or text that is JSON already. */
 export const send = <T>(method: 'POST' | 'PUT' | 'DELETE', question: string, body?: object | string): Promise<T> =>
-  request(question, json, { method, body: typeof body === 'object' ? JSON.stringify(body) : body }, LONG);
+  request(question, json, { method, body: typeof body === 'object' && !(body instanceof Blob) ? JSON.stringify(body) : body }, LONG);
 
 /** Reads an answer that becomes a file. A plain link would not send the token. */
 export const download = (question: string): Promise<Blob> => request(question, answer => answer.blob(), {}, LONG);

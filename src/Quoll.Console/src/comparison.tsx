@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks';
 import type { Comparison, ZnodeDifference } from './answers';
 import { bytesOf } from './data';
 import { linesOf } from './editing';
@@ -6,11 +7,14 @@ import { addressOf } from './route';
 import { useAnswer } from './useAnswer';
 import { clock, count, plural } from './words';
 import { DifferenceView } from './write/difference';
+import { RestoreZnodes, type RestoreScope } from './write/restore';
+import { whenWriting } from './writing';
 
 /** How were the znodes below a path before a change, and how are they now? */
 export function ThenAndNow({ below, since }: { below: string; since: string }) {
   const answer = useAnswer<Comparison>(`difference?below=${encodeURIComponent(below)}&since=${encodeURIComponent(since)}`),
-    { data } = answer;
+    { data } = answer,
+    [scope, ask] = useState<RestoreScope | null>(null);
   return (
     <aside class="comparison" aria-label="Then and now">
       <div class="head">
@@ -31,6 +35,14 @@ export function ThenAndNow({ below, since }: { below: string; since: string }) {
         </a>
       </div>
       <Trouble answer={answer} what="the earlier state" />
+      {data && data.total > 0 && (
+        <div class="tools">
+          <button class="button" onClick={() => whenWriting(() => ask({ path: below || '/', alone: false }))}>
+            Restore all…
+          </button>
+        </div>
+      )}
+      {data && scope && <RestoreZnodes scope={scope} since={since} seen={data} close={() => ask(null)} restored={() => answer.again()} />}
       {data?.znodes.map(znode => (
         <section key={znode.path} class="viewer">
           <header>
@@ -38,6 +50,11 @@ export function ThenAndNow({ below, since }: { below: string; since: string }) {
               <ZnodeLink path={znode.path} />
             </span>
             <span class="third">{znode.kind}</span>
+            {znode.kind !== 'created' && (
+              <button class="link" onClick={() => whenWriting(() => ask({ path: znode.path, alone: true }))}>
+                Restore…
+              </button>
+            )}
           </header>
           <Data of={znode} />
         </section>

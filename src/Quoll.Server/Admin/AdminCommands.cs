@@ -7,7 +7,6 @@ using Quoll.Core.Tree;
 using Quoll.Server.Api;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
-using Quoll.Storage;
 
 namespace Quoll.Server.Admin;
 
@@ -197,7 +196,7 @@ internal sealed class AdminCommands(AdminSubject subject)
 
     private string? LastSnapshot(Utf8JsonWriter json)
     {
-        if (DataFiles.Snapshots(_directory.Disk, _directory.Snapshots) is not [.., var (zxid, path)])
+        if (_directory.Usable.Newest() is not var (zxid, path, _))
             return "there is no snapshot";
         json.WriteString("zxid", $"{zxid.Value:x}");
         json.WriteNumber("timestamp", new DateTimeOffset(File.GetLastWriteTimeUtc(path)).ToUnixTimeSeconds());

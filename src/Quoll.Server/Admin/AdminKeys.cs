@@ -23,6 +23,7 @@ internal static class AdminKeys
             c with { Admin = c.Admin with { HasConsole = v != "off", TakesChanges = v == "write" } }),
         Words("admin.hosts", "", (c, v) => c with { Admin = c.Admin with { Hosts = v } }),
         Flag("admin.snapshot.enabled", "true", (c, v) => c with { Admin = c.Admin with { SendsSnapshots = v } }),
+        Flag("admin.restore.enabled", "true", (c, v) => c with { Admin = c.Admin with { TakesSnapshots = v } }),
         Millis("admin.rateLimiterIntervalInMS", "0", 0, (c, v) => c with { Admin = c.Admin with { SnapshotPause = v } }),
         Text("metricsProvider.className", null, "a class", (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { IsOn = v.EndsWith(Prometheus, StringComparison.Ordinal) })),

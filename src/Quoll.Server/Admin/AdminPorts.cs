@@ -12,7 +12,11 @@ namespace Quoll.Server.Admin;
 /// <summary>The parts of a server about which the ports for HTTP answer, and the gate before them.</summary>
 internal sealed record AdminSubject(
     Func<ServerConfig> Configuration, ServerCounters Counters, DataDirectory Directory, Func<IReadOnlyList<IPEndPoint>> Bound,
-    PeerLoop Loop, Gate Gate);
+    PeerLoop Loop, Gate Gate)
+{
+    /// <summary>Closes the connections of clients, and lets the server start again.</summary>
+    public required Action Restart { get; init; }
+}
 
 /// <summary>The ports for HTTP that the configuration asks for, and the metrics that the environment asks for.</summary>
 internal sealed class AdminPorts : IAsyncDisposable
@@ -29,14 +33,15 @@ internal sealed class AdminPorts : IAsyncDisposable
         AdminSubject subject, Certificates certificates, StrangerLog strangers, ILoggerFactory loggers, ILogger logger)
     {
         var settings = subject.Configuration().Admin;
-        _snapshot = new SnapshotCommand(settings, subject.Gate, subject.Directory, subject.Loop);
+        _snapshot = new SnapshotCommand(subject);
         _api = new ApiServer(subject);
         var admin = new AdminServer(subject.Configuration, new AdminCommands(subject), _snapshot, _api, subject.Loop);
         if (settings.Http.IsOn)
         {
             _ports.Add(new HttpPort(settings.Http, "operators and the console (admin.serverPort)", admin.AnswerAsync, loggers, logger)
             {
-                TakesChanges = path => path.StartsWithSegments(ApiServer.Root.TrimEnd('/')),
+                TakesChanges = path =>
+                    path.StartsWithSegments(ApiServer.Root.TrimEnd('/')) || admin.CommandOf(path) == SnapshotCommand.Restore,
                 Door = DoorOf("admin", settings.Http),
             });
         }

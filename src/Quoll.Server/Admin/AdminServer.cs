@@ -25,16 +25,12 @@ internal sealed class AdminServer(
 
         if (path.TrimEnd('/') == _settings.Commands)
         {
-            var names = AdminCommands.Names.Append(SnapshotCommand.Name).Order(StringComparer.Ordinal);
+            var names = AdminCommands.Names.Append(SnapshotCommand.Name).Append(SnapshotCommand.Restore).Order(StringComparer.Ordinal);
             return new HttpAnswer(StatusCodes.Status200OK, null, string.Concat(names.Select(LinkTo)));
         }
 
-        if (path.StartsWith(_settings.Commands + "/", StringComparison.Ordinal))
-        {
-            var name = path[(_settings.Commands.Length + 1)..];
-            return await RunAsync(name is "snap" ? SnapshotCommand.Name : name, request);
-        }
-
+        if (CommandOf(path) is { } command)
+            return await RunAsync(command, request);
         if (isForBrowsers && _settings.HasConsole)
             return path == "/" ? ConsolePage.With(await api.TryReadOverviewAsync(request)) : await api.AnswerAsync(request);
         return path switch
@@ -48,6 +44,15 @@ internal sealed class AdminServer(
         };
     }
 
+    /// <summary>The name of the command at a path; null for another path.</summary>
+    public string? CommandOf(string path) => !path.StartsWith(_settings.Commands + "/", StringComparison.Ordinal) ? null
+        : path[(_settings.Commands.Length + 1)..] switch
+        {
+            "snap" => SnapshotCommand.Name,
+            "rest" => SnapshotCommand.Restore,
+            var name => name,
+        };
+
     /// <summary>Answers a request at the port that <c>metricsProvider.httpPort</c> names.</summary>
     public async Task<HttpAnswer> AnswerMetricsAsync(HttpRequest request) => request.Path == MetricsPath
         ? await MeasureAsync()
@@ -57,9 +62,12 @@ internal sealed class AdminServer(
     {
         try
         {
-            return name == SnapshotCommand.Name
-                ? await snapshot.AnswerAsync(request)
-                : new HttpAnswer(StatusCodes.Status200OK, "application/json", await commands.AnswerAsync(name, request));
+            return name switch
+            {
+                SnapshotCommand.Name => await snapshot.AnswerAsync(request),
+                SnapshotCommand.Restore => await snapshot.RestoreAsync(request),
+                _ => new HttpAnswer(StatusCodes.Status200OK, "application/json", await commands.AnswerAsync(name, request)),
+            };
         }
         catch (ApiException e)
         {

@@ -67,6 +67,9 @@ internal sealed record AdminSettings
     /// <summary>The command <c>snapshot</c> is on.</summary>
     public bool SendsSnapshots { get; init; } = true;
 
+    /// <summary>The command <c>restore</c> is on.</summary>
+    public bool TakesSnapshots { get; init; }
+
     /// <summary>The least time between two snapshots for that command.</summary>
     public TimeSpan SnapshotPause { get; init; }
 

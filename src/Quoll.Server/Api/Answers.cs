@@ -151,7 +151,7 @@ internal sealed record ChangesAnswer(long? ReachesBack, bool More, string? Next,
 
 internal sealed record ChangeAnswer(string Zxid, long At, string Kind, string? Path, string Session, string? Client, string Detail);
 
-internal sealed record DifferenceAnswer(long From, int Total, IReadOnlyList<ZnodeDifference> Znodes, int Withheld);
+internal sealed record DifferenceAnswer(long From, int Total, IReadOnlyList<ZnodeDifference> Znodes, int Withheld, string Until);
 
 /// <summary>A znode then and now. Both data are null if <paramref name="Hidden"/> gives a reason.</summary>
 internal sealed record ZnodeDifference(string Path, string Kind, byte[]? Before, byte[]? After, string? Hidden);
@@ -175,6 +175,10 @@ internal sealed record DeletedAnswer(int Deleted);
 internal sealed record EndedAnswer(string Ended);
 
 internal sealed record ImportedAnswer(int Created, int Replaced, int Same, int Skipped);
+
+internal sealed record RestoreBody(string? Since, string? Until, bool Alone, bool Deletes);
+
+internal sealed record RestoredAnswer(int Restored);
 
 internal sealed record SignInAnswer(string Token, string User, bool IsKnown);
 
@@ -211,6 +215,8 @@ internal sealed record WritingBody(bool On);
 [JsonSerializable(typeof(DeletedAnswer))]
 [JsonSerializable(typeof(EndedAnswer))]
 [JsonSerializable(typeof(ImportedAnswer))]
+[JsonSerializable(typeof(RestoreBody))]
+[JsonSerializable(typeof(RestoredAnswer))]
 [JsonSerializable(typeof(SignInAnswer))]
 [JsonSerializable(typeof(WritingAnswer))]
 [JsonSerializable(typeof(SetBody))]

@@ -34,10 +34,13 @@ internal sealed class ApiServer : IAsyncDisposable
         var znodes = new ZnodeReader(loop);
         var subtrees = new SubtreeReader(znodes);
         var writer = new ZnodeWriter(new LocalClients(configuration, loop), znodes, subtrees, loop);
+        var names = new LoggedNames(subject.Directory, loop);
+        var differences = new DifferenceReader(subject.Directory, znodes, names);
         _routes =
         [
             Get("", Clearance.Anyone, _ => Task.FromResult(ListRoutes()), ApiJson.Default.RoutesAnswer),
-            .. OfZnodes(znodes, subtrees), .. OfServers(subject, znodes), .. new ChangeRequests(gate, writer, loop).Routes,
+            .. OfZnodes(znodes, subtrees), .. OfServers(subject, names, differences),
+            .. new ChangeRequests(gate, writer, differences, loop).Routes,
         ];
     }
 
@@ -117,13 +120,13 @@ internal sealed class ApiServer : IAsyncDisposable
     ];
 
     // These belong to no single znode.
-    private ApiRoute[] OfServers(AdminSubject subject, ZnodeReader znodes)
+    private ApiRoute[] OfServers(AdminSubject subject, LoggedNames names, DifferenceReader differences)
     {
         var (configuration, _, directory, _, loop, _) = subject;
-        var (json, names) = (ApiJson.Default, new LoggedNames(directory, loop));
+        var json = ApiJson.Default;
         var recipes = new RecipeFinder(loop, _others, _overview);
         var sessions = new SessionList(loop, recipes, _others, _overview);
-        var (changes, differences) = (new ChangeReader(directory, loop, _others, names), new DifferenceReader(directory, znodes, names));
+        var changes = new ChangeReader(directory, loop, _others, names);
         var settings = new SettingsReader(configuration, directory, _others, _overview);
         return
         [

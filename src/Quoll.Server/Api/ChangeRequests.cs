@@ -2,18 +2,14 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Quoll.Client;
 using Quoll.Core.Access;
 using Quoll.Server.Admin;
 using Quoll.Server.Subtrees;
 
 namespace Quoll.Server.Api;
 
-/// <summary>A line of an export.</summary>
-internal sealed record ArchivedZnode(string Below, byte[] Data, CreateOptions Options);
-
 /// <summary>Answers the requests that sign users in and change something.</summary>
-internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, PeerLoop loop)
+internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceReader differences, PeerLoop loop)
 {
     private const long LargestImport = 64 << 20;
     private static readonly TimeSpan WritingTime = TimeSpan.FromMinutes(15);
@@ -29,6 +25,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, PeerLoop loo
         Change("PUT", "acls", ApiJson.Default.AclBody, writer.SetAclAsync),
         Change("DELETE", "znodes", DeleteAsync, ApiJson.Default.DeletedAnswer),
         Change("POST", "import", ImportAsync, ApiJson.Default.ImportedAnswer),
+        Change("POST", "restore", RestoreAsync, ApiJson.Default.RestoredAnswer),
         Change("DELETE", "sessions", (caller, path, _) => EndAsync(caller, path), ApiJson.Default.EndedAnswer),
     ];
 
@@ -91,30 +88,27 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, PeerLoop loo
         if (existing is not ("skip" or "replace" or "plan"))
             throw ApiException.BadRequest("existing: expected skip, replace or plan.");
         request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = LargestImport;
-        var (archive, number) = (new List<ArchivedZnode>(), 0);
-        using var lines = new StreamReader(request.Body);
-        while (await lines.ReadLineAsync(request.HttpContext.RequestAborted) is { } line)
-        {
-            number++;
-            if (!string.IsNullOrWhiteSpace(line))
-                archive.Add(ReadLine(line, number));
-        }
-
-        return await writer.ImportAsync(
-            caller, path, archive, replaces: existing == "replace", isPlan: existing == "plan", request.HttpContext.RequestAborted);
-    }
-
-    private static ArchivedZnode ReadLine(string line, int number)
-    {
+        using var lines = StrictText.Open(request.Body);
         try
         {
-            var (below, data, options) = ArchiveLine.Read(line);
-            return new ArchivedZnode(below, data, options);
+            var archive = await ArchiveLine.ReadAllAsync(lines, path, request.HttpContext.RequestAborted);
+            return await writer.ImportAsync(
+                caller, archive, replaces: existing == "replace", isPlan: existing == "plan", request.HttpContext.RequestAborted);
         }
-        catch (FormatException e)
+        catch (CopyException e)
         {
-            throw ApiException.BadRequest($"Line {number} was not written by export: {e.Message}");
+            throw ApiException.BadRequest(e.Message);
         }
+    }
+
+    private async Task<RestoredAnswer> RestoreAsync(Caller caller, string path, HttpRequest request)
+    {
+        var body = await ReadAsync(request, ApiJson.Default.RestoreBody);
+        var (since, until) = (ApiServer.ReadHex("since", body.Since ?? "")!.Value, ApiServer.ReadHex("until", body.Until ?? "")!.Value);
+        var stop = request.HttpContext.RequestAborted;
+        var undo = await differences.PlanAsync(new UndoRequest(path, since, until, body.Alone, body.Deletes), caller.Identities, stop);
+        await writer.WriteAsync(caller, undo.WriteAsync, stop);
+        return new RestoredAnswer(undo.Count);
     }
 
     private static async Task<T> ReadAsync<T>(HttpRequest request, JsonTypeInfo<T> type)

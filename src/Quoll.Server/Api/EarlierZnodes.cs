@@ -8,7 +8,7 @@ using Quoll.Storage;
 namespace Quoll.Server.Api;
 
 /// <summary>A znode at an earlier time. A part that is not known is null.</summary>
-internal sealed record EarlierZnode(byte[]? Data, AclRow[]? Acl);
+internal sealed record EarlierZnode(byte[]? Data, AclRow[]? Acl, long Owner);
 
 /// <summary>Reads a few znodes as they were before a transaction, from a snapshot and the log after it.</summary>
 internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, CancellationToken stop) : ISnapshotHandler
@@ -34,7 +34,7 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
             foreach (var change in reached ? [] : LoggedChange.In(txn, _paths))
             {
                 if (change.Data is not null || change.Acl is not null)
-                    _found[change.Path!] = new EarlierZnode(change.Data ?? Find(change.Path!)?.Data, change.Acl ?? Find(change.Path!)?.Acl);
+                    _found[change.Path!] = Apply(change, change.Kind == "create" ? null : Find(change.Path!));
             }
 
             return !reached;
@@ -42,6 +42,9 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
         if (!reached)
             throw new InvalidDataException("A log file was deleted while it was read.");
     }
+
+    private static EarlierZnode Apply(LoggedChange change, EarlierZnode? before) =>
+        new(change.Data ?? before?.Data, change.Acl ?? before?.Acl, before?.Owner ?? change.Owner);
 
     public void ReadSnapshot(BackupSource source, string file)
     {
@@ -59,7 +62,10 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
         stop.ThrowIfCancellationRequested();
         var name = path.Length == 0 ? "/" : path.ToString();
         if (_paths.Contains(name) && stat.Czxid < before.Value)
-            _found[name] = new EarlierZnode(stat.Mzxid < before.Value ? data.Span.ToArray() : null, _acls.GetValueOrDefault(aclKey));
+        {
+            var then = stat.Mzxid < before.Value ? data.Span.ToArray() : null;
+            _found[name] = new EarlierZnode(then, _acls.GetValueOrDefault(aclKey), stat.EphemeralOwner);
+        }
     }
 
     public void OnSession(long sessionId, int timeout)

@@ -14,6 +14,9 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
     /// <summary>The znode's new ACL; null if the change has none, or if the reader has not asked for it.</summary>
     public AclRow[]? Acl { get; init; }
 
+    /// <summary>The owner that a created znode has in the tree; 0 if the reader has not asked for it.</summary>
+    public long Owner { get; init; }
+
     /// <summary>True if the change is one of this znode or below it. An empty path stands for all changes.</summary>
     public bool IsBelow(string path) =>
         path.Length == 0 || Path == path || (Path?.StartsWith(path, StringComparison.Ordinal) == true && Path[path.Length] == '/');
@@ -47,10 +50,15 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
         {
             // All kinds of creates begin with the path, the data and the ACL.
             case OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl:
+                var start = body;
                 var create = CreateTxnV0.Read(ref body);
                 found.Add(Of("create", create.Path, $"{create.Data.Length} bytes"));
                 if (IsWhole())
-                    found[^1] = found[^1] with { Data = create.Data.Span.ToArray(), Acl = AclList.Decode(create.Acl) };
+                {
+                    var owner = OwnerOf(type, start, create.Ephemeral ? header.ClientId : 0);
+                    found[^1] = found[^1] with { Data = create.Data.Span.ToArray(), Acl = AclList.Decode(create.Acl), Owner = owner };
+                }
+
                 break;
             case OpCode.Delete or OpCode.DeleteContainer:
                 found.Add(Of("delete", DeleteTxn.Read(ref body).Path, ""));
@@ -86,4 +94,11 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
 
         bool IsWhole() => whole?.Contains(found[^1].Path!) == true;
     }
+
+    private static long OwnerOf(OpCode type, JuteReader create, long session) => type switch
+    {
+        OpCode.CreateContainer => EphemeralOwner.Container,
+        OpCode.CreateTtl => EphemeralOwner.OfTtl(CreateTtlTxn.Read(ref create).Ttl),
+        _ => session,
+    };
 }

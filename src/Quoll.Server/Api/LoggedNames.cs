@@ -4,7 +4,6 @@ using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Server.Backups;
-using Quoll.Storage;
 
 namespace Quoll.Server.Api;
 
@@ -65,10 +64,10 @@ internal sealed class LoggedNames(DataDirectory directory, PeerLoop loop)
     private ILookup<string, AclRow[]> ReadAcls(HashSet<string> paths, Zxid since, Zxid last, CancellationToken stop)
     {
         var source = new BackupSource(directory.Snapshots, directory.Logs);
-        var snapshots = DataFiles.Snapshots(source.Disk, source.Snapshots);
-        var snapshot = snapshots.LastOrDefault(file => file.Zxid < since, snapshots.FirstOrDefault());
+        var snapshot = directory.Usable.NewestFirst(name => name < since).FirstOrDefault()
+            ?? directory.Usable.NewestFirst(name => name <= last).LastOrDefault();
         var (acls, older, met) = (new List<(string Path, AclRow[] Acl)>(), new HashSet<string>(paths), new HashSet<string>());
-        var isWhole = snapshot.Path is not null && source.Read(snapshot.Zxid, last, (_, txn) =>
+        var isWhole = snapshot is not null && source.Read(snapshot.Zxid, last, (_, txn) =>
         {
             stop.ThrowIfCancellationRequested();
             foreach (var change in LoggedChange.In(txn, paths).Where(change => paths.Contains(change.Path ?? "")))
@@ -84,7 +83,7 @@ internal sealed class LoggedNames(DataDirectory directory, PeerLoop loop)
         if (!isWhole)
             return acls.Take(0).ToLookup(each => each.Path, each => each.Acl);
         var earlier = new EarlierZnodes(older, new Zxid(last.Value + 1), stop);
-        earlier.ReadSnapshot(source, snapshot.Path!);
+        earlier.ReadSnapshot(source, snapshot!.Path);
         acls.AddRange(older.Select(path => (path, earlier.Find(path)?.Acl ?? Closed.Entries)));
         return acls.ToLookup(each => each.Path, each => each.Acl);
     }

@@ -101,59 +101,47 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
 
     /// <summary>Creates the znodes of an export, as far as they do not exist.</summary>
     public async Task<ImportedAnswer> ImportAsync(
-        Caller caller, string root, IReadOnlyList<ArchivedZnode> archive, bool replaces, bool isPlan, CancellationToken stop)
+        Caller caller, IReadOnlyList<ArchivedZnode> archive, bool replaces, bool isPlan, CancellationToken stop)
     {
-        var (created, replaced, same, skipped) = (0, 0, 0, 0);
-        await using var client = isPlan ? null : clients.Open(caller);
-        var writes = new OrderedWrites();
-        try
+        var (missing, different) = (new List<ZnodeCopy>(), new List<ZnodeCopy>());
+        foreach (var (znode, _) in archive)
         {
-            foreach (var (below, data, options) in archive)
+            var there = await znodes.FindDataAsync(znode.Path, caller.Identities);
+            if (there is null || !there.AsSpan().SequenceEqual(znode.Data))
+                (there is null ? missing : different).Add(znode);
+        }
+
+        var (same, replaced) = (archive.Count - missing.Count - different.Count, replaces || isPlan ? different : []);
+        if (!isPlan)
+        {
+            await WriteAsync(caller, async writer =>
             {
-                var path = root == "/" && below.Length > 0 ? below : root + below;
-                if (path == "/" || SubtreeReader.IsOfServer(path))
-                    continue;
-                var there = await znodes.FindDataAsync(path, caller.Identities);
-                if (there is null)
-                    created++;
-                else if (there.AsSpan().SequenceEqual(data))
-                    same++;
-                else if (replaces || isPlan)
-                    replaced++;
-                else
-                    skipped++;
-                if (client is null)
-                    continue;
-                if (there is null)
-                    await writes.AddAsync(client.CreateAsync(path, data, options, stop).AsTask());
-                else if (replaces && !there.AsSpan().SequenceEqual(data))
-                    await writes.AddAsync(client.SetAsync(path, data, cancellationToken: stop).AsTask());
-            }
-
-            await writes.FinishAsync();
-        }
-        catch (ZooKeeperException e)
-        {
-            throw Explain(e, e.Path ?? root, $" {writes.Done} znodes were imported before.");
-        }
-        catch (ApiException e) when (client is not null)
-        {
-            await FinishAsync(writes, root);
-            throw new ApiException(e.Status, e.Code, $"{e.Message} {writes.Done} znodes were imported before.");
+                foreach (var znode in missing)
+                    await writer.CreateAsync(znode);
+                foreach (var znode in replaced)
+                    await writer.SetAsync(znode.Path, znode.Data ?? []);
+            }, stop);
         }
 
-        return new ImportedAnswer(created, replaced, same, skipped);
+        return new ImportedAnswer(missing.Count, replaced.Count, same, different.Count - replaced.Count);
     }
 
-    private static async Task FinishAsync(OrderedWrites writes, string root)
+    /// <summary>Lets a function write a subtree, with the caller's rights.</summary>
+    public async Task WriteAsync(Caller caller, Func<SubtreeWriter, Task> write, CancellationToken stop)
     {
+        await using var client = clients.Open(caller);
         try
         {
-            await writes.FinishAsync();
+            if ((await SubtreeWriter.RunAsync(client, write, stop)).Behind.FirstOrDefault(parent => parent.Value).Key is { } behind)
+                throw ApiException.Changed($"All znodes were written, but new sequential ones below {behind} will sort before them.");
         }
-        catch (ZooKeeperException e)
+        catch (CopyException e) when (e.InnerException is ZooKeeperException cause)
         {
-            throw Explain(e, e.Path ?? root, $" {writes.Done} znodes were imported before.");
+            throw Explain(cause, cause.Path ?? "/", $" {e.Message}");
+        }
+        catch (CopyException e) when (e.InnerException is CopyException or OperationCanceledException)
+        {
+            throw ApiException.BadRequest($"{e.InnerException.Message} {e.Message}");
         }
     }
 
@@ -201,7 +189,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         ErrorCode.NoAuth => ApiException.NoAuth($"You may not change {path}.{done}"),
         ErrorCode.NoNode => new ApiException(
             StatusCodes.Status404NotFound, "no-node", $"There is no {path}, or it has no parent.{done}"),
-        ErrorCode.BadVersion or ErrorCode.NotEmpty => ApiException.Changed($"{path} has changed meanwhile.{done}"),
+        ErrorCode.BadVersion or ErrorCode.NotEmpty or ErrorCode.NodeExists => ApiException.Changed($"{path} has changed meanwhile.{done}"),
         ErrorCode.InvalidAcl => ApiException.BadRequest($"acl: the server does not accept it.{done}"),
         ErrorCode.NoChildrenForEphemerals => ApiException.BadRequest($"An ephemeral znode has no children: {path}.{done}"),
         ErrorCode.QuotaExceeded => ApiException.NoAuth($"A quota does not allow this change of {path}.{done}"),

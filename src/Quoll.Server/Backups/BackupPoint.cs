@@ -3,32 +3,15 @@ using Quoll.Protocol;
 
 namespace Quoll.Server.Backups;
 
-/// <summary>A state to restore: the last one at a time, or up to a transaction.</summary>
+/// <summary>A state to restore: the last one at a time, or up to a transaction. With neither, it is the newest.</summary>
 internal readonly record struct BackupPoint(DateTimeOffset? Time, Zxid? Zxid)
 {
-    /// <summary>Reads a zxid, or a time: local, unless it says otherwise. Null if the text is neither.</summary>
-    public static BackupPoint? Parse(string text)
-    {
-        if (text is ['0', 'x' or 'X', .. var digits])
-        {
-            return long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var zxid)
-                ? new BackupPoint(null, new Zxid(zxid))
-                : null;
-        }
-
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
-            ? new BackupPoint(time, null)
-            : null;
-    }
-
-    /// <summary>True if the state at this point has everything that a backup has.</summary>
-    public bool Includes(BackupRun run) => Zxid is { } zxid ? run.Last <= zxid : !(Time < run.Time);
-
-    /// <summary>True if this point is later than the newest backup.</summary>
-    public bool IsAfter(BackupRun newest) => Zxid > newest.Last || Time > newest.Time;
+    /// <summary>A time in this machine's zone, with its offset, in a form that <c>--at</c> reads.</summary>
+    public static string TextOf(DateTimeOffset time) =>
+        time.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss.fff zzz", CultureInfo.InvariantCulture);
 
     /// <summary>True if the state at this point has a transaction.</summary>
-    public bool Includes(Zxid zxid, long time) => Zxid is { } last ? zxid <= last : !(Time < DateTimeOffset.FromUnixTimeMilliseconds(time));
+    public bool Includes(Zxid zxid, DateTimeOffset time) => !(Zxid < zxid) && !(Time < time);
 
-    public override string ToString() => Zxid is { } zxid ? $"{zxid}" : Time is { } time ? $"{time:u}" : "the newest state";
+    public override string ToString() => Zxid is { } zxid ? $"{zxid}" : Time is { } time ? TextOf(time) : "the newest state";
 }

@@ -5,23 +5,66 @@ internal static class BackupRetention
 {
     private const string Snapshot = ".snapshot.";
 
-    /// <summary>Deletes what no state since a time needs: all files before the last snapshot that was saved by then.</summary>
-    /// <returns>The number of deleted files.</returns>
-    public static async Task<int> DeleteBeforeAsync(IBackupStore store, DateTimeOffset oldest, CancellationToken stop)
-    {
-        var files = await store.ListAsync(stop);
-        var limit = BackupRun.NameAt(oldest);
-        var kept = BackupRun.In(files).ConvertAll(BackupRun.NameOf).FindLast(name =>
-            string.CompareOrdinal(name, limit) <= 0 && files.Any(file => file.StartsWith(name + Snapshot, StringComparison.Ordinal)));
-        if (kept is null)
-            return 0;
+    /// <summary>A backup that began this long ago, and has no description yet, was interrupted.</summary>
+    private static readonly TimeSpan LongestBackup = TimeSpan.FromDays(1);
 
-        // First the descriptions: without them, the other files are not used.
-        var old = files.Where(file => BackupRun.IsOfBackup(file) && string.CompareOrdinal(file, kept) < 0)
-            .OrderByDescending(BackupRun.IsDescription)
-            .ToList();
+    /// <summary>Deletes the files that no state since a time needs, and those of interrupted backups.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="newest">The backup that was just made.</param>
+    /// <param name="oldest">The time.</param>
+    /// <param name="remark">Is told why files stay.</param>
+    /// <param name="stop">Cancels the deletion.</param>
+    /// <returns>The number of deleted files.</returns>
+    public static async Task<int> DeleteBeforeAsync(
+        IBackupStore store, BackupRun newest, DateTimeOffset oldest, Action<string> remark, CancellationToken stop)
+    {
+        var list = await BackupList.ReadAsync(store, remark, stop);
+        var kept = await FirstNeededAsync(list, newest, oldest);
+        if (list.Descriptions.Exists(file => IsBefore(file, kept)) && !await IsWholeAsync(store, list, kept, remark, stop))
+            kept = "";
+        var interrupted = BackupRun.NameAt(newest.Time - LongestBackup);
+
+        // First the descriptions, the newest first: what an interruption leaves can still be restored.
+        var old = list.Files.Where(file => IsBefore(file.Name, list.IsComplete(file) ? kept : interrupted))
+            .Select(file => file.Name).Reverse().OrderByDescending(BackupRun.IsDescription).ToList();
         foreach (var file in old)
             await store.DeleteAsync(file, stop);
         return old.Count;
+    }
+
+    private static bool IsBefore(string file, string name) => string.CompareOrdinal(file, name) < 0;
+
+    // Backups that ran at the same time may build on different snapshots. Empty if everything is needed.
+    private static async Task<string> FirstNeededAsync(BackupList list, BackupRun newest, DateTimeOffset oldest)
+    {
+        var count = list.CountUpTo(oldest);
+        if (await list.WholeFromAsync(count - 1, step: -1) is not { } before)
+            return "";
+        BackupRun[] needed = [before, await list.WholeFromAsync(count, step: 1) ?? newest, newest];
+        return needed.Select(run => run.Basis?.First ?? SnapshotBefore(list, run)).Min(StringComparer.Ordinal)!;
+    }
+
+    private static string SnapshotBefore(BackupList list, BackupRun run)
+    {
+        var snapshots = list.Files.Where(file => list.IsComplete(file) && file.Name.Contains(Snapshot, StringComparison.Ordinal));
+        return snapshots.Select(file => BackupRun.NameOf(file.Name)).LastOrDefault(name => !IsBefore(run.Name, name), "");
+    }
+
+    // If this snapshot is damaged, a restore needs the older files.
+    private static async Task<bool> IsWholeAsync(
+        IBackupStore store, BackupList list, string name, Action<string> remark, CancellationToken stop)
+    {
+        try
+        {
+            var file = list.Descriptions.Find(file => BackupRun.NameOf(file) == name);
+            var snapshot = file is null ? null : (await list.DescribeAsync(file)).Snapshot;
+            await (snapshot ?? throw new InvalidDataException($"The backup {name} is missing.")).ReadAsync(store, Stream.Null, stop);
+            return true;
+        }
+        catch (InvalidDataException e)
+        {
+            remark($"Older backups stay: {e.Message}");
+            return false;
+        }
     }
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Quoll.Protocol;
+using Quoll.Storage;
 
 namespace Quoll.Server.Backups;
 
@@ -25,11 +26,20 @@ internal sealed record BackupRun
     /// <summary>The server that confirmed the changes; null if it was stopped.</summary>
     public string? Server { get; init; }
 
+    /// <summary>The description of the last backup with files that this one continues; null if this one begins a history.</summary>
+    public string? Previous { get; init; }
+
+    /// <summary>The files that a restore of this backup needs. If it is null, the description names no predecessor either.</summary>
+    public BackupBasis? Basis { get; init; }
+
     /// <summary>A new snapshot; null if this backup continues the one before.</summary>
     public SavedFile? Snapshot { get; init; }
 
     /// <summary>The zxid of the last snapshot that this backup or an earlier one has saved.</summary>
     public Zxid SnapshotZxid { get; init; }
+
+    /// <summary>The time at which the server wrote that snapshot; null if it is not known.</summary>
+    public DateTimeOffset? SnapshotFileTime { get; init; }
 
     /// <summary>The new transactions; null if there are none.</summary>
     public SavedFile? Log { get; init; }
@@ -56,13 +66,36 @@ internal sealed record BackupRun
     [JsonIgnore]
     public IEnumerable<SavedFile> Files => new[] { Snapshot, Log }.OfType<SavedFile>();
 
+    /// <summary>The name of the file with this description, once it is written.</summary>
+    [JsonIgnore]
+    public string File { get; init; } = "";
+
+    /// <summary>The last snapshot has no change after this time.</summary>
+    [JsonIgnore]
+    public DateTimeOffset SnapshotWritten => SnapshotFileTime < Time ? SnapshotFileTime.Value : Time;
+
+    /// <summary>True if this backup continues the history of an earlier one.</summary>
+    [JsonIgnore]
+    public bool Continues => Basis is null ? Snapshot is null || After < SnapshotZxid : Previous is not null;
+
+    /// <summary>True if this backup's own files have a zxid, or if it confirms that zxid as the last.</summary>
+    public bool Has(Zxid zxid) => zxid <= Last && (zxid > After || (zxid == After && !Continues) || zxid == Last);
+
+    /// <summary>This backup as the continuation of another, without changes so far.</summary>
+    public BackupRun Continuing(BackupRun previous) => previous with
+    {
+        Time = Time,
+        Server = Server,
+        Previous = previous.Files.Any() ? previous.File : previous.Previous ?? previous.File,
+        Snapshot = null,
+        Log = null,
+        After = previous.Last,
+    };
+
     public static string NameAt(DateTimeOffset time) => time.UtcDateTime.ToString(NameFormat, CultureInfo.InvariantCulture);
 
-    /// <summary>The files in a list that describe backups, oldest first.</summary>
-    public static List<string> In(IReadOnlyList<string> files) => [.. files.Where(IsDescription)];
-
-    /// <summary>True if the file describes a backup.</summary>
-    public static bool IsDescription(string file) => file.EndsWith(Suffix, StringComparison.Ordinal) && IsOfBackup(file);
+    /// <summary>True if a file of a backup is its description.</summary>
+    public static bool IsDescription(string file) => file.EndsWith(Suffix, StringComparison.Ordinal);
 
     /// <summary>True if the file belongs to a backup.</summary>
     public static bool IsOfBackup(string file) =>
@@ -71,36 +104,37 @@ internal sealed record BackupRun
     /// <summary>The <see cref="Name"/> of the backup that a file belongs to.</summary>
     public static string NameOf(string file) => file.Split('.')[0];
 
-    /// <exception cref="InvalidDataException">The file is damaged, or a newer version of Quoll has written it.</exception>
+    /// <exception cref="InvalidDataException">The file is damaged or missing.</exception>
+    /// <exception cref="StorageException">A newer version of Quoll has written it.</exception>
     public static async Task<BackupRun> ReadAsync(IBackupStore store, string file, CancellationToken stop)
     {
         using var text = new MemoryStream();
-        await using (var stream = await store.OpenAsync(file, stop))
-            await stream.CopyToAsync(text, stop);
+        await SavedFile.CopyAsync(store, file, text, stop);
         if (file != FileName(NameOf(file), text.ToArray()))
             throw new InvalidDataException($"{file} is damaged: its name does not fit its content.");
         text.Position = 0;
         var run = JsonSerializer.Deserialize(text, BackupJson.Default.BackupRun)!;
         return run.Format <= NewestFormat
-            ? run
-            : throw new InvalidDataException($"{file} has the format {run.Format}: use a newer version of quoll.");
+            ? run with { File = file }
+            : throw new StorageException($"{file} has the format {run.Format}: use a newer version of quoll.");
     }
 
-    public Task WriteAsync(IBackupStore store, CancellationToken stop)
+    /// <summary>Writes the description, and returns what it then reads back.</summary>
+    public async Task<BackupRun> WriteAsync(IBackupStore store, CancellationToken stop)
     {
-        var text = JsonSerializer.SerializeToUtf8Bytes(this, BackupJson.Default.BackupRun);
-        return store.WriteAsync(FileName(Name, text), file => file.WriteAsync(text, stop).AsTask(), stop);
+        var text = JsonSerializer.SerializeToUtf8Bytes(this with { Format = NewestFormat }, BackupJson.Default.BackupRun);
+        await store.WriteAsync(FileName(Name, text), file => file.WriteAsync(text, stop).AsTask(), stop);
+        return await ReadAsync(store, FileName(Name, text), stop);
     }
 
     private static string FileName(string name, byte[] text) =>
         $"{name}.{Convert.ToHexStringLower(SHA256.HashData(text))[..DigitsOfSum]}{Suffix}";
 }
 
-/// <summary>A file of a backup.</summary>
-/// <param name="Name">Its name in the target.</param>
-/// <param name="Bytes">Its length.</param>
-/// <param name="Sha256">Its SHA-256, in hexadecimal digits.</param>
-internal sealed record SavedFile(string Name, long Bytes, string Sha256);
+/// <summary>The files that a backup builds on: those of all backups from one with a snapshot up to its predecessor, and its own.</summary>
+/// <param name="First">The name of the backup with the snapshot.</param>
+/// <param name="Sum">The SHA-256 of the files' names and versions in the store.</param>
+internal sealed record BackupBasis(string First, string Sum);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, Converters = [typeof(ZxidJson)],

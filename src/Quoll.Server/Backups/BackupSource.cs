@@ -3,7 +3,7 @@ using Quoll.Storage;
 
 namespace Quoll.Server.Backups;
 
-/// <summary>The files of the server to back up, which may be Apache's. The server keeps writing them, and deletes old ones.</summary>
+/// <summary>The files of a server, which may be Apache's. The server keeps writing them, and deletes old ones.</summary>
 /// <param name="Snapshots">The directory of the snapshots.</param>
 /// <param name="Logs">The directory of the transaction logs.</param>
 internal sealed record BackupSource(string Snapshots, string Logs)
@@ -11,7 +11,11 @@ internal sealed record BackupSource(string Snapshots, string Logs)
     /// <summary>Longer than any transaction that servers write: a larger length is damage.</summary>
     public const int MaxTxn = Config.LimitSettings.LongestRecord;
 
-    public FileDisk Disk { get; } = new() { IsReadOnly = true };
+    private static readonly FileDisk ReadOnlyDisk = new() { IsReadOnly = true };
+
+    public FileDisk Disk { get; } = ReadOnlyDisk;
+
+    public UsableSnapshots Usable { get; } = new(ReadOnlyDisk, Snapshots, Logs);
 
     /// <summary>Asks the running server for its last confirmed change; null if it is stopped.</summary>
     public Func<Task<Zxid>>? Ask { get; init; }
@@ -19,34 +23,59 @@ internal sealed record BackupSource(string Snapshots, string Logs)
     /// <summary>The server's address.</summary>
     public string? Server { get; init; }
 
+    /// <summary>The directory that the configuration calls <c>dataDir</c>.</summary>
+    public string DataDir => Path.GetFileName(Snapshots) == DataFiles.Version ? Path.GetDirectoryName(Snapshots)! : Snapshots;
+
+    public bool HasLog => DataFiles.Logs(Disk, Logs).Count > 0;
+
+    /// <summary>True if a directory, or its subdirectory version-2, has a snapshot.</summary>
+    public static bool IsIn(string dataDir) => DataFiles.Snapshots(ReadOnlyDisk, Inner(dataDir)).Count > 0;
+
     /// <summary>Finds the directories of a data directory, or of its subdirectory version-2.</summary>
-    /// <exception cref="StorageException">There are no such files.</exception>
+    /// <exception cref="StorageException">There are no such files, or the newest log is missing.</exception>
     public static BackupSource In(string dataDir, string logDir)
     {
         var source = new BackupSource(Inner(dataDir), Inner(logDir));
-        return DataFiles.Snapshots(source.Disk, source.Snapshots).Count > 0
-            ? source
-            : throw new StorageException($"{source.Snapshots} has no snapshot, and so is not the data directory of a server.");
+        if (!IsIn(dataDir))
+            throw new StorageException($"{source.Snapshots} has no snapshot, and so is not the data directory of a server.");
+        return new NewestLogFile(source.Disk, source.Snapshots, source.Logs).Missing() is { } missing
+            ? throw new StorageException(missing)
+            : source;
     }
 
-    /// <summary>The last transaction in the files.</summary>
-    public Zxid LastOnDisk()
-    {
-        var last = DataFiles.Snapshots(Disk, Snapshots)[^1].Zxid;
-        Read(last, new Zxid(long.MaxValue), (zxid, _) =>
-        {
-            last = zxid;
-            return true;
-        });
-        return last;
-    }
+    public static DateTimeOffset WrittenAt(UsableSnapshot snapshot) => new(File.GetLastWriteTimeUtc(snapshot.Path));
+
+    /// <summary>The last transaction that the server would have after a start.</summary>
+    /// <exception cref="StorageException">The server would not start: a file is damaged or missing.</exception>
+    public Zxid LastOnDisk() =>
+        new Recovery(Disk, Snapshots, Logs, MaxTxn) { IsReadOnly = true }.Run(() => new NoTarget()).Report.LastZxid;
 
     /// <inheritdoc cref="HistoryFiles.Read(Zxid, Zxid, TxnTaker)"/>
     public bool Read(Zxid after, Zxid upTo, TxnTaker take) => new HistoryFiles(Disk, Snapshots, Logs, MaxTxn).Read(after, upTo, take);
 
+    /// <summary>True if a log or a snapshot has a zxid between two others. Then changes lie between these two.</summary>
+    public bool HasFileBetween(Zxid after, Zxid before)
+    {
+        // The server may still be writing the first record of a log that follows directly.
+        var logs = DataFiles.Logs(Disk, Logs).Where(log => log.Zxid < before && log.Zxid > after && !TxnLogFormat.Follows(log.Zxid, after));
+        return logs.Any(log => !IsCopy(log)) || Usable.NewestFirst(name => name > after && name < before).Any();
+    }
+
+    private bool IsCopy((Zxid Zxid, string Path) log) => TxnLogReader.FirstIn(Disk, log.Path) < log.Zxid;
+
     private static string Inner(string directory)
     {
-        var inner = Path.Combine(directory, DataFiles.Version);
-        return Directory.Exists(inner) ? inner : directory;
+        var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        var inner = Path.Combine(full, DataFiles.Version);
+        return Directory.Exists(inner) ? inner : full;
+    }
+
+    private sealed class NoTarget : IRecoveryTarget
+    {
+        public void Load(Zxid zxid, Action<ISnapshotHandler> source) => source(new SnapshotBody.Nobody());
+
+        public void Replay(ReadOnlySpan<byte> txn)
+        {
+        }
     }
 }

@@ -1,179 +1,155 @@
 using System.Buffers.Binary;
-using System.IO.Compression;
-using System.Security.Cryptography;
 using Quoll.Protocol;
 using Quoll.Protocol.Checksums;
 using Quoll.Storage;
 
 namespace Quoll.Server.Backups;
 
-/// <summary>Saves what a server has changed since the last backup, up to its last confirmed change.</summary>
-internal sealed class BackupWriter(IBackupStore store, BackupSource source, TimeProvider clock)
+/// <summary>
+/// Saves what a server has changed since the last backup, up to its last confirmed change. Unless it can prove that this continues the last
+/// backup, and that the store still has all of that, it saves a snapshot.
+/// </summary>
+/// <param name="store">The store.</param>
+/// <param name="source">The server's files.</param>
+/// <param name="clock">The clock.</param>
+/// <param name="remark">Is told why the backup can't build on the last one.</param>
+internal sealed class BackupWriter(IBackupStore store, BackupSource source, TimeProvider clock, Action<string> remark)
 {
-    /// <summary>A new snapshot is saved when the log since the last one has more bytes than this, and than that snapshot.</summary>
-    private const long MuchLog = 1 << 20;
+    private readonly LogProof _log = new(source, clock);
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+    /// <summary>A new snapshot is saved when the log since the last one has more bytes than this, and than that snapshot.</summary>
+    public long MuchLog { get; init; } = 1 << 20;
 
     /// <exception cref="StorageException">The server's files lack a part of its history.</exception>
+    /// <exception cref="InvalidDataException">The store does not return what was written.</exception>
     public async Task<BackupRun> RunAsync(CancellationToken stop)
     {
-        var previous = BackupRun.In(await store.ListAsync(stop)) is [.., var newest]
-            ? await BackupRun.ReadAsync(store, newest, stop)
-            : null;
+        var list = await BackupList.ReadAsync(store, remark, stop);
 
         // A snapshot of Apache's server may contain changes that were made while it was written. As it is listed before the server is
         // asked, these are in the log up to the answer.
-        var snapshots = DataFiles.Snapshots(source.Disk, source.Snapshots);
-        var time = clock.GetUtcNow();
-        time = new DateTimeOffset(time.Ticks - (time.Ticks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
-        if (time <= previous?.Time)
-            throw new StorageException($"The newest backup is of {previous.Time:u}, which is in the future: correct this machine's clock.");
-        var last = source.Ask is null ? source.LastOnDisk() : await source.Ask();
-        var run = new BackupRun { Time = time, Server = source.Server, Last = last };
-
-        // The log may have another transaction under the same zxid: if the server has lost changes, or belongs to another ensemble.
-        var goesOn = previous is not null && ChecksumOf(previous.Last) == previous.Checksum;
-        var end = goesOn ? await FindEndAsync(previous!.Last, last, stop) : null;
-        if (end is not null && (!HasMuchLog(previous!) || snapshots[^1].Zxid <= previous!.SnapshotZxid))
-        {
-            run = run with
-            {
-                SnapshotZxid = previous!.SnapshotZxid,
-                SnapshotBytes = previous.SnapshotBytes,
-                LogBytes = previous.LogBytes,
-                After = previous.Last,
-            };
-        }
+        var listed = DataFiles.Snapshots(source.Disk, source.Snapshots).Select(file => file.Zxid).ToHashSet();
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var confirmed = source.Ask is null ? source.LastOnDisk() : await source.Ask();
+        var previous = await FindPreviousAsync(list, time);
+        var run = new BackupRun { Time = time == previous?.Time ? time.AddMilliseconds(1) : time, Server = source.Server };
+        var continued = previous is null ? null : await TryContinueAsync(run, previous, confirmed, stop);
+        var isWhole = continued is not null && HasBasis(list, previous!);
+        var snapshot = source.Usable.NewestFirst(name => name <= confirmed && listed.Contains(name) && (!isWhole || IsDue(name, previous!)))
+            .FirstOrDefault(snapshot => snapshot.End <= confirmed);
+        if (snapshot is not null)
+            run = await SaveSnapshotAsync(continued ?? run, snapshot, confirmed, stop);
         else
-        {
-            run = await SaveSnapshotAsync(run, snapshots, stop);
-
-            // The log goes back to the last backup, so that every moment between the two can be restored.
-            var joins = end is not null && previous!.Last < run.SnapshotZxid;
-            run = run with { After = joins ? previous!.Last : run.SnapshotZxid };
-            end = joins ? end : await FindEndAsync(run.After, last, stop) ?? throw new StorageException(
-                $"{source.Logs} lacks changes between {run.After} and {last}: a log file is missing, or {source.Server ?? "the server"} "
-                + "does not use this directory.");
-        }
-
-        run = run with { Last = end!.Value, Checksum = ChecksumOf(end.Value) };
+            run = isWhole ? continued! : throw new StorageException($"{source.Snapshots} has no usable snapshot up to {confirmed}.");
+        run = run with { Checksum = _log.ChecksumOf(run.Last) };
         if (run.Last > run.After)
             run = await SaveLogAsync(run, stop);
-        await run.WriteAsync(store, stop);
-        return run;
+        return await CompleteAsync(run, list, stop);
     }
 
-    private static bool HasMuchLog(BackupRun run) => run.LogBytes > Math.Max(MuchLog, run.SnapshotBytes);
+    private bool IsDue(Zxid snapshot, BackupRun previous) =>
+        snapshot > previous.SnapshotZxid && previous.LogBytes > Math.Max(MuchLog, previous.SnapshotBytes);
 
-    // Null if the log does not have this transaction: no server logs one with the number that begins an epoch.
-    private uint? ChecksumOf(Zxid zxid)
+    private async Task<BackupRun?> FindPreviousAsync(BackupList list, DateTimeOffset time)
     {
-        uint? found = null;
-        source.Read(new Zxid(zxid.Value - 1), zxid, (at, txn) =>
-        {
-            if (at == zxid)
-                found = Adler32.Append(1, txn);
-            return false;
-        });
-        return found;
+        var count = list.CountUpTo(time);
+        if (count < list.Descriptions.Count)
+            remark($"Passed over: {list.Descriptions[^1]} is dated in the future. Check this machine's clock.");
+        return await list.WholeFromAsync(count - 1, step: -1);
     }
 
-    private async Task<BackupRun> SaveSnapshotAsync(BackupRun run, List<(Zxid Zxid, string Path)> snapshots, CancellationToken stop)
+    private bool HasBasis(BackupList list, BackupRun previous)
     {
-        var refused = "";
-        foreach (var (zxid, path) in Enumerable.Reverse(snapshots).Where(snapshot => snapshot.Zxid <= run.Last))
-        {
-            try
-            {
-                using var reader = new SnapshotReader(source.Disk, path, BackupSource.MaxTxn);
-                reader.ReadAll(new SnapshotBody.Nobody());
-            }
-            catch (InvalidDataException e)
-            {
-                refused = $" {e.Message}";
-                continue;
-            }
+        var isWhole = list.HasBasisOf(previous);
+        if (!isWhole && previous.Basis is not null)
+            remark("This backup saves a snapshot: files of earlier backups were deleted or changed. quoll backup verify checks them.");
+        return isWhole;
+    }
 
-            var name = $"{run.Name}.{DataFiles.SnapshotName(zxid, SnapshotCompression.Gzip)}";
-            var saved = await SaveAsync(name, async to =>
-            {
-                await using var from = DiskFileStream.OpenSnapshot(new DiskFileStream(source.Disk.Open(path)), path);
-                await from.CopyToAsync(to, stop);
-            }, stop);
-            return run with { Snapshot = saved, SnapshotZxid = zxid, SnapshotBytes = saved.Bytes };
+    // Null if the server has lost changes, belongs to another ensemble, or no longer has the log since that backup.
+    private async Task<BackupRun?> TryContinueAsync(BackupRun run, BackupRun previous, Zxid confirmed, CancellationToken stop)
+    {
+        var why = $"{source.Logs} does not have {previous.Last} as the last backup has it.";
+        try
+        {
+            if (_log.HasEndOf(previous))
+                return run.Continuing(previous) with { Last = await _log.FindEndAsync(previous.Last, confirmed, stop) };
+        }
+        catch (StorageException e)
+        {
+            why = e.Message;
         }
 
-        throw new StorageException($"{source.Snapshots} has no usable snapshot up to {run.Last}, the server's last change.{refused}");
+        remark($"This backup begins a new history, so moments since the last one may be missing: {why}");
+        return null;
+    }
+
+    private async Task<BackupRun> SaveSnapshotAsync(BackupRun run, UsableSnapshot snapshot, Zxid confirmed, CancellationToken stop)
+    {
+        // The log of a continuing backup goes back to the last one, so that every moment between the two can be restored.
+        if (run.Previous is null || snapshot.Zxid < run.After)
+        {
+            var end = await _log.FindEndAsync(snapshot.Zxid, run.Last > confirmed ? run.Last : confirmed, stop);
+            run = run with { After = snapshot.Zxid, Last = end };
+        }
+
+        if (run.Last < snapshot.End)
+            throw new StorageException($"{snapshot.Path} ends at {snapshot.End}, but the log ends at {run.Last}.");
+        var written = BackupSource.WrittenAt(snapshot);
+        var name = $"{run.Name}.{DataFiles.SnapshotName(snapshot.Zxid, SnapshotCompression.Gzip)}";
+        var saved = await SavedFile.WriteAsync(store, name, async to =>
+        {
+            await using var from = DiskFileStream.OpenSnapshot(new DiskFileStream(source.Disk.Open(snapshot.Path)), snapshot.Path);
+            await from.CopyToAsync(to, 1 << 20, stop);
+        }, stop);
+        return run with
+        {
+            Snapshot = saved,
+            SnapshotZxid = snapshot.Zxid,
+            SnapshotFileTime = written,
+            SnapshotBytes = saved.Bytes,
+            LogBytes = 0,
+            Basis = new BackupBasis(run.Name, ""),
+        };
     }
 
     private async Task<BackupRun> SaveLogAsync(BackupRun run, CancellationToken stop)
     {
-        var saved = await SaveAsync($"{run.Name}.{DataFiles.LogName(run.After.Next)}.gz", to =>
+        var saved = await SavedFile.WriteAsync(store, $"{run.Name}.{DataFiles.LogName(run.After.Next)}.gz", to =>
         {
-            to.Write(LogHeader());
-            source.Read(run.After, run.Last, (_, txn) =>
-            {
-                WriteRecord(to, txn);
-                return true;
-            });
+            WriteLog(run, to);
             return Task.CompletedTask;
         }, stop);
         return run with { Log = saved, LogBytes = run.LogBytes + saved.Bytes };
     }
 
-    // Null if the log lacks changes. Apache's server may write a change to disk after it has confirmed it, if other servers had it on disk.
-    private async Task<Zxid?> FindEndAsync(Zxid after, Zxid confirmed, CancellationToken stop)
+    private void WriteLog(BackupRun run, Stream to)
     {
-        for (var waited = TimeSpan.Zero; waited <= Patience; waited += Pause)
-        {
-            var last = after;
-            source.Read(after, confirmed, (zxid, _) =>
-            {
-                if (zxid > confirmed)
-                    return false;
-                last = zxid;
-                return true;
-            });
-
-            // No transaction has the zxid with which an epoch begins.
-            if (last == confirmed || (confirmed.Counter == 0 && !IsFollowedByLog(last, confirmed)))
-                return last;
-            if (last > confirmed)
-                return null;
-            await Task.Delay(Pause, clock, stop);
-        }
-
-        return null;
-    }
-
-    private bool IsFollowedByLog(Zxid last, Zxid confirmed) =>
-        DataFiles.Logs(source.Disk, source.Logs).Exists(log => log.Zxid > last.Next && log.Zxid < confirmed);
-
-    private async Task<SavedFile> SaveAsync(string name, Func<Stream, Task> write, CancellationToken stop)
-    {
-        using var sha = SHA256.Create();
-        var bytes = 0L;
-        await store.WriteAsync(name, async file =>
-        {
-            await using var hashed = new CryptoStream(file, sha, CryptoStreamMode.Write, leaveOpen: true);
-            await using (var compressed = new GZipStream(hashed, CompressionLevel.Fastest, leaveOpen: true))
-                await write(compressed);
-            await hashed.FlushFinalBlockAsync(stop);
-            bytes = file.Position;
-        }, stop);
-        return new SavedFile(name, bytes, Convert.ToHexStringLower(sha.Hash!));
-    }
-
-    private static byte[] LogHeader()
-    {
-        var header = new byte[TxnLogFormat.HeaderLength];
+        var buffered = new BufferedStream(to, 1 << 16);
+        Span<byte> header = stackalloc byte[TxnLogFormat.HeaderLength];
         TxnLogFormat.WriteHeader(header);
-        return header;
+        buffered.Write(header);
+
+        // The rest of a log can begin with a new epoch, and then looks whole. So its jumps must be those that were proved.
+        var last = run.After;
+        var isWhole = source.Read(last, run.Last, (zxid, txn) => _log.HasProved(last, last = zxid) && WriteRecord(buffered, txn));
+        if (!isWhole)
+            throw new StorageException($"A log in {source.Logs} was deleted during the backup. Run the backup again.");
+        buffered.Flush();
     }
 
-    private static void WriteRecord(Stream to, ReadOnlySpan<byte> txn)
+    // The description comes last, and only if the store lists all files that it relies on.
+    private async Task<BackupRun> CompleteAsync(BackupRun run, BackupList before, CancellationToken stop)
+    {
+        var first = run.Basis!.First;
+        var files = (await BackupList.ReadAsync(store, remark, stop)).BasisOf(run, first).ToList();
+        var unlisted = run.Files.Select(file => file.Name).Except(files.Select(file => file.Name));
+        if (before.BasisOf(run, first).Except(files).Select(file => file.Name).Concat(unlisted).FirstOrDefault() is { } gone)
+            throw new InvalidDataException($"The target does not list {gone} as it was written. Run the backup again.");
+        return await (run with { Basis = new BackupBasis(first, BackupList.SumOf(files)) }).WriteAsync(store, stop);
+    }
+
+    private static bool WriteRecord(Stream to, ReadOnlySpan<byte> txn)
     {
         Span<byte> prefix = stackalloc byte[TxnLogFormat.PrefixLength];
         BinaryPrimitives.WriteInt64BigEndian(prefix, Adler32.Append(1, txn));
@@ -181,5 +157,6 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
         to.Write(prefix);
         to.Write(txn);
         to.WriteByte(TxnLogFormat.EndOfRecord);
+        return true;
     }
 }

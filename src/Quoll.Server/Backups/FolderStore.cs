@@ -8,31 +8,28 @@ internal sealed class FolderStore(string folder) : IBackupStore
     private const string Unfinished = ".part";
     private readonly FileDisk _disk = new();
 
-    /// <summary>Creates the folder if it is missing. Only this user may read it: the backups have what ACLs protect.</summary>
-    public static void Create(string folder)
-    {
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(folder);
-        else
-            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-    }
-
-    public Task<IReadOnlyList<string>> ListAsync(CancellationToken stop)
+    public Task<IReadOnlyList<StoredFile>> ListAsync(CancellationToken stop)
     {
         if (!Directory.Exists(folder))
             throw new DirectoryNotFoundException($"There is no folder {folder}.");
-        return Task.FromResult<IReadOnlyList<string>>(
-            [.. _disk.List(folder).Where(name => !name.EndsWith(Unfinished, StringComparison.Ordinal)).Order(StringComparer.Ordinal)]);
+
+        // Another backup may rename or delete a file meanwhile.
+        var files = new DirectoryInfo(folder).EnumerateFiles().Where(file => file.Exists);
+        return Task.FromResult<IReadOnlyList<StoredFile>>([.. files.Select(file => new StoredFile(file.Name, VersionOf(file)))]);
     }
 
-    public Task<Stream> OpenAsync(string name, CancellationToken stop) => Task.FromResult<Stream>(File.OpenRead(PathOf(name)));
+    public async Task ReadAsync(string name, Stream to, CancellationToken stop)
+    {
+        await using var file = File.OpenRead(PathOf(name));
+        await file.CopyToAsync(to, 1 << 20, stop);
+    }
 
     public async Task WriteAsync(string name, Func<Stream, Task> write, CancellationToken stop)
     {
         var part = PathOf(name) + Unfinished;
         try
         {
-            await using (var file = new FileStream(part, Options()))
+            await using (var file = PrivateFiles.Create(part))
             {
                 await write(file);
                 file.Flush(flushToDisk: true);
@@ -54,13 +51,12 @@ internal sealed class FolderStore(string folder) : IBackupStore
         return Task.CompletedTask;
     }
 
-    private static FileStreamOptions Options()
+    public void Dispose()
     {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.ReadWrite, Options = FileOptions.Asynchronous };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return options;
+        // A folder holds nothing open.
     }
+
+    private static string VersionOf(FileInfo file) => FormattableString.Invariant($"{file.Length} {file.LastWriteTimeUtc.Ticks}");
 
     private string PathOf(string name) => Path.Combine(folder, name);
 }

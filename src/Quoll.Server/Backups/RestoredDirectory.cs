@@ -12,11 +12,10 @@ namespace Quoll.Server.Backups;
 /// <summary>Writes a restored state as the data directory of a server.</summary>
 internal static class RestoredDirectory
 {
-    /// <summary>
-    /// A restored ensemble begins this number of epochs after the newest that is known. It may have had more since, and clients refuse a
-    /// server that is behind what they have seen.
-    /// </summary>
+    /// <summary>The old ensemble may have had this number of epochs more than is known.</summary>
     private const int EpochsAhead = 1000;
+
+    private static readonly DateTimeOffset FirstSecond = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>
     /// Makes the state that of a new ensemble: it ends all sessions, and with them their ephemeral znodes, and forgets the list of servers.
@@ -27,7 +26,7 @@ internal static class RestoredDirectory
     public static void Renew(RecoveredState state, Zxid newest, DateTimeOffset now)
     {
         var time = now.ToUnixTimeMilliseconds();
-        var next = Zxid.OfEpoch(Math.Max(state.LastZxid.Epoch, newest.Epoch) + EpochsAhead);
+        var next = Zxid.OfEpoch(EpochAfter(Math.Max(state.LastZxid.Epoch, newest.Epoch), now));
         var database = state.Database;
         foreach (var session in database.Sessions.Keys.Union(database.Tree.Owned.Sessions).ToList())
         {
@@ -52,10 +51,37 @@ internal static class RestoredDirectory
         using var target = new DataDirectory(new StorageSettings { DataDir = directory, LogDir = directory }, disk);
         if (disk.List(target.Snapshots) is [var there, ..])
             throw new StorageException($"{Path.Combine(target.Snapshots, there)} exists: a restore needs an empty directory.");
-        var peer = new QuorumPeer(state.Database.Options, state, default, now.ToUnixTimeMilliseconds());
-        using var lane = new SnapshotLane(new ServerFiles(disk, target.Snapshots, target.Logs), new NoEvents());
-        lane.WriteFirst(peer);
-        return DataFiles.Snapshots(disk, target.Snapshots)[^1].Path;
+        return WriteSnapshot(state, target.Snapshots, now);
+    }
+
+    /// <summary>Writes the state as a snapshot into a folder that only this user may read, and reads it back.</summary>
+    /// <returns>The file of the snapshot.</returns>
+    public static string WriteSnapshot(RecoveredState state, string folder, DateTimeOffset now)
+    {
+        var (disk, last) = (new FileDisk(), state.LastZxid);
+        PrivateFiles.Close(folder);
+        try
+        {
+            using var lane = new SnapshotLane(new ServerFiles(disk, folder, folder), new NoEvents());
+            lane.WriteFirst(new QuorumPeer(state.Database.Options, state, default, now.ToUnixTimeMilliseconds()));
+        }
+        finally
+        {
+            SnapshotFileWriter.RemoveUnfinished(disk, folder);
+        }
+
+        var written = new UsableSnapshots(disk, folder, folder).NewestFirst(name => name == last).FirstOrDefault()
+            ?? throw new StorageException($"The snapshot in {folder} is not as it was written: the disk is faulty.");
+        PrivateFiles.Close(written.Path);
+        return written.Path;
+    }
+
+    // Clients refuse a server that is behind what they have seen, also in an earlier restore that no backup knows. So the epoch is a count
+    // of seconds, unless the clock is wrong.
+    private static long EpochAfter(long known, DateTimeOffset now)
+    {
+        var seconds = (long)(now - FirstSecond).TotalSeconds;
+        return seconds > Math.Max(known, EpochsAhead) && seconds < int.MaxValue / 2 ? seconds : known + EpochsAhead;
     }
 
     private sealed class NoEvents : IFileEvents;

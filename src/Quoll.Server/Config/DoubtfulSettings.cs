@@ -12,7 +12,7 @@ internal sealed class DoubtfulSettings
         "enforce.auth.", SaslKeys.Required, "authProvider.", SaslKeys.LoginFile, "quorum.auth.", "ssl", "fips-mode", "audit.enable",
         "DigestAuthenticationProvider.enabled", "clientPortAddress", "secureClientPortAddress", "admin.enableServer",
         "admin.serverAddress", "admin.forceHttps", "admin.needClientAuth", "admin.snapshot.", "admin.console", "admin.rateLimiter",
-        "metricsProvider.ssl.", "metricsProvider.httpsPort", "metricsProvider.httpHost", "sessionSecret",
+        "admin.restore.", "metricsProvider.ssl.", "metricsProvider.httpsPort", "metricsProvider.httpHost", "sessionSecret",
     ];
 
     private readonly List<Setting> _unevaluated = [];

@@ -1,3 +1,4 @@
+using Quoll.Server.Backups;
 using Quoll.Server.Config;
 
 namespace Quoll.Server.Status;
@@ -15,6 +16,11 @@ internal static class OwnFigures
             yield return Reading.Gauge("quoll_config_version", ensemble.Version);
         }
 
+        // A disk that hangs may not answer these questions, either.
+        if (counters.DiskWaits > TimeSpan.Zero)
+            yield break;
+        if (counters.Directories is [var (_, data), ..] && BackupNote.AgeIn(Path.GetDirectoryName(data)!) is { } age)
+            yield return Reading.Gauge("quoll_backup_age_seconds", (long)age.TotalSeconds);
         foreach (var (name, directory) in counters.Directories)
         {
             if (RoomOf(directory) is var (free, _))

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Protocol;
 
@@ -54,8 +55,18 @@ internal static class AclText
         var (first, last) = (text.IndexOf(':', StringComparison.Ordinal), text.LastIndexOf(':'));
         if (first < 0 || first == last)
             throw new FormatException($"{text} does not have the form scheme:id:perm");
+        var permissions = ParsePermissions(text[(last + 1)..]);
+        var (scheme, id) = (text[..first], text[(first + 1)..last]);
+        if (scheme == "digest")
+            CheckHash(id);
+        return new AclEntry(permissions, scheme, id);
+    }
+
+    /// <exception cref="FormatException">A letter is no permission.</exception>
+    public static Permissions ParsePermissions(string letters)
+    {
         var permissions = Permissions.None;
-        foreach (var letter in text[(last + 1)..])
+        foreach (var letter in letters)
         {
             var found = Letters.FirstOrDefault(each => each.Letter == letter);
             if (found.Permission == Permissions.None)
@@ -63,11 +74,15 @@ internal static class AclText
             permissions |= found.Permission;
         }
 
-        var (scheme, id) = (text[..first], text[(first + 1)..last]);
-        if (scheme == "digest")
-            CheckHash(id);
-        return new AclEntry(permissions, scheme, id);
+        return permissions;
     }
+
+    public static JsonArray ToJson(IEnumerable<AclEntry> entries) => new([.. entries.Select(entry => new JsonObject
+    {
+        ["scheme"] = entry.Scheme,
+        ["id"] = entry.Id,
+        ["permissions"] = Write(entry.Permissions),
+    })]);
 
     // Servers compare subjects as texts, and write them without a space between two parts. A backslash precedes a comma within a part.
     private static void CheckCommas(string subject)

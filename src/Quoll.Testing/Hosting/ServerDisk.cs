@@ -89,7 +89,7 @@ internal sealed class ServerDisk(EventLoop loop, ServerProcess server)
 
     private void Purge()
     {
-        if (Retention.OldestToKeep(server.Files.Disk, server.Files.Snapshots, SnapshotsKept) is { } oldest)
+        if (Retention.OldestToKeep(server.Files.Disk, server.Files.Snapshots, server.Files.Logs, SnapshotsKept) is { } oldest)
             server.Do(peer => peer.Purge(oldest));
     }
 

@@ -84,10 +84,12 @@ public sealed class ApiChangeTests : IAsyncLifetime
         await _client.CreateAsync("/app", "text"u8.ToArray());
         await _client.CreateAsync("/app/bytes", new byte[] { 0xff, 0 }, new CreateOptions { Acl = OfAnn });
         var lines = await _api.SendTextAsync(HttpMethod.Get, "export/app", content: null);
+        var id = OfAnn[0].Id;
+        var entry = $$"""{"scheme":"digest","id":"{{id}}","permissions":"cdrwa"}""";
         Assert.Equal(
-            """
+            $$"""
             {"path":"","data":"text"}
-            {"path":"/bytes","base64":"/wA=","acl":"digest:ann:7RJfAeIvrl4zdj6sS2fXrQHDvHM=:cdrwa"}
+            {"path":"/bytes","base64":"/wA=","acl":"digest:{{id}}:cdrwa","entries":[{{entry}}]}
 
             """, lines);
 
@@ -99,6 +101,31 @@ public sealed class ApiChangeTests : IAsyncLifetime
         Assert.Equal("text", Encoding.UTF8.GetString((await _client.GetAsync("/copy")).Data));
         Assert.StartsWith("ann:", (await _api.GetAsync("znodes/copy/bytes")).GetProperty("acl")[0].GetProperty("id").GetString());
         Assert.StartsWith("Line 1 was not written by export", await FaultOfImportAsync("what?"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_difference_that_was_seen_is_undone_with_the_callers_rights()
+    {
+        await _client.CreateAsync("/ann", "", new CreateOptions { Acl = OfAnn });
+        await _client.CommitAsync(new Transaction().Create("/app", "good").Create("/app/gone", "kept", CreateMode.Container));
+        await _client.CreateAsync("/app/lock", "", CreateMode.Ephemeral);
+        await _client.CreateAsync("/other", "", new CreateOptions { Acl = [new(Permissions.All, "ip", "10.0.0.1")] });
+        var since = $"0x{(await _client.SetAsync("/app", "wrong")).Mzxid:x}";
+        await _client.CommitAsync(new Transaction().Delete("/app/gone").Delete("/app/lock").Create("/app/new").Delete("/other"));
+        _api.User = "digest ann:secret";
+        var until = await UntilAsync();
+        await _client.SetAsync("/app", "unseen");
+
+        await _api.SendAsync(HttpMethod.Post, "restore/app", new { since, until }, 409);
+        await _api.SendAsync(HttpMethod.Post, "restore/other", new { since, until }, 403);
+        await _api.SendAsync(HttpMethod.Post, "restore/app", new { since, until = await UntilAsync(), alone = true });
+        Assert.Equal("good", (await _client.GetAsync("/app")).Text);
+        Assert.Equal(["new"], (await _client.GetChildrenAsync("/app")).Names);
+        await _api.SendAsync(HttpMethod.Post, "restore/app", new { since, until = await UntilAsync(), deletes = true });
+        Assert.Equal(["gone"], (await _client.GetChildrenAsync("/app")).Names);
+        Assert.Equal("container", (await _api.GetAsync("znodes/app/gone")).GetProperty("kind").GetString());
+
+        async Task<string?> UntilAsync() => (await _api.GetAsync($"difference?below=/app&since={since}")).GetProperty("until").GetString();
     }
 
     [Fact]

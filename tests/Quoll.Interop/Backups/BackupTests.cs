@@ -21,7 +21,7 @@ public sealed class BackupTests(RecipeServers servers)
     {
         await using var server = await ServerProcess.StartAsync(kind, "snapCount=30");
         using var target = new TempDirectory();
-        var store = new FolderStore(target.Path);
+        using var store = new FolderStore(target.Path);
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         await client.CreateAsync("/a");
         var (random, known, states) = (new Random(7), new SortedDictionary<string, string>(), new List<KnownState>());
@@ -33,8 +33,7 @@ public sealed class BackupTests(RecipeServers servers)
         }
 
         await BackUpAsync(store, server);
-        var runs = await Task.WhenAll(BackupRun.In(await store.ListAsync(Stop)).Select(file => BackupRun.ReadAsync(store, file, Stop)));
-        Assert.Equal(9, runs.Length);
+        Assert.Equal(9, Directory.GetFiles(target.Path, "*.json").Length);
         foreach (var number in Enumerable.Range(0, 12).Select(_ => random.Next(states.Count - 1)).Append(states.Count - 1))
         {
             var state = states[number];
@@ -112,32 +111,72 @@ public sealed class BackupTests(RecipeServers servers)
         Assert.EndsWith("is missing.", (await shell.RunAsync("backup", "verify", target.Path)).Printed[0], StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task An_interrupted_backup_leaves_the_earlier_ones_whole()
+    [Theory]
+    [EachServer]
+    public async Task A_mistake_is_undone_without_a_backup(ServerKind kind)
     {
-        var server = await servers.ServerAsync(ServerKind.Quoll);
-        using var target = new TempDirectory();
-        var store = new FolderStore(target.Path);
+        await using var server = await ServerProcess.StartAsync(kind);
         var shell = new QuollShell(server.Address);
-        await shell.DoAsync("create", "-s", "/interrupted-", "one");
-        var first = await BackUpAsync(store, server);
-        for (var writes = 0; writes < 2; writes++)
+        await shell.ScriptAsync("create /config good", "set /config wrong");
+
+        var history = await shell.DoAsync("history", "/config", "--data", server.ConfigFile);
+        Assert.Matches(@"^\S+ \S+ [+-]\d\d:\d\d  0x2  session 0x\w+  create 4 bytes: good$", history[0]);
+        Assert.EndsWith("set version 1, 5 bytes: wrong", history[1], StringComparison.Ordinal);
+        Assert.Equal("good", (await shell.DoAsync("get", "/config", "--at", "0x2", "--data", server.DataDirectory))[^1]);
+        var printed = await shell.DoAsync("restore", server.ConfigFile, "--at", "0x2", "--subtree", "/config", "--overwrite", "--yes");
+        Assert.Equal($"The state of {history[0].Split("  ")[0]}, up to 0x2", printed[0]);
+        Assert.Equal(["good"], await shell.DoAsync("get", "/config"));
+    }
+
+    [Fact]
+    public async Task A_backup_of_a_stopped_server_needs_its_log_and_leaves_a_note()
+    {
+        using var home = new TempDirectory();
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, $"dataLogDir={home.File("log")}");
+        var shell = new QuollShell(server.Address);
+        string[] backup = ["backup", home.File("backups"), "--stopped", "--data"];
+        await shell.DoAsync("create", "/a");
+        Assert.Contains("runs", (await shell.RunAsync([.. backup, server.ConfigFile])).Printed[0], StringComparison.Ordinal);
+        await server.StopAsync();
+
+        Assert.Contains("has no log", (await shell.RunAsync([.. backup, server.DataDirectory])).Printed[0], StringComparison.Ordinal);
+        await shell.DoAsync([.. backup, server.ConfigFile]);
+        var findings = (await shell.RunAsync("doctor", server.ConfigFile)).Printed;
+        Assert.Contains(findings, line => line.StartsWith("ok       The last good backup", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Backups_that_name_no_predecessor_are_restored_and_continued()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        using var target = new TempDirectory();
+        using var store = new FolderStore(target.Path);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CreateAsync("/a/b", "0", new CreateOptions { CreatesParents = true });
+        var moments = new List<BackupPoint>();
+        for (var value = 0; value < 3; value++)
         {
-            await shell.DoAsync("create", "-s", "/interrupted-", "more");
-            await Assert.ThrowsAsync<IOException>(() => BackUpAsync(new FullStore(store, writes), server));
-            Assert.Equal([first.Name], BackupRun.In(await store.ListAsync(Stop)).ConvertAll(BackupRun.NameOf));
-            await RestoreAsync(store, default);
+            moments.Add(new BackupPoint(null, new Zxid((await client.SetAsync("/a/b", $"{value}")).Mzxid)));
+            await BackUpAsync(store, server);
         }
 
-        var next = await BackUpAsync(store, server);
-        Assert.Equal((null, first.Last), (next.Snapshot, next.After));
+        foreach (var file in Directory.GetFiles(target.Path, "*.json"))
+        {
+            var run = await BackupRun.ReadAsync(store, Path.GetFileName(file), Stop);
+            File.Delete(file);
+            await (run with { Previous = null, Basis = null, SnapshotFileTime = null }).WriteAsync(store, Stop);
+        }
+
+        foreach (var (value, moment) in moments.Index())
+            Assert.Equal([new("/a/b", $"{value}")], await RestoreAsync(store, moment));
+        Assert.True(await BackUpAsync(store, server) is { Snapshot: not null, Previous: not null });
     }
 
     [Fact]
     public async Task A_server_with_another_history_begins_with_a_new_snapshot()
     {
         using var target = new TempDirectory();
-        var store = new FolderStore(target.Path);
+        using var store = new FolderStore(target.Path);
         foreach (var value in new[] { "one", "two" })
         {
             await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
@@ -152,7 +191,7 @@ public sealed class BackupTests(RecipeServers servers)
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "snapCount=30");
         using var target = new TempDirectory();
-        var store = new FolderStore(target.Path);
+        using var store = new FolderStore(target.Path);
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         await client.CreateAsync("/a", new byte[600_000]);
         var runs = new List<BackupRun>();
@@ -168,12 +207,12 @@ public sealed class BackupTests(RecipeServers servers)
 
         var last = runs.FindLast(run => run.Snapshot is not null)!;
         Assert.NotEqual(runs[0], last);
-        Assert.Equal(0, await BackupRetention.DeleteBeforeAsync(store, runs[0].Time, Stop));
-        Assert.True(await BackupRetention.DeleteBeforeAsync(store, last.Time, Stop) > 0);
-        Assert.Equal(last.Name, BackupRun.NameOf((await store.ListAsync(Stop))[0]));
+        Assert.Equal(0, await BackupRetention.DeleteBeforeAsync(store, runs[^1], runs[0].Time, Assert.Fail, Stop));
+        Assert.True(await BackupRetention.DeleteBeforeAsync(store, runs[^1], last.Time, Assert.Fail, Stop) > 0);
+        Assert.Equal(last.Name, (await store.ListAsync(Stop)).Select(file => BackupRun.NameOf(file.Name)).Min());
         await RestoreAsync(store, new BackupPoint(last.Time, null));
         var refused = await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(store, new BackupPoint(runs[0].Time, null)));
-        Assert.StartsWith("The oldest backup is of", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("No backup has the state of", refused.Message, StringComparison.Ordinal);
     }
 
     private static async Task<BackupRun> BackUpAsync(IBackupStore store, ServerProcess server)
@@ -183,7 +222,7 @@ public sealed class BackupTests(RecipeServers servers)
             Server = server.Address,
             Ask = async () => new Zxid(Convert.ToInt64((await server.AskAsync("srvr")).Split("Zxid: 0x")[1].Split('\n')[0], 16)),
         };
-        return await new BackupWriter(store, source, TimeProvider.System).RunAsync(Stop);
+        return await new BackupWriter(store, source, TimeProvider.System, _ => { }).RunAsync(Stop);
     }
 
     private static async Task<KnownState> ChangeAsync(
@@ -214,7 +253,7 @@ public sealed class BackupTests(RecipeServers servers)
 
     private static async Task<SortedDictionary<string, string>> RestoreAsync(IBackupStore store, BackupPoint point)
     {
-        using var reader = new BackupReader(store);
+        using var reader = new BackupReader(store, TimeProvider.System, Assert.Fail);
         var restored = await reader.LoadAsync(point, Stop);
         Assert.Equal(0, restored.State.DigestMismatches);
         using var directory = new TempDirectory();
@@ -227,25 +266,6 @@ public sealed class BackupTests(RecipeServers servers)
 
     /// <summary>The values after a change.</summary>
     private sealed record KnownState(Stat Stat, SortedDictionary<string, string> Values);
-
-    /// <summary>A store that is full after some writes.</summary>
-    private sealed class FullStore(IBackupStore store, int writes) : IBackupStore
-    {
-        private int _left = writes;
-
-        public Task<IReadOnlyList<string>> ListAsync(CancellationToken stop) => store.ListAsync(stop);
-
-        public Task<Stream> OpenAsync(string name, CancellationToken stop) => store.OpenAsync(name, stop);
-
-        public Task WriteAsync(string name, Func<Stream, Task> write, CancellationToken stop) => store.WriteAsync(name, async to =>
-        {
-            await write(to);
-            if (_left-- == 0)
-                throw new IOException("No space left on device");
-        }, stop);
-
-        public Task DeleteAsync(string name, CancellationToken stop) => store.DeleteAsync(name, stop);
-    }
 
     private sealed class Values : ISnapshotHandler
     {

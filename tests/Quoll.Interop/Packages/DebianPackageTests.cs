@@ -32,12 +32,27 @@ public sealed class DebianPackageTests
             quoll backup verify /var/backups/quoll
             /usr/share/quoll/bin/zkServer.sh status
             curl --silent --fail http://127.0.0.1:7000/metrics | grep '^quoll_info'
+            curl --silent --fail http://127.0.0.1:7000/metrics | grep '^quoll_backup_age_seconds'
 
             process=$(pgrep -x quoll)
             dpkg --install {package[(files.Path.Length + 1)..]}/*.deb
             [ "$process" = "$(pgrep -x quoll)" ]
 
+            systemctl stop quoll
+            getent passwd zookeeper || adduser --system --group zookeeper
+            mkdir -p /etc/zookeeper/conf /etc/systemd/system/quoll.service.d
+            rm -rf /var/lib/zookeeper /etc/zookeeper/conf/*
+            install -d -o zookeeper -g zookeeper -m 750 /var/lib/zookeeper
+            printf 'dataDir=/var/lib/zookeeper\nclientPort=2181\n' > /etc/zookeeper/conf/zoo.cfg
+            echo '{BlockWith("ExecStart=")}' > /etc/systemd/system/quoll.service.d/override.conf
+            {BlockWith("quoll-backup.service.d").Replace("sudo ", "", StringComparison.Ordinal)}
+            systemctl start quoll
+            quoll create /taken over
+            systemctl start quoll-backup.service
+            [ "$(quoll get /taken --at 0x2 --data /var/backups/quoll)" = over ]
+
             dpkg --remove quoll
+            rm -r /etc/systemd/system/quoll*.d
             [ -z "$(pgrep -x quoll)" ]
             ls /var/lib/quoll/version-2/log.* /etc/quoll/zoo.cfg
             dpkg --purge quoll
@@ -48,6 +63,9 @@ public sealed class DebianPackageTests
         Assert.Contains("\nMode: standalone\nquoll_info{", output, StringComparison.Ordinal);
         Assert.Contains("\nThe server still runs the version before.", output, StringComparison.Ordinal);
     }
+
+    private static string BlockWith(string text) => File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/install.md"))
+        .Split("```").Where((block, index) => index % 2 == 1 && block.Contains(text, StringComparison.Ordinal)).Single();
 
     // Those of the first block, after the program and the package have been built.
     private static IEnumerable<string> CommandsOfPage()

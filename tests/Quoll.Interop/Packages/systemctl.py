@@ -3,6 +3,7 @@
 
 The real program, renamed to systemctl.real, does what needs no systemd, such as enabling units.
 """
+import glob
 import os
 import signal
 import socket
@@ -10,9 +11,14 @@ import subprocess
 import sys
 
 
-def settings_of(unit):
-    with open(f"/usr/lib/systemd/system/{unit}", encoding="utf-8") as file:
+def pairs_in(path):
+    with open(path, encoding="utf-8") as file:
         return [line.strip().split("=", 1) for line in file if "=" in line and not line.startswith("#")]
+
+
+def settings_of(unit):
+    paths = [f"/usr/lib/systemd/system/{unit}", *sorted(glob.glob(f"/etc/systemd/system/{unit}.d/*.conf"))]
+    return [pair for path in paths for pair in pairs_in(path)]
 
 
 def process_of(unit):
@@ -34,6 +40,8 @@ def start(unit):
     for key, value in settings:
         if key == "Environment":
             environment.update(pair.split("=", 1) for pair in value.split())
+        if key == "EnvironmentFile" and os.path.exists(value.lstrip("-")):
+            environment.update(pairs_in(value.lstrip("-")))
     os.environ.update(environment)
     command = ["setpriv", "--reuid", values["User"], "--regid", values["User"], "--init-groups", "--"]
     command += os.path.expandvars(values["ExecStart"]).split()

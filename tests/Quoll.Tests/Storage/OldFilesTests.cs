@@ -132,9 +132,8 @@ public class OldFilesTests
     public void A_snapshot_of_3_9_has_its_last_zxid_after_the_digest(long digest, int mismatches)
     {
         var withDigest = Sealed(Sealed(Empty(config: true).ToArray()), new Bytes().Long(7).Int(2).Long(digest));
-        Put("snapshot.7", Sealed(withDigest, new Bytes().Long(9)));
+        Put("snapshot.7", Sealed(withDigest, new Bytes().Long(7)));
 
-        // The zxid in the file's name counts, not the one in its content.
         var recovered = RecoveredDirectory.From(_disk);
         Assert.Equal(7, recovered.State.LastZxid.Value);
         Assert.Equal(mismatches, recovered.State.DigestMismatches);

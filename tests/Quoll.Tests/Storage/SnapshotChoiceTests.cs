@@ -45,7 +45,38 @@ public class SnapshotChoiceTests
 
         Assert.Equal((new Zxid(3), new Zxid(5)), (report.SnapshotZxid, report.LastZxid));
         Assert.Contains("snapshot.20261218: it ends at 0x0, and is a copy", Assert.Single(report.Remarks), StringComparison.Ordinal);
-        Assert.Null(Retention.OldestToKeep(disk, Directory, keep: 2, last: new Zxid(5)));
+        Assert.Null(Retention.OldestToKeep(disk, Directory, Directory, keep: 2));
+    }
+
+    [Fact]
+    public void A_copy_of_an_old_log_under_a_newer_name_hides_no_log()
+    {
+        var disk = new DataDirectory().Log(0, 1, 2).Log(0, 3, 9).Snapshot(new Zxid(6)).Disk;
+        disk.Put($"{Directory}/log.5", disk.Get($"{Directory}/log.1"));
+
+        Retention.Purge(disk, Directory, Directory, keep: 1);
+
+        Assert.Equal(new Zxid(9), RecoveredDirectory.From(disk).Report.LastZxid);
+    }
+
+    [Theory]
+    [InlineData("snapshot.1", 6)]
+    [InlineData("snapshot.100000000", 0x1_0000_0000)]
+    public void The_only_snapshot_continues_after_both_its_name_and_its_end(string name, long zxid)
+    {
+        _disk.Put($"{Directory}/{name}", new DataDirectory().Log(0, 1, 6).Snapshot(new Zxid(6)).Disk.Get($"{Directory}/snapshot.6"));
+
+        Assert.Equal(new Zxid(zxid), RecoveredDirectory.From(_disk).Report.LastZxid);
+        Assert.Equal([$"snapshot.{zxid:x}"], _disk.List(Directory));
+    }
+
+    [Fact]
+    public void A_snapshot_that_ends_after_the_log_of_a_standalone_server_is_refused()
+    {
+        _disk.Put($"{Directory}/snapshot.1", new DataDirectory().Log(0, 1, 6).Snapshot(new Zxid(6)).Disk.Get($"{Directory}/snapshot.6"));
+        Log(1, 3);
+
+        Assert.Contains("do not belong together", Refusal(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -64,15 +64,16 @@ interface Counts {
 /** Shows what an import would do before it does it. */
 export function ImportZnodes({ path, close, imported }: { path: string; close: () => void; imported: (path: string) => void }) {
   const [into, type] = useState(path),
-    [lines, read] = useState(''),
+    [lines, read] = useState<File | null>(null),
     [plan, set] = useState<Counts | null>(null),
     [replaces, choose] = useState(false);
-  const send = (existing: string) => change<Counts>('POST', `import${encodePath(into)}?existing=${existing}`, lines);
-  const pick = async (event: Event) => {
+  const send = (existing: string) => change<Counts>('POST', `import${encodePath(into)}?existing=${existing}`, lines!);
+  const pick = (event: Event) => {
     const [file] = (event.target as HTMLInputElement).files!;
     set(null);
-    if (!file) return read('');
-    read(await file.text());
+    // The server gets the bytes, and refuses those that are not text. The browser would replace them.
+    read(file ?? null);
+    if (!file) return;
     // An export has the name of its znode, so that it comes back where it was.
     const name = file.name.replace(ENDING, '');
     if (file.name.endsWith(ENDING) && name !== nameOf(path) && name !== 'root') type(below(path, name));
@@ -87,7 +88,7 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
   };
   const differ = plan ? plan.replaced + plan.skipped : 0;
   return (
-    <Ask title="Import znodes" action={plan ? 'Import' : 'Show the plan'} isReady={lines !== ''} submit={submit} close={close}>
+    <Ask title="Import znodes" action={plan ? 'Import' : 'Show the plan'} isReady={lines !== null} submit={submit} close={close}>
       <label class="field">
         A file that Export or quoll export has written
         <input type="file" autofocus onChange={pick} />

@@ -1,4 +1,4 @@
-namespace Quoll.Server.Subtrees;
+namespace Quoll.Cli.Shell;
 
 /// <summary>
 /// Sends writes without waiting for each reply: a server processes the requests of a session in order. The number of writes in progress is

@@ -1,0 +1,105 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Quoll.Cli.Shell;
+using Quoll.Client;
+using Quoll.Protocol;
+using Quoll.Server.Api;
+using Quoll.Server.Backups;
+using Quoll.Server.Subtrees;
+
+namespace Quoll.Cli.Backups;
+
+/// <summary>Shows earlier versions of a znode, from a server's files: <c>history</c>, and <c>get --at</c>.</summary>
+internal sealed class PastCommands
+{
+    private const int MostShown = 60;
+    private const string Packaged = "/etc/quoll/zoo.cfg";
+
+    public Option<string?> Data { get; } = ShellCommands.Value<string?>(
+        "--data", $"The server's configuration file or data directory; without --server, by default {Packaged}.", "path");
+
+    public Option<string?> Logs { get; } = BackupCommand.DataLog();
+
+    /// <summary>Without a path, the prompt's own list of commands is shown; null outside the prompt.</summary>
+    public Command History(ShellContext shell, Action? listCommands = null)
+    {
+        var path = ShellCommands.Path(shell);
+        path.Arity = listCommands is null ? ArgumentArity.ExactlyOne : ArgumentArity.ZeroOrOne;
+        var help = listCommands is null
+            ? "List the changes of a znode that a server's logs have.\nquoll history /app/config --data /etc/quoll/zoo.cfg"
+            : "List the last commands, with their numbers; with a path, the changes of that znode.";
+        return shell.Define("history", help, invocation =>
+        {
+            if (invocation.Parsed.GetValue(path) is { } at)
+                List(invocation, Sources.OpenWholeServer(SourceOf(invocation), invocation.Get(Logs)), RealPath(invocation, at));
+            else
+                listCommands!();
+        }, path, Data, Logs);
+    }
+
+    /// <summary>Reads a znode as it was at a point, and says which moment that is.</summary>
+    public async Task<Znode> GetAsync(Invocation invocation, string path, BackupPoint point)
+    {
+        var restored = await Sources.LoadAsync(invocation, SourceOf(invocation), invocation.Get(Logs), point, ignoresDigests: false);
+        invocation.Console.Note($"The state of {Sources.MomentOf(restored)}");
+        var then = new SavedTree(restored.State.Database.Tree).Find(RealPath(invocation, path))
+            ?? throw new ShellException($"There was no {path} at that moment.");
+        return new Znode(then.Data, then.Stat) { IsDataNull = then.IsDataNull };
+    }
+
+    private static string RealPath(Invocation invocation, string path) =>
+        ZnodeCopy.PathIn(RestoreCommand.ChrootOf(invocation) ?? "/", path.TrimEnd('/'));
+
+    // The files of this machine's server say nothing about another server.
+    private string SourceOf(Invocation invocation)
+    {
+        var usual = Environment.GetEnvironmentVariable("ZOOCFGDIR") is { Length: > 0 } folder ? Path.Combine(folder, "zoo.cfg") : Packaged;
+        var isOwn = !invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && File.Exists(usual);
+        return invocation.Get(Data) ?? (isOwn ? usual : throw new UsageException(
+            "Earlier versions are in a server's files. Run this on its machine, and name its zoo.cfg or its data directory in --data."));
+    }
+
+    private static void List(Invocation invocation, BackupSource source, string path)
+    {
+        var count = 0;
+        var spans = DirectoryPast.ReadAll(source, txn =>
+        {
+            invocation.Stop.ThrowIfCancellationRequested();
+            count += Show(invocation, LoggedChange.In(txn, new HashSet<string> { path }).FindAll(change => change.Path == path));
+        });
+        var known = string.Join(", and ", spans.Select(span => $"after {span.After} up to {span.Last}"));
+        var rest = source.HasFileBetween(spans[^1].Last, new Zxid(long.MaxValue)) ? " A log after that is missing." : "";
+        invocation.Console.Note($"{count} changes. The logs have only those {known}.{rest} get --at with a zxid shows a whole version.");
+    }
+
+    private static int Show(Invocation invocation, List<LoggedChange> changes)
+    {
+        foreach (var change in changes)
+        {
+            var (zxid, session) = (new Zxid(change.Header.Zxid), $"0x{change.Header.ClientId:x}");
+            var time = BackupPoint.TextOf(DateTimeOffset.FromUnixTimeMilliseconds(change.Header.Time));
+            var what = $"{change.Kind} {change.Detail}".TrimEnd();
+            invocation.Show(
+                () => $"{time}  {zxid}  session {session}  {what}{Beginning(change.Data, invocation.Bytes)}",
+                () =>
+                {
+                    var json = new JsonObject { ["time"] = StatText.Utc(change.Header.Time), ["zxid"] = $"{zxid}", ["session"] = session };
+                    json["change"] = change.Kind;
+                    if (change.Data is { } data)
+                        json.Add(JsonAnswer.Data(data, invocation.Bytes));
+                    return json;
+                });
+        }
+
+        return changes.Count;
+    }
+
+    private static string Beginning(byte[]? data, ByteFormat format)
+    {
+        if (data is null or [])
+            return "";
+        var text = ZnodeBytes.Write(data, format == ByteFormat.Text && !ZnodeBytes.IsText(data) ? ByteFormat.Hex : format);
+        var line = string.Concat(text.Take(MostShown).Select(letter => char.IsControl(letter) ? ' ' : letter));
+        return $": {line}{(text.Length > MostShown ? "…" : "")}";
+    }
+}

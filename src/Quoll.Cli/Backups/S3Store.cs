@@ -1,0 +1,221 @@
+using System.Net;
+using System.Runtime.CompilerServices;
+using Amazon;
+using Amazon.Runtime;
+using Amazon.RuntimeDependencies;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Amazon.S3.Transfer;
+using Amazon.SecurityToken;
+using Quoll.Server.Backups;
+
+namespace Quoll.Cli.Backups;
+
+/// <summary>Backups in a bucket of S3, or of a compatible store. Amazon's SDK finds credentials, region and endpoint.</summary>
+internal sealed class S3Store : IBackupStore
+{
+    public const string Scheme = "s3://";
+    private const int Attempts = 3;
+    private const int PartSize = 64 << 20;
+    private readonly string _target;
+    private readonly string _bucket;
+    private readonly string _prefix;
+    private readonly TimeSpan _patience;
+    private readonly Lazy<AmazonS3Client> _client;
+
+    /// <param name="target">The bucket, as <c>s3://bucket/prefix</c>.</param>
+    /// <param name="patience">The longest time for which the store may be silent.</param>
+    /// <exception cref="ArgumentException">The target or the endpoint is invalid.</exception>
+    public S3Store(string target, TimeSpan patience)
+    {
+        var parts = target[Scheme.Length..].TrimEnd('/').Split('/');
+        if (parts.Any(part => part is "" or "." or ".."))
+            throw new ArgumentException($"{target}: expected s3://bucket/prefix, without empty parts.");
+        (_target, _bucket, _prefix, _patience) = (target, parts[0], string.Concat(parts.Skip(1).Select(part => part + "/")), patience);
+        var endpoint = Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL");
+        if (endpoint is not null && !(Uri.TryCreate(endpoint, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"))
+            throw new ArgumentException($"The endpoint {endpoint} (AWS_ENDPOINT_URL) must begin with https:// or http://.");
+        _client = new(() => Connect(endpoint));
+    }
+
+    public Task<IReadOnlyList<StoredFile>> ListAsync(CancellationToken stop) => AskAsync<IReadOnlyList<StoredFile>>("list", async client =>
+    {
+        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = _prefix, Delimiter = "/" };
+        var files = new List<StoredFile>();
+        for (var isPartial = true; isPartial;)
+        {
+            var page = await WithinAsync(limit => client.ListObjectsV2Async(request, limit), stop);
+            files.AddRange((page.S3Objects ?? []).Select(file => new StoredFile(file.Key[_prefix.Length..], $"{file.Size} {file.ETag}")));
+            isPartial = page.IsTruncated ?? throw new IOException($"{_target}: the answer is not a list of S3. Check the endpoint.");
+            request.ContinuationToken = page.NextContinuationToken;
+            if (isPartial && request.ContinuationToken is null)
+                throw new IOException($"{_target}: the store has sent a part of its list, and no way to the rest.");
+        }
+
+        return files;
+    });
+
+    // The SDK repeats a request until its answer begins. A download that breaks later continues where it was.
+    public Task ReadAsync(string name, Stream to, CancellationToken stop) => AskAsync($"read {name}", async client =>
+    {
+        var (buffer, done) = (new byte[1 << 16], 0L);
+        for (var attempt = 1; ; attempt++)
+        {
+            var request = new GetObjectRequest { BucketName = _bucket, Key = _prefix + name };
+            if (done > 0)
+                request.ByteRange = new ByteRange($"bytes={done}-");
+            using var answer = await WithinAsync(limit => client.GetObjectAsync(request, limit), stop);
+            int? count;
+            while ((count = await TryReadAsync(answer.ResponseStream, buffer, mayFail: attempt < Attempts, stop)) > 0)
+            {
+                await to.WriteAsync(buffer.AsMemory(0, count.Value), stop);
+                done += count.Value;
+            }
+
+            if (count == 0)
+                return done;
+        }
+    });
+
+    // A request begins with its length and its checksum, so the content goes to a file first.
+    public async Task WriteAsync(string name, Func<Stream, Task> write, CancellationToken stop)
+    {
+        var path = Path.Combine(Path.GetTempPath(), $"quoll-backup-{Guid.NewGuid():N}");
+        await using var file = PrivateFiles.Create(path, FileOptions.DeleteOnClose);
+        await write(file);
+        file.Position = 0;
+        await AskAsync($"write {name}", async client =>
+        {
+            await (file.Length > PartSize ? UploadPartsAsync(client, name, file, stop) : UploadAsync(client, name, file, stop));
+            return true;
+        });
+    }
+
+    public Task DeleteAsync(string name, CancellationToken stop) => AskAsync(
+        $"delete {name}", client => WithinAsync(limit => client.DeleteObjectAsync(_bucket, _prefix + name, limit), stop));
+
+    public void Dispose()
+    {
+        if (_client.IsValueCreated)
+            _client.Value.Dispose();
+    }
+
+    // The SDK takes an empty variable for a value.
+    private static string? Variable(string name)
+    {
+        if (Environment.GetEnvironmentVariable(name) is { Length: > 0 } value)
+            return value;
+        Environment.SetEnvironmentVariable(name, null);
+        return null;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static AmazonS3Client Connect(string? endpoint)
+    {
+        // A native program can't load the client for roles by its name.
+        GlobalRuntimeDependencyRegistry.Instance.RegisterSecurityTokenServiceClient(context =>
+            new AmazonSecurityTokenServiceClient(new AnonymousAWSCredentials(), context.SecurityTokenServiceClientContextData.Region));
+        var region = Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION");
+        var config = new AmazonS3Config { RetryMode = RequestRetryMode.Standard, MaxErrorRetry = Attempts };
+        if (region is not null)
+            config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
+        if (endpoint is not null)
+            (config.ServiceURL, config.AuthenticationRegion) = (endpoint, region ?? RegionEndpoint.USEast1.SystemName);
+        if (config.ServiceURL is null)
+            config.RegionEndpoint ??= RegionEndpoint.USEast1;
+        config.ForcePathStyle = config.ServiceURL is not null;
+        return new AmazonS3Client(config);
+    }
+
+    private async Task UploadAsync(AmazonS3Client client, string name, Stream file, CancellationToken stop)
+    {
+        var sum = Convert.ToBase64String(await System.Security.Cryptography.SHA256.HashDataAsync(file, stop));
+        file.Position = 0;
+        using var limit = Limit(stop);
+        var request = new PutObjectRequest
+        {
+            BucketName = _bucket,
+            Key = _prefix + name,
+            InputStream = file,
+            AutoCloseStream = false,
+            ChecksumSHA256 = sum,
+
+            // Not all stores read a checksum that follows the content.
+            UseChunkEncoding = false,
+        };
+        request.StreamTransferProgress += (_, _) => limit.CancelAfter(_patience);
+        await WatchAsync(client.PutObjectAsync(request, limit.Token), stop);
+    }
+
+    private async Task UploadPartsAsync(AmazonS3Client client, string name, Stream file, CancellationToken stop)
+    {
+        using var limit = Limit(stop);
+        using var transfer = new TransferUtility(client);
+        var request = new TransferUtilityUploadRequest
+        {
+            BucketName = _bucket,
+            Key = _prefix + name,
+            InputStream = file,
+            AutoCloseStream = false,
+            PartSize = PartSize,
+        };
+        request.UploadProgressEvent += (_, _) => limit.CancelAfter(_patience);
+        await WatchAsync(transfer.UploadAsync(request, limit.Token), stop);
+    }
+
+    // Null if the connection has broken or stalled.
+    private async Task<int?> TryReadAsync(Stream from, byte[] buffer, bool mayFail, CancellationToken stop)
+    {
+        try
+        {
+            return await WithinAsync(limit => from.ReadAsync(buffer, limit).AsTask(), stop);
+        }
+        catch (IOException) when (mayFail)
+        {
+            return null;
+        }
+    }
+
+    private CancellationTokenSource Limit(CancellationToken stop)
+    {
+        var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(_patience);
+        return limit;
+    }
+
+    private async Task<T> WithinAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken stop)
+    {
+        using var limit = Limit(stop);
+        var asked = ask(limit.Token);
+        await WatchAsync(asked, stop);
+        return await asked;
+    }
+
+    private async Task WatchAsync(Task asked, CancellationToken stop)
+    {
+        try
+        {
+            await asked;
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            throw new IOException($"{_target} was silent for {_patience.TotalSeconds} s (--timeout).");
+        }
+    }
+
+    private async Task<T> AskAsync<T>(string what, Func<AmazonS3Client, Task<T>> ask)
+    {
+        try
+        {
+            return await ask(_client.Value);
+        }
+        catch (AmazonS3Exception e) when (e is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
+        {
+            throw new FileNotFoundException($"{_target}: can't {what}: {e.Message}");
+        }
+        catch (Exception e) when (e is AmazonClientException or AmazonServiceException or HttpRequestException or System.Xml.XmlException)
+        {
+            throw new IOException($"{_target}: can't {what}: {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Quoll.Cli.Shell;
+using Quoll.Server.Backups;
+using Quoll.Server.Config;
+
+namespace Quoll.Cli.Backups;
+
+/// <summary>Finds what an operator names: backups, the files of a server, or one snapshot.</summary>
+internal static partial class Sources
+{
+    /// <summary>A store has this time to answer, unless <c>--timeout</c> gives it another.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    public static IBackupStore OpenStore(Invocation invocation, string target, bool mayBeNew = false)
+    {
+        if (target.StartsWith(S3Store.Scheme, StringComparison.Ordinal))
+            return new S3Store(target, invocation.Shell.Settings.GivenTimeout(invocation.Parsed) ?? Patience);
+        if (Address().IsMatch(target))
+            throw new UsageException($"{target}: backups go to a folder of this machine, or to s3://bucket/prefix, in small letters.");
+        if (mayBeNew)
+            PrivateFiles.CreateFolder(target);
+        return new FolderStore(Path.GetFullPath(target));
+    }
+
+    /// <summary>The files of a server, with the address in its configuration, if that is named.</summary>
+    /// <param name="data">The server's configuration file, or its data directory.</param>
+    /// <param name="logs">The directory of its logs; null for that of the configuration, or for the data directory.</param>
+    public static BackupSource OpenServer(string data, string? logs)
+    {
+        if (Directory.Exists(data))
+            return BackupSource.In(data, logs ?? data);
+        var read = ServerConfigReader.ReadForTool(data, Environment.GetEnvironmentVariable);
+        var config = read.Config ?? throw new UsageException(string.Join('\n', read.Errors));
+        return BackupSource.In(config.Storage.DataDir, logs ?? config.Storage.LogDir) with { Server = AddressOf(config) };
+    }
+
+    /// <summary>The same for a reader of everything on disk, to which no server says where the log must end.</summary>
+    public static BackupSource OpenWholeServer(string data, string? logs)
+    {
+        var source = OpenServer(data, logs);
+        return source.HasLog || source.Server is not null || logs is not null
+            ? source
+            : throw new ShellException(
+                $"{source.Logs} has no log. Name the server's configuration file instead, or its dataLogDir in --data-log. "
+                + "If it has no logs at all, name the same directory there.");
+    }
+
+    /// <summary>Loads the state at a point from any source, and says which moment that is.</summary>
+    /// <param name="invocation">The command.</param>
+    /// <param name="source">Backups, a configuration file, a data directory, or a snapshot.</param>
+    /// <param name="logs">The directory of the logs, if the source is a data directory.</param>
+    /// <param name="point">The point.</param>
+    /// <param name="ignoresDigests">Accept a state whose digest is wrong.</param>
+    public static async Task<RestoredState> LoadAsync(
+        Invocation invocation, string source, string? logs, BackupPoint point, bool ignoresDigests)
+    {
+        if (point.Time > DateTimeOffset.UtcNow)
+            throw new UsageException($"{point} is in the future. A time without a zone is one of this machine.");
+        invocation.Console.Progress($"loading {source}");
+        var isSnapshot = IsSnapshot(source);
+        if (isSnapshot && point != default)
+            throw new UsageException("A snapshot has only one state: omit --at, or name the data directory.");
+        var restored = isSnapshot
+            ? DirectoryPast.LoadSnapshot(Path.GetFullPath(source))
+            : await LoadFromFilesAsync(invocation, source, logs, point);
+
+        // Apache's server changes znodes while it writes a snapshot, and its own restore accepts that.
+        if (restored.Doubt is { } doubt && !ignoresDigests && !isSnapshot)
+            throw new InvalidDataException($"{source}: {doubt}. Choose an earlier moment, or accept this state with --ignore-digests.");
+        if (restored.Doubt is not null)
+            invocation.Console.Error($"No server may have had exactly this state: {restored.Doubt}.");
+        return restored;
+    }
+
+    /// <summary>The moment of a state, in words.</summary>
+    public static string MomentOf(RestoredState restored) => $"{BackupPoint.TextOf(restored.Time)}, up to {restored.State.LastZxid}";
+
+    /// <summary>The address at which programs on this machine reach a server.</summary>
+    public static string AddressOf(ServerConfig config)
+    {
+        var (own, port) = config.Listen.Port is { } plain ? (config.Listen.Address, plain) : (config.Tls.Address, config.Tls.Port ?? 0);
+        var isEvery = own is null || own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any);
+        return $"{new IPEndPoint(isEvery ? IPAddress.Loopback : own!, port)}";
+    }
+
+    private static async Task<RestoredState> LoadFromFilesAsync(Invocation invocation, string source, string? logs, BackupPoint point)
+    {
+        if (File.Exists(source) || IsDataDirectory(source))
+            return DirectoryPast.Load(OpenWholeServer(source, logs), point, invocation.Stop);
+        using var store = OpenStore(invocation, source);
+        using var reader = new BackupReader(store, TimeProvider.System, invocation.Console.Note);
+        return await reader.LoadAsync(point, invocation.Stop);
+    }
+
+    // Somebody may have unpacked a snapshot beside the backups.
+    private static bool IsDataDirectory(string source) => Directory.Exists(source) && BackupSource.IsIn(source)
+        && !Directory.EnumerateFiles(source).Any(file => BackupRun.IsOfBackup(Path.GetFileName(file)));
+
+    private static bool IsSnapshot(string source)
+    {
+        if (!File.Exists(source))
+            return false;
+        using var file = File.OpenRead(source);
+        var first = new byte[4];
+        file.ReadAtLeast(first, first.Length, throwOnEndOfStream: false);
+        return first is [0x1F, 0x8B, ..] or [0x82, (byte)'S', ..] || first.AsSpan().SequenceEqual("ZKSN"u8);
+    }
+
+    // A URL, or the host:/path of scp. A drive of Windows has one letter.
+    [GeneratedRegex(@"\A([^/\\:]{2,}:/|[sS]3:)")]
+    private static partial Regex Address();
+}

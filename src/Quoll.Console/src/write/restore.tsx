@@ -1,0 +1,41 @@
+import { useState } from 'preact/hooks';
+import type { Comparison } from '../answers';
+import { Ask } from '../dialog';
+import { encodePath } from '../route';
+import { clock } from '../words';
+import { change } from '../writing';
+
+/** A znode with all below it, or alone. */
+export interface RestoreScope {
+  path: string;
+  alone: boolean;
+}
+
+interface RestoreProps {
+  scope: RestoreScope;
+  since: string;
+  /** The difference that the user has seen. The server refuses if more has changed. */
+  seen: Comparison;
+  close: () => void;
+  restored: () => void;
+}
+
+/** Brings znodes back as they were before a change. */
+export function RestoreZnodes({ scope: { path, alone }, since, seen, close, restored }: RestoreProps) {
+  const [deletes, choose] = useState(false);
+  const submit = () => change('POST', `restore${encodePath(path)}`, { since, until: seen.until, alone, deletes }).then(restored);
+  return (
+    <Ask title={`Restore ${path}?`} action="Restore" isHarmful submit={submit} close={close}>
+      <p>
+        {alone ? 'This znode gets its' : 'This znode and all below it get their'} data of {clock(seen.from)} back, also if deleted since.
+        Ephemeral znodes stay as they are.
+        {!alone && seen.total > seen.znodes.length && ' That includes the znodes that the difference does not show.'}
+      </p>
+      {!alone && (
+        <label>
+          <input type="checkbox" checked={deletes} onChange={() => choose(!deletes)} /> Also delete the znodes that are newer
+        </label>
+      )}
+    </Ask>
+  );
+}

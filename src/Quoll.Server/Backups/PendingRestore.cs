@@ -1,0 +1,61 @@
+using Quoll.Core.Zab;
+using Quoll.Protocol;
+using Quoll.Storage;
+
+namespace Quoll.Server.Backups;
+
+/// <summary>
+/// A snapshot from the admin server that replaces the history at the next start. It waits in the folder <c>quoll.restore</c>, and the
+/// history goes to a folder <c>aside</c>. Each step can be repeated after a crash.
+/// </summary>
+internal sealed class PendingRestore(DataDirectory directory)
+{
+    private readonly string _folder = Path.Combine(directory.Snapshots, "quoll.restore");
+
+    /// <summary>Saves an uploaded snapshot as the first state of a new epoch. Returns the zxid at which the upload ends.</summary>
+    /// <param name="upload">The snapshot.</param>
+    /// <param name="own">This server's last transaction.</param>
+    /// <param name="stop">The caller has left.</param>
+    /// <exception cref="InvalidDataException">The upload is not a whole snapshot.</exception>
+    public async Task<Zxid> SaveAsync(Stream upload, Zxid own, CancellationToken stop)
+    {
+        PrivateFiles.CreateFolder(_folder);
+        directory.Disk.SyncDirectory(directory.Snapshots);
+        var path = Path.Combine(_folder, "upload");
+        try
+        {
+            await using (var file = PrivateFiles.Create(path))
+                await upload.CopyToAsync(file, stop);
+            var (state, now) = (DirectoryPast.LoadSnapshot(path).State, DateTimeOffset.UtcNow);
+            var last = state.LastZxid;
+            var promised = new EpochFiles(directory.Disk, directory.Snapshots).Read(own).Accepted;
+            RestoredDirectory.Renew(state, Zxid.OfEpoch(promised), now);
+            RestoredDirectory.WriteSnapshot(state, _folder, now);
+            return last;
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
+    /// <summary>Replaces the history, if a snapshot waits. Returns the folders that have the old one.</summary>
+    public IReadOnlyList<string> Install()
+    {
+        var (disk, aside) = (directory.Disk, new AsideFolder(directory.Disk, AsideFolders.NameOf(PeerLoop.WallClock)));
+        if (DataFiles.Snapshots(disk, _folder) is [.., var (_, path)])
+        {
+            new NewestLogFile(disk, directory.Snapshots, directory.Logs).Forget();
+            new HistoryFiles(disk, directory.Snapshots, directory.Logs, BackupSource.MaxTxn).KeepOnly(null, aside);
+            var notes = new MemberNotes(disk, directory.Snapshots);
+            notes.Save(MemberNotes.History, []);
+            notes.Save(MemberNotes.Alone, []);
+            disk.Rename(path, Path.Combine(directory.Snapshots, Path.GetFileName(path)));
+            disk.SyncDirectory(directory.Snapshots);
+        }
+
+        if (disk.DirectoryExists(_folder))
+            Directory.Delete(_folder, recursive: true);
+        return aside.Paths;
+    }
+}

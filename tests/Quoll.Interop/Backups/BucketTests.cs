@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using Quoll.Client;
+using Quoll.Interop.Clients;
+using Quoll.Interop.Packages;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Backups;
+
+/// <summary>Backups in a bucket of MinIO, on this machine.</summary>
+public sealed class BucketTests
+{
+    private const string Secret = "only-for-this-test";
+    private const string Target = "s3://backups/zoo keeper+&=ä";
+    private readonly int _port = LoopbackPorts.Free();
+
+    [Fact]
+    public async Task A_bucket_takes_small_and_large_backups_and_names_its_refusals()
+    {
+        Prerequisites.Require("minio");
+        using var home = new TempDirectory();
+        using var store = await StartStoreAsync(home);
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        string[] backup = ["backup", Target, "--data", server.ConfigFile];
+        await client.CreateAsync("/a", "one");
+        (await RunAsync(Secret, backup)).Success();
+
+        // This log is uploaded in two parts.
+        var data = new byte[1_000_000];
+        new Random(1).NextBytes(data);
+        for (var count = 0; count < 70; count++)
+            await client.SetAsync("/a", data);
+        var last = await client.SetAsync("/a", "two");
+        Assert.EndsWith($"bytes  changes up to 0x{last.Mzxid:x}\n", (await RunAsync(Secret, backup)).Success(), StringComparison.Ordinal);
+
+        (await RunAsync(Secret, ["backup", "verify", Target])).Success();
+        Assert.Equal("two", (await RunAsync(Secret, ["get", "/a", "--at", $"0x{last.Mzxid:x}", "--data", Target])).Success());
+        var refused = await RunAsync("another-secret", backup);
+        Assert.Equal(1, refused.ExitCode);
+        Assert.Contains("signature", refused.Errors, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("gs://b/zk")]
+    [InlineData("S3://b/zk")]
+    [InlineData("s3a://b/zk")]
+    [InlineData("s3:/b/zk")]
+    [InlineData("s3://b/a//zk")]
+    [InlineData("host:/backups")]
+    public async Task Another_kind_of_address_is_refused(string target)
+    {
+        var refused = await RunAsync(Secret, ["backup", "list", target]);
+
+        Assert.Equal(2, refused.ExitCode);
+        Assert.Contains("s3://bucket/prefix", refused.Errors, StringComparison.Ordinal);
+    }
+
+    private async Task<ClientProgram> StartStoreAsync(TempDirectory home)
+    {
+        // MinIO takes each folder for a bucket.
+        Directory.CreateDirectory(home.File("store/backups"));
+        var start = new ProcessStartInfo(
+            "minio", ["server", "--quiet", "--certs-dir", home.File("certs"), "--address", $"127.0.0.1:{_port}", home.File("store")]);
+        (start.Environment["MINIO_ROOT_USER"], start.Environment["MINIO_ROOT_PASSWORD"]) = ("quoll", Secret);
+        (start.Environment["MINIO_UPDATE"], start.Environment["MINIO_BROWSER"], start.Environment["MINIO_CI_CD"]) = ("off", "off", "on");
+        var store = ClientProgram.Start(start);
+        await Deadline.UntilAsync(
+            TimeSpan.FromMinutes(1), "the bucket", async () => (await RunAsync(Secret, ["backup", "list", Target])).ExitCode == 0);
+        return store;
+    }
+
+    private Task<PackagingScript> RunAsync(string secret, string[] command)
+    {
+        var start = new ProcessStartInfo(ServerCommand.QuollProgram, command);
+        foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("AWS_", StringComparison.Ordinal)).ToList())
+            start.Environment.Remove(name);
+        (start.Environment["AWS_ACCESS_KEY_ID"], start.Environment["AWS_SECRET_ACCESS_KEY"]) = ("quoll", secret);
+        (start.Environment["AWS_ENDPOINT_URL"], start.Environment["AWS_ENDPOINT_URL_S3"]) = ($"http://127.0.0.1:{_port}", "");
+        (start.Environment["AWS_EC2_METADATA_DISABLED"], start.Environment["AWS_REGION"]) = ("true", "");
+        return PackagingScript.RunAsync(start);
+    }
+}

@@ -1,0 +1,105 @@
+using System.Net;
+using Quoll.Client;
+using Quoll.Interop.Ensembles;
+using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
+
+namespace Quoll.Interop.Backups;
+
+/// <summary>The ways back for a snapshot from the admin server.</summary>
+public sealed class SnapshotRestoreTests
+{
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("gz")]
+    public async Task A_download_returns_by_the_admin_server_or_by_the_shell(string compression)
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, [.. AdminAt(port), $"snapshot.compression.method={compression}"]);
+        await server.UntilPortsAreOpenAsync(port);
+        using var home = new TempDirectory();
+        var shell = new QuollShell(server.Address);
+        await shell.DoAsync("create", "/a", "then");
+        var oldest = Directory.GetFiles(server.VersionDirectory, "snapshot.0*")[0];
+        File.Copy(oldest, Path.Combine(server.VersionDirectory, "snapshot.20261218"));
+        var (_, download) = await SendAsync(port, "snapshot");
+        await shell.DoAsync("set", "/a", "later");
+        var seen = await ChangeAsync(server);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(port, "restore", download, password: null)).Status);
+        Assert.Equal(HttpStatusCode.InternalServerError, (await SendAsync(port, "restore", download[..^40])).Status);
+        Assert.Equal(["later"], await shell.DoAsync("get", "/a"));
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(port, "restore", download)).Status);
+        await server.UntilServingAsync();
+        Assert.Equal(["then"], await shell.DoAsync("get", "/a"));
+        Assert.True(await ChangeAsync(server) > seen);
+        Assert.Single(Directory.GetDirectories(server.VersionDirectory, "aside.*"));
+
+        await File.WriteAllBytesAsync(home.File("download"), download, Stop);
+        await shell.DoAsync("restore", home.File("download"), "--subtree", "/a", "--into", "/b", "--yes");
+        Assert.Equal(["then"], await shell.DoAsync("get", "/b"));
+    }
+
+    [Fact]
+    public async Task An_ensemble_has_the_snapshot_when_each_server_has_restored_it()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]);
+        await ensemble.ExplainAsync(async () =>
+        {
+            var ports = ensemble.Servers.ToDictionary(server => server, _ => LoopbackPorts.Free());
+            foreach (var (server, port) in ports)
+            {
+                await server.StopAsync();
+                await File.AppendAllLinesAsync(server.ConfigFile, AdminAt(port), Stop);
+                server.Begin();
+                await server.UntilPortsAreOpenAsync(port);
+                await ensemble.AgreeAsync();
+            }
+
+            var shell = new QuollShell(ensemble.Servers[0].Address);
+            await shell.DoAsync("create", "/a", "then");
+            var (_, download) = await SendAsync(ports[ensemble.Servers[0]], "snapshot");
+            await shell.DoAsync("set", "/a", "later");
+            foreach (var port in ports.Values)
+                Assert.Equal(HttpStatusCode.OK, (await SendAsync(port, "restore", download)).Status);
+
+            await ensemble.AgreeAsync();
+            foreach (var server in ensemble.Servers)
+                Assert.Equal(["then"], await new QuollShell(server.Address).DoAsync("get", "/a"));
+        });
+    }
+
+    [Fact]
+    [Keys("admin.restore.enabled")]
+    public async Task The_restore_command_can_be_turned_off()
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, [.. AdminAt(port), "admin.restore.enabled=false"]);
+        await server.UntilPortsAreOpenAsync(port);
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await SendAsync(port, "rest", [])).Status);
+    }
+
+    private static string[] AdminAt(int port) => ["admin.enableServer=true", $"admin.serverPort={port}"];
+
+    private static async Task<long> ChangeAsync(ServerProcess server)
+    {
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        return (await client.SetAsync("/", "changed")).Mzxid;
+    }
+
+    private static async Task<(HttpStatusCode Status, byte[] Body)> SendAsync(
+        int port, string command, byte[]? upload = null, string? password = ServerProcess.SuperPassword)
+    {
+        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}/commands/") };
+        using var request = new HttpRequestMessage(upload is null ? HttpMethod.Get : HttpMethod.Post, command);
+        request.Content = upload is null ? null : new ByteArrayContent(upload);
+        if (password is not null)
+            request.Headers.TryAddWithoutValidation("Authorization", $"digest super:{password}");
+        using var answer = await http.SendAsync(request, Stop);
+        return (answer.StatusCode, await answer.Content.ReadAsByteArrayAsync(Stop));
+    }
+}
