@@ -82,12 +82,14 @@ internal static class BackupCommand
         {
             using var store = Sources.OpenStore(invocation, invocation.Get(target));
             using var reader = new BackupReader(store, TimeProvider.System, invocation.Console.Note);
-            if (await reader.CheckAsync(invocation.Console.Progress, invocation.Stop) is [_, ..] faults)
-                throw new InvalidDataException(string.Join('\n', faults));
+            var faults = await reader.CheckAsync(invocation.Console.Progress, invocation.Stop);
+            faults.ForEach(invocation.Console.Error);
             var restored = await reader.LoadAsync(invocation.Get(at), invocation.Stop);
             if (restored.Doubt is { } doubt)
                 throw new InvalidDataException($"{invocation.Get(target)}: {doubt}.");
             var state = restored.State;
+            if (faults.Count > 0)
+                throw new InvalidDataException($"The state of {Sources.MomentOf(restored)} can still be restored.");
             invocation.Show(
                 () => $"Everything is whole. The state up to {state.LastZxid} has {state.ZnodeCount} znodes.\n"
                     + $"It is of {BackupPoint.TextOf(restored.Time)}.",

@@ -81,12 +81,9 @@ internal static class RestoreCommand
         var (state, now) = (restored.State, DateTimeOffset.UtcNow);
         var (sessions, moment, last) = (state.SessionCount, Sources.MomentOf(restored), state.LastZxid);
         if (!isExact)
-        {
             await RefuseBesideLivingAsync(invocation, restored);
-            RestoredDirectory.Renew(state, restored.Newest, now);
-        }
-
-        var file = RestoredDirectory.Write(state, Path.GetFullPath(directory), now);
+        var renewed = isExact ? null : RestoredDirectory.Renew(state, restored.Newest, now);
+        var file = RestoredDirectory.Write(state, Path.GetFullPath(directory), now, renewed);
         invocation.Show(
             () => $"{file} has {state.ZnodeCount} znodes.\nIt is the state of {moment}.\n" + (isExact
                 ? "Start a server on it alone, with a configuration that names no other server."
@@ -121,7 +118,7 @@ internal static class RestoreCommand
         {
             invocation.Confirm(
                 $"{living.Server} {(living.Serves ? "serves" : "runs, and may serve")} clients. If a server with the restored data can "
-                + "reach its ensemble, the whole ensemble takes over that data. For a copy beside it, use --exact. Restore nevertheless?");
+                + "reach its ensemble, all servers may take over that data. For a copy beside it, use --exact. Restore nevertheless?");
         }
     }
 }

@@ -1,8 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using System.Runtime.CompilerServices;
 using Amazon;
 using Amazon.Runtime;
-using Amazon.RuntimeDependencies;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Amazon.S3.Transfer;
@@ -109,12 +108,11 @@ internal sealed class S3Store : IBackupStore
         return null;
     }
 
-    [MethodImpl(MethodImplOptions.NoInlining)]
+    // The SDK finds the client for roles by its name, so a native program must keep it.
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceClient))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicConstructors, typeof(AmazonSecurityTokenServiceConfig))]
     private static AmazonS3Client Connect(string? endpoint)
     {
-        // A native program can't load the client for roles by its name.
-        GlobalRuntimeDependencyRegistry.Instance.RegisterSecurityTokenServiceClient(context =>
-            new AmazonSecurityTokenServiceClient(new AnonymousAWSCredentials(), context.SecurityTokenServiceClientContextData.Region));
         var region = Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION");
         var config = new AmazonS3Config { RetryMode = RequestRetryMode.Standard, MaxErrorRetry = Attempts };
         if (region is not null)

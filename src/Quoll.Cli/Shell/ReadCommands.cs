@@ -55,9 +55,10 @@ internal static class ReadCommands
         return shell.Define("get", "Show the data of a znode.\nquoll get -s /app/config", async invocation =>
         {
             var (at, point) = (invocation.Get(path), invocation.Get(moment));
-            if (point == default ? invocation.Get(past.Data) is not null : watch.IsSet(invocation))
-                throw new UsageException("--data needs --at, and an earlier version can't be watched.");
-            var client = point == default ? await invocation.ConnectAsync() : null;
+            var isPast = point != default || invocation.Get(past.Data) is not null;
+            if (isPast && watch.IsSet(invocation))
+                throw new UsageException("An earlier version can't be watched.");
+            var client = isPast ? null : await invocation.ConnectAsync();
             var (znode, changed) = client is null ? (await past.GetAsync(invocation, at, point), null) : await WatchCommands.ReadAsync(
                 watch.IsSet(invocation), () => client.GetAndWatchAsync(at, invocation.Stop), () => client.GetAsync(at, invocation.Stop));
             var format = invocation.Get(base64) ? ByteFormat.Base64 : invocation.Bytes;

@@ -30,6 +30,15 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
         if (!HttpMethods.IsPost(request.Method))
             throw new ApiException(StatusCodes.Status405MethodNotAllowed, "no-topic", "Send the snapshot with POST.");
 
+        // Each member would begin its own history, while the others go on confirming changes.
+        if (subject.Configuration().Quorum.Ensemble is { Members.Count: > 1 })
+        {
+            throw new ApiException(
+                StatusCodes.Status409Conflict, "in-ensemble",
+                "Nothing was restored: this server is one of an ensemble. Use quoll restore FILE, with --subtree while the ensemble runs, "
+                + "or with --to for all its servers.");
+        }
+
         // After a success, the server starts again: nobody else gets a turn.
         if (!await _one.WaitAsync(0))
             throw new ApiException(StatusCodes.Status429TooManyRequests, "busy", "Another snapshot is being written or restored.");
@@ -45,7 +54,8 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
                 return null;
             }));
         }
-        catch (Exception e) when (e is InvalidDataException or IOException or StorageException or OperationCanceledException)
+        catch (Exception e) when (
+            e is InvalidDataException or IOException or UnauthorizedAccessException or StorageException or OperationCanceledException)
         {
             _one.Release();
             throw new ApiException(StatusCodes.Status500InternalServerError, "not-done", $"Nothing was restored: {e.Message}");

@@ -33,9 +33,11 @@ internal sealed class PendingRestore(DataDirectory directory)
             RestoredDirectory.WriteSnapshot(state, _folder, now);
             return last;
         }
-        finally
+        catch
         {
-            File.Delete(path);
+            // Otherwise the next start could take a snapshot that the caller believes was refused.
+            Directory.Delete(_folder, recursive: true);
+            throw;
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Quoll.Core;
+using Quoll.Core.Zab;
 using Quoll.Hosting;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -23,10 +24,15 @@ internal static class RestoredDirectory
     /// <param name="state">The state.</param>
     /// <param name="newest">The newest transaction that is known of the old ensemble.</param>
     /// <param name="now">The time of these changes.</param>
-    public static void Renew(RecoveredState state, Zxid newest, DateTimeOffset now)
+    /// <returns>
+    /// The record of the new history. It shows that this history has none of the epochs in between, so a server that has confirmed writes
+    /// in one of them, after another restore, does not give them up.
+    /// </returns>
+    public static byte[] Renew(RecoveredState state, Zxid newest, DateTimeOffset now)
     {
+        var known = Math.Max(state.LastZxid.Epoch, newest.Epoch);
         var time = now.ToUnixTimeMilliseconds();
-        var next = Zxid.OfEpoch(EpochAfter(Math.Max(state.LastZxid.Epoch, newest.Epoch), now));
+        var next = Zxid.OfEpoch(EpochAfter(known, now));
         var database = state.Database;
         foreach (var session in database.Sessions.Keys.Union(database.Tree.Owned.Sessions).ToList())
         {
@@ -40,18 +46,23 @@ internal static class RestoredDirectory
 
         database.LastProcessed = next;
         database.TellConfig([], version: 0, time);
+        var table = EpochTable.Of(known + 1, next, [])!;
+        table.EndAt(next);
+        return new HistoryRecord(table, default, null).ToBytes();
     }
 
     /// <summary>Writes the state into an empty directory.</summary>
     /// <returns>The file of the snapshot.</returns>
     /// <exception cref="StorageException">The directory has data, or a server uses it.</exception>
-    public static string Write(RecoveredState state, string directory, DateTimeOffset now)
+    public static string Write(RecoveredState state, string directory, DateTimeOffset now, byte[]? record = null)
     {
         var disk = new FileDisk();
         using var target = new DataDirectory(new StorageSettings { DataDir = directory, LogDir = directory }, disk);
         if (disk.List(target.Snapshots) is [var there, ..])
             throw new StorageException($"{Path.Combine(target.Snapshots, there)} exists: a restore needs an empty directory.");
-        return WriteSnapshot(state, target.Snapshots, now);
+        var file = WriteSnapshot(state, target.Snapshots, now);
+        new MemberNotes(disk, target.Snapshots).Save(MemberNotes.History, record);
+        return file;
     }
 
     /// <summary>Writes the state as a snapshot into a folder that only this user may read, and reads it back.</summary>

@@ -23,11 +23,18 @@ internal sealed class SubtreeWriter
     private readonly Stack<Parent> _parents = [];
 
     private readonly List<(string Path, IReadOnlyList<AclEntry> Acl)> _acls = [];
+
+    /// <summary>The parents whose counter must advance by one after the only transaction, which has no room for that.</summary>
+    private readonly List<string> _laterSteps = [];
+
     private ZnodeCopy? _held;
     private int _aclsSet;
 
-    private SubtreeWriter(ZooKeeperClient client, bool isAtomic, CancellationToken stop) =>
-        (_client, _batches, _opened, _stop) = (client, new WriteBatches(client, isAtomic, stop), new OpenedParents(client), stop);
+    private SubtreeWriter(ZooKeeperClient client, bool isAtomic, CancellationToken stop)
+    {
+        (_client, _opened, _stop) = (client, new OpenedParents(client), stop);
+        _batches = new WriteBatches(client, stop) { IsAtomic = isAtomic };
+    }
 
     /// <summary>The number of writes that the server has confirmed.</summary>
     public int Done => _batches.Done + _aclsSet;
@@ -94,6 +101,10 @@ internal sealed class SubtreeWriter
     {
         await ReleaseAsync(isParent: false);
         await _batches.FlushAsync();
+        _batches.IsAtomic = false;
+        foreach (var parent in _laterSteps)
+            await AdvanceAsync(parent);
+        await _batches.FlushAsync();
         await _opened.CloseAsync();
         foreach (var (path, acl) in _acls)
         {
@@ -153,6 +164,12 @@ internal sealed class SubtreeWriter
 
     private ValueTask AdvanceAsync(string parent)
     {
+        if (_batches.IsAtomic)
+        {
+            _laterSteps.Add(parent);
+            return ValueTask.CompletedTask;
+        }
+
         var path = ZnodeCopy.PathIn(parent, "/" + Filler);
         return _batches.AddAsync(new Write(parent, 2 * (path.Length + 40), next => next.Create(path).Delete(path))
         {

@@ -8,9 +8,8 @@ namespace Quoll.Server.Subtrees;
 /// made are always the first ones.
 /// </summary>
 /// <param name="client">The client.</param>
-/// <param name="isAtomic">All writes must fit into one transaction.</param>
 /// <param name="stop">Cancels the writes that are not sent yet.</param>
-internal sealed class WriteBatches(ZooKeeperClient client, bool isAtomic, CancellationToken stop)
+internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken stop)
 {
     private const int BytesOfOperation = 60;
     private const int MostBytes = 200_000;
@@ -18,6 +17,9 @@ internal sealed class WriteBatches(ZooKeeperClient client, bool isAtomic, Cancel
     private List<Write> _next = [];
     private int _nextBytes;
     private Task _sent = Task.CompletedTask;
+
+    /// <summary>All writes must fit into one transaction.</summary>
+    public bool IsAtomic { get; set; }
 
     /// <summary>The number of znodes whose write the server has confirmed.</summary>
     public int Done { get; private set; }
@@ -35,9 +37,9 @@ internal sealed class WriteBatches(ZooKeeperClient client, bool isAtomic, Cancel
     public async ValueTask AddAsync(Write write)
     {
         var bytes = BytesOfOperation + Encoding.UTF8.GetByteCount(write.Path) + write.Bytes;
-        if (_next.Count > 0 && _nextBytes + bytes > (isAtomic ? MostAtomicBytes : MostBytes))
+        if (_next.Count > 0 && _nextBytes + bytes > (IsAtomic ? MostAtomicBytes : MostBytes))
         {
-            if (isAtomic)
+            if (IsAtomic)
                 throw new CopyException("This is too large to move at once: use cp -r, check the copy, and use deleteall.");
             await SendAsync();
         }

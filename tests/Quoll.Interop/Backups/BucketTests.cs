@@ -35,6 +35,13 @@ public sealed class BucketTests
 
         (await RunAsync(Secret, ["backup", "verify", Target])).Success();
         Assert.Equal("two", (await RunAsync(Secret, ["get", "/a", "--at", $"0x{last.Mzxid:x}", "--data", Target])).Success());
+        await File.WriteAllLinesAsync(home.File("config"),
+            [
+                "[profile base]", "aws_access_key_id=quoll", $"aws_secret_access_key={Secret}",
+                "[profile role]", "source_profile=base", "role_arn=arn:aws:iam::123456789012:role/backups",
+            ],
+            TestContext.Current.CancellationToken);
+        (await RunAsync(secret: null, backup, home.File("config"))).Success();
         var refused = await RunAsync("another-secret", backup);
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("signature", refused.Errors, StringComparison.Ordinal);
@@ -69,12 +76,15 @@ public sealed class BucketTests
         return store;
     }
 
-    private Task<PackagingScript> RunAsync(string secret, string[] command)
+    private Task<PackagingScript> RunAsync(string? secret, string[] command, string? profiles = null)
     {
         var start = new ProcessStartInfo(ServerCommand.QuollProgram, command);
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("AWS_", StringComparison.Ordinal)).ToList())
             start.Environment.Remove(name);
-        (start.Environment["AWS_ACCESS_KEY_ID"], start.Environment["AWS_SECRET_ACCESS_KEY"]) = ("quoll", secret);
+        if (secret is null)
+            (start.Environment["AWS_CONFIG_FILE"], start.Environment["AWS_PROFILE"]) = (profiles, "role");
+        else
+            (start.Environment["AWS_ACCESS_KEY_ID"], start.Environment["AWS_SECRET_ACCESS_KEY"]) = ("quoll", secret);
         (start.Environment["AWS_ENDPOINT_URL"], start.Environment["AWS_ENDPOINT_URL_S3"]) = ($"http://127.0.0.1:{_port}", "");
         (start.Environment["AWS_EC2_METADATA_DISABLED"], start.Environment["AWS_REGION"]) = ("true", "");
         return PackagingScript.RunAsync(start);

@@ -92,6 +92,17 @@ public sealed class CopyTests(RecipeServers servers)
     }
 
     [Fact]
+    public async Task An_item_with_a_large_number_is_moved_to_another_queue()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+
+        var printed = await new QuollShell(server.Address).ScriptAsync(
+            "create /item-0000009000", "create /done", "mv /item-0000009000 /done/item-0000009000", "create -s /done/item-");
+
+        Assert.Equal("Created /done/item-0000009001", printed[^1]);
+    }
+
+    [Fact]
     public async Task A_restore_that_deletes_keeps_a_lock_and_its_parents()
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);

@@ -3,6 +3,7 @@ using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Protocol;
+using Quoll.Server.Backups;
 
 namespace Quoll.Interop.Backups;
 
@@ -51,6 +52,39 @@ public sealed class RestoredEnsembleTests
             await ensemble.AgreeAsync();
             Assert.Equal("one"u8.ToArray(), (await ReadAsync(client, "/kept"))!.Value.Data);
             Assert.Null(await ReadAsync(client, "/ghost"));
+        });
+    }
+
+    [Fact]
+    public async Task A_server_with_a_later_restore_of_its_own_undoes_no_confirmed_write()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]);
+        using var directory = new TempDirectory();
+        var (first, second, late) = (ensemble.Servers[0], ensemble.Servers[1], ensemble.Servers[2]);
+        var shell = new QuollShell(first.Address);
+        await ensemble.ExplainAsync(async () =>
+        {
+            await shell.DoAsync("create", "/a", "restored");
+            await shell.DoAsync("backup", directory.Path, "--data", first.ConfigFile);
+            await Task.WhenAll(ensemble.Servers.Select(server => server.StopAsync()));
+            using var store = new FolderStore(directory.Path);
+            using var reader = new BackupReader(store, TimeProvider.System, Assert.Fail);
+            foreach (var (number, server) in ensemble.Servers.Index())
+            {
+                var restored = await reader.LoadAsync(default, TestContext.Current.CancellationToken);
+                var now = DateTimeOffset.UtcNow.AddHours(number);
+                Directory.Delete(server.VersionDirectory, recursive: true);
+                RestoredDirectory.Write(restored.State, server.DataDirectory, now, RestoredDirectory.Renew(restored.State, default, now));
+            }
+
+            await Task.WhenAll(first.StartAsync(), second.StartAsync());
+            await shell.DoAsync("set", "/a", "confirmed");
+            await second.StopAsync();
+            late.Begin();
+            await first.UntilSaidAsync("it lacks confirmed writes of this server");
+            await late.StopAsync();
+            await Task.WhenAll(second.StartAsync(), first.UntilServingAsync());
+            Assert.Equal(["confirmed"], await shell.DoAsync("get", "/a"));
         });
     }
 

@@ -41,35 +41,23 @@ public sealed class SnapshotRestoreTests
         await File.WriteAllBytesAsync(home.File("download"), download, Stop);
         await shell.DoAsync("restore", home.File("download"), "--subtree", "/a", "--into", "/b", "--yes");
         Assert.Equal(["then"], await shell.DoAsync("get", "/b"));
+        Assert.Equal("then", (await shell.DoAsync("get", "/a", "--data", home.File("download")))[^1]);
     }
 
     [Fact]
-    public async Task An_ensemble_has_the_snapshot_when_each_server_has_restored_it()
+    public async Task A_member_of_an_ensemble_refuses_a_restore()
     {
         await using var ensemble = await EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]);
-        await ensemble.ExplainAsync(async () =>
-        {
-            var ports = ensemble.Servers.ToDictionary(server => server, _ => LoopbackPorts.Free());
-            foreach (var (server, port) in ports)
-            {
-                await server.StopAsync();
-                await File.AppendAllLinesAsync(server.ConfigFile, AdminAt(port), Stop);
-                server.Begin();
-                await server.UntilPortsAreOpenAsync(port);
-                await ensemble.AgreeAsync();
-            }
+        var (server, port) = (ensemble.Servers[0], LoopbackPorts.Free());
+        await server.StopAsync();
+        await File.AppendAllLinesAsync(server.ConfigFile, AdminAt(port), Stop);
+        server.Begin();
+        await server.UntilPortsAreOpenAsync(port);
+        await ensemble.AgreeAsync();
 
-            var shell = new QuollShell(ensemble.Servers[0].Address);
-            await shell.DoAsync("create", "/a", "then");
-            var (_, download) = await SendAsync(ports[ensemble.Servers[0]], "snapshot");
-            await shell.DoAsync("set", "/a", "later");
-            foreach (var port in ports.Values)
-                Assert.Equal(HttpStatusCode.OK, (await SendAsync(port, "restore", download)).Status);
+        var (_, download) = await SendAsync(port, "snapshot");
 
-            await ensemble.AgreeAsync();
-            foreach (var server in ensemble.Servers)
-                Assert.Equal(["then"], await new QuollShell(server.Address).DoAsync("get", "/a"));
-        });
+        Assert.Equal(HttpStatusCode.Conflict, (await SendAsync(port, "restore", download)).Status);
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public sealed class AdvisoryTests : IDisposable
     [Theory]
     [InlineData(Ann)]
     [InlineData("ip")]
-    public async Task CVE_2025_58457_a_snapshot_needs_all_permissions_on_the_root_and_nobody_can_restore_one(string user)
+    public async Task CVE_2025_58457_snapshot_and_restore_need_all_permissions_on_the_root(string user)
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, AdminSettings);
         await using var super = await ConnectAsync(server, Super);
@@ -134,10 +134,10 @@ public sealed class AdvisoryTests : IDisposable
             await super.SetAclAsync("/", AclEntry.Open);
             await ann.SetAclAsync("/", [user == Ann ? new AclEntry(granted, "auth", "") : new AclEntry(granted, "ip", "127.0.0.1")]);
             Assert.Equal(missing == Permissions.None ? 200 : 403, await web.StatusAsync("/commands/snapshot", user));
-        }
 
-        Assert.Equal(405, (await web.AskAsync("/commands/restore", user, "POST", "{}")).Status);
-        Assert.DoesNotContain("restore", (await web.AskAsync("/commands")).Text, StringComparison.Ordinal);
+            // The body is no snapshot, which only an admitted caller learns.
+            Assert.Equal(missing == Permissions.None ? 500 : 403, (await web.AskAsync("/commands/restore", user, "POST", "{}")).Status);
+        }
     }
 
     [Theory]
