@@ -12,7 +12,7 @@ namespace Quoll.Server.Subtrees;
 internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken stop)
 {
     private const int BytesOfOperation = 60;
-    private const int MostBytes = 200_000;
+    private const int MostBytes = 50_000;
     private const int MostAtomicBytes = 900_000;
     private List<Write> _next = [];
     private int _nextBytes;
@@ -60,15 +60,16 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
 
     private async Task SendAsync()
     {
+        var transaction = Pack(_next);
         await _sent;
         stop.ThrowIfCancellationRequested();
         if (_next.Count > 0)
-            _sent = CommitAsync(_next);
+            _sent = CommitAsync(_next, transaction);
         (_next, _nextBytes) = ([], 0);
     }
 
     // Not cancelled: the answer says what was done.
-    private async Task CommitAsync(List<Write> writes)
+    private async Task CommitAsync(List<Write> writes, Transaction transaction)
     {
         var znodes = writes.FindAll(write => write.Counts);
         try
@@ -77,7 +78,7 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
             if (writes is [{ Alone: { } alone }])
                 await alone();
             else
-                await client.CommitAsync(Pack(writes), CancellationToken.None);
+                await client.CommitAsync(transaction, CancellationToken.None);
         }
         catch (ZooKeeperException e)
         {
