@@ -15,7 +15,7 @@ internal static partial class Sources
     public static IBackupStore OpenStore(Invocation invocation, string target, bool mayBeNew = false)
     {
         if (target.StartsWith(S3Store.Scheme, StringComparison.Ordinal))
-            return new S3Store(target, invocation.Shell.Settings.GivenTimeout(invocation.Parsed) ?? Patience);
+            return OpenBucket(invocation, target);
         if (Address().IsMatch(target))
             throw new UsageException($"{target}: backups go to a folder of this machine, or to s3://bucket/prefix, in small letters.");
         if (mayBeNew)
@@ -82,6 +82,15 @@ internal static partial class Sources
         var (own, port) = config.Listen.Port is { } plain ? (config.Listen.Address, plain) : (config.Tls.Address, config.Tls.Port ?? 0);
         var isEvery = own is null || own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any);
         return $"{new IPEndPoint(isEvery ? IPAddress.Loopback : own!, port)}";
+    }
+
+    // Amazon's SDK blocks while it reads an answer. Sockets can be set up for that only before the first one exists.
+    private static S3Store OpenBucket(Invocation invocation, string target)
+    {
+        if (invocation.Shell.IsInteractive)
+            throw new UsageException("The prompt can't read a bucket. Run this as a single command.");
+        SocketSettings.AllowBlocking();
+        return new S3Store(target, invocation.Shell.Settings.GivenTimeout(invocation.Parsed) ?? Patience);
     }
 
     private static async Task<RestoredState> LoadFromFilesAsync(Invocation invocation, string source, string? logs, BackupPoint point)
