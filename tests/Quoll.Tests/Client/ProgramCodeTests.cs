@@ -233,16 +233,19 @@ public sealed class ProgramCodeTests
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             IsBlocked.Wait(Patience);
+
+            // Read once: the test changes it as soon as it hears of the failure.
+            var fails = Fails;
             lock (_gate)
             {
-                if (Fails)
+                if (fails)
                     Failed++;
                 else
                     Lines.Add(formatter(state, exception));
             }
 
             Look();
-            if (Fails)
+            if (fails)
                 throw new IOException("No space left on device");
         }
 
