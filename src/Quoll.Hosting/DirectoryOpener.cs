@@ -45,7 +45,7 @@ internal static class DirectoryOpener
     private static void FinishReplacement(ServerFiles files, PeerOptions options, RecoveredState state, IFileEvents events)
     {
         var record = state.IsOfEnsemble ? HistoryRecord.Parse(files.Notes.Read(MemberNotes.History) ?? "") : null;
-        if (record?.Replacement is not var (tree, name) || state.Snapshot != tree || state.LastZxid != tree)
+        if (record?.Replacement is not (var tree, { Length: > 0 } name) || state.Snapshot != tree || state.LastZxid != tree)
             return;
         var folder = new AsideFolder(files.Disk, name);
         new NewestLogFile(files.Disk, files.Snapshots, files.Logs).Forget();

@@ -45,17 +45,17 @@ internal sealed class HistoryKeeper(HistoryRecord record, bool ranAlone, DiskLan
         if (_isReplaced || _saved == state || Voters is null)
             return false;
         _saved = state;
-        Save(Table, replacement: null);
+        Save(replacement: null);
         return true;
     }
 
-    /// <summary>A leader's tree may now reach the disk, or not. The saved record keeps the mark, but no fingerprint.</summary>
+    /// <summary>A leader's tree may now reach the disk, or not. The saved record says so.</summary>
     /// <param name="tree">The tree's zxid.</param>
     /// <param name="folder">The folder for the old files; empty if they may be deleted.</param>
     public void OnReplacing(Zxid tree, string folder)
     {
         _isReplaced = true;
-        Save(EpochTable.OfSnapshot(Table.Last), folder.Length > 0 ? (tree, folder) : null);
+        Save((tree, folder));
     }
 
     /// <summary>The history is now that of a leader's tree, or what was read from disk again.</summary>
@@ -85,6 +85,6 @@ internal sealed class HistoryKeeper(HistoryRecord record, bool ranAlone, DiskLan
         disk.Add(DiskEffectKind.SaveLoneRun, default);
     }
 
-    private void Save(EpochTable table, (Zxid, string)? replacement) =>
-        disk.Add(DiskEffectKind.SaveRecord, default, new HistoryRecord(table, Mark, Voters) { Replacement = replacement }.ToBytes());
+    private void Save((Zxid, string)? replacement) =>
+        disk.Add(DiskEffectKind.SaveRecord, default, new HistoryRecord(Table, Mark, Voters) { Replacement = replacement }.ToBytes());
 }

@@ -14,7 +14,9 @@ internal sealed record HistoryRecord(EpochTable Table, Zxid Mark, string? Voters
     private const string Format = "format=1";
     private const string Checksum = "crc32=";
 
-    /// <summary>A leader's tree that is on its way to the disk, and the folder for the files that it replaces; null for none.</summary>
+    /// <summary>
+    /// A leader's tree that is on its way to the disk; null for none. The folder for the files that it replaces is empty if they may go.
+    /// </summary>
     public (Zxid Tree, string Folder)? Replacement { get; init; }
 
     /// <summary>Null if the text is damaged, or has a later format.</summary>
@@ -51,12 +53,14 @@ internal sealed record HistoryRecord(EpochTable Table, Zxid Mark, string? Voters
     /// <param name="logged">The table of that snapshot and the log after it.</param>
     public HistoryRecord ContinuedBy(Zxid snapshot, EpochTable logged)
     {
-        var reachesSnapshot = Table.Last < snapshot ? Table.Last.Epoch == snapshot.Epoch : Table.MayHave(snapshot);
-        if (!reachesSnapshot || Table.Contradicts(logged))
+        // The rows are not those of a leader's tree. An older snapshot shows that the tree has not reached the disk.
+        var table = snapshot >= Replacement?.Tree ? EpochTable.OfSnapshot(Table.Last) : Table;
+        var reachesSnapshot = table.Last < snapshot ? table.Last.Epoch == snapshot.Epoch : table.MayHave(snapshot);
+        if (!reachesSnapshot || table.Contradicts(logged))
             return new HistoryRecord(logged, default, Voters);
-        Table.EndAt(snapshot);
-        Table.Append(logged);
-        return Table.MayHave(Mark) ? this : this with { Mark = default };
+        table.EndAt(snapshot);
+        table.Append(logged);
+        return new HistoryRecord(table, table.MayHave(Mark) ? Mark : default, Voters);
     }
 
     public byte[] ToBytes()

@@ -147,14 +147,14 @@ internal sealed class Site(Simulation simulation)
         Run(simulation.Random.Next(200, 1_500));
     }
 
-    /// <summary>Runs the command on each server whose log says that its tree differs from its leader's.</summary>
+    /// <summary>Runs the command on each server whose log says that its tree or its history differs from its leader's.</summary>
     public void AlignTrees()
     {
         for (var left = List.Members.Count; left > 0; left--)
         {
-            simulation.RunUntil(() => Checks.AreEqual() || WithOtherTree() is not null, Patience / 2);
-            if (WithOtherTree() is { } server)
-                Rejoin(server, server.HasOtherTreeThan!.Value);
+            simulation.RunUntil(() => Checks.AreEqual() || (WithOtherTree() ?? InConflict()) is not null, Patience / 2);
+            if ((WithOtherTree() ?? InConflict()) is { } server)
+                Rejoin(server, server.HasOtherTreeThan ?? server.Peer!.Introspection.Conflict!.From);
         }
     }
 

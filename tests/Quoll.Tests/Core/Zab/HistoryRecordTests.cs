@@ -81,6 +81,22 @@ public sealed class HistoryRecordTests
         Assert.Equal(Z.Of(2, 2), record.Mark);
     }
 
+    // A leader without its earlier epochs could not show its learners that it lacks their writes.
+    [Theory]
+    [InlineData(5, "1:3:a 2:4:b")]
+    [InlineData(4, "2:4:0")]
+    [InlineData(3, "2:4:0")]
+    public void A_record_keeps_its_epochs_unless_the_snapshot_may_be_a_leaders_tree(int tree, string rows)
+    {
+        var directory = new DataDirectory().Log(1, 1, 3).Log(2, 1, 4).Snapshot(Z.Of(2, 4));
+        var saved = new HistoryRecord(Table("1:3:a 2:4:b"), Z.Of(2, 2), "1 2 3") { Replacement = (Z.Of(2, tree), "") };
+
+        var record = Read(directory, saved).Record;
+
+        Assert.Equal(Table(rows).Rows, record.Table.Rows);
+        Assert.Equal(Z.Of(2, 2), record.Mark);
+    }
+
     // Apache's server has followed other leaders since, and left the record as it was.
     [Theory]
     [InlineData("1:9:a")]
