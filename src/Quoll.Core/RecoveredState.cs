@@ -45,6 +45,9 @@ public sealed class RecoveredState
     /// </summary>
     internal (Zxid Last, Zxid Next)? Hole { get; private set; }
 
+    /// <summary>The log has entered a new epoch, and no digest has shown since whether the one before is whole.</summary>
+    internal bool AwaitsDigest => _epochChange is not null;
+
     /// <summary>Transactions replayed from the log, and their bytes.</summary>
     internal (int Count, long Bytes) Replayed { get; private set; }
 

@@ -46,7 +46,8 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
         {
             request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
             var own = await subject.Loop.AskAsync(peer => peer.LastProcessed);
-            var last = await new PendingRestore(subject.Directory).SaveAsync(request.Body, own, request.HttpContext.RequestAborted);
+            var last = await new PendingRestore(subject.Directory).SaveAsync(
+                request.Body, own, subject.Configuration().Limits.MaxTxn, request.HttpContext.RequestAborted);
             subject.Restart();
             return new HttpAnswer(StatusCodes.Status200OK, "application/json", AdminCommands.Write(Restore, json =>
             {

@@ -79,7 +79,12 @@ internal sealed record BackupRun
     public bool Continues => Basis is null ? Snapshot is null || After < SnapshotZxid : Previous is not null;
 
     /// <summary>True if this backup's own files have a zxid, or if it confirms that zxid as the last.</summary>
-    public bool Has(Zxid zxid) => zxid <= Last && (zxid > After || (zxid == After && !Continues) || zxid == Last);
+    public bool Has(Zxid zxid)
+    {
+        var isInLog = zxid > After && zxid <= Last;
+        var isFirstState = zxid == After && !Continues;
+        return isInLog || isFirstState || zxid == Last;
+    }
 
     /// <summary>This backup as the continuation of another, without changes so far.</summary>
     public BackupRun Continuing(BackupRun previous) => previous with

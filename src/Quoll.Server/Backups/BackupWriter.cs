@@ -12,7 +12,7 @@ namespace Quoll.Server.Backups;
 /// <param name="store">The store.</param>
 /// <param name="source">The server's files.</param>
 /// <param name="clock">The clock.</param>
-/// <param name="remark">Is told why the backup can't build on the last one.</param>
+/// <param name="remark">Is told why the backup can't build on the last one, and what it can't prove.</param>
 internal sealed class BackupWriter(IBackupStore store, BackupSource source, TimeProvider clock, Action<string> remark)
 {
     private readonly LogProof _log = new(source, clock);
@@ -41,6 +41,8 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
             run = await SaveSnapshotAsync(continued ?? run, snapshot, confirmed, stop);
         else
             run = isWhole ? continued! : throw new StorageException($"{source.Snapshots} has no usable snapshot up to {confirmed}.");
+        if (_log.Unproved is { } end)
+            remark($"No digest shows that an epoch has ended at {end}. If its last log was deleted, this backup lacks those changes.");
         run = run with { Checksum = _log.ChecksumOf(run.Last) };
         if (run.Last > run.After)
             run = await SaveLogAsync(run, stop);

@@ -11,6 +11,9 @@ internal sealed class LogProof(BackupSource source, TimeProvider clock)
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly HashSet<(Zxid Last, Zxid Next)> _proved = [];
 
+    /// <summary>The last transaction that the log has of an epoch, if no digest shows that the epoch ended there.</summary>
+    public Zxid? Unproved { get; private set; }
+
     /// <summary>True if no change lies between two transactions, as far as <see cref="FindEndAsync"/> has read.</summary>
     public bool HasProved(Zxid last, Zxid next) => next == last.Next || _proved.Contains((last, next));
 
@@ -49,7 +52,10 @@ internal sealed class LogProof(BackupSource source, TimeProvider clock)
             if (source.HasFileBetween(last, confirmed.Next) || (isLate && !isEpochStart))
                 throw Lacks(last, confirmed);
             if (isEpochStart)
+            {
+                Unproved = last;
                 break;
+            }
 
             // Apache's server may write a change to disk after it has confirmed it, if other servers had it on disk.
             await Task.Delay(Pause, clock, stop);
@@ -95,5 +101,7 @@ internal sealed class LogProof(BackupSource source, TimeProvider clock)
 
         if (replay.Result.Doubt is { } doubt)
             throw new StorageException($"{source.Logs}: {doubt}.");
+        if (replay.State.AwaitsDigest)
+            Unproved = jumps[^1].Last;
     }
 }

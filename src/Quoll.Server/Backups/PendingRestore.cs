@@ -15,9 +15,10 @@ internal sealed class PendingRestore(DataDirectory directory)
     /// <summary>Saves an uploaded snapshot as the first state of a new epoch. Returns the zxid at which the upload ends.</summary>
     /// <param name="upload">The snapshot.</param>
     /// <param name="own">This server's last transaction.</param>
+    /// <param name="maxRecord">The longest record that this server reads at its start.</param>
     /// <param name="stop">The caller has left.</param>
-    /// <exception cref="InvalidDataException">The upload is not a whole snapshot.</exception>
-    public async Task<Zxid> SaveAsync(Stream upload, Zxid own, CancellationToken stop)
+    /// <exception cref="InvalidDataException">The upload is not a whole snapshot that this server can load.</exception>
+    public async Task<Zxid> SaveAsync(Stream upload, Zxid own, int maxRecord, CancellationToken stop)
     {
         PrivateFiles.CreateFolder(_folder);
         directory.Disk.SyncDirectory(directory.Snapshots);
@@ -26,11 +27,14 @@ internal sealed class PendingRestore(DataDirectory directory)
         {
             await using (var file = PrivateFiles.Create(path))
                 await upload.CopyToAsync(file, stop);
-            var (state, now) = (DirectoryPast.LoadSnapshot(path).State, DateTimeOffset.UtcNow);
-            var last = state.LastZxid;
+            var (state, _, doubt) = DirectoryPast.LoadSnapshot(path);
+            if (doubt is not null)
+                throw new InvalidDataException($"{doubt}. quoll restore --ignore-digests accepts such a file.");
+            var (last, now) = (state.LastZxid, DateTimeOffset.UtcNow);
             var promised = new EpochFiles(directory.Disk, directory.Snapshots).Read(own).Accepted;
             RestoredDirectory.Renew(state, Zxid.OfEpoch(promised), now);
-            RestoredDirectory.WriteSnapshot(state, _folder, now);
+            var staging = Directory.CreateDirectory(Path.Combine(_folder, "unchecked")).FullName;
+            Release(RestoredDirectory.WriteSnapshot(state, staging, now), maxRecord);
             return last;
         }
         catch
@@ -59,5 +63,14 @@ internal sealed class PendingRestore(DataDirectory directory)
         if (disk.DirectoryExists(_folder))
             Directory.Delete(_folder, recursive: true);
         return aside.Paths;
+    }
+
+    // The next start takes the snapshot only once it has been read with that start's limit.
+    private void Release(string snapshot, int maxRecord)
+    {
+        using (var reader = new SnapshotReader(directory.Disk, snapshot, maxRecord))
+            reader.ReadAll(new SnapshotBody.Nobody());
+        directory.Disk.Rename(snapshot, Path.Combine(_folder, Path.GetFileName(snapshot)));
+        directory.Disk.SyncDirectory(_folder);
     }
 }

@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Packages;
@@ -47,6 +50,27 @@ public sealed class BucketTests
         Assert.Contains("signature", refused.Errors, StringComparison.Ordinal);
     }
 
+    // The SDK blocks while it waits for the rest. That must not be on the thread that receives the rest.
+    [Fact]
+    public async Task An_answer_may_arrive_in_pieces()
+    {
+        const string List = "<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>";
+        var stop = TestContext.Current.CancellationToken;
+        using var listener = new TcpListener(IPAddress.Loopback, _port);
+        listener.Start();
+        using var program = ClientProgram.Start(Command(Secret, ["backup", "list", Target]));
+        using var caller = await listener.AcceptSocketAsync(stop).AsTask().WaitAsync(TimeSpan.FromMinutes(1), stop);
+        await caller.ReceiveAsync(new byte[1 << 16], stop);
+
+        foreach (var piece in (string[])[$"HTTP/1.1 200 OK\r\nContent-Length: {List.Length}\r\n\r\n{List[..20]}", List[20..]])
+        {
+            await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "the program waits", () => Task.FromResult(ProcFiles.IsIdle(program.Pid)));
+            await caller.SendAsync(Encoding.ASCII.GetBytes(piece), stop);
+        }
+
+        await program.FinishAsync();
+    }
+
     [Theory]
     [InlineData("gs://b/zk")]
     [InlineData("S3://b/zk")]
@@ -76,7 +100,10 @@ public sealed class BucketTests
         return store;
     }
 
-    private Task<PackagingScript> RunAsync(string? secret, string[] command, string? profiles = null)
+    private Task<PackagingScript> RunAsync(string? secret, string[] command, string? profiles = null) =>
+        PackagingScript.RunAsync(Command(secret, command, profiles));
+
+    private ProcessStartInfo Command(string? secret, string[] command, string? profiles = null)
     {
         var start = new ProcessStartInfo(ServerCommand.QuollProgram, command);
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("AWS_", StringComparison.Ordinal)).ToList())
@@ -87,6 +114,6 @@ public sealed class BucketTests
             (start.Environment["AWS_ACCESS_KEY_ID"], start.Environment["AWS_SECRET_ACCESS_KEY"]) = ("quoll", secret);
         (start.Environment["AWS_ENDPOINT_URL"], start.Environment["AWS_ENDPOINT_URL_S3"]) = ($"http://127.0.0.1:{_port}", "");
         (start.Environment["AWS_EC2_METADATA_DISABLED"], start.Environment["AWS_REGION"]) = ("true", "");
-        return PackagingScript.RunAsync(start);
+        return start;
     }
 }

@@ -3,6 +3,7 @@ using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Protocol;
+using Quoll.Server.Api;
 using Quoll.Server.Backups;
 
 namespace Quoll.Interop.Backups;
@@ -87,6 +88,31 @@ public sealed class RestoredEnsembleTests
             Assert.Equal(["confirmed"], await shell.DoAsync("get", "/a"));
         });
     }
+
+    [Fact]
+    public async Task A_client_returns_after_a_second_restore_of_the_same_backup()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        using var target = new TempDirectory();
+        var shell = new QuollShell(server.Address);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CreateAsync("/a", "saved");
+        await shell.DoAsync("backup", target.Path, "--data", server.ConfigFile);
+        for (var round = 1; round <= 2; round++)
+        {
+            var seen = (await client.SetAsync("/a", "later")).Mzxid;
+            await server.StopAsync();
+            Directory.Delete(server.VersionDirectory, recursive: true);
+            await shell.DoAsync("restore", target.Path, "--to", server.DataDirectory);
+            await server.StartAsync();
+
+            Assert.True(await ZxidOfAsync(server) > seen);
+            Assert.Equal("saved"u8.ToArray(), (await ReadAsync(client, "/a"))!.Value.Data);
+        }
+    }
+
+    private static async Task<long> ZxidOfAsync(ServerProcess server) =>
+        AskedServer.Parse(server.Address, await server.AskAsync("srvr")).Zxid!.Value;
 
     private static async Task<Znode?> ReadAsync(ZooKeeperClient client, string path)
     {

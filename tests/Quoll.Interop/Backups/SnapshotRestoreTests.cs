@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using Quoll.Client;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
@@ -42,6 +43,25 @@ public sealed class SnapshotRestoreTests
         await shell.DoAsync("restore", home.File("download"), "--subtree", "/a", "--into", "/b", "--yes");
         Assert.Equal(["then"], await shell.DoAsync("get", "/b"));
         Assert.Equal("then", (await shell.DoAsync("get", "/a", "--data", home.File("download")))[^1]);
+    }
+
+    [Fact]
+    public async Task A_server_refuses_a_snapshot_with_which_it_could_not_start()
+    {
+        var (from, to) = (LoopbackPorts.Free(), LoopbackPorts.Free());
+        await using var large = await ServerProcess.StartAsync(ServerKind.Quoll, [.. AdminAt(from), "jute.maxbuffer=6000000"]);
+        await using var small = await ServerProcess.StartAsync(ServerKind.Quoll, AdminAt(to));
+        await Task.WhenAll(large.UntilPortsAreOpenAsync(from), small.UntilPortsAreOpenAsync(to));
+        await using var client = await ZooKeeperClient.ConnectAsync(large.Address);
+        await client.CreateAsync("/large", new byte[5_000_000]);
+        var shell = new QuollShell(small.Address);
+        await shell.DoAsync("create", "/own", "kept");
+
+        var (status, answer) = await SendAsync(to, "restore", (await SendAsync(from, "snapshot")).Body);
+
+        Assert.Equal(HttpStatusCode.InternalServerError, status);
+        Assert.Contains("jute.maxbuffer", Encoding.UTF8.GetString(answer), StringComparison.Ordinal);
+        Assert.Equal(["kept"], await shell.DoAsync("get", "/own"));
     }
 
     [Fact]

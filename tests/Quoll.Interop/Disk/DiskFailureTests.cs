@@ -50,6 +50,20 @@ public sealed class DiskFailureTests
     }
 
     [Fact]
+    public async Task A_dated_copy_of_a_snapshot_does_not_replace_the_rescue_of_deleted_logs()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var ledger = new Ledger();
+        await CrashLoad.PrepareAsync(server, ledger, Loaders);
+        File.Copy(Path.Combine(server.VersionDirectory, "snapshot.0"), Path.Combine(server.VersionDirectory, "snapshot.20261218"));
+
+        await FailUnderLoadAsync(
+            server, ledger, "1", () => Array.ForEach(Directory.GetFiles(server.VersionDirectory, "log.*"), File.Delete));
+        await server.StartAsync();
+        await AuditAsync(server, ledger);
+    }
+
+    [Fact]
     public async Task Files_that_are_deleted_under_a_server_end_it_and_nothing_confirmed_is_lost()
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);

@@ -57,6 +57,10 @@ internal static class ProcFiles
     public static bool IsStopped(int process) =>
         Directory.GetDirectories($"/proc/{process}/task").All(thread => StateOf(thread) is null or 'T');
 
+    /// <summary>True if all threads wait: the process has done what it can with its input.</summary>
+    public static bool IsIdle(int process) =>
+        Directory.GetDirectories($"/proc/{process}/task").All(thread => StateOf(thread) is null or 'S');
+
     /// <summary>The processes that a process has started, the oldest first.</summary>
     public static IReadOnlyList<int> Children(int process) =>
     [
