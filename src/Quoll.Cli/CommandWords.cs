@@ -8,7 +8,8 @@ namespace Quoll.Cli;
 internal static class CommandWords
 {
     private static readonly string[] Flags = ["--yes", "-y"];
-    private static readonly string[] WithValue = ["--server", "-server", "--timeout", "--auth", "--output", "-o", "--bytes"];
+    private static readonly string[] WithValue =
+        ["--server", "-server", "--timeout", "--auth", "--client-configuration", "--output", "-o", "--bytes"];
 
     /// <summary>
     /// Moves options before the command behind it, where the parser expects them, and turns <c>help</c> and <c>version</c> into options.

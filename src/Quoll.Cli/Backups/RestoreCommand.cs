@@ -87,8 +87,8 @@ internal static class RestoreCommand
         invocation.Show(
             () => $"{file} has {state.ZnodeCount} znodes.\nIt is the state of {moment}.\n" + (isExact
                 ? "Start a server on it alone, with a configuration that names no other server."
-                : $"{sessions} sessions were ended, with their ephemeral znodes. Stop all servers, replace the data directory of each by a "
-                    + "copy of this one that belongs to the server's user, keep its myid, and start them."),
+                : $"{sessions} sessions were ended, with their ephemeral znodes. Stop all servers. On each, replace version-2 by a "
+                    + "copy of this one that belongs to the server's user, and move old logs out of a dataLogDir. Then start them."),
             () => new JsonObject
             {
                 ["file"] = file,

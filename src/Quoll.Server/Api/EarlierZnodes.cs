@@ -8,7 +8,7 @@ using Quoll.Storage;
 namespace Quoll.Server.Api;
 
 /// <summary>A znode at an earlier time. A part that is not known is null.</summary>
-internal sealed record EarlierZnode(byte[]? Data, AclRow[]? Acl, long Owner);
+internal sealed record EarlierZnode(byte[]? Data, bool IsDataNull, AclRow[]? Acl, long Owner);
 
 /// <summary>Reads a few znodes as they were before a transaction, from a snapshot and the log after it.</summary>
 internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, CancellationToken stop) : ISnapshotHandler
@@ -43,8 +43,11 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
             throw new InvalidDataException("A log file was deleted while it was read.");
     }
 
-    private static EarlierZnode Apply(LoggedChange change, EarlierZnode? before) =>
-        new(change.Data ?? before?.Data, change.Acl ?? before?.Acl, before?.Owner ?? change.Owner);
+    private static EarlierZnode Apply(LoggedChange change, EarlierZnode? before)
+    {
+        var (data, isNull) = change.Data is null ? (before?.Data, before?.IsDataNull == true) : (change.Data, change.IsDataNull);
+        return new EarlierZnode(data, isNull, change.Acl ?? before?.Acl, before?.Owner ?? change.Owner);
+    }
 
     public void ReadSnapshot(BackupSource source, string file)
     {
@@ -64,7 +67,7 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
         if (_paths.Contains(name) && stat.Czxid < before.Value)
         {
             var then = stat.Mzxid < before.Value ? data.Span.ToArray() : null;
-            _found[name] = new EarlierZnode(then, _acls.GetValueOrDefault(aclKey), stat.EphemeralOwner);
+            _found[name] = new EarlierZnode(then, data.IsNull, _acls.GetValueOrDefault(aclKey), stat.EphemeralOwner);
         }
     }
 

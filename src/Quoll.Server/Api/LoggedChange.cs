@@ -11,6 +11,9 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
     /// <summary>The znode's new data; null if the change has none, or if the reader has not asked for it.</summary>
     public byte[]? Data { get; init; }
 
+    /// <summary>The client has sent null, so <see cref="Data"/> is empty.</summary>
+    public bool IsDataNull { get; init; }
+
     /// <summary>The znode's new ACL; null if the change has none, or if the reader has not asked for it.</summary>
     public AclRow[]? Acl { get; init; }
 
@@ -56,7 +59,7 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
                 if (IsWhole())
                 {
                     var owner = OwnerOf(type, start, create.Ephemeral ? header.ClientId : 0);
-                    found[^1] = found[^1] with { Data = create.Data.Span.ToArray(), Acl = AclList.Decode(create.Acl), Owner = owner };
+                    found[^1] = WithData(create.Data) with { Acl = AclList.Decode(create.Acl), Owner = owner };
                 }
 
                 break;
@@ -67,7 +70,7 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
                 var set = SetDataTxn.Read(ref body);
                 found.Add(Of("set", set.Path, $"version {set.Version}, {set.Data.Length} bytes"));
                 if (IsWhole())
-                    found[^1] = found[^1] with { Data = set.Data.Span.ToArray() };
+                    found[^1] = WithData(set.Data);
                 break;
             case OpCode.SetAcl:
                 var acl = SetAclTxn.Read(ref body);
@@ -91,6 +94,8 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
         }
 
         LoggedChange Of(string kind, JuteBytes path, string detail) => new(header, kind, path.ToString(), detail);
+
+        LoggedChange WithData(JuteBytes data) => found[^1] with { Data = data.Span.ToArray(), IsDataNull = data.IsNull };
 
         bool IsWhole() => whole?.Contains(found[^1].Path!) == true;
     }

@@ -44,7 +44,7 @@ internal sealed class Undo(UndoRequest asked)
             throw ApiException.Changed($"{path} has changed since the difference was shown. Nothing was restored.");
         if (then is null)
             return _newer.TryAdd(path, (now.Version, now.NumChildren));
-        var copy = new ZnodeCopy(path, then.Data, EntriesOf(then.Acl!)) { Kind = kind };
+        var copy = new ZnodeCopy(path, then.IsDataNull ? null : then.Data, EntriesOf(then.Acl!)) { Kind = kind };
         var hasOtherAcl = node != 0 && !copy.Acl.SequenceEqual(EntriesOf(tree.Acls[tree[node].Acl].Entries));
         if (node == 0)
             _missing.Add(copy);
@@ -59,7 +59,7 @@ internal sealed class Undo(UndoRequest asked)
             await writer.CreateAsync(znode);
         foreach (var (then, version, hasOtherAcl) in _changed)
         {
-            await writer.SetAsync(then.Path, then.Data!, version);
+            await writer.SetAsync(then.Path, then.Data ?? [], version);
             if (hasOtherAcl)
                 writer.SetAcl(then.Path, then.Acl);
         }

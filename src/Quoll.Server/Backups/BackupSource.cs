@@ -37,7 +37,7 @@ internal sealed record BackupSource(string Snapshots, string Logs)
     {
         var source = new BackupSource(Inner(dataDir), Inner(logDir));
         if (!IsIn(dataDir))
-            throw new StorageException($"{source.Snapshots} has no snapshot, and so is not the data directory of a server.");
+            throw new StorageException($"{source.Snapshots} is not the data directory of a server: no file is named snapshot.ZXID.");
         return new NewestLogFile(source.Disk, source.Snapshots, source.Logs).Missing() is { } missing
             ? throw new StorageException(missing)
             : source;

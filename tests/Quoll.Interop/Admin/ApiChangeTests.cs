@@ -129,6 +129,22 @@ public sealed class ApiChangeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_undo_tells_null_from_empty_data()
+    {
+        await _client.CreateAsync("/app", default, new CreateOptions { IsDataNull = true });
+        await _client.CreateAsync("/app/empty", "");
+        var since = $"0x{(await _client.CreateAsync("/mark")).Stat.Czxid:x}";
+        await _client.CommitAsync(new Transaction().Delete("/app/empty").Delete("/app"));
+        _api.User = Super;
+        var until = (await _api.GetAsync($"difference?below=/app&since={since}")).GetProperty("until").GetString();
+
+        await _api.SendAsync(HttpMethod.Post, "restore/app", new { since, until });
+
+        Assert.True((await _client.GetAsync("/app")).IsDataNull);
+        Assert.False((await _client.GetAsync("/app/empty")).IsDataNull);
+    }
+
+    [Fact]
     public async Task Ending_a_session_deletes_what_it_held()
     {
         await using var other = await ZooKeeperClient.ConnectAsync(_server.Address);

@@ -42,6 +42,7 @@ public sealed class CommandLineTests
     [Theory]
     [InlineData("--server zk1 ls /", "ls --server zk1 /")]
     [InlineData("--server=zk1 -o json get /x", "get --server=zk1 -o json /x")]
+    [InlineData("--client-configuration tls.cfg whoami", "whoami --client-configuration tls.cfg")]
     [InlineData("help get", "get --help")]
     [InlineData("version", "--version")]
     [InlineData("ls / --server zk1", "ls / --server zk1")]
