@@ -120,11 +120,19 @@ internal sealed class Site(Simulation simulation)
         Mend();
     }
 
+    /// <summary>Waits until the servers serve. Some cannot before later steps, so only a history on its way extends the wait.</summary>
     public void WaitFor(IReadOnlyList<SimServer> servers)
     {
-        simulation.RunUntil(() => servers.All(server => server.ServesChanges), 3_000);
-        simulation.RunUntil(() => !simulation.Network.CarriesHistory, Patience);
+        simulation.RunUntil(Serve, 3_000);
+        if (simulation.Network.CarriesHistory)
+        {
+            simulation.RunUntil(() => !simulation.Network.CarriesHistory, Patience);
+            simulation.RunUntil(Serve, 3_000);
+        }
+
         Run(simulation.Random.Next(500));
+
+        bool Serve() => servers.All(server => server.ServesChanges);
     }
 
     /// <summary>Gives all servers the list, and runs the commands that their logs name, until all serve one tree.</summary>
