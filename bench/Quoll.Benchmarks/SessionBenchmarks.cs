@@ -1,5 +1,6 @@
 using BenchmarkDotNet.Attributes;
 using Quoll.Core;
+using Quoll.Core.Clients;
 using Quoll.Core.Sessions;
 
 namespace Quoll.Benchmarks;

@@ -3,9 +3,11 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
+using Quoll.Admin;
 using Quoll.Cli.Shell;
 using Quoll.Server;
 using Quoll.Server.Config;
+using Quoll.Server.Host;
 using Quoll.Server.Tls;
 using Quoll.Storage;
 
@@ -104,17 +106,18 @@ internal static class ServeCommand
         using var stop = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
-        await using var host = new ServerHost(config, loggers);
+        using var start = new ServerStart(config, loggers);
+        ServerHost? host = null;
 
         // Operators send SIGQUIT to see the state: a Java process prints its threads and continues.
         using var ask = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, context =>
         {
             context.Cancel = true;
-            _ = host.DescribeAsync();
+            _ = host?.DescribeAsync();
         });
         try
         {
-            await host.StartAsync(stop.Token);
+            host = await start.RunAsync(AdminPorts.OpenAsync, stop.Token);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -127,22 +130,12 @@ internal static class ServeCommand
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            if (config.Quorum.HasOthers)
-            {
-                var hint = e is SocketException { SocketErrorCode: SocketError.AddressNotAvailable }
-                    ? $". This machine does not have that address. Check server.{config.Quorum.ServerId} in the configuration, and myid. "
-                        + "If the address is translated (NAT), set quorumListenOnAllIPs=true"
-                    : "";
-                await Console.Error.WriteLineAsync($"quoll: a port can't be opened: {e.Message}{hint}");
-                return ExitCode.Port;
-            }
-
-            var port = config.Listen.Address is { } address ? $"{config.Listen.Port} of {address}" : $"{config.Listen.Port}";
-            await Console.Error.WriteLineAsync($"quoll: the port {port} can't be opened: {e.Message}");
+            await Console.Error.WriteLineAsync($"quoll: {WhyNoPort(config, e)}");
             return ExitCode.Port;
         }
 
-        await Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, stop.Token), host.Failed, host.Restored);
+        await using var running = host;
+        await Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, stop.Token), host.Failed, host.Restarts);
         if (host.Failed.IsCompleted)
             return ExitCode.Failed;
         await host.StopAsync();
@@ -153,5 +146,20 @@ internal static class ServeCommand
             context.Cancel = true;
             stop.Cancel();
         }
+    }
+
+    private static string WhyNoPort(ServerConfig config, Exception e)
+    {
+        if (!config.Quorum.HasOthers)
+        {
+            var port = config.Listen.Address is { } address ? $"{config.Listen.Port} of {address}" : $"{config.Listen.Port}";
+            return $"the port {port} can't be opened: {e.Message}";
+        }
+
+        var hint = e is SocketException { SocketErrorCode: SocketError.AddressNotAvailable }
+            ? $". This machine does not have that address. Check server.{config.Quorum.ServerId} in the configuration, and myid. "
+                + "If the address is translated (NAT), set quorumListenOnAllIPs=true"
+            : "";
+        return $"a port can't be opened: {e.Message}{hint}";
     }
 }

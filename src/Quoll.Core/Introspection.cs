@@ -45,7 +45,7 @@ public sealed class Introspection
 
     public IEnumerable<Client> Clients => _replica.Clients.All;
 
-    /// <inheritdoc cref="Connections.ClientRegistry.Copy"/>
+    /// <inheritdoc cref="Quoll.Core.Clients.ClientRegistry.Copy"/>
     internal int CopyClients(int from, int most, List<Client> into) => _replica.Clients.Copy(from, most, into);
 
     /// <summary>The connection of a session; null if it has none at this server.</summary>

@@ -1,4 +1,6 @@
+using Quoll.Core.Clients;
 using Quoll.Core.Requests;
+using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -309,4 +311,8 @@ public enum NoticeKind
 }
 
 /// <summary>A state change for the host to log.</summary>
-public readonly record struct Notice(NoticeKind Kind, long Id, long Value, string? Text = null);
+public readonly record struct Notice(NoticeKind Kind, long Id, long Value, string? Text = null)
+{
+    /// <summary>The details of <see cref="NoticeKind.QuotaExceeded"/>.</summary>
+    internal QuotaExcess? Quota { get; init; }
+}

@@ -1,4 +1,5 @@
 using Quoll.Core.Access;
+using Quoll.Core.Clients;
 using Quoll.Core.Connections;
 using Quoll.Core.Forwarding;
 using Quoll.Core.Quorum;

@@ -1,10 +1,8 @@
 using Microsoft.Extensions.Logging;
-using Quoll.Core;
-using Quoll.Server.Peers;
 
 namespace Quoll.Server;
 
-/// <summary>The server's log messages; those about other servers are in <see cref="PeerLogMessages"/>.</summary>
+/// <summary>The server's log messages, except those about other servers and the notices of the peer.</summary>
 internal static partial class ServerLogMessages
 {
     [LoggerMessage(1, LogLevel.Information, "quoll {Version} starting with {Config}")]
@@ -126,89 +124,6 @@ internal static partial class ServerLogMessages
         + "and the last {Reserve} are reserved for the log, snapshots and other servers")]
     public static partial void DescriptorsShort(this ILogger logger, long most, long reserve);
 
-    public static void Notice(this ILogger logger, Notice notice)
-    {
-        switch (notice.Kind)
-        {
-            case NoticeKind.SessionCreated:
-                logger.SessionCreated(notice.Id, notice.Value, notice.Text);
-                break;
-            case NoticeKind.SessionClosed:
-                logger.SessionClosed(notice.Id);
-                break;
-            case NoticeKind.SessionExpired:
-                logger.SessionExpired(notice.Id, notice.Value);
-                break;
-            case NoticeKind.SessionReattached:
-                logger.SessionReattached(notice.Id, notice.Value, notice.Text);
-                break;
-            case NoticeKind.SessionRefused when notice.Value != 0:
-                logger.SessionsThrottled(notice.Text);
-                break;
-            case NoticeKind.SessionRefused:
-                logger.SessionRefused(notice.Id, notice.Text);
-                break;
-            case NoticeKind.ClientAheadOfServer:
-                logger.ClientAhead(notice.Text, notice.Value);
-                break;
-            case NoticeKind.QuotaExceeded:
-                logger.QuotaExceeded(notice.Text);
-                break;
-            case NoticeKind.DigestMismatch:
-                logger.DigestMismatch(notice.Id, notice.Value);
-                break;
-            case NoticeKind.DiskFull:
-                logger.DiskFull();
-                break;
-            case NoticeKind.DiskHasRoom:
-                logger.DiskHasRoom();
-                break;
-            case NoticeKind.TimePassedUnseen:
-                logger.TimePassedUnseen(notice.Value);
-                break;
-            default:
-                logger.PeerNotice(notice);
-                break;
-        }
-    }
-
-    [LoggerMessage(20, LogLevel.Debug, "session 0x{Id:x} created, timeout {Timeout} ms, for {Address}")]
-    private static partial void SessionCreated(this ILogger logger, long id, long timeout, string? address);
-
-    [LoggerMessage(21, LogLevel.Debug, "session 0x{Id:x} closed")]
-    private static partial void SessionClosed(this ILogger logger, long id);
-
-    [LoggerMessage(22, LogLevel.Information, "session 0x{Id:x} expired: its client sent nothing for {Timeout} ms")]
-    private static partial void SessionExpired(this ILogger logger, long id, long timeout);
-
-    [LoggerMessage(23, LogLevel.Debug, "session 0x{Id:x} reconnected, timeout {Timeout} ms, from {Address}")]
-    private static partial void SessionReattached(this ILogger logger, long id, long timeout, string? address);
-
-    [LoggerMessage(24, LogLevel.Information, "refused session 0x{Id:x} to {Address}: it has ended, is unknown, or the password is wrong")]
-    private static partial void SessionRefused(this ILogger logger, long id, string? address);
-
-    [LoggerMessage(91, LogLevel.Warning, "refused {Address}: more sessions begin at once than connection_throttle_tokens allows")]
-    private static partial void SessionsThrottled(this ILogger logger, string? address);
-
-    [LoggerMessage(25, LogLevel.Warning, "refused {Address}: the client has seen 0x{Zxid:x}, which this server does not have yet")]
-    private static partial void ClientAhead(this ILogger logger, string? address, long zxid);
-
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
     public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);
-
-    [LoggerMessage(27, LogLevel.Warning, "quota of {What}")]
-    private static partial void QuotaExceeded(this ILogger logger, string? what);
-
-    [LoggerMessage(28, LogLevel.Error,
-        "the digest of the tree after 0x{Zxid:x} differs from the transaction's ({Count} so far; logged once a minute)")]
-    private static partial void DigestMismatch(this ILogger logger, long zxid, long count);
-
-    [LoggerMessage(29, LogLevel.Error, "the disk of the log is full: the server refuses changes until there is space, and serves reads")]
-    private static partial void DiskFull(this ILogger logger);
-
-    [LoggerMessage(30, LogLevel.Information, "the disk of the log has space again: the server accepts changes")]
-    private static partial void DiskHasRoom(this ILogger logger);
-
-    [LoggerMessage(31, LogLevel.Warning, "the process was paused for {Ms} ms; no session expires because of it")]
-    private static partial void TimePassedUnseen(this ILogger logger, long ms);
 }

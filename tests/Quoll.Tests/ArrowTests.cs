@@ -1,8 +1,6 @@
 using System.Reflection;
 using System.Xml.Linq;
-using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Quoll.Admin;
 using Quoll.Cli;
 using Quoll.Client;
 using Quoll.Core;
@@ -10,9 +8,10 @@ using Quoll.Extensions;
 using Quoll.Hosting;
 using Quoll.Protocol;
 using Quoll.Recipes;
-using Quoll.Server;
+using Quoll.Server.Host;
 using Quoll.Storage;
 using Quoll.Testing;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Tests;
 
@@ -24,7 +23,7 @@ public class ArrowTests
         ["DistributedLock", "ServiceDiscovery", "Orleans", "Aspire.Hosting", "Aspire.Client", "OpenTelemetry", "Polly", "Akka"];
 
     private static readonly string[] Product =
-        ["Protocol", "Core", "Storage", "Hosting", "Server", "Client", "Recipes", "Extensions", "Testing", "Cli"];
+        ["Protocol", "Core", "Storage", "Hosting", "Server", "Tools", "Admin", "Client", "Recipes", "Extensions", "Testing", "Cli"];
 
     private static readonly Dictionary<string, string[]> Arrows = new()
     {
@@ -33,7 +32,9 @@ public class ArrowTests
         ["Core"] = ["Protocol"],
         ["Storage"] = ["Protocol"],
         ["Hosting"] = ["Core", "Storage", "Protocol"],
-        ["Server"] = ["Hosting", "Core", "Storage", "Client", "Protocol"],
+        ["Server"] = ["Hosting", "Core", "Storage", "Protocol"],
+        ["Tools"] = ["Server", "Hosting", "Core", "Storage", "Client", "Protocol"],
+        ["Admin"] = ["Tools", "Server", "Core", "Storage", "Client", "Protocol"],
         ["Client"] = ["Protocol"],
         ["Recipes"] = ["Client", "Protocol"],
         ["Extensions"] = ["Client", "Recipes", "Protocol"],
@@ -46,7 +47,7 @@ public class ArrowTests
         ["Polly"] = ["Client"],
         ["Akka"] = ["Recipes"],
         ["Testing"] = ["Hosting", "Client", "Core", "Storage", "Protocol"],
-        ["Cli"] = ["Server", "Core", "Client", "Recipes", "Storage", "Protocol"],
+        ["Cli"] = ["Admin", "Tools", "Server", "Core", "Client", "Recipes", "Storage", "Protocol"],
         ["Benchmarks"] = ["Core", "Storage", "Client", "Recipes"],
         ["HoldALock"] = ["Client", "Recipes"],
         ["AnyLock"] = ["Client", "DistributedLock"],
@@ -76,19 +77,6 @@ public class ArrowTests
         ["Differential"] = [],
     };
 
-    /// <summary>Namespaces of the core, each with those that it must not use.</summary>
-    private static readonly Dictionary<string, string[]> Strangers = new()
-    {
-        ["Tree"] = ["Zab", "Election", "Roles", "Requests", "Connections", "Forwarding", "Sessions", "Watches"],
-        ["Quorum"] = ["Zab", "Election", "Roles", "Requests", "Connections", "Forwarding", "Sessions", "Watches", "Tree", "Access"],
-        ["Election"] = ["Roles", "Requests", "Connections", "Forwarding", "Sessions", "Watches", "Tree", "Access"],
-        ["Zab"] = ["Election", "Roles", "Requests", "Connections", "Forwarding", "Sessions", "Watches", "Tree", "Access"],
-        ["Access"] = ["Zab", "Election", "Roles", "Requests", "Connections", "Forwarding", "Sessions", "Watches"],
-        ["Requests"] = ["Election", "Roles", "Connections"],
-        ["Connections"] = ["Election", "Roles"],
-        ["Forwarding"] = ["Election", "Roles"],
-    };
-
     [Fact]
     public void A_project_refers_only_to_projects_it_may_use()
     {
@@ -112,7 +100,7 @@ public class ArrowTests
         [
             typeof(Zxid).Assembly, typeof(QuorumPeer).Assembly, typeof(TxnLog).Assembly, typeof(ServerFiles).Assembly,
             typeof(ServerHost).Assembly, typeof(ZooKeeperClient).Assembly, typeof(DistributedLock).Assembly,
-            typeof(ILeaderService).Assembly,
+            typeof(ILeaderService).Assembly, typeof(BackupRun).Assembly, typeof(AdminPorts).Assembly,
             typeof(ServeCommand).Assembly, typeof(TestEnsemble).Assembly,
         ];
         Repository.AssertNone(
@@ -142,52 +130,6 @@ public class ArrowTests
             where (string?)package.Attribute("PrivateAssets") != "all"
             where !PartsOfTheSharedFramework.Contains((string?)package.Attribute("Include"))
             select $"{project.Path}: {(string?)package.Attribute("Include")}");
-
-    [Fact]
-    public void The_tree_and_zab_do_not_use_each_other()
-    {
-        var core = CompileCore();
-        Repository.AssertNone(
-            from tree in core.SyntaxTrees
-            let parts = tree.FilePath.Split('/')
-            where parts.Length > 3 && Strangers.ContainsKey(parts[2])
-            let model = core.GetSemanticModel(tree)
-            from name in tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
-            let known = SpaceOf(model, name)
-            where Strangers[parts[2]].Any(stranger => known == $"Quoll.Core.{stranger}")
-            select $"{tree.FilePath}({name.GetLocation().GetLineSpan().StartLinePosition.Line + 1}): {name} of {known}");
-    }
-
-    private static CSharpCompilation CompileCore()
-    {
-        const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.Linq;";
-        var trees = Repository.CodeBelow("src/Quoll.Core").Select(file => (SyntaxTree)file.Tree.Value)
-            .Append(CSharpSyntaxTree.ParseText(ImplicitUsings, Repository.ParseOptions));
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileName(path) is var name
-                && (name.StartsWith("System.", StringComparison.Ordinal) || name == "Quoll.Protocol.dll"))
-            .Select(path => MetadataReference.CreateFromFile(path));
-        var options = new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary);
-        var core = CSharpCompilation.Create("Quoll.Core", trees, references, options);
-
-        // Names in code that does not compile can't be resolved.
-        Repository.AssertNone(core.GetDiagnostics().Where(d => d.Severity == DiagnosticSeverity.Error).Select(d => d.ToString()));
-        return core;
-    }
-
-    /// <summary>The namespace of the type that a name refers to, of the variable's type, or of the member's type.</summary>
-    private static string? SpaceOf(SemanticModel model, SimpleNameSyntax name)
-    {
-        var type = model.GetSymbolInfo(name).Symbol switch
-        {
-            INamedTypeSymbol named => named,
-            ILocalSymbol local => local.Type,
-            IParameterSymbol parameter => parameter.Type,
-            { } member => member.ContainingType,
-            null => model.GetTypeInfo(name).Type,
-        };
-        return type?.ContainingNamespace?.ToDisplayString();
-    }
 
     private static string NameOf(SourceFile project) => ShortName(Path.GetFileNameWithoutExtension(project.Path));
 

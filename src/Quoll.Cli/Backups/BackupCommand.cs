@@ -3,10 +3,10 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
 using Quoll.Protocol;
-using Quoll.Server;
-using Quoll.Server.Api;
-using Quoll.Server.Backups;
+using Quoll.Server.Files;
 using Quoll.Storage;
+using Quoll.Tools.Backups;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Backups;
 

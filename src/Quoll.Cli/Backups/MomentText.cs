@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Quoll.Cli.Shell;
 using Quoll.Protocol;
-using Quoll.Server.Backups;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Backups;
 

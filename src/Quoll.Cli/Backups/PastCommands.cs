@@ -3,9 +3,9 @@ using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Protocol;
-using Quoll.Server.Api;
-using Quoll.Server.Backups;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Backups;
+using Quoll.Tools.Subtrees;
+using Quoll.Tools.Transactions;
 
 namespace Quoll.Cli.Backups;
 

@@ -5,7 +5,7 @@ using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Core.Tree;
-using Quoll.Server.Backups;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Backups;
 

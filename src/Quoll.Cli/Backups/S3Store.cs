@@ -6,7 +6,8 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Amazon.S3.Transfer;
 using Amazon.SecurityToken;
-using Quoll.Server.Backups;
+using Quoll.Server.Files;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Backups;
 

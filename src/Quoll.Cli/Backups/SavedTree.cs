@@ -2,7 +2,7 @@ using System.Text;
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Core.Tree;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Backups;
 

@@ -1,8 +1,9 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Quoll.Cli.Shell;
-using Quoll.Server.Backups;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Backups;
 

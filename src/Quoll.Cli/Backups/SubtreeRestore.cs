@@ -1,6 +1,6 @@
 using Quoll.Cli.Shell;
 using Quoll.Client;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Backups;
 

@@ -4,8 +4,9 @@ using Quoll.Cli.Backups;
 using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
-using Quoll.Server.Api;
 using Quoll.Server.Config;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Doctor;
 

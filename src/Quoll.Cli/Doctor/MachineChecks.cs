@@ -3,9 +3,9 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Quoll.Core.Quorum;
-using Quoll.Server.Api;
-using Quoll.Server.Backups;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Tools.Findings;
 
 namespace Quoll.Cli.Doctor;
 

@@ -2,7 +2,9 @@ using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Protocol;
-using Quoll.Server.Api;
+using Quoll.Server.Status;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Doctor;
 
@@ -20,7 +22,7 @@ internal static class ServerChecks
                 $"{silent.Server} does not answer: {silent.Why}.",
                 "If it does not run, read its log, and start it."));
         foreach (var server in answers.Where(server => server.Conflict is not null))
-            findings.Add(Finding.Fault($"{server.Server}: {server.Conflict}", Server.Status.ConflictText.Advice));
+            findings.Add(Finding.Fault($"{server.Server}: {server.Conflict}", ConflictText.Advice));
         if (findings.Count == 0 && answers.Length > 1 && EnsembleCheck.Problem(answers, 0) is { } problem)
             findings.Add(Finding.Fault($"The ensemble is not whole: {problem}.", "Read the logs of the servers."));
         else if (answers is [{ Answers: true, Serves: false } alone])

@@ -1,5 +1,5 @@
 using Quoll.Protocol;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 

@@ -1,6 +1,7 @@
 using Quoll.Cli.Shell;
 using Quoll.Client;
-using Quoll.Server.Api;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 
@@ -15,12 +16,12 @@ internal static class EnsembleHeadline
     public static async Task<Headline?> ReadAsync(Invocation invocation, AskedServer[] asked)
     {
         if (asked is [{ Mode: "standalone" } alone])
-            return Overview.Summarize([ServerAnswer.Of(alone, null)], null);
+            return Headline.Of([ServerAnswer.Of(alone, null)], null);
         if (!asked.Any(server => server.Serves) && asked.Any(server => server.IsMute))
             return new Headline("fault", "None of these servers has told its state. A port with TLS needs --client-configuration.");
         if (!asked.Any(server => server.Serves))
             return new Headline("fault", "None of these servers serves clients. More than half of the voters must run.");
-        if (Overview.OfSeveralLeaders(asked.Count(server => server.Mode == "leader")) is { } several)
+        if (Headline.OfSeveralLeaders(asked.Count(server => server.Mode == "leader")) is { } several)
             return several;
         var serving = asked.Where(server => server.Serves).Select(server => server.Server);
         var options = invocation.Shell.Settings.Client(invocation.Parsed) with
@@ -35,8 +36,8 @@ internal static class EnsembleHeadline
                 return null;
             var answers = await new MemberStates(invocation).AskAsync([.. list.Members.Values]);
             return answers.Count < list.Members.Count
-                ? Overview.Partly
-                : Overview.Summarize([.. answers.Select(each => ServerAnswer.Of(each.Value, each.Key))], list);
+                ? Headline.Partly
+                : Headline.Of([.. answers.Select(each => ServerAnswer.Of(each.Value, each.Key))], list);
         }
         catch (ZooKeeperException)
         {

@@ -3,7 +3,7 @@ using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 

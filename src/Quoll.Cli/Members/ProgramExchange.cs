@@ -1,5 +1,5 @@
 using Quoll.Core.Quorum;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Quoll.Cli.Shell;
-using Quoll.Server;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
 
 namespace Quoll.Cli.Members;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Quoll.Cli.Shell;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 

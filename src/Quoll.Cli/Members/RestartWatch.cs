@@ -1,4 +1,4 @@
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Client;
-using Quoll.Server.Backups;
-using Quoll.Server.Subtrees;
+using Quoll.Server.Files;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
 

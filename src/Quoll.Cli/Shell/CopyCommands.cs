@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
 

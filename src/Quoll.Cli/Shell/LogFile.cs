@@ -1,5 +1,5 @@
-using Quoll.Server.Backups;
 using Quoll.Storage;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Shell;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Quoll.Cli.Backups;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Shell;
 

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Net.Security;
 using System.Text.Json.Nodes;
 using Quoll.Client;
-using Quoll.Server.Subtrees;
 using Quoll.Storage;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Members;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Shell;
 

@@ -1,8 +1,7 @@
 using System.Runtime.CompilerServices;
 using Quoll.Client;
 using Quoll.Protocol.Records;
-using Quoll.Server.Api;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
 
@@ -90,7 +89,7 @@ internal static class Subtree
     public static string Below(string root, string path) => path == root ? "" : path[(root == "/" ? 0 : root.Length)..];
 
     /// <summary>True for znodes that belong to the servers. Commands for whole subtrees leave them unchanged.</summary>
-    public static bool IsOfServer(string path) => SubtreeReader.IsOfServer(path);
+    public static bool IsOfServer(string path) => ZnodeCopy.IsOfServer(path);
 
     /// <summary>
     /// A znode that the walk has not reached yet. Its requests are sent ahead, so that the replies have usually arrived by then.

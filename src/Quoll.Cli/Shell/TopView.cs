@@ -1,5 +1,5 @@
 using System.Globalization;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Shell;
 

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Protocol;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
 

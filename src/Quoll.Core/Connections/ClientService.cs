@@ -1,5 +1,5 @@
 using Quoll.Core.Access;
-using Quoll.Core.Forwarding;
+using Quoll.Core.Clients;
 using Quoll.Core.Requests;
 using Quoll.Core.Sessions;
 using Quoll.Core.Tree;

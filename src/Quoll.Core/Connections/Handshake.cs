@@ -1,4 +1,4 @@
-using Quoll.Core.Forwarding;
+using Quoll.Core.Clients;
 using Quoll.Core.Requests;
 using Quoll.Core.Sessions;
 using Quoll.Core.Tree;

@@ -1,6 +1,6 @@
 using Quoll.Core.Access;
+using Quoll.Core.Clients;
 using Quoll.Core.Requests;
-using Quoll.Core.Sessions;
 using Quoll.Core.Tree;
 using Quoll.Core.Zab;
 using Quoll.Protocol;

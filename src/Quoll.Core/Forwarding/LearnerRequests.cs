@@ -1,7 +1,7 @@
 using Quoll.Core.Access;
+using Quoll.Core.Clients;
 using Quoll.Core.Connections;
 using Quoll.Core.Requests;
-using Quoll.Core.Sessions;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;

@@ -1,8 +1,8 @@
 using System.Text;
 using Quoll.Core.Access;
+using Quoll.Core.Clients;
 using Quoll.Core.Quorum;
 using Quoll.Core.Requests;
-using Quoll.Core.Sessions;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;

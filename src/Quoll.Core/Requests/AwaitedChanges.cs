@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Quoll.Core.Sessions;
+using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Core.Zab;
 using Quoll.Protocol;

@@ -90,7 +90,7 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
             return ErrorCode.Ok;
         var error = database.Quotas.Check(path, bytes, count, out var exceeded);
         if (exceeded is not null)
-            notices.Add(new Notice(NoticeKind.QuotaExceeded, 0, (long)error, exceeded));
+            notices.Add(new Notice(NoticeKind.QuotaExceeded, 0, (long)error, exceeded.ToString()) { Quota = exceeded });
         return error;
     }
 

@@ -1,5 +1,5 @@
 using Quoll.Core.Access;
-using Quoll.Core.Sessions;
+using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 

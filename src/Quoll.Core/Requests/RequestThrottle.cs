@@ -1,5 +1,6 @@
 using System.Buffers;
 using Quoll.Core.Access;
+using Quoll.Core.Clients;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 

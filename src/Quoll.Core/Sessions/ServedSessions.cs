@@ -1,3 +1,5 @@
+using Quoll.Core.Clients;
+
 namespace Quoll.Core.Sessions;
 
 /// <summary>The sessions that a server tracks during one role.</summary>

@@ -1,3 +1,5 @@
+using Quoll.Core.Clients;
+
 namespace Quoll.Core.Sessions;
 
 /// <summary>The sessions of the clients of a server; on a leader, all sessions.</summary>

@@ -58,7 +58,7 @@ internal sealed class Quotas(DataTree tree, ulong seed)
     /// Checks a change against the quota that covers the path. A hard limit refuses the change; a soft one is only reported in
     /// <paramref name="exceeded"/>.
     /// </summary>
-    public ErrorCode Check(ReadOnlySpan<byte> path, long bytes, long count, out string? exceeded)
+    public ErrorCode Check(ReadOnlySpan<byte> path, long bytes, long count, out QuotaExcess? exceeded)
     {
         exceeded = null;
         if (!TryFindQuota(path, out var prefix) || tree.Find(PathOf(prefix, LimitsName)) is not (> 0 and var limitsNode))
@@ -96,13 +96,13 @@ internal sealed class Quotas(DataTree tree, ulong seed)
     }
 
     private static ErrorCode Exceeds(
-        string what, long value, long soft, long hard, bool changes, byte[] prefix, ref string? exceeded)
+        string what, long value, long soft, long hard, bool changes, byte[] prefix, ref QuotaExcess? exceeded)
     {
         var isHard = hard > -1;
         var limit = isHard ? hard : soft;
         if (!changes || limit <= -1 || value <= limit)
             return ErrorCode.Ok;
-        exceeded = $"{System.Text.Encoding.UTF8.GetString(prefix)}: {what} {value} exceeds the {(isHard ? "hard" : "soft")} limit {limit}";
+        exceeded = new QuotaExcess(System.Text.Encoding.UTF8.GetString(prefix), what, value, limit, isHard);
         return isHard ? ErrorCode.QuotaExceeded : ErrorCode.Ok;
     }
 

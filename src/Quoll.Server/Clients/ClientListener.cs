@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Quoll.Core;
 using Quoll.Server.Config;
+using Quoll.Server.Loop;
 using Quoll.Server.Status;
 using Quoll.Server.Tls;
 

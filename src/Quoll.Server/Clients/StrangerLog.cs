@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Core.Requests;
 using Quoll.Server.Audit;
+using Quoll.Server.Loop;
 using Quoll.Server.Ports;
 
 namespace Quoll.Server.Clients;

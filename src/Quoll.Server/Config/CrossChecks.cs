@@ -1,6 +1,3 @@
-using Quoll.Server.Admin;
-using Quoll.Server.Status;
-
 namespace Quoll.Server.Config;
 
 /// <summary>Checks that need several keys: values derived from others, contradictions, and the directories.</summary>
@@ -110,14 +107,14 @@ internal static class CrossChecks
     private static ServerConfig WithCommands(ServerConfig config, ConfigReport report)
     {
         var asked = config.Commands;
-        var unknown = asked.Where(word => word != "*" && !FourLetterWords.Names.Contains(word)).Order(StringComparer.Ordinal).ToArray();
+        var unknown = asked.Where(word => word != "*" && !WordNames.All.Contains(word)).Order(StringComparer.Ordinal).ToArray();
         if (unknown.Length > 0 && report.Find("4lw.commands.whitelist") is { } at)
         {
             report.Warn(at, $"{at.Key}: there is no command {string.Join(" or ", unknown)}; "
-                + $"the commands are {string.Join(' ', FourLetterWords.Names.Where(word => word.Length == 4))}");
+                + $"the commands are {string.Join(' ', WordNames.All.Where(word => word.Length == 4))}");
         }
 
-        var allowed = FourLetterWords.Names.Where(word => asked.Contains("*") || asked.Contains(word)).Append("srvr").ToHashSet();
+        var allowed = WordNames.All.Where(word => asked.Contains("*") || asked.Contains(word)).Append("srvr").ToHashSet();
         if (config.Peer.ServesReadOnly)
             allowed.Add("isro");
         return config with { Commands = allowed };

@@ -3,7 +3,6 @@ using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Core.Sessions;
-using Quoll.Server.Admin;
 using Quoll.Storage;
 
 namespace Quoll.Server.Config;

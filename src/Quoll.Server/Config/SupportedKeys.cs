@@ -1,7 +1,6 @@
 using System.Globalization;
 using Quoll.Core.Election;
 using Quoll.Core.Sessions;
-using Quoll.Server.Admin;
 using Quoll.Storage;
 using static Quoll.Server.Config.KeyKinds;
 

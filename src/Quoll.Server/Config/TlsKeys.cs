@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Security.Authentication;
-using Quoll.Server.Tls;
 using static Quoll.Server.Config.KeyKinds;
 
 namespace Quoll.Server.Config;

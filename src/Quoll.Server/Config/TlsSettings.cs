@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
-using Quoll.Server.Tls;
 
 namespace Quoll.Server.Config;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Quoll.Server.Loop;
 
 namespace Quoll.Server.Peers;
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Server.Config;
+using Quoll.Server.Loop;
 using Quoll.Server.Ports;
 using Member = Quoll.Core.Quorum.Member;
 

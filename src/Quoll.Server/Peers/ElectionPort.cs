@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Hosting;
 using Quoll.Server.Config;
+using Quoll.Server.Loop;
 using Member = Quoll.Core.Quorum.Member;
 
 namespace Quoll.Server.Peers;

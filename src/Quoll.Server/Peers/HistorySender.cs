@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Hosting;
+using Quoll.Server.Loop;
 
 namespace Quoll.Server.Peers;
 

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Core;
 using Quoll.Core.Zab;
+using Quoll.Server.Loop;
 
 namespace Quoll.Server.Peers;
 

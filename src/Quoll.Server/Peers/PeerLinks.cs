@@ -4,6 +4,7 @@ using Quoll.Core;
 using Quoll.Core.Quorum;
 using Quoll.Core.Zab;
 using Quoll.Server.Config;
+using Quoll.Server.Loop;
 
 namespace Quoll.Server.Peers;
 
@@ -11,7 +12,7 @@ namespace Quoll.Server.Peers;
 /// Sends the peer's messages to other servers. It accepts connections on the quorum port, and connects to other servers when the peer
 /// requests it. Everything except connecting happens on the loop.
 /// </summary>
-internal sealed class PeerLinks : ConnectionHandler
+internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
 {
     /// <summary>The limit of open connections; no ensemble has as many. Further ones are refused.</summary>
     private const int MostLinks = 512;

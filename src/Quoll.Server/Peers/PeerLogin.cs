@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Quoll.Core.Access;
 using Quoll.Protocol.Sasl;
-using Quoll.Server.Clients;
 using Quoll.Server.Config;
+using Quoll.Server.Kerberos;
 using Quoll.Server.Tls;
 
 namespace Quoll.Server.Peers;

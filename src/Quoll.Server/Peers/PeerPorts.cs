@@ -5,6 +5,7 @@ using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Hosting;
 using Quoll.Server.Config;
+using Quoll.Server.Loop;
 using Quoll.Server.Ports;
 using Quoll.Server.Tls;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Quoll.Core;
+using Quoll.Server.Loop;
 
 namespace Quoll.Server.Status;
 
@@ -33,7 +34,7 @@ internal sealed class ClientReport(Introspection about, EndPoint? from)
         foreach (var (name, isSecure) in new[] { ("connections", false), ("secure_connections", true) })
         {
             json.WriteStartArray(name);
-            foreach (var client in _clients.Where(client => client.Host is Clients.ClientConnection { IsSecure: true } == isSecure))
+            foreach (var client in _clients.Where(client => client.Host is ClientConnection { IsSecure: true } == isSecure))
                 Write(json, client, hasDetails);
             json.WriteEndArray();
         }
@@ -47,7 +48,7 @@ internal sealed class ClientReport(Introspection about, EndPoint? from)
     }
 
     public static string RemoteOf(Core.Requests.Client client) =>
-        client.Host is Clients.ClientConnection connection ? $"/{connection.RemoteEndPoint}" : $"/{client.Address}";
+        client.Host is ClientConnection connection ? $"/{connection.RemoteEndPoint}" : $"/{client.Address}";
 
     private static void Write(Utf8JsonWriter json, Core.Requests.Client client, bool hasDetails)
     {

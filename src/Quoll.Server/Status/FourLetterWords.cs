@@ -5,6 +5,8 @@ using System.Net;
 using System.Text;
 using Quoll.Core;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Server.Loop;
 
 namespace Quoll.Server.Status;
 
@@ -13,7 +15,6 @@ internal sealed class FourLetterWords(
     Func<ServerConfig> configuration, ServerCounters counters, DataDirectory directory, Func<IReadOnlyList<IPEndPoint>> bound)
 {
     private const uint TelnetClose = 0xfff4fffd;
-    private const string NameOfTelnetClose = "telnet close";
     private const string NotServing = "This ZooKeeper instance is not currently serving requests\n";
 
     /// <summary>
@@ -42,7 +43,7 @@ internal sealed class FourLetterWords(
         ["wchc"] = new((_, asked) => new WatchReport(asked.About).ByConnection),
         ["wchp"] = new((_, asked) => new WatchReport(asked.About).ByPath),
         ["wchs"] = new((_, asked) => WatchReport.Summary(asked.About)),
-        [NameOfTelnetClose] = new((_, _) => () => "") { NeedsService = false },
+        [WordNames.TelnetClose] = new((_, _) => () => "") { NeedsService = false },
     };
 
     /// <summary>All commands, in alphabetical order.</summary>
@@ -61,7 +62,7 @@ internal sealed class FourLetterWords(
     public static string? NameOf(int code)
     {
         if ((uint)code == TelnetClose)
-            return NameOfTelnetClose;
+            return WordNames.TelnetClose;
         Span<byte> bytes = stackalloc byte[4];
         BinaryPrimitives.WriteInt32BigEndian(bytes, code);
         var name = Encoding.Latin1.GetString(bytes);

@@ -46,9 +46,12 @@ internal static class MonitorReport
         .. status.QuotaRefusals.Select(each => Reading.Counter("quota_exceeded_error_per_namespace", each.Value, each.Key)),
     ];
 
-    // The names of znodes are in some labels. Telegraf reads nothing if one line has another character in its key.
+    // The names of znodes are in some labels.
     private static string KeyOf(string key, string? label) =>
-        label is null ? key : $"{string.Concat(label.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'))}_{key}";
+        label is null ? key : $"{string.Concat(label.Select((c, place) => FitsKey(c, place) ? c : '_'))}_{key}";
+
+    // Telegraf reads nothing if one line has another character in its key.
+    private static bool FitsKey(char c, int place) => char.IsAsciiLetterOrDigit(c) || (place > 0 && c is '-' or '.');
 
     private static Reading Average(string key, Figures figures) => new(key, StatusReport.Average(figures), ReadingKind.Gauge);
 

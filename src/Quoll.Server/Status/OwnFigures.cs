@@ -1,5 +1,5 @@
-using Quoll.Server.Backups;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
 
 namespace Quoll.Server.Status;
 

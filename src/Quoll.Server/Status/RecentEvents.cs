@@ -1,7 +1,9 @@
 using Quoll.Core;
-using Quoll.Server.Api;
 
 namespace Quoll.Server.Status;
+
+/// <summary>An event on a server, as the HTTP API shows it.</summary>
+internal sealed record EventAnswer(long At, string Weight, string Text, int Count = 1, string Server = "");
 
 /// <summary>The last events on this server that matter to an operator, for the console. The log has all events.</summary>
 internal sealed class RecentEvents

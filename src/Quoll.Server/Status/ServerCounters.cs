@@ -1,5 +1,6 @@
 using System.Reflection;
 using Quoll.Core;
+using Quoll.Server.Loop;
 using Quoll.Storage;
 
 namespace Quoll.Server.Status;

@@ -2,6 +2,7 @@ using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
+using Quoll.Server.Loop;
 
 namespace Quoll.Server.Status;
 

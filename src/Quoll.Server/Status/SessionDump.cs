@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using Quoll.Core;
 using Quoll.Core.Election;
-using Quoll.Server.Api;
 
 namespace Quoll.Server.Status;
 

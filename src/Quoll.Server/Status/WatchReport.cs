@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Quoll.Core;
-using Quoll.Server.Api;
 
 namespace Quoll.Server.Status;
 

@@ -40,6 +40,15 @@ internal sealed class Certificates : IDisposable
     /// <exception cref="StoreException">A store can't be used.</exception>
     public ConnectionSecurity Add(string name, TlsOptions options) => _forHttp[name] = Load(options);
 
+    /// <summary>Lets in handshakes that wait on any port. Returns true if clients wait.</summary>
+    public bool LetIn()
+    {
+        ForPeers?.LetIn();
+        foreach (var security in _forHttp.Values)
+            security.LetIn();
+        return ForClients?.LetIn() == true;
+    }
+
     /// <summary>The values for <c>mntr</c>.</summary>
     public IEnumerable<(string Key, long Value)> Figures()
     {

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Quoll.Server.Config;
 
 namespace Quoll.Server.Tls;
 

@@ -1,3 +1,5 @@
+using Quoll.Server.Config;
+
 namespace Quoll.Server.Tls;
 
 /// <summary>Loads the stores, and loads them again when their content changes. A bad replacement never takes effect.</summary>

@@ -5,8 +5,8 @@ using Quoll.Interop.Shell;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
-using Quoll.Server.Backups;
 using Quoll.Storage;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Interop.Backups;
 

@@ -3,8 +3,8 @@ using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Protocol;
-using Quoll.Server.Api;
-using Quoll.Server.Backups;
+using Quoll.Tools.Backups;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Interop.Backups;
 

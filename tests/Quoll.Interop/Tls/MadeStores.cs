@@ -1,5 +1,6 @@
 using Quoll.Interop.Clients;
 using Quoll.Interop.Servers;
+using Quoll.Server.Config;
 using Quoll.Server.Tls;
 
 namespace Quoll.Interop.Tls;

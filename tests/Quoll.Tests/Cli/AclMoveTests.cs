@@ -1,7 +1,7 @@
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Protocol;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Tests.Cli;
 

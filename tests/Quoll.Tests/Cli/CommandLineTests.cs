@@ -1,6 +1,6 @@
 using Quoll.Cli;
 using Quoll.Cli.Shell;
-using Quoll.Server.Subtrees;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Tests.Cli;
 

@@ -1,6 +1,6 @@
 using Quoll.Cli.Doctor;
-using Quoll.Server.Api;
 using Quoll.Server.Config;
+using Quoll.Tools.Findings;
 
 namespace Quoll.Tests.Cli;
 

@@ -1,6 +1,6 @@
 using Quoll.Cli.Members;
 using Quoll.Core.Quorum;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tests.Cli;
 

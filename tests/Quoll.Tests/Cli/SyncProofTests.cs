@@ -1,5 +1,5 @@
 using Quoll.Cli.Members;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tests.Cli;
 

@@ -1,5 +1,5 @@
 using Quoll.Cli.Shell;
-using Quoll.Server.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tests.Cli;
 

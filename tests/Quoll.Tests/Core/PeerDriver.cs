@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Core.Clients;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
 

@@ -1,4 +1,4 @@
-using Quoll.Server;
+using Quoll.Server.Files;
 
 namespace Quoll.Tests.Server;
 

@@ -1,4 +1,4 @@
-using Quoll.Server;
+using Quoll.Server.Host;
 
 namespace Quoll.Tests.Server;
 

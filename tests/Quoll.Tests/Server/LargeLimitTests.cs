@@ -1,10 +1,10 @@
 using Quoll.Core.Zab;
 using Quoll.Protocol;
-using Quoll.Server.Backups;
 using Quoll.Server.Config;
 using Quoll.Tests.Core;
 using Quoll.Tests.Server.Clients;
 using Quoll.Tests.Server.Config;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Tests.Server;
 

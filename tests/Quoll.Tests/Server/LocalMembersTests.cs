@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Core.Quorum;
-using Quoll.Server;
 using Quoll.Server.Config;
+using Quoll.Server.Host;
 
 namespace Quoll.Tests.Server;
 

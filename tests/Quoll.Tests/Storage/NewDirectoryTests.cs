@@ -1,4 +1,4 @@
-using Quoll.Server;
+using Quoll.Server.Files;
 using Quoll.Storage;
 
 namespace Quoll.Tests.Storage;

@@ -1,6 +1,6 @@
 using Quoll.Core;
 using Quoll.Core.Access;
-using Quoll.Core.Requests;
+using Quoll.Core.Clients;
 using Quoll.Protocol;
 using Quoll.Protocol.Sasl;
 

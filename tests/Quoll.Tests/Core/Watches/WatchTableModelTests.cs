@@ -1,6 +1,6 @@
 using System.Text;
 using Quoll.Core;
-using Quoll.Core.Connections;
+using Quoll.Core.Clients;
 using Quoll.Core.Watches;
 
 namespace Quoll.Tests.Core.Watches;

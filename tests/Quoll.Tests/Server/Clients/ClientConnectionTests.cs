@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Quoll.Protocol;
-using Quoll.Server;
+using Quoll.Server.Loop;
 using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Server.Clients;

@@ -3,9 +3,9 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Core;
 using Quoll.Hosting;
-using Quoll.Server;
-using Quoll.Server.Clients;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Server.Loop;
 using Quoll.Server.Peers;
 using Quoll.Storage;
 
@@ -30,13 +30,14 @@ internal sealed class LoopHost : IFileEvents, IDisposable
         {
             Log = new TxnLogOptions(PreAllocSize: 64 * 1024, ForceSync: false),
         };
+        _snapshots = new SnapshotThread(new SnapshotLane(files, this));
         _log = new LogThread(new LogLane(files, options, this), TimeSpan.FromMinutes(1))
         {
+            Snapshots = _snapshots,
             OnFailure = Failures.Add,
             OnSynced = _ => { },
             OnSlowSync = _ => { },
         };
-        _snapshots = new SnapshotThread(new SnapshotLane(files, this));
         Loop = new PeerLoop(peer, _log, _snapshots, _ => { }, Failures.Add)
         {
             SlowClients = new SlowClients(TimeSpan.FromMilliseconds(-1)),

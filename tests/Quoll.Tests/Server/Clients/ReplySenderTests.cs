@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
-using Quoll.Server.Clients;
+using Quoll.Server.Loop;
 
 namespace Quoll.Tests.Server.Clients;
 

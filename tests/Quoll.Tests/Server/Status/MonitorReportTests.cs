@@ -1,5 +1,10 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Quoll.Core;
+using Quoll.Protocol;
 using Quoll.Server.Config;
+using Quoll.Server.Host;
 using Quoll.Server.Status;
+using Quoll.Tests.Core;
 using Quoll.Tests.Core.Zab;
 
 namespace Quoll.Tests.Server.Status;
@@ -22,4 +27,30 @@ public sealed class MonitorReportTests
         Assert.Contains("zk_my_app__quota_exceeded_error_per_namespace\t1", lines);
         Assert.Contains("my app\n", labels);
     }
+
+    [Theory]
+    [InlineData("/team:a", "zk_team_a_")]
+    [InlineData("/team-a.b", "zk_team-a.b_")]
+    [InlineData("/.hidden", "zk__hidden_")]
+    public void A_refusal_by_a_quota_counts_under_the_whole_name_of_its_znode(string path, string prefix)
+    {
+        using var server = new SteppedServer(SteppedServer.Options(1, SteppedServer.Config(1)));
+        var context = new ServerContext(new ServerConfig(), NullLoggerFactory.Instance);
+        var driver = new PeerDriver(new PeerOptions { EnforceQuota = true });
+        var client = driver.Connect();
+        client.Do(Ask.Create(path));
+        client.Do(Ask.Create($"/zookeeper/quota{path}"));
+        client.Do(Ask.Create($"/zookeeper/quota{path}/zookeeper_limits", "count=-1,bytes=-1=;countHardLimit=1"));
+        client.Do(Ask.Create($"/zookeeper/quota{path}/zookeeper_stats", "count=0,bytes=0"));
+        Assert.Equal(ErrorCode.QuotaExceeded, client.ErrorOf(Ask.Create($"{path}/more")));
+
+        driver.Notices.ForEach(context.OnNotice);
+
+        var status = new ServerStatus(server.Peer.Introspection, context.Counters);
+        var report = MonitorReport.Render(MonitorReport.Read(status, context.Counters, new QuorumSettings(), default));
+        Assert.Contains($"{prefix}quota_exceeded_error_per_namespace\t1", report.Split('\n'));
+    }
+
+    [Fact]
+    public void The_configuration_knows_each_word_that_the_server_answers() => Assert.Equal(FourLetterWords.Names, WordNames.All);
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Server.Config;
 using Quoll.Server.Tls;
 using static Quoll.Tests.Server.Tls.CertificateMaker;
 

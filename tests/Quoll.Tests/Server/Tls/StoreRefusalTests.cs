@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Server.Config;
 using Quoll.Server.Tls;
 using static Quoll.Tests.Server.Tls.CertificateMaker;
 

@@ -1,3 +1,4 @@
+using Quoll.Server.Config;
 using Quoll.Server.Tls;
 using Quoll.Testing;
 

@@ -1,0 +1,104 @@
+using System.Net;
+using System.Text.Json;
+using Microsoft.Extensions.Logging;
+using Quoll.Admin.Api;
+using Quoll.Admin.Commands;
+using Quoll.Admin.Http;
+using Quoll.Admin.Metrics;
+using Quoll.Admin.Shapes;
+using Quoll.Server;
+using Quoll.Server.Config;
+using Quoll.Server.Host;
+using Quoll.Server.Status;
+using Quoll.Server.Tls;
+
+namespace Quoll.Admin;
+
+/// <summary>The ports for HTTP that the configuration asks for, and the metrics that the environment asks for.</summary>
+internal sealed class AdminPorts : IAsyncDisposable
+{
+    private readonly List<HttpPort> _ports = [];
+    private readonly SnapshotCommand _snapshot;
+    private readonly ApiServer _api;
+    private readonly OtlpSender? _sender;
+
+    private AdminPorts(ServerParts server)
+    {
+        var (context, peer, network, certificates) = server;
+        var (loggers, logger, strangers) = (context.Loggers, context.Logger, context.Strangers);
+        var gate = new Gate(context.Current, peer.Options, strangers);
+        var subject = new AdminSubject(context.Current, context.Counters, peer.Directory, () => network.EndPoints, peer.Loop, gate)
+        {
+            Restart = server.Restart,
+        };
+        var settings = subject.Configuration().Admin;
+        _snapshot = new SnapshotCommand(subject);
+        _api = new ApiServer(subject);
+        var admin = new AdminServer(subject.Configuration, new AdminCommands(subject), _snapshot, _api, subject.Loop);
+        if (settings.Http.IsOn)
+        {
+            _ports.Add(new HttpPort(settings.Http, "operators and the console (admin.serverPort)", admin.AnswerAsync, loggers, logger)
+            {
+                TakesChanges = path =>
+                    path.StartsWithSegments(ApiServer.Root.TrimEnd('/')) || admin.CommandOf(path) == SnapshotCommand.Restore,
+                Door = DoorOf("admin", settings.Http),
+            });
+        }
+
+        var console = settings.HasConsole ? _ports.FirstOrDefault() : null;
+        var isLocal = settings.Http.Address is { } address && IPAddress.IsLoopback(address);
+        subject.Counters.Console = () => JsonSerializer.Serialize(
+            new OwnConsole(console?.Number, isLocal, subject.Counters.Events.Read(), !settings.Http.AllowsPlain),
+            PeerJson.Default.OwnConsole);
+        foreach (var metrics in settings.MetricsPorts)
+        {
+            var purpose = $"metrics (metricsProvider.{(metrics.Tls is null ? "httpPort" : "httpsPort")})";
+            _ports.Add(new HttpPort(metrics, purpose, admin.AnswerMetricsAsync, loggers, logger) { Door = DoorOf("metrics", metrics) });
+        }
+
+        _sender = StartSender(subject, logger);
+
+        HttpsDoor? DoorOf(string name, HttpSettings port) => port.Tls is { } tls
+            ? new HttpsDoor(certificates.Add(name, tls), port.AllowsPlain, strangers) { OfClients = certificates.ForClients }
+            : null;
+    }
+
+    /// <summary>Opens them, now or later.</summary>
+    /// <exception cref="StoreException">A store for HTTPS can't be used.</exception>
+    public static async Task<IAsyncDisposable> OpenAsync(ServerParts server)
+    {
+        var admin = new AdminPorts(server);
+        foreach (var port in admin._ports)
+            await port.StartAsync();
+        return admin;
+    }
+
+    private static OtlpSender? StartSender(AdminSubject subject, ILogger logger)
+    {
+        var (configuration, counters, _, bound, loop, _) = subject;
+        var (collector, fault) = OtlpSettings.Read(Environment.GetEnvironmentVariable);
+        if (fault is not null)
+            logger.MetricsOff(fault);
+        if (collector is null)
+            return null;
+        var report = new OtlpReport(collector.Service, $"{Environment.MachineName}:{bound()[0].Port}", counters.Started);
+        return new OtlpSender(collector, MeasureAsync, logger);
+
+        async Task<byte[]> MeasureAsync()
+        {
+            var status = await loop.AskAsync(peer => new ServerStatus(peer.Introspection, counters, asking: 0));
+            var numbers = MonitorReport.ReadNumbers(status, counters, configuration().Quorum, OpenFiles.Count());
+            return report.Write(DateTimeOffset.UtcNow, numbers, MonitorReport.SummariesOf(status, counters));
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_sender is not null)
+            await _sender.DisposeAsync();
+        foreach (var port in _ports)
+            await port.DisposeAsync();
+        _snapshot.Dispose();
+        await _api.DisposeAsync();
+    }
+}

@@ -1,0 +1,128 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Quoll.Admin.Http;
+using Quoll.Admin.Shapes;
+using Quoll.Core.Access;
+using Quoll.Server.Loop;
+using Quoll.Tools.Subtrees;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>Answers the requests that sign users in and change something.</summary>
+internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceReader differences, PeerLoop loop)
+{
+    private const long LargestImport = 64 << 20;
+    private static readonly TimeSpan WritingTime = TimeSpan.FromMinutes(15);
+
+    public IEnumerable<ApiRoute> Routes =>
+    [
+        new("POST", "sign-in", Clearance.Anyone, async asked => ApiServer.Answer(await SignInAsync(asked), ApiJson.Default.SignInAnswer)),
+        new("DELETE", "sign-in", Clearance.Anyone, asked => Task.FromResult(SignOut(asked.Caller))),
+        new("POST", "writing", Clearance.KnownUser, async asked => ApiServer.Answer(
+            TurnOn(SignInOf(asked.Caller), await ReadAsync(asked.Request, ApiJson.Default.WritingBody)), ApiJson.Default.WritingAnswer)),
+        Change("PUT", "znodes", ApiJson.Default.SetBody, writer.SetAsync),
+        Change("POST", "znodes", ApiJson.Default.CreateBody, writer.CreateAsync),
+        Change("PUT", "acls", ApiJson.Default.AclBody, writer.SetAclAsync),
+        Change("DELETE", "znodes", DeleteAsync, ApiJson.Default.DeletedAnswer),
+        Change("POST", "import", ImportAsync, ApiJson.Default.ImportedAnswer),
+        Change("POST", "restore", RestoreAsync, ApiJson.Default.RestoredAnswer),
+        Change("DELETE", "sessions", (caller, path, _) => EndAsync(caller, path), ApiJson.Default.EndedAnswer),
+    ];
+
+    private static ApiRoute Change<TBody>(
+        string method, string topic, JsonTypeInfo<TBody> body, Func<Caller, string, TBody, Task<HttpAnswer>> change) =>
+        new(method, topic, Clearance.Writer, async asked => await change(asked.Caller, asked.Path, await ReadAsync(asked.Request, body)));
+
+    private static ApiRoute Change<TAnswer>(
+        string method, string topic, Func<Caller, string, HttpRequest, Task<TAnswer>> change, JsonTypeInfo<TAnswer> answer) =>
+        new(method, topic, Clearance.Writer, async asked =>
+            ApiServer.Answer(await change(asked.Caller, asked.Path, asked.Request), answer));
+
+    private static SignIn SignInOf(Caller caller) =>
+        caller.SignIn ?? throw ApiException.BadRequest("Expected the header Authorization: token …, from sign-in.");
+
+    // Without a user, the caller signs in as the owner of its certificate. That identity stays with the connection.
+    private async Task<SignInAnswer> SignInAsync(ApiRequest asked)
+    {
+        var (body, caller) = (await ReadAsync(asked.Request, ApiJson.Default.SignInBody), asked.Caller);
+        var isByCertificate = body.User is null && caller.HasCertificate;
+        if (!isByCertificate && (string.IsNullOrEmpty(body.User) || body.User.Contains(':', StringComparison.Ordinal)))
+            throw ApiException.BadRequest("user: expected a name without a colon, or a certificate that clients can use.");
+        var identities = isByCertificate ? [] : await gate.IdentitiesOfAsync(caller, body.User!, body.Password ?? "", IsKnownAsync);
+        gate.Admit(caller with { Identities = [.. identities, .. caller.Identities] });
+        var isProved = isByCertificate || identities.Any(identity => identity.Scheme == "sasl");
+        var isKnown = await IsKnownAsync(isByCertificate ? caller.Identities : identities);
+        if (!isProved && !isKnown)
+            gate.OnFailed(caller, "digest", body.User, "no ACL names this identity");
+        return new SignInAnswer(gate.SignIns.Add(identities), body.User ?? caller.User, isKnown || isProved);
+    }
+
+    private Task<bool> IsKnownAsync(ProvedIdentity[] identities) => loop.AskAsync(peer => peer.Introspection.Knows(identities));
+
+    private HttpAnswer SignOut(Caller caller)
+    {
+        gate.SignIns.Remove(SignInOf(caller));
+        return ApiServer.Answer(new WritingAnswer(null), ApiJson.Default.WritingAnswer);
+    }
+
+    private static WritingAnswer TurnOn(SignIn signIn, WritingBody body)
+    {
+        signIn.WritesUntil = body.On ? DateTimeOffset.UtcNow + WritingTime : default;
+        return new WritingAnswer(body.On ? signIn.WritesUntil.ToUnixTimeMilliseconds() : null);
+    }
+
+    private async Task<DeletedAnswer> DeleteAsync(Caller caller, string path, HttpRequest request) =>
+        ApiServer.ReadHex("zxid", request.Query["zxid"]) is { } planned
+            ? await writer.DeleteAsync(caller, path, planned, request.HttpContext.RequestAborted)
+            : throw ApiException.BadRequest($"zxid: expected the one of {ApiServer.Root}delete-plan{path}.");
+
+    private async Task<EndedAnswer> EndAsync(Caller caller, string path)
+    {
+        await writer.EndSessionAsync(caller, ApiServer.ReadHex("session", path[1..])!.Value);
+        return new EndedAnswer(path[1..]);
+    }
+
+    private async Task<ImportedAnswer> ImportAsync(Caller caller, string path, HttpRequest request)
+    {
+        var existing = request.Query["existing"].ToString();
+        if (existing is not ("skip" or "replace" or "plan"))
+            throw ApiException.BadRequest("existing: expected skip, replace or plan.");
+        request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = LargestImport;
+        using var lines = StrictText.Open(request.Body);
+        try
+        {
+            var archive = await ArchiveLine.ReadAllAsync(lines, path, request.HttpContext.RequestAborted);
+            return await writer.ImportAsync(
+                caller, archive, replaces: existing == "replace", isPlan: existing == "plan", request.HttpContext.RequestAborted);
+        }
+        catch (CopyException e)
+        {
+            throw ApiException.BadRequest(e.Message);
+        }
+    }
+
+    private async Task<RestoredAnswer> RestoreAsync(Caller caller, string path, HttpRequest request)
+    {
+        var body = await ReadAsync(request, ApiJson.Default.RestoreBody);
+        var (since, until) = (ApiServer.ReadHex("since", body.Since ?? "")!.Value, ApiServer.ReadHex("until", body.Until ?? "")!.Value);
+        var stop = request.HttpContext.RequestAborted;
+        var undo = await differences.PlanAsync(new UndoRequest(path, since, until, body.Alone, body.Deletes), caller.Identities, stop);
+        await writer.WriteAsync(caller, undo.WriteAsync, stop);
+        return new RestoredAnswer(undo.Count);
+    }
+
+    private static async Task<T> ReadAsync<T>(HttpRequest request, JsonTypeInfo<T> type)
+    {
+        try
+        {
+            return await JsonSerializer.DeserializeAsync(request.Body, type, request.HttpContext.RequestAborted)
+                ?? throw ApiException.BadRequest("Expected an object of JSON.");
+        }
+        catch (JsonException e)
+        {
+            throw ApiException.BadRequest($"The body is not what this request needs: {e.Message}");
+        }
+    }
+}

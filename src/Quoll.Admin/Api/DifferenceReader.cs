@@ -1,0 +1,144 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Quoll.Admin.Http;
+using Quoll.Admin.Shapes;
+using Quoll.Core;
+using Quoll.Core.Access;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+using Quoll.Server.Files;
+using Quoll.Storage;
+using Quoll.Tools.Backups;
+using Quoll.Tools.Subtrees;
+using Quoll.Tools.Transactions;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>Compares the znodes below a path as they were before a change with how they are now.</summary>
+internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znodes, LoggedNames names)
+{
+    private const int MostChanged = 10_000;
+    private const int MostShown = 20;
+    private const int MostData = 256 * 1024;
+
+    public async Task<DifferenceAnswer> ReadAsync(string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop)
+    {
+        var past = await ReadPastAsync(below, since, stop);
+        var named = await names.ShownAsync(past.All.Keys, since, below, identities, stop);
+        var shown = named.Select(path => past.All[path]).OrderByDescending(each => each.Last).Take(MostShown).ToList();
+        var earlier = await ReadEarlierAsync(past, shown, since, stop);
+        var compared = new List<ZnodeDifference>();
+        foreach (var changed in shown)
+            compared.Add(await znodes.AskAsync(about => Compare(about, changed, earlier.Find(changed.Path), identities)));
+        return new DifferenceAnswer(past.From, named.Count, compared, past.All.Count - named.Count, $"{past.Last}");
+    }
+
+    /// <summary>Finds the writes that bring back an earlier state. The caller must be allowed to see all of it.</summary>
+    public async Task<Undo> PlanAsync(UndoRequest asked, ProvedIdentity[] identities, CancellationToken stop)
+    {
+        var (below, since) = (asked.Path.TrimEnd('/'), new Zxid(asked.Since));
+        var past = await ReadPastAsync(below, since, stop);
+        var all = past.All.Values.Where(each => asked.Alone ? each.Path == asked.Path : !ZnodeCopy.IsOfServer(each.Path)).ToList();
+        var named = await names.ShownAsync([.. all.Select(each => each.Path)], since, below, identities, stop);
+        if (named.Count < all.Count)
+            throw ApiException.NoAuth($"You may not list all znodes below {asked.Path} that have changed. Nothing was restored.");
+        var (earlier, undo) = (await ReadEarlierAsync(past, all, since, stop), new Undo(asked));
+        foreach (var changed in all)
+        {
+            var then = changed.Existed ? earlier.Find(changed.Path) : null;
+            await znodes.AskAsync(about =>
+                undo.Add(about.Tree, changed.Path, then, changed.Last, WhyHidden(about, changed, then, identities)));
+        }
+
+        return undo;
+    }
+
+    private async Task<Past> ReadPastAsync(string below, Zxid since, CancellationToken stop)
+    {
+        // The end of the newest file may be half written, but all that the server has applied is on its disk.
+        var last = await znodes.AskAsync(about => about.LastProcessed);
+        var source = new BackupSource(directory.Snapshots, directory.Logs);
+        return await ChangeReader.ReadFilesAsync(() =>
+        {
+            var snapshot = directory.Usable.NewestFirst(name => name < since).FirstOrDefault() ?? throw NoHistory(since);
+            var (from, all) = Read(source, snapshot.Zxid, below, since, last, stop);
+            return new Past(source, snapshot, last, from, all);
+        }, stop);
+    }
+
+    private static Task<EarlierZnodes> ReadEarlierAsync(Past past, List<Changed> changed, Zxid since, CancellationToken stop) =>
+        ChangeReader.ReadFilesAsync(() =>
+        {
+            var then = new EarlierZnodes(changed.Where(each => each.Existed).Select(each => each.Path), since, stop);
+            then.Read(past.Source, past.Snapshot.Zxid, past.Snapshot.Path, past.Last);
+            return then;
+        }, stop);
+
+    private static ZnodeDifference Compare(Introspection about, Changed changed, EarlierZnode? then, ProvedIdentity[] identities)
+    {
+        var node = about.Tree.Find(Encoding.UTF8.GetBytes(changed.Path));
+        var kind = node == 0 ? "deleted" : changed.Existed ? "changed" : "created";
+        var isLarge = then?.Data?.Length > MostData || (node != 0 && about.Tree[node].DataLength > MostData);
+        if ((WhyHidden(about, changed, then, identities) ?? (isLarge ? "It has more than 256 kB." : null)) is { } hidden)
+            return new ZnodeDifference(changed.Path, kind, null, null, hidden);
+        return new ZnodeDifference(changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null);
+    }
+
+    // A user sees data only if the ACLs then and now allow it. After a change of the ACL, the earlier one is not certain: a snapshot of
+    // Apache's server may have the later one.
+    private static string? WhyHidden(Introspection about, Changed changed, EarlierZnode? then, ProvedIdentity[] identities)
+    {
+        var node = about.Tree.Find(Encoding.UTF8.GetBytes(changed.Path));
+        return changed switch
+        {
+            _ when node != 0 && !about.MayUse(node, Permissions.Read, identities) => "You may not read it.",
+            { Existed: true, HasNewAcl: true } => "Its ACL has changed.",
+            { Existed: true } when then is not { Data: not null, Acl: not null } => "This server's files do not have its earlier data.",
+            { Existed: true } when !about.MayUse(new AclList(then!.Acl!), Permissions.Read, identities) => "You could not read it then.",
+            _ => null,
+        };
+    }
+
+    private static (long From, Dictionary<string, Changed> All) Read(
+        BackupSource source, Zxid snapshot, string below, Zxid since, Zxid last, CancellationToken stop)
+    {
+        var (from, all) = (default(long?), new Dictionary<string, Changed>(StringComparer.Ordinal));
+        var isWhole = source.Read(snapshot, last, (zxid, txn) =>
+        {
+            stop.ThrowIfCancellationRequested();
+            foreach (var change in zxid < since ? [] : LoggedChange.In(txn))
+            {
+                from ??= change.Header.Time;
+                if (change.Path is not null && change.IsBelow(below))
+                    Note(all, change);
+            }
+
+            return true;
+        });
+        return isWhole && from is not null ? (from.Value, all) : throw NoHistory(since);
+    }
+
+    private static ApiException NoHistory(Zxid since) =>
+        new(StatusCodes.Status404NotFound, "no-history", $"This server's files do not have the state before {since}.");
+
+    private static void Note(Dictionary<string, Changed> all, LoggedChange change)
+    {
+        var known = all.GetValueOrDefault(change.Path!) ?? new Changed(change.Path!, Existed: change.Kind != "create");
+        if (change.Kind == "delete" && !known.Existed)
+            all.Remove(known.Path);
+        else
+            all[known.Path] = known with { Last = change.Header.Zxid, HasNewAcl = known.HasNewAcl || change.Kind == "acl" };
+        if (all.Count > MostChanged)
+        {
+            throw new ApiException(
+                StatusCodes.Status503ServiceUnavailable, "too-much",
+                "More than 10,000 znodes have changed since then. Choose a deeper path or a later change, or use quoll log.");
+        }
+    }
+
+    /// <summary>The changes from a time up to the last zxid, and the snapshot before them.</summary>
+    private sealed record Past(BackupSource Source, UsableSnapshot Snapshot, Zxid Last, long From, Dictionary<string, Changed> All);
+
+    /// <summary>A znode that has changed, and whether it existed before.</summary>
+    private sealed record Changed(string Path, bool Existed, long Last = 0, bool HasNewAcl = false);
+}

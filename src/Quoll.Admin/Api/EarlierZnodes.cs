@@ -1,0 +1,82 @@
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+using Quoll.Protocol.Jute;
+using Quoll.Protocol.Records;
+using Quoll.Storage;
+using Quoll.Tools.Backups;
+using Quoll.Tools.Transactions;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>A znode at an earlier time. A part that is not known is null.</summary>
+internal sealed record EarlierZnode(byte[]? Data, bool IsDataNull, AclRow[]? Acl, long Owner);
+
+/// <summary>Reads a few znodes as they were before a transaction, from a snapshot and the log after it.</summary>
+internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, CancellationToken stop) : ISnapshotHandler
+{
+    // Snapshots have no entry for the list that allows everything to everybody.
+    private readonly Dictionary<long, AclRow[]> _acls = new() { [-1] = [new AclRow(Permissions.All, "world", "anyone")] };
+    private readonly HashSet<string> _paths = [.. paths];
+    private readonly Dictionary<string, EarlierZnode> _found = [];
+
+    public EarlierZnode? Find(string path) => _found.GetValueOrDefault(path);
+
+    /// <exception cref="InvalidDataException">A file is damaged, or a part of the log is missing.</exception>
+    public void Read(BackupSource source, Zxid snapshot, string file, Zxid last)
+    {
+        if (_paths.Count == 0)
+            return;
+        ReadSnapshot(source, file);
+        var reached = false;
+        source.Read(snapshot, last, (zxid, txn) =>
+        {
+            stop.ThrowIfCancellationRequested();
+            reached = zxid >= before;
+            foreach (var change in reached ? [] : LoggedChange.In(txn, _paths))
+            {
+                if (change.Data is not null || change.Acl is not null)
+                    _found[change.Path!] = Apply(change, change.Kind == "create" ? null : Find(change.Path!));
+            }
+
+            return !reached;
+        });
+        if (!reached)
+            throw new InvalidDataException("A log file was deleted while it was read.");
+    }
+
+    private static EarlierZnode Apply(LoggedChange change, EarlierZnode? before)
+    {
+        var (data, isNull) = change.Data is null ? (before?.Data, before?.IsDataNull == true) : (change.Data, change.IsDataNull);
+        return new EarlierZnode(data, isNull, change.Acl ?? before?.Acl, before?.Owner ?? change.Owner);
+    }
+
+    public void ReadSnapshot(BackupSource source, string file)
+    {
+        if (_paths.Count == 0)
+            return;
+        using var reader = new SnapshotReader(source.Disk, file, BackupSource.MaxTxn);
+        reader.ReadAll(this);
+    }
+
+    public void OnAcl(long key, JuteVector<Acl> acl) => _acls[key] = AclList.Decode(acl);
+
+    // Apache's server goes on changing znodes while it writes a snapshot, so one there may be too new.
+    public void OnZnode(JuteBytes path, JuteBytes data, long aclKey, in StatPersisted stat)
+    {
+        stop.ThrowIfCancellationRequested();
+        var name = path.Length == 0 ? "/" : path.ToString();
+        if (_paths.Contains(name) && stat.Czxid < before.Value)
+        {
+            var then = stat.Mzxid < before.Value ? data.Span.ToArray() : null;
+            _found[name] = new EarlierZnode(then, data.IsNull, _acls.GetValueOrDefault(aclKey), stat.EphemeralOwner);
+        }
+    }
+
+    public void OnSession(long sessionId, int timeout)
+    {
+    }
+
+    public void OnDigest(Zxid zxid, int version, long digest)
+    {
+    }
+}

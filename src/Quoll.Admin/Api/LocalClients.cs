@@ -1,0 +1,67 @@
+using System.IO.Pipelines;
+using Microsoft.AspNetCore.Connections;
+using Quoll.Admin.Http;
+using Quoll.Client;
+using Quoll.Server.Config;
+using Quoll.Server.Loop;
+using Quoll.Server.Tls;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>
+/// Clients within this process, with the rights of whoever sends an HTTP request. So a change by HTTP passes the same checks as any other,
+/// and the audit log names its user.
+/// </summary>
+internal sealed class LocalClients(Func<ServerConfig> configuration, PeerLoop loop)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>Returns a client, to be disposed of after the request. It can take over the session of another client.</summary>
+    public ZooKeeperClient Open(Caller caller, (long Id, ReadOnlyMemory<byte> Password)? session = null) => new(new ZooKeeperClientOptions
+    {
+        ConnectionString = "localhost",
+        Connect = (_, _, _) => ValueTask.FromResult<Stream>(Connect(caller)),
+        ResumeSession = session,
+        SessionTimeout = Patience,
+        RequestTimeout = Patience,
+    });
+
+    private LocalStream Connect(Caller caller)
+    {
+        var (requests, answers) = (new Pipe(), new Pipe());
+        _ = ServeAsync(new Duplex(requests.Reader, answers.Writer), caller);
+        return new LocalStream(new Duplex(answers.Reader, requests.Writer));
+    }
+
+    private async Task ServeAsync(Duplex transport, Caller caller)
+    {
+        var first = await transport.Input.ReadAtLeastAsync(sizeof(int));
+        if (first.Buffer.Length >= sizeof(int))
+        {
+            var context = new DefaultConnectionContext("", transport, transport) { RemoteEndPoint = caller.From };
+            var connection = new ClientConnection(context, loop, caller.Address, configuration().Limits.MaxFrame)
+            {
+                Identities = caller.Identities,
+            };
+            await connection.RunAsync(first.Buffer);
+        }
+
+        await transport.Output.CompleteAsync();
+        await transport.Input.CompleteAsync();
+    }
+
+    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+
+    /// <summary>The client's end. When it closes, the server's end closes, too.</summary>
+    private sealed class LocalStream(IDuplexPipe transport) : TransportStream(transport)
+    {
+        private readonly IDuplexPipe _transport = transport;
+
+        public override async ValueTask DisposeAsync()
+        {
+            _transport.Input.CancelPendingRead();
+            await _transport.Output.CompleteAsync();
+            await base.DisposeAsync();
+        }
+    }
+}

@@ -1,0 +1,55 @@
+using System.Globalization;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>
+/// Servers tell averages and counts since their start, which hide what happens now. With each answer to <c>mntr</c>, this finds the
+/// averages of the last seconds, and the counts of the last minute.
+/// </summary>
+internal sealed class RecentNumbers
+{
+    private const long Period = 4000;
+    private const long Minute = 60_000;
+    private readonly Dictionary<(string Server, string Key), State> _known = [];
+    private readonly Dictionary<(string Server, string Key), Queue<(long At, double Count)>> _counts = [];
+
+    /// <param name="server">The server's name.</param>
+    /// <param name="numbers">Its answer.</param>
+    /// <param name="now">The time of the answer, in milliseconds.</param>
+    /// <param name="keys">The names of the times, such as <c>fsynctime</c>. Their averages are taken together.</param>
+    /// <returns>Null if the server has not measured any.</returns>
+    public double? AverageOf(string server, ILookup<string, string> numbers, long now, params string[] keys)
+    {
+        var (count, sum) = (keys.Sum(key => Number(numbers, $"zk_cnt_{key}")), keys.Sum(key => Number(numbers, $"zk_sum_{key}")));
+        lock (_known)
+        {
+            if (!_known.TryGetValue((server, keys[0]), out var last) || count < last.Count)
+                last = new State(0, 0, 0, null);
+            if (now - last.At < Period)
+                return last.Average;
+            var average = count > last.Count ? (sum - last.Sum) / (count - last.Count) : last.Average;
+            _known[(server, keys[0])] = new State(now, count, sum, average);
+            return average;
+        }
+    }
+
+    /// <summary>By how much a count has grown in the last minute, or since it is asked for.</summary>
+    public double GrowthOf(string server, ILookup<string, string> numbers, long now, string key)
+    {
+        var count = Number(numbers, key);
+        lock (_counts)
+        {
+            var before = _counts.TryGetValue((server, key), out var found) ? found : _counts[(server, key)] = new();
+            while (before.TryPeek(out var oldest) && (now - oldest.At > Minute || oldest.Count > count))
+                before.Dequeue();
+            if (before.Count == 0 || now - before.Last().At >= Period)
+                before.Enqueue((now, count));
+            return count - before.Peek().Count;
+        }
+    }
+
+    private static double Number(ILookup<string, string> numbers, string key) =>
+        double.TryParse(numbers[key].FirstOrDefault(), CultureInfo.InvariantCulture, out var number) ? number : 0;
+
+    private sealed record State(long At, double Count, double Sum, double? Average);
+}

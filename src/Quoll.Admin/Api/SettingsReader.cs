@@ -1,0 +1,51 @@
+using Quoll.Admin.Shapes;
+using Quoll.Protocol;
+using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Storage;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>The configurations with which the servers run, and their files.</summary>
+internal sealed class SettingsReader(Func<ServerConfig> configuration, DataDirectory directory, OtherServers others, Overview overview)
+{
+    /// <summary>Returns those of this server, then those of the others that can be asked.</summary>
+    public async Task<EnsembleAnswer> ReadAllAsync(CancellationToken stop)
+    {
+        var (answers, unasked) = await others.AskAsync("servers", PeerJson.Default.SettingsAnswer, stop);
+        return new EnsembleAnswer([Read(), .. answers.Select(each => each.Answer with { Server = each.Server })], unasked);
+    }
+
+    /// <summary>Returns those of this server.</summary>
+    public SettingsAnswer Read()
+    {
+        var config = configuration();
+        return new SettingsAnswer(
+            overview.OwnName, config.File, [.. SettingsOf(config)], config.Quorum.Ensemble is { } list ? $"{list}".Split('\n') : [],
+            Describe(directory.Snapshots), Describe(directory.Logs), Count(DataFiles.Logs(directory.Disk, directory.Logs)),
+            Count(DataFiles.Snapshots(directory.Disk, directory.Snapshots)));
+    }
+
+    // Only keys that the server uses: the value of any other key may be a secret.
+    private static IEnumerable<SettingAnswer> SettingsOf(ServerConfig config) =>
+        from key in SupportedKeys.All
+        let value = config.Given.FirstOrDefault(setting => setting.Key == key.Name)?.Value ?? key.Default
+        where value is not null
+        orderby key.Name.ToUpperInvariant()
+        select new SettingAnswer(key.Name, key.Secret && value != key.Default ? "set" : value, value == key.Default);
+
+    private static DirectoryAnswer Describe(string path)
+    {
+        var drive = new DriveInfo(path);
+        return new DirectoryAnswer(path, drive.AvailableFreeSpace, drive.TotalSize, DataDirectory.SizeOf(path));
+    }
+
+    // A purge may delete files meanwhile.
+    private static FilesAnswer Count(List<(Zxid Zxid, string Path)> named)
+    {
+        var files = named.Select(each => new FileInfo(each.Path)).Where(file => file.Exists).ToList();
+        return new FilesAnswer(
+            files.Count, files.Sum(file => file.Length),
+            files.Max(file => (long?)new DateTimeOffset(file.LastWriteTimeUtc).ToUnixTimeMilliseconds()));
+    }
+}

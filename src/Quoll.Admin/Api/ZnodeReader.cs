@@ -1,0 +1,204 @@
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Quoll.Admin.Http;
+using Quoll.Admin.Shapes;
+using Quoll.Core;
+using Quoll.Core.Access;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+using Quoll.Server.Loop;
+using Quoll.Server.Status;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>Reads znodes and lists of children as a client would, with the same rights.</summary>
+internal sealed class ZnodeReader(PeerLoop loop)
+{
+    private const int MostData = 256 * 1024;
+    private const int Slice = 2000;
+    private const int Attempts = 5;
+    private const int Kept = 1000;
+    private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(4);
+    private SortedNames? _newest;
+
+    public Task<ZnodeAnswer> ReadAsync(string path, bool isWhole, ProvedIdentity[] identities) => AskAsync(about =>
+    {
+        var (tree, node) = Find(about, path, Permissions.None, identities);
+        var (stat, length) = (tree.PersistedStatOf(node), tree[node].DataLength);
+        if (!about.MayUse(node, Permissions.Read, identities))
+            throw ApiException.NoAuth($"You may not read {path}. {WhoMay(about, node, identities)}");
+        var acl = tree.Acls[tree[node].Acl].Entries;
+        if (!about.MayUse(node, Permissions.Admin, identities))
+            acl = AccessControl.Redact(acl);
+        var data = length < 0 || (length > MostData && !isWhole) ? null : tree.DataOf(node).ToArray();
+        return new ZnodeAnswer(path, data, Math.Max(length, 0), KindOf(tree, node))
+        {
+            Version = stat.Version,
+            Cversion = stat.Cversion,
+            Aversion = stat.Aversion,
+            Czxid = $"0x{stat.Czxid:x}",
+            Mzxid = $"0x{stat.Mzxid:x}",
+            Pzxid = $"0x{stat.Pzxid:x}",
+            Ctime = stat.Ctime,
+            Mtime = stat.Mtime,
+            Children = tree.ChildCountOf(node),
+            TtlMs = tree.OwnerTypes.KindOf(stat.EphemeralOwner) == OwnerKind.Ttl ? tree.OwnerTypes.TtlOf(stat.EphemeralOwner) : null,
+            Owner = tree.OwnerTypes.KindOf(stat.EphemeralOwner) == OwnerKind.Session ? OwnerOf(about, stat.EphemeralOwner) : null,
+            Acl = [.. acl.Select(entry => new AclAnswer(entry.Scheme ?? "", entry.Name ?? "", Letters(entry.Permissions)))],
+        };
+    });
+
+    public async Task<ChildrenAnswer> ListAsync(string path, string? after, int limit, ProvedIdentity[] identities)
+    {
+        var names = await NamesAsync(path, identities);
+        var from = string.IsNullOrEmpty(after) ? 0 : Array.BinarySearch(names, after, StringComparer.Ordinal);
+        from = from < 0 ? ~from : string.IsNullOrEmpty(after) ? 0 : from + 1;
+        var page = names.AsSpan(from, Math.Min(limit, names.Length - from)).ToArray();
+        var children = await AskAsync(about =>
+        {
+            var (tree, node) = Find(about, path, Permissions.Read, identities);
+            var found = new List<ChildAnswer>();
+            foreach (var name in page)
+            {
+                if (tree.Child(node, Encoding.UTF8.GetBytes(name)) is > 0 and var child)
+                    found.Add(Describe(name, about, child, identities));
+            }
+
+            return found;
+        });
+        return new ChildrenAnswer(path, names.Length, from + page.Length < names.Length, children);
+    }
+
+    public static string KindOf(DataTree tree, int node) => tree.OwnerTypes.KindOf(tree.PersistedStatOf(node).EphemeralOwner) switch
+    {
+        OwnerKind.Session => "ephemeral",
+        OwnerKind.Container => "container",
+        OwnerKind.Ttl => "ttl",
+        _ => "persistent",
+    };
+
+    // The server keeps children in no order. A long list is copied in slices, so that no client waits for it.
+    public async Task<string[]> NamesAsync(string path, ProvedIdentity[] identities)
+    {
+        for (var attempt = 0; attempt < Attempts; attempt++)
+        {
+            var (names, next, changed) = (new List<string>(), -1, 0L);
+            while (next != 0)
+            {
+                (next, changed) = await AskAsync(about =>
+                {
+                    var (tree, parent) = Find(about, path, Permissions.Read, identities);
+                    var stat = tree.PersistedStatOf(parent);
+                    if (next < 0 && _newest is var (known, at, kept) && known == path && at == stat.Pzxid)
+                    {
+                        names.AddRange(kept);
+                        return (0, stat.Pzxid);
+                    }
+
+                    var child = next < 0 ? tree.FirstChildOf(parent) : next;
+                    if (next > 0 && !(tree.InUse(child) && tree[child].Parent == parent))
+                        return (-1, stat.Pzxid);
+                    for (var count = 0; child != 0 && count < Slice; count++, child = tree[child].NextSibling)
+                        names.Add(Encoding.UTF8.GetString(tree.NameOf(child)));
+                    return (child, stat.Pzxid);
+                });
+                if (next < 0)
+                    break;
+                if (next > 0)
+                    await Task.Delay(Rest);
+            }
+
+            if (next < 0)
+                continue;
+            var sorted = names.ToArray();
+            Array.Sort(sorted, StringComparer.Ordinal);
+            if (sorted.Length > Kept)
+                _newest = new SortedNames(path, changed, sorted);
+            return sorted;
+        }
+
+        throw new ApiException(
+            StatusCodes.Status503ServiceUnavailable, "too-much", $"The children of {path} change faster than they can be read.");
+    }
+
+    /// <summary>Returns the data of a znode, or null if there is no such znode.</summary>
+    public Task<byte[]?> FindDataAsync(string path, ProvedIdentity[] identities) => AskAsync(about =>
+    {
+        var node = about.Tree.Find(Encoding.UTF8.GetBytes(path));
+        if (node == 0)
+            return null;
+        return about.MayUse(node, Permissions.Read, identities)
+            ? about.Tree.DataOf(node).ToArray()
+            : throw ApiException.NoAuth($"You may not read {path}.");
+    });
+
+    /// <summary>Asks on the server's turn, while it serves clients.</summary>
+    public async Task<T> AskAsync<T>(Func<Introspection, T> question)
+    {
+        // An exception on the turn would end the server.
+        var (answer, refusal) = await loop.AskAsync<(T? Answer, ApiException? Refusal)>(peer =>
+        {
+            if (!peer.Serves)
+            {
+                return (default(T), new ApiException(
+                    StatusCodes.Status503ServiceUnavailable, "no-quorum", "This server has no quorum, and serves no clients."));
+            }
+
+            try
+            {
+                return (question(peer.Introspection), null);
+            }
+            catch (ApiException e)
+            {
+                return (default, e);
+            }
+        });
+        return refusal is null ? answer! : throw refusal;
+    }
+
+    private static (DataTree Tree, int Node) Find(Introspection about, string path, Permissions wanted, ProvedIdentity[] identities)
+    {
+        var node = about.Tree.Find(Encoding.UTF8.GetBytes(path));
+        if (node == 0)
+            throw ApiException.NoNode(path);
+        if (wanted != Permissions.None && !about.MayUse(node, wanted, identities))
+            throw ApiException.NoAuth($"You may not list the children of {path}. {WhoMay(about, node, identities)}");
+        return (about.Tree, node);
+    }
+
+    // Only those who may change the ACL may see it, if they may not read the znode.
+    private static string WhoMay(Introspection about, int node, ProvedIdentity[] identities)
+    {
+        if (!about.MayUse(node, Permissions.Admin, identities))
+            return "Sign in as a user who may.";
+        var who = AccessControl.Redact(about.Tree.Acls[about.Tree[node].Acl].Entries)
+            .Where(entry => entry.Permissions.HasFlag(Permissions.Read))
+            .Select(entry => $"{entry.Scheme}:{entry.Name?.Split(':')[0]}")
+            .ToList();
+        return who.Count == 0 ? "Only the superuser may." : $"These may: {string.Join(", ", who)}.";
+    }
+
+    private static ChildAnswer Describe(string name, Introspection about, int child, ProvedIdentity[] identities) =>
+        about.MayUse(child, Permissions.Read, identities)
+            ? new(name, about.Tree.ChildCountOf(child), Math.Max(about.Tree[child].DataLength, 0), KindOf(about.Tree, child))
+            : new(name, null, null, null);
+
+    private static OwnerAnswer OwnerOf(Introspection about, long session)
+    {
+        var client = about.ClientOf(session);
+        return new OwnerAnswer($"0x{session:x}", client is null ? null : ClientReport.RemoteOf(client)[1..]);
+    }
+
+    private static string Letters(Permissions permissions)
+    {
+        (char Letter, Permissions Permission)[] all =
+        [
+            ('c', Permissions.Create), ('d', Permissions.Delete), ('r', Permissions.Read), ('w', Permissions.Write),
+            ('a', Permissions.Admin),
+        ];
+        return string.Concat(all.Where(each => permissions.HasFlag(each.Permission)).Select(each => each.Letter));
+    }
+
+    /// <summary>The sorted children of a znode, as they were at its last change. An object, because several threads replace it.</summary>
+    private sealed record SortedNames(string Path, long Changed, string[] Names);
+}

@@ -1,0 +1,214 @@
+using Microsoft.AspNetCore.Http;
+using Quoll.Admin.Http;
+using Quoll.Admin.Shapes;
+using Quoll.Client;
+using Quoll.Protocol;
+using Quoll.Server.Loop;
+using Quoll.Tools.Subtrees;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>Changes znodes and ends sessions, each as a client of its own.</summary>
+internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, SubtreeReader subtrees, PeerLoop loop)
+{
+    private const int MostAtOnce = 1000;
+    private const int MostBytesAtOnce = 200_000;
+
+    public Task<HttpAnswer> SetAsync(Caller caller, string path, SetBody body) => ChangeAsync(caller, path, async client =>
+    {
+        if (body.Data is null)
+            throw ApiException.BadRequest("data: expected a text in base64.");
+        await client.SetAsync(path, body.Data, body.Version ?? -1);
+        return path;
+    });
+
+    public Task<HttpAnswer> CreateAsync(Caller caller, string path, CreateBody body) => ChangeAsync(caller, path, async client =>
+    {
+        var mode = (body.Kind, body.Sequential) switch
+        {
+            (null or "persistent", false) => CreateMode.Persistent,
+            (null or "persistent", true) => CreateMode.PersistentSequential,
+            ("container", false) => CreateMode.Container,
+            ("container", true) => throw ApiException.BadRequest("sequential: a container has no number."),
+            _ => throw ApiException.BadRequest("kind: expected persistent or container."),
+        };
+        var options = new CreateOptions { Mode = mode, Acl = body.Acl is null ? null : Read(body.Acl), IsDataNull = body.Data is null };
+        return (await client.CreateAsync(path, body.Data, options)).Path;
+    });
+
+    public Task<HttpAnswer> SetAclAsync(Caller caller, string path, AclBody body) => ChangeAsync(caller, path, async client =>
+    {
+        await client.SetAclAsync(path, Read(body.Acl ?? []), body.Version ?? -1);
+        return path;
+    });
+
+    /// <summary>Deletes a znode and all below it, beginning with the leaves, unless one of them has changed since a zxid.</summary>
+    public async Task<DeletedAnswer> DeleteAsync(Caller caller, string root, long planned, CancellationToken stop)
+    {
+        var found = new List<FoundZnode>();
+        await foreach (var znode in subtrees.WalkAsync(root, hasData: false, caller.Identities, stop))
+        {
+            if (znode.Stat.Mzxid > planned || znode.Stat.Czxid > planned)
+                throw ApiException.Changed($"{znode.Path} has changed since the znodes were counted. Nothing was deleted.");
+            if (znode.Path != "/")
+                found.Add(znode);
+        }
+
+        found.Reverse();
+        await using var client = clients.Open(caller);
+        for (var done = 0; done < found.Count;)
+        {
+            var (next, bytes) = (new Transaction(), 0);
+            for (var at = done; at < found.Count && next.Count < MostAtOnce && bytes < MostBytesAtOnce; at++)
+            {
+                next.Delete(found[at].Path, found[at].Stat.Version);
+                bytes += found[at].Path.Length;
+            }
+
+            try
+            {
+                await client.CommitAsync(next, stop);
+            }
+            catch (ZooKeeperException e)
+            {
+                throw Explain(e, e.Path ?? root, $" {done} of {found.Count} znodes were deleted.");
+            }
+
+            done += next.Count;
+        }
+
+        return new DeletedAnswer(found.Count);
+    }
+
+    /// <summary>Takes a session over from its client, and closes it.</summary>
+    public async Task EndSessionAsync(Caller caller, long session)
+    {
+        var password = await loop.AskAsync(peer =>
+            peer.Introspection.OwnsRoot(caller.Identities)
+                ? peer.Introspection.PasswordOf(session)
+                : throw ApiException.NoAuth(
+                    "Only the superuser may end sessions, and users to whom the ACL of / grants everything by name."));
+        if (password is null)
+            throw new ApiException(StatusCodes.Status404NotFound, "no-session", $"There is no session 0x{session:x}.");
+        try
+        {
+            await using var client = clients.Open(caller, (session, password));
+            await client.GetSessionAsync();
+        }
+        catch (ZooKeeperException e)
+        {
+            throw Explain(e, "/", "");
+        }
+    }
+
+    /// <summary>Creates the znodes of an export, as far as they do not exist.</summary>
+    public async Task<ImportedAnswer> ImportAsync(
+        Caller caller, IReadOnlyList<ArchivedZnode> archive, bool replaces, bool isPlan, CancellationToken stop)
+    {
+        var (missing, different) = (new List<ZnodeCopy>(), new List<ZnodeCopy>());
+        foreach (var (znode, _) in archive)
+        {
+            var there = await znodes.FindDataAsync(znode.Path, caller.Identities);
+            if (there is null || !there.AsSpan().SequenceEqual(znode.Data))
+                (there is null ? missing : different).Add(znode);
+        }
+
+        var (same, replaced) = (archive.Count - missing.Count - different.Count, replaces || isPlan ? different : []);
+        if (!isPlan)
+        {
+            await WriteAsync(caller, async writer =>
+            {
+                foreach (var znode in missing)
+                    await writer.CreateAsync(znode);
+                foreach (var znode in replaced)
+                    await writer.SetAsync(znode.Path, znode.Data ?? []);
+            }, stop);
+        }
+
+        return new ImportedAnswer(missing.Count, replaced.Count, same, different.Count - replaced.Count);
+    }
+
+    /// <summary>Lets a function write a subtree, with the caller's rights.</summary>
+    public async Task WriteAsync(Caller caller, Func<SubtreeWriter, Task> write, CancellationToken stop)
+    {
+        await using var client = clients.Open(caller);
+        try
+        {
+            if ((await SubtreeWriter.RunAsync(client, write, stop)).Behind.FirstOrDefault(parent => parent.Value).Key is { } behind)
+                throw ApiException.Changed($"All znodes were written, but new sequential ones below {behind} will sort before them.");
+        }
+        catch (CopyException e) when (e.InnerException is ZooKeeperException cause)
+        {
+            throw Explain(cause, cause.Path ?? "/", $" {e.Message}");
+        }
+        catch (CopyException e) when (e.InnerException is CopyException or OperationCanceledException)
+        {
+            throw ApiException.BadRequest($"{e.InnerException.Message} {e.Message}");
+        }
+    }
+
+    private async Task<HttpAnswer> ChangeAsync(Caller caller, string path, Func<ZooKeeperClient, Task<string>> change)
+    {
+        try
+        {
+            await using var client = clients.Open(caller);
+            var changed = await change(client);
+            var (znode, hidden) = await TryReadAsync(changed, caller);
+            return znode is null
+                ? ApiServer.Answer(new MadeAnswer(changed, hidden), ApiJson.Default.MadeAnswer)
+                : ApiServer.Answer(znode, ApiJson.Default.ZnodeAnswer);
+        }
+        catch (ZooKeeperException e) when (e is BadVersionException or NodeExistsException)
+        {
+            var (now, _) = await TryReadAsync(path, caller);
+            throw ApiException.Changed(e is BadVersionException ? $"Somebody has changed {path}." : $"There is a {path} already.", now);
+        }
+        catch (ZooKeeperException e)
+        {
+            throw Explain(e, path, "");
+        }
+        catch (ArgumentException e)
+        {
+            throw ApiException.BadRequest(e.Message);
+        }
+    }
+
+    // The status of a change tells whether it was made, whatever happens to the znode afterwards.
+    private async Task<(ZnodeAnswer? Znode, string Hidden)> TryReadAsync(string path, Caller caller)
+    {
+        try
+        {
+            return (await znodes.ReadAsync(path, isWhole: false, caller.Identities), "");
+        }
+        catch (ApiException e)
+        {
+            return (null, e.Message);
+        }
+    }
+
+    private static ApiException Explain(ZooKeeperException e, string path, string done) => e.Error switch
+    {
+        ErrorCode.NoAuth => ApiException.NoAuth($"You may not change {path}.{done}"),
+        ErrorCode.NoNode => new ApiException(
+            StatusCodes.Status404NotFound, "no-node", $"There is no {path}, or it has no parent.{done}"),
+        ErrorCode.BadVersion or ErrorCode.NotEmpty or ErrorCode.NodeExists => ApiException.Changed($"{path} has changed meanwhile.{done}"),
+        ErrorCode.InvalidAcl => ApiException.BadRequest($"acl: the server does not accept it.{done}"),
+        ErrorCode.NoChildrenForEphemerals => ApiException.BadRequest($"An ephemeral znode has no children: {path}.{done}"),
+        ErrorCode.QuotaExceeded => ApiException.NoAuth($"A quota does not allow this change of {path}.{done}"),
+        _ when e.Outcome == RequestOutcome.Unknown => new ApiException(
+            StatusCodes.Status503ServiceUnavailable, "unknown", $"The change of {path} may or may not have been made. Look first.{done}"),
+        _ => new ApiException(StatusCodes.Status503ServiceUnavailable, "not-done", $"{path} was not changed: {e.Message}{done}"),
+    };
+
+    private static List<AclEntry> Read(IReadOnlyList<AclAnswer> entries)
+    {
+        try
+        {
+            return [.. entries.Select(entry => AclText.ParseEntry($"{entry.Scheme}:{entry.Id}:{entry.Permissions}"))];
+        }
+        catch (FormatException e)
+        {
+            throw ApiException.BadRequest(e.Message);
+        }
+    }
+}

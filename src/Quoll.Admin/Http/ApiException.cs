@@ -1,0 +1,24 @@
+using Microsoft.AspNetCore.Http;
+using Quoll.Admin.Shapes;
+
+namespace Quoll.Admin.Http;
+
+/// <summary>A request that the API refuses, with the answer's status and code.</summary>
+internal sealed class ApiException(int status, string code, string text) : Exception(text)
+{
+    public int Status => status;
+
+    public string Code => code;
+
+    /// <summary>The znode as it is now, if another client has changed it before.</summary>
+    public ZnodeAnswer? Znode { get; private init; }
+
+    public static ApiException BadRequest(string text) => new(StatusCodes.Status400BadRequest, "bad-request", text);
+
+    public static ApiException NoNode(string path) => new(StatusCodes.Status404NotFound, "no-node", $"There is no {path}.");
+
+    public static ApiException NoAuth(string text) => new(StatusCodes.Status403Forbidden, "no-auth", text);
+
+    public static ApiException Changed(string text, ZnodeAnswer? now = null) =>
+        new(StatusCodes.Status409Conflict, "changed", text) { Znode = now };
+}

@@ -1,0 +1,36 @@
+using System.Net;
+using Quoll.Core.Access;
+using Quoll.Server.Clients;
+
+namespace Quoll.Admin.Http;
+
+/// <summary>The sender of an HTTP request.</summary>
+/// <param name="From">The address and port.</param>
+/// <param name="Identities">The identities, as for any client: the address, and the user if there is one.</param>
+internal sealed record Caller(IPEndPoint From, ProvedIdentity[] Identities)
+{
+    /// <summary>Null for whoever sends no token.</summary>
+    public SignIn? SignIn { get; init; }
+
+    /// <summary>The address of this server at which the request has arrived.</summary>
+    public required IPEndPoint To { get; init; }
+
+    /// <summary>The request has come by HTTPS.</summary>
+    public bool IsEncrypted { get; init; }
+
+    /// <summary>The address, as ACLs name it.</summary>
+    public string Address => ClientListener.AddressOf(From);
+
+    /// <summary>The sender is on the server's machine.</summary>
+    public bool IsLocal => IPAddress.IsLoopback(From.Address);
+
+    /// <summary>Nobody on the network can read the request or its answer.</summary>
+    public bool IsPrivate => IsEncrypted || IsLocal;
+
+    public bool HasCertificate => Identities.Any(identity => identity.Scheme == "x509");
+
+    public bool HasUser => Identities.Any(identity => identity.Scheme != "ip");
+
+    public string User =>
+        AccessControl.NameOf(Identities.FirstOrDefault(identity => identity.Scheme is not ("ip" or AccessControl.Super)) ?? Identities[0]);
+}

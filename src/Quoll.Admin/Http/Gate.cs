@@ -1,0 +1,157 @@
+using System.Net;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Quoll.Core;
+using Quoll.Core.Access;
+using Quoll.Core.Requests;
+using Quoll.Protocol.Jute;
+using Quoll.Server.Clients;
+using Quoll.Server.Config;
+
+namespace Quoll.Admin.Http;
+
+/// <summary>
+/// Finds out who sends an HTTP request, and lets in only those whom the ports for clients would. Each answer that has a
+/// znode's name or data passes <see cref="Admit"/>. The rules for logins are those of <see cref="AccessControl"/>.
+/// </summary>
+internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options, StrangerLog strangers)
+{
+    private readonly AccessControl _access = new(options);
+
+    public SignIns SignIns { get; } = new();
+
+    /// <summary>The sender, by its address, its certificate and the header <c>Authorization</c>.</summary>
+    /// <exception cref="ApiException">The header is malformed, proves nothing, or has crossed the network in plain text.</exception>
+    public Caller Identify(HttpRequest request)
+    {
+        var caller = OfConnection(request.HttpContext);
+        switch (request.Headers.Authorization.ToString().Split(' ', 2))
+        {
+            case [""] or ["ip"] or ["ip", _]:
+                return caller;
+            case ["x509"] or ["x509", _]:
+                return caller.HasCertificate ? caller : throw Failed(caller, "x509", null, "No certificate for clients was shown.");
+            case [var scheme, var secret]:
+                CheckPrivate(caller);
+                CheckTls(caller);
+                return WithSecret(caller, scheme, secret);
+            default:
+                throw ApiException.BadRequest("Expected the header Authorization: digest user:password.");
+        }
+    }
+
+    /// <summary>
+    /// The identities of a password at a sign-in: that of the JAAS file's user if it is right, and that of the scheme <c>digest</c>.
+    /// ZooKeeper takes any password there: a wrong one makes another user, whom no ACL knows.
+    /// </summary>
+    /// <exception cref="ApiException">A client with this password would get no answer.</exception>
+    public async Task<ProvedIdentity[]> IdentitiesOfAsync(
+        Caller caller, string user, string password, Func<ProvedIdentity[], Task<bool>> isKnown)
+    {
+        CheckTls(caller);
+        ProvedIdentity[] bySasl = options.Sasl.Users?.HasPassword(user, password) == true ? _access.WithSaslUser(user, []) : [];
+        var byDigest = Authenticate("digest", $"{user}:{password}", []) ?? [];
+
+        // The entry "auth" of an ACL would store the digest, which outlives a change of the JAAS file.
+        if (bySasl.Length > 0 && Admits(bySasl) && !await isKnown(byDigest))
+            return bySasl;
+        ProvedIdentity[] both = [.. bySasl.Union(byDigest)];
+        return Admits(both)
+            ? both
+            : throw Failed(caller, string.Join(" or ", options.EnforcedAuthSchemes), user, "The user or the password is wrong.");
+
+        bool Admits(ProvedIdentity[] identities) => _access.Admits([.. identities, .. caller.Identities]);
+    }
+
+    /// <exception cref="ApiException">A client with these identities, at this address, would get no answer.</exception>
+    public void Admit(Caller caller)
+    {
+        CheckTls(caller);
+        if (_access.Admits(caller.Identities))
+            return;
+        var schemes = string.Join(" or ", options.EnforcedAuthSchemes);
+        if (caller.HasUser)
+            OnFailed(caller, schemes, caller.User, "it has proved no such identity");
+        throw ApiException.NoAuth($"This server shows znodes only to users who have logged in by {schemes}, as it does for clients.");
+    }
+
+    /// <exception cref="ApiException">The request comes from another machine in plain text.</exception>
+    public static void CheckPrivate(Caller caller)
+    {
+        if (!caller.IsPrivate)
+        {
+            throw new ApiException(
+                StatusCodes.Status403Forbidden, "no-tls",
+                "From other machines, the server takes passwords and changes only by HTTPS (admin.forceHttps). Or use an SSH tunnel: "
+                + $"ssh -L 8080:localhost:{caller.To.Port} {ClientListener.AddressOf(caller.To)}");
+        }
+    }
+
+    /// <summary>Writes a failed login to the server's log and to the audit log.</summary>
+    public void OnFailed(Caller caller, string scheme, string? user, string why) =>
+        strangers.Take([AuditTrail.FailedLogin(0, caller.Address, caller.Identities, new LoginFault(scheme, user, $"by HTTP: {why}"))]);
+
+    private Caller OfConnection(HttpContext context)
+    {
+        var connection = context.Connection;
+        var from = new IPEndPoint(connection.RemoteIpAddress ?? IPAddress.None, connection.RemotePort);
+        ProvedIdentity[] anyone = [new("ip", ClientListener.AddressOf(from))];
+        var tls = context.Features.Get<HttpsConnection>();
+        return new Caller(from, tls?.Subject is { } subject ? _access.WithCertificate(subject, anyone) : anyone)
+        {
+            To = new IPEndPoint(connection.LocalIpAddress ?? IPAddress.None, connection.LocalPort),
+            IsEncrypted = tls is not null,
+        };
+    }
+
+    private Caller WithSecret(Caller caller, string scheme, string secret)
+    {
+        if (scheme == "token")
+        {
+            var signIn = SignIns.Find(secret);
+            return caller with { Identities = [.. caller.Identities.Union(signIn.Identities)], SignIn = signIn };
+        }
+
+        if (scheme != "sasl")
+        {
+            var identities = Authenticate(scheme, secret, caller.Identities) ?? throw ApiException.BadRequest(
+                "This server does not accept the user: expected the header Authorization: digest user:password.");
+            return caller with { Identities = identities };
+        }
+
+        if (secret.Split(':', 2) is not [var user, var password])
+            throw ApiException.BadRequest("Expected the header Authorization: sasl user:password.");
+        return options.Sasl.Users?.HasPassword(user, password) == true
+            ? caller with { Identities = _access.WithSaslUser(user, caller.Identities) }
+            : throw Failed(caller, scheme, user, "The user or the password is wrong.");
+    }
+
+    private ApiException Failed(Caller caller, string scheme, string? user, string text)
+    {
+        OnFailed(caller, scheme, user, text);
+        return new ApiException(StatusCodes.Status401Unauthorized, "no-login", text);
+    }
+
+    private ProvedIdentity[]? Authenticate(string scheme, string secret, ProvedIdentity[] known) =>
+        _access.Authenticate(scheme, new JuteBytes(Encoding.UTF8.GetBytes(secret)), known);
+
+    private void CheckTls(Caller caller)
+    {
+        if (DemandOfTls(caller) is { } demand)
+            throw ApiException.NoAuth($"This server shows znodes only {demand}, as it does for clients.");
+    }
+
+    // Null if the caller could use the port without TLS, or has what the secure one demands.
+    private string? DemandOfTls(Caller caller)
+    {
+        var config = configuration();
+        if (config.Tls.Port is null || Reaches(caller, config.Listen))
+            return null;
+        if (config.Tls.Clients.Demand != CertificateDemand.Need)
+            return caller.IsPrivate ? null : "by HTTPS (admin.forceHttps)";
+        return caller.HasCertificate ? null : "to the owner of a certificate (admin.needClientAuth)";
+    }
+
+    private static bool Reaches(Caller caller, ListenSettings plain) =>
+        plain.Port is not null && (plain.Address is null || caller.IsLocal || $"{plain.Address}" == ClientListener.AddressOf(caller.To));
+}

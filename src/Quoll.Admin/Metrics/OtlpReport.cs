@@ -1,0 +1,127 @@
+using System.Globalization;
+using System.Text.Json;
+using Quoll.Server.Status;
+
+namespace Quoll.Admin.Metrics;
+
+/// <summary>The numbers of <see cref="MonitorReport"/> as an OTLP request in JSON.</summary>
+/// <param name="service">The name of the service.</param>
+/// <param name="instance">Tells this server from the others of the service.</param>
+/// <param name="started">The time from which counters count.</param>
+internal sealed class OtlpReport(string service, string instance, DateTimeOffset started)
+{
+    private const int Cumulative = 2;
+
+    public byte[] Write(DateTimeOffset now, IEnumerable<Reading> numbers, IEnumerable<Series> summaries)
+    {
+        using var bytes = new MemoryStream();
+        using (var json = new Utf8JsonWriter(bytes))
+        {
+            json.WriteStartObject();
+            json.WriteStartArray("resourceMetrics");
+            json.WriteStartObject();
+            json.WriteStartObject("resource");
+            WriteAttributes(
+                json, ("service.name", service), ("service.version", ServerCounters.OwnVersion), ("service.instance.id", instance));
+            json.WriteEndObject();
+            json.WriteStartArray("scopeMetrics");
+            json.WriteStartObject();
+            json.WriteStartArray("metrics");
+            foreach (var readings in numbers.GroupBy(reading => (reading.Key, reading.Kind)))
+                WriteNumbers(json, readings.Key.Key, readings.Key.Kind == ReadingKind.Counter, readings, now);
+            foreach (var series in summaries.GroupBy(series => series.Key))
+                WriteSummaries(json, series.Key, series, now);
+            json.WriteEndArray();
+            json.WriteEndObject();
+            json.WriteEndArray();
+            json.WriteEndObject();
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        return bytes.ToArray();
+    }
+
+    private void WriteNumbers(Utf8JsonWriter json, string key, bool isCounter, IEnumerable<Reading> readings, DateTimeOffset now)
+    {
+        json.WriteStartObject();
+        json.WriteString("name", key);
+        json.WriteStartObject(isCounter ? "sum" : "gauge");
+        if (isCounter)
+        {
+            json.WriteNumber("aggregationTemporality", Cumulative);
+            json.WriteBoolean("isMonotonic", true);
+        }
+
+        json.WriteStartArray("dataPoints");
+        foreach (var reading in readings)
+        {
+            BeginPoint(json, reading.Label, now);
+            if (long.TryParse(reading.Value, CultureInfo.InvariantCulture, out _))
+                json.WriteString("asInt", reading.Value);
+            else
+                json.WriteNumber("asDouble", double.Parse(reading.Value, CultureInfo.InvariantCulture));
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
+        json.WriteEndObject();
+    }
+
+    private void WriteSummaries(Utf8JsonWriter json, string key, IEnumerable<Series> summaries, DateTimeOffset now)
+    {
+        json.WriteStartObject();
+        json.WriteString("name", key);
+        json.WriteStartObject("summary");
+        json.WriteStartArray("dataPoints");
+        foreach (var (_, figures, label) in summaries)
+        {
+            BeginPoint(json, label, now);
+            json.WriteString("count", $"{figures.Count}");
+            json.WriteNumber("sum", figures.Sum);
+            json.WriteStartArray("quantileValues");
+            foreach (var (value, share) in (figures.Quantiles ?? []).Zip(Figures.Shares))
+            {
+                json.WriteStartObject();
+                json.WriteNumber("quantile", share);
+                json.WriteNumber("value", value);
+                json.WriteEndObject();
+            }
+
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        json.WriteEndObject();
+        json.WriteEndObject();
+    }
+
+    private void BeginPoint(Utf8JsonWriter json, string? label, DateTimeOffset now)
+    {
+        json.WriteStartObject();
+        json.WriteString("startTimeUnixNano", NanosecondsOf(started));
+        json.WriteString("timeUnixNano", NanosecondsOf(now));
+        if (label is not null)
+            WriteAttributes(json, ("key", label));
+    }
+
+    private static void WriteAttributes(Utf8JsonWriter json, params ReadOnlySpan<(string Key, string Value)> attributes)
+    {
+        json.WriteStartArray("attributes");
+        foreach (var (key, value) in attributes)
+        {
+            json.WriteStartObject();
+            json.WriteString("key", key);
+            json.WriteStartObject("value");
+            json.WriteString("stringValue", value);
+            json.WriteEndObject();
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    private static string NanosecondsOf(DateTimeOffset time) => $"{time.ToUnixTimeMilliseconds()}000000";
+}

@@ -1,0 +1,198 @@
+using System.Text.Json.Serialization;
+using Quoll.Admin.Api;
+using Quoll.Server.Status;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
+
+namespace Quoll.Admin.Shapes;
+
+// The answers of /api/v1, as docs/api.md describes them. Zxids and session ids are strings, because numbers in JavaScript end at 2^53.
+internal sealed record ErrorAnswer(Fault Error)
+{
+    /// <summary>The znode as it is now, if another client has changed it before.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ZnodeAnswer? Znode { get; init; }
+}
+
+internal sealed record Fault(string Code, string Text);
+
+internal sealed record OverviewAnswer(
+    long At, string Self, Headline Headline, IReadOnlyList<FindingAnswer> Findings, IReadOnlyList<ServerAnswer> Servers)
+{
+    /// <summary>Null for a server alone, and for groups and weights, where a quorum is not a count.</summary>
+    public VotesAnswer? Votes { get; init; }
+}
+
+internal sealed record VotesAnswer(IReadOnlyList<long> Voters, int Needed);
+
+internal sealed record EventsAnswer(IReadOnlyList<EventAnswer> Events);
+
+/// <summary>The answer to the word <c>cnsl</c>.</summary>
+/// <param name="Port">The port of the console; null if it is off, or not open.</param>
+/// <param name="IsLocal">Only the server's own machine can connect to it.</param>
+/// <param name="Events">The server's last events.</param>
+/// <param name="NeedsHttps">The port answers no plain HTTP.</param>
+internal sealed record OwnConsole(int? Port, bool IsLocal, IReadOnlyList<EventAnswer> Events, bool NeedsHttps = false);
+
+/// <summary>A server whose part of an answer is missing, with the address of its console if that is known.</summary>
+internal sealed record UnaskedServer(string Server, string? Console, string Why);
+
+internal sealed record FindingAnswer(string Weight, string Server, string Text, string Advice);
+
+/// <summary>A server's own numbers at a time.</summary>
+internal sealed record OwnSample(long At, ServerAnswer Server);
+
+internal sealed record HistoryAnswer(IReadOnlyList<HistorySample> Samples);
+
+internal sealed record HistorySample(long At, IReadOnlyList<ServerAnswer> Servers);
+
+internal sealed record ZnodeAnswer(string Path, byte[]? Data, int Length, string Kind)
+{
+    public int Version { get; init; }
+    public int Cversion { get; init; }
+    public int Aversion { get; init; }
+    public required string Czxid { get; init; }
+    public required string Mzxid { get; init; }
+    public required string Pzxid { get; init; }
+    public long Ctime { get; init; }
+    public long Mtime { get; init; }
+    public int Children { get; init; }
+    public long? TtlMs { get; init; }
+    public OwnerAnswer? Owner { get; init; }
+    public required IReadOnlyList<AclAnswer> Acl { get; init; }
+}
+
+/// <summary>The answer to a change that was made, if the znode cannot be shown.</summary>
+internal sealed record MadeAnswer(string Path, string Hidden);
+
+internal sealed record RoutesAnswer(IReadOnlyList<RouteAnswer> Routes);
+
+internal sealed record RouteAnswer(string Method, string Path);
+
+internal sealed record OwnerAnswer(string Session, string? Client);
+
+internal sealed record AclAnswer(string Scheme, string Id, string Permissions);
+
+internal sealed record ChildrenAnswer(string Path, int Total, bool More, IReadOnlyList<ChildAnswer> Children);
+
+/// <summary>Of a child that the caller may not read, only the name is known.</summary>
+internal sealed record ChildAnswer(string Name, int? Children, int? Length, string? Kind);
+
+internal sealed record SessionsAnswer(int Total, bool More, IReadOnlyList<SessionAnswer> Sessions, IReadOnlyList<UnaskedServer> Unasked);
+
+/// <summary>The numbers by which sessions are sorted.</summary>
+internal interface ISessionNumbers
+{
+    string Client { get; }
+    int TimeoutMs { get; }
+    long SilentMs { get; }
+    long Requests { get; }
+    int Watches { get; }
+    int Ephemerals { get; }
+}
+
+internal sealed record SessionAnswer(
+    string Id, string Client, string Server, int TimeoutMs, long SilentMs, long Requests, int Watches, int Ephemerals,
+    IReadOnlyList<string> Says) : ISessionNumbers;
+
+internal sealed record RecipesAnswer(bool More, IReadOnlyList<RecipeAnswer> Recipes);
+
+internal sealed record RecipeAnswer(
+    string Path, string Kind, string? MadeBy, string By, int Count, IReadOnlyList<RecipeMember> Members);
+
+internal sealed record RecipeMember(
+    string Node, bool Holds, long Since, string Session, string? Client, long? SilentMs, int? TimeoutMs, string? Says)
+{
+    /// <summary>The zxid that created the znode: the holder's fencing token.</summary>
+    public required string Czxid { get; init; }
+
+    /// <summary>The server of the client's connection; null if it is not known.</summary>
+    public string? Server { get; init; }
+}
+
+internal sealed record ChangesAnswer(long? ReachesBack, bool More, string? Next, IReadOnlyList<ChangeAnswer> Changes, int Withheld = 0);
+
+internal sealed record ChangeAnswer(string Zxid, long At, string Kind, string? Path, string Session, string? Client, string Detail);
+
+internal sealed record DifferenceAnswer(long From, int Total, IReadOnlyList<ZnodeDifference> Znodes, int Withheld, string Until);
+
+/// <summary>A znode then and now. Both data are null if <paramref name="Hidden"/> gives a reason.</summary>
+internal sealed record ZnodeDifference(string Path, string Kind, byte[]? Before, byte[]? After, string? Hidden);
+
+internal sealed record EnsembleAnswer(IReadOnlyList<SettingsAnswer> Servers, IReadOnlyList<UnaskedServer> Unasked);
+
+internal sealed record SettingsAnswer(
+    string Server, string? File, IReadOnlyList<SettingAnswer> Settings, IReadOnlyList<string> Members, DirectoryAnswer DataDir,
+    DirectoryAnswer LogDir, FilesAnswer Logs, FilesAnswer Snapshots);
+
+internal sealed record SettingAnswer(string Key, string Value, bool IsDefault);
+
+internal sealed record DirectoryAnswer(string Path, long FreeBytes, long TotalBytes, long UsedBytes);
+
+internal sealed record FilesAnswer(int Count, long Bytes, long? Newest);
+
+internal sealed record DeletePlanAnswer(string Path, int Znodes, int Ephemerals, int Sessions, string Zxid);
+
+internal sealed record DeletedAnswer(int Deleted);
+
+internal sealed record EndedAnswer(string Ended);
+
+internal sealed record ImportedAnswer(int Created, int Replaced, int Same, int Skipped);
+
+internal sealed record RestoreBody(string? Since, string? Until, bool Alone, bool Deletes);
+
+internal sealed record RestoredAnswer(int Restored);
+
+internal sealed record SignInAnswer(string Token, string User, bool IsKnown);
+
+internal sealed record WritingAnswer(long? Until);
+
+// The bodies of changes. Their members are null if the sender has left them out.
+internal sealed record SetBody(byte[]? Data, int? Version);
+
+internal sealed record CreateBody(byte[]? Data, string? Kind, bool Sequential, IReadOnlyList<AclAnswer>? Acl);
+
+internal sealed record AclBody(IReadOnlyList<AclAnswer>? Acl, int? Version);
+
+internal sealed record SignInBody(string? User, string? Password);
+
+internal sealed record WritingBody(bool On);
+
+// The generated writers of the other mode turn a null array of bytes into an empty text.
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(MadeAnswer))]
+[JsonSerializable(typeof(RoutesAnswer))]
+[JsonSerializable(typeof(ErrorAnswer))]
+[JsonSerializable(typeof(OverviewAnswer))]
+[JsonSerializable(typeof(ZnodeAnswer))]
+[JsonSerializable(typeof(ChildrenAnswer))]
+[JsonSerializable(typeof(SessionsAnswer))]
+[JsonSerializable(typeof(RecipesAnswer))]
+[JsonSerializable(typeof(ChangesAnswer))]
+[JsonSerializable(typeof(DifferenceAnswer))]
+[JsonSerializable(typeof(EventsAnswer))]
+[JsonSerializable(typeof(EnsembleAnswer))]
+[JsonSerializable(typeof(IReadOnlyList<OwnSample>))]
+[JsonSerializable(typeof(HistoryAnswer))]
+[JsonSerializable(typeof(DeletePlanAnswer))]
+[JsonSerializable(typeof(DeletedAnswer))]
+[JsonSerializable(typeof(EndedAnswer))]
+[JsonSerializable(typeof(ImportedAnswer))]
+[JsonSerializable(typeof(RestoreBody))]
+[JsonSerializable(typeof(RestoredAnswer))]
+[JsonSerializable(typeof(SignInAnswer))]
+[JsonSerializable(typeof(WritingAnswer))]
+[JsonSerializable(typeof(SetBody))]
+[JsonSerializable(typeof(CreateBody))]
+[JsonSerializable(typeof(AclBody))]
+[JsonSerializable(typeof(SignInBody))]
+[JsonSerializable(typeof(WritingBody))]
+internal sealed partial class ApiJson : JsonSerializerContext;
+
+/// <summary>The answers of other servers. One that lacks a member, as that of another version may, is refused.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(OwnConsole))]
+[JsonSerializable(typeof(SessionsAnswer))]
+[JsonSerializable(typeof(SettingsAnswer))]
+internal sealed partial class PeerJson : JsonSerializerContext;

@@ -1,0 +1,34 @@
+using System.Buffers;
+
+namespace Quoll.Core.Clients;
+
+/// <summary>The number and memory of the requests that wait at this server, in all sessions.</summary>
+internal sealed class Backlog
+{
+    /// <summary>Memory that a waiting request takes besides its body, in bytes.</summary>
+    private const int Overhead = 100;
+
+    public int Count { get; private set; }
+
+    public long Bytes { get; private set; }
+
+    /// <summary>Queues a request in its session, with a copy of its body.</summary>
+    public void Add(SessionRequests requests, in WaitingRequest request, ReadOnlySpan<byte> body)
+    {
+        var copy = ArrayPool<byte>.Shared.Rent(Math.Max(body.Length, 1));
+        body.CopyTo(copy);
+        requests.Waiting.Enqueue(request with { Body = copy, BodyLength = body.Length });
+        requests.AnswerBytes += request.AnswerBytes;
+        Count++;
+        Bytes += copy.Length + Overhead;
+    }
+
+    /// <summary>Releases the memory of a request that no longer waits.</summary>
+    public void Release(in WaitingRequest request)
+    {
+        request.Client.Session!.Requests.AnswerBytes -= request.AnswerBytes;
+        Count--;
+        Bytes -= request.Body.Length + Overhead;
+        ArrayPool<byte>.Shared.Return(request.Body);
+    }
+}

@@ -1,0 +1,129 @@
+using Quoll.Core.Access;
+using Quoll.Core.Clients;
+
+// The public types of this file were released in that namespace.
+namespace Quoll.Core.Requests;
+
+internal enum ClientState
+{
+    /// <summary>The server has not received the client's ConnectRequest yet.</summary>
+    Connected,
+
+    /// <summary>The client's session is being created or revalidated. Until that is done, the server reads nothing more.</summary>
+    CreatingSession,
+
+    Open,
+    Closed,
+}
+
+/// <summary>One connection of a client. Sessions outlive it; watches and identities do not.</summary>
+public sealed class Client
+{
+    internal Client(int index, string address, object? host, long established)
+    {
+        Index = index;
+        Address = address;
+        Host = host;
+        Identities = [new ProvedIdentity("ip", address)];
+        Stats = new ClientStats(established);
+    }
+
+    /// <summary>The host's own object for this connection; the peer never uses it.</summary>
+    public object? Host { get; }
+
+    /// <summary>The client's address, as text.</summary>
+    public string Address { get; }
+
+    public ClientStats Stats { get; }
+
+    /// <summary>The session, or 0 before there is one.</summary>
+    public long SessionId => Session?.Id ?? 0;
+
+    /// <summary>The session's negotiated timeout, in milliseconds.</summary>
+    public int SessionTimeout => Session?.Timeout ?? 0;
+
+    /// <summary>Requests that wait for an answer.</summary>
+    public int Outstanding => Session?.Requests.Outstanding ?? 0;
+
+    /// <summary>A small number, for use as a table index; reused after the connection has closed.</summary>
+    internal int Index { get; }
+
+    /// <summary>The number of the connection; never reused.</summary>
+    internal long Number { get; init; }
+
+    internal ClientState State { get; set; }
+
+    internal Session? Session { get; set; }
+
+    /// <summary>
+    /// The identities that the client has proved. The array is replaced, never changed, because waiting requests keep it.
+    /// </summary>
+    internal ProvedIdentity[] Identities { get; set; }
+
+    /// <summary>The client's login by SASL; null before it asks for one. A connection has only one.</summary>
+    internal SaslExchange? Login { get; set; }
+
+    /// <summary>The progress of the client's login by Kerberos.</summary>
+    internal TicketState Tickets { get; set; }
+
+    internal bool SentReadOnlyFlag { get; set; }
+
+    /// <summary>Set by the host while the client does not accept data: its waiting reads are not answered.</summary>
+    internal bool IsFull { get; set; }
+
+#pragma warning disable CA1051, SA1401 // The watch tables keep the heads of their chains here, by reference.
+    internal int FirstDataWatch;
+    internal int FirstChildWatch;
+#pragma warning restore CA1051, SA1401
+
+    internal long LastTrigger { get; set; }
+}
+
+/// <summary>Statistics on a connection, for operators. Times are in milliseconds.</summary>
+public sealed class ClientStats(long established)
+{
+    /// <summary>The time at which the connection was made, by the wall clock.</summary>
+    public long Established { get; private set; } = established;
+
+    public long Received { get; private set; }
+
+    public long Sent { get; private set; }
+
+    public string LastOperation { get; private set; } = "NA";
+
+    public int LastCxid { get; private set; } = -1;
+
+    public long LastZxid { get; private set; } = -1;
+
+    /// <summary>The time of the last response, on the monotonic clock.</summary>
+    public long LastResponse { get; private set; }
+
+    public long LastLatency { get; private set; }
+
+    public Summary Latency { get; } = new();
+
+    public void Reset()
+    {
+        Received = Sent = 0;
+        LastOperation = "NA";
+        LastCxid = -1;
+        LastZxid = -1;
+        LastResponse = LastLatency = 0;
+        Latency.Reset();
+    }
+
+    internal void OnReceived() => Received++;
+
+    internal void OnSent() => Sent++;
+
+    internal void OnResponse(string operation, int cxid, long zxid, Instant now, long latency)
+    {
+        LastOperation = operation;
+        if (cxid >= 0)
+            LastCxid = cxid;
+        LastZxid = zxid;
+        LastResponse = now.Milliseconds;
+        LastLatency = latency;
+        Latency.Add(latency);
+    }
+}

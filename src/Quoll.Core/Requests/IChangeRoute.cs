@@ -1,0 +1,38 @@
+using Quoll.Core.Clients;
+
+namespace Quoll.Core.Requests;
+
+/// <summary>
+/// Sends the changes of this server's clients to the leader, which puts all changes in one order: over the network, or directly if this
+/// server leads. Each change becomes one transaction, in the order of the calls. Only if this server leads is its zxid known at once.
+/// </summary>
+internal interface IChangeRoute
+{
+    /// <summary>Size of the transactions that are not applied yet.</summary>
+    long Bytes { get; }
+
+    /// <summary>Checks requests for another list of servers.</summary>
+    ReconfigPrep Reconfig { get; }
+
+    /// <summary>Returns the transaction's zxid, or 0 if it is not known yet.</summary>
+    long Change(in Read change, long wallClock);
+
+    long CreateSession(Session session, long wallClock);
+
+    /// <summary>Ends a session.</summary>
+    /// <param name="session">The session.</param>
+    /// <param name="xid">The xid of the client's request, or 0.</param>
+    /// <param name="wallClock">The transaction's time.</param>
+    long CloseSession(Session session, int xid, long wallClock);
+
+    /// <summary>Begins a sync. False if this server can answer it at once, without the leader or a quorum.</summary>
+    bool TrySync(Client client, int xid, ReadOnlySpan<byte> body);
+
+    /// <summary>
+    /// Asks the leader whether the session of a reconnecting client is alive; the answer comes later. False if this server leads: it knows.
+    /// </summary>
+    bool TryRevalidate(Client client, long sessionId, int timeout);
+
+    /// <summary>A transaction was applied.</summary>
+    void OnApplied(long zxid);
+}

@@ -1,0 +1,78 @@
+using static Quoll.Server.Config.KeyKinds;
+
+namespace Quoll.Server.Config;
+
+/// <summary>The keys that give HTTPS to the admin server and to the port for metrics. A port that lacks a store stays closed.</summary>
+internal static class HttpsKeys
+{
+    private const string Metrics = "metricsProvider.ssl.";
+    private const string NeedsCertificate = Metrics + "need.client.auth";
+
+    private static readonly string[] OfMetrics = ["keyStore.", "trustStore.", "enabledProtocols", "ciphersuites"];
+
+    public static IReadOnlyList<ConfigKey> All { get; } =
+    [
+        Flag("admin.forceHttps", "false", (c, v) => With(c, c.Admin.Https with { IsForced = v })),
+        Flag("admin.portUnification", "false", (c, v) => With(c, c.Admin.Https with { IsOffered = v })),
+        Flag("admin.needClientAuth", "false", (c, v) => With(c, c.Admin.Https with { NeedsCertificate = v })),
+        Int("metricsProvider.httpsPort", null, -1, (c, v) => With(c, c.Admin.Https with { MetricsPort = v < 0 ? null : v }), max: 65535),
+        Flag(NeedsCertificate, "true", (c, v) => With(c, c.Admin.Https with { MetricsNeedCertificate = v })),
+        Flag(Metrics + "want.client.auth", "true", (c, v) => With(c, c.Admin.Https with { MetricsWantCertificate = v })),
+        .. TlsKeys.Options(Metrics, "false", c => c.Admin.Https.Metrics, (c, tls) => With(c, c.Admin.Https with { Metrics = tls }))
+            .Where(key => OfMetrics.Any(name => key.Name.StartsWith(Metrics + name, StringComparison.Ordinal))),
+    ];
+
+    public static ServerConfig Complete(ServerConfig config, ConfigReport report)
+    {
+        var admin = config.Admin;
+        var metrics = admin.Metrics.IsOn ? MetricsPorts(config, report).ToList() : [];
+        return config with { Admin = admin with { Http = AdminPort(config, report), MetricsPorts = metrics } };
+    }
+
+    // As in Apache's server, the stores are those of the ports between servers.
+    private static HttpSettings AdminPort(ServerConfig config, ConfigReport report)
+    {
+        var (http, https) = (config.Admin.Http, config.Admin.Https);
+        var isForced = https.IsForced || https.NeedsCertificate;
+        if (!http.IsOn || !(isForced || https.IsOffered))
+            return http;
+        var tls = config.Tls.Peers with { Demand = https.NeedsCertificate ? CertificateDemand.Need : CertificateDemand.None };
+        var reason = https.NeedsCertificate ? "admin.needClientAuth" : isForced ? "admin.forceHttps" : "admin.portUnification";
+        return HasStores(tls, report.Find(reason)!, isForced ? "the admin server is not started" : "it speaks only plain HTTP", report)
+            ? http with { Tls = tls, AllowsPlain = !isForced }
+            : http with { IsOn = !isForced };
+    }
+
+    private static IEnumerable<HttpSettings> MetricsPorts(ServerConfig config, ConfigReport report)
+    {
+        var (plain, https) = (config.Admin.Metrics, config.Admin.Https);
+        if (https.MetricsPort is not { } port)
+        {
+            if (https.MetricsNeedCertificate && report.Find(NeedsCertificate) is { } demand)
+                report.Warn(demand, $"{demand.Key}={demand.Value} needs metricsProvider.httpsPort, so the port for metrics is not opened");
+            else if (plain.Port >= 0)
+                yield return plain;
+            yield break;
+        }
+
+        var hasPlain = plain.Port >= 0 && report.Find("metricsProvider.httpPort") is not null;
+        var isUnified = hasPlain && plain.Port == port && port != 0;
+        if (hasPlain && !isUnified)
+            yield return plain;
+        var tls = https.Metrics with { Demand = https.DemandOfMetrics, HandshakeTimeout = config.Tls.Clients.HandshakeTimeout };
+        if (HasStores(tls, report.Find("metricsProvider.httpsPort")!, "this port is not opened", report))
+            yield return plain with { Port = port, Tls = tls, AllowsPlain = isUnified && tls.Demand != CertificateDemand.Need };
+    }
+
+    private static bool HasStores(TlsOptions tls, Setting reason, string otherwise, ConfigReport report)
+    {
+        var lacksTrust = tls.Demand == CertificateDemand.Need && tls.Stores.TrustPath is null;
+        var missing = tls.Stores.KeyPath is null ? "keyStore" : lacksTrust ? "trustStore" : null;
+        if (missing is not null)
+            report.Warn(reason, $"{reason.Key}={reason.Value} needs {tls.Prefix}{missing}.location, so {otherwise}");
+        return missing is null;
+    }
+
+    private static ServerConfig With(ServerConfig config, HttpsSettings https) =>
+        config with { Admin = config.Admin with { Https = https } };
+}

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Logging;
+using Quoll.Core;
+using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Server.Peers;
+using Quoll.Storage;
+
+namespace Quoll.Server.Host;
+
+/// <summary>Decides whether a server whose data directory is empty is new, or has lost its data and so has no vote.</summary>
+internal static class EmptyDirectory
+{
+    /// <exception cref="StorageException">The server stands alone, and must not begin with an empty directory.</exception>
+    public static void Check(ServerConfig config, DataDirectory directory, RecoveredState state, ILogger logger)
+    {
+        var wasMember = state.Members is not null;
+        if (!wasMember && directory.MayBeNew(config.Storage))
+        {
+            logger.NewServer(directory.Snapshots);
+            return;
+        }
+
+        var marker = DataDirectory.MarkerOfNew(config.Storage);
+        if (config.Quorum.Ensemble is not { Voters.Count: > 1 })
+        {
+            throw new StorageException(
+                $"{config.Storage.DataDir} is empty, and db.autocreate=false. If this is a new server, create the file {marker}");
+        }
+
+        state.IsLost = true;
+        if (wasMember)
+            logger.LostMember(directory.Snapshots, Path.Combine(directory.Snapshots, MembersFile.Name));
+        else
+            logger.LostServer(directory.Snapshots, marker);
+    }
+}

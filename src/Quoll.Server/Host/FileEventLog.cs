@@ -1,0 +1,55 @@
+using Microsoft.Extensions.Logging;
+using Quoll.Core;
+using Quoll.Hosting;
+using Quoll.Protocol;
+using Quoll.Server.Peers;
+using Quoll.Server.Status;
+using Quoll.Storage;
+
+namespace Quoll.Server.Host;
+
+/// <summary>Logs what happens to the server's files.</summary>
+internal sealed class FileEventLog(ILogger logger, ServerCounters counters) : IFileEvents
+{
+    public void OnRead(RecoveredState state, RecoveryReport report)
+    {
+        counters.AddLoad(report);
+        foreach (var remark in report.Remarks)
+            logger.RecoveryRemark(remark);
+        if (!report.Empty)
+        {
+            logger.Recovered(
+                state.ZnodeCount, state.SessionCount, report.LastZxid.ToString(), report.Snapshot ?? "no snapshot",
+                (long)report.SnapshotTime.TotalMilliseconds, report.Transactions, (long)report.LogTime.TotalMilliseconds);
+        }
+
+        if (state.UnreadTtls > 0)
+            logger.TtlsNotEnabled(state.UnreadTtls);
+        if (state.DigestMismatches > 0)
+            logger.ReplayDigestMismatches(state.DigestMismatches);
+    }
+
+    public void OnCut(Zxid zxid, bool done)
+    {
+        if (done)
+            logger.HistoryCut(zxid.ToString());
+        else
+            logger.HistoryNotCut(zxid.ToString());
+    }
+
+    public void OnAdopted(Zxid snapshot) => logger.HistoryAdopted(snapshot.ToString());
+
+    public void OnSetAside(string path) => logger.HistorySetAside(path);
+
+    public void OnLoneRunUndone(Zxid after) => logger.LoneRunUndone(after.ToString());
+
+    public void OnRecordFailed(Exception reason) => logger.RecordFailed(reason.Message);
+
+    public void OnSnapshotWritten(string path, long bytes) => logger.SnapshotWritten(path, bytes);
+
+    public void OnSnapshotFailed(Exception reason) => logger.SnapshotFailed(reason.Message);
+
+    public void OnPurged(int files) => logger.Purged(files);
+
+    public void OnPurgeFailed(Exception reason) => logger.PurgeFailed(reason.Message);
+}

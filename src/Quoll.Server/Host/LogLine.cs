@@ -1,0 +1,38 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Logging;
+
+namespace Quoll.Server.Host;
+
+/// <summary>A line for the log. Its first value is its subject, by which <see cref="RepeatLimit"/> counts repetitions.</summary>
+internal sealed class LogLine(int eventId, LogLevel level, LogLine.Text text)
+{
+    private readonly object? _subject = text.Subject;
+    private readonly string _text = text.End();
+
+    public void WriteTo(ILogger logger)
+    {
+        if (!logger.IsEnabled(level))
+            return;
+        KeyValuePair<string, object?>[] values = [new("Subject", _subject)];
+        logger.Log(level, eventId, values, null, (_, _) => _text);
+    }
+
+    [InterpolatedStringHandler]
+    internal ref struct Text(int literalLength, int formattedCount)
+    {
+        private DefaultInterpolatedStringHandler _parts = new(literalLength, formattedCount, CultureInfo.InvariantCulture);
+
+        public object? Subject { get; private set; }
+
+        public void AppendLiteral(string literal) => _parts.AppendLiteral(literal);
+
+        public void AppendFormatted<T>(T value, string? format = null)
+        {
+            Subject ??= value;
+            _parts.AppendFormatted(value, format);
+        }
+
+        public string End() => _parts.ToStringAndClear();
+    }
+}

@@ -1,0 +1,130 @@
+using System.Net;
+using Microsoft.AspNetCore.Connections;
+using Quoll.Core.Quorum;
+using Quoll.Server.Clients;
+using Quoll.Server.Loop;
+using Quoll.Server.Peers;
+using Quoll.Server.Ports;
+using Quoll.Server.Status;
+using Quoll.Server.Tls;
+
+namespace Quoll.Server.Host;
+
+/// <summary>A server's ports for clients and for other servers, which follow its line in the ensemble.</summary>
+internal sealed class Network : IDisposable
+{
+    private readonly ServerContext _context;
+    private readonly PeerLoop _loop;
+    private readonly Certificates _certificates;
+    private readonly ServerPorts _open;
+
+    /// <summary>Null for a standalone server.</summary>
+    private readonly (PeerPorts Ports, LocalMembers Members, RejoinWatch Rejoin)? _ensemble;
+
+    /// <param name="context">The server.</param>
+    /// <param name="peer">Its peer.</param>
+    /// <param name="certificates">Its certificates.</param>
+    /// <param name="written">The version of the members in the configuration file.</param>
+    public Network(ServerContext context, RunningPeer peer, Certificates certificates, long written)
+    {
+        (_context, _loop, _certificates) = (context, peer.Loop, certificates);
+        var config = context.Config;
+        if (config.Quorum.Ensemble is not null)
+        {
+            var ports = new PeerPorts(config, _loop, peer.Files, certificates.ForPeers, context.Loggers);
+            var members = new LocalMembers(config, written, self => MoveAsync(ports, self), context.Logger);
+            _loop.Links = ports.Links;
+            ports.Links.ListChanged = (Action<EnsembleConfig>)context.OnMembersChanged + members.Take;
+            _ensemble = (ports, members, new RejoinWatch(peer.Directory.Snapshots, _loop));
+        }
+
+        var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints);
+        Clients = new ClientListener(config, _loop, words, context.Strangers, certificates.ForClients);
+        _open = new ServerPorts(Sockets(), context.Loggers);
+        context.Counters.Security = () => certificates.Figures().Concat(_ensemble?.Ports.Figures ?? []);
+    }
+
+    public ClientListener Clients { get; }
+
+    /// <summary>The addresses and ports for clients, the plain port first; known once they are open.</summary>
+    public IReadOnlyList<IPEndPoint> EndPoints { get; private set; } = [];
+
+    /// <exception cref="IOException">A port can't be opened.</exception>
+    public async Task OpenAsync(CancellationToken stop)
+    {
+        await _open.OpenAsync(AllPorts(), MayRetry, stop);
+        EndPoints = [.. ClientPorts().Select(_open.EndPointOf)];
+        _ensemble?.Ports.Start();
+    }
+
+    public void Tick()
+    {
+        Clients.EndThoseWhoLinger();
+        _ensemble?.Rejoin.Look();
+    }
+
+    public async Task CloseAsync()
+    {
+        Clients.AbortAll();
+        if (_ensemble is var (ports, members, _))
+        {
+            await Departure.UntilFollowersAreLevelAsync(_loop);
+            await ports.DisposeAsync();
+            await members.StopAsync();
+        }
+
+        await _open.CloseAsync();
+    }
+
+    public void Dispose() => _open.Dispose();
+
+    private bool MayRetry(Exception e, int attempt)
+    {
+        var quorum = _context.Config.Quorum;
+        var hasRetries = quorum.BindRetries == 0 || attempt <= quorum.BindRetries;
+        if (!quorum.HasOthers || !hasRetries)
+            return false;
+        _context.Logger.AddressMissing(e.Message);
+        return true;
+    }
+
+    // A change of the ensemble has given this server another line.
+    private async Task MoveAsync(PeerPorts ports, Member self)
+    {
+        _context.OnMoved(self);
+        ports.Move(self);
+        _certificates.ForPeers?.Stores.HostNames = [.. self.Addresses.Select(address => address.Host)];
+        await _open.ChangeAsync(AllPorts());
+        EndPoints = [.. ClientPorts().Select(_open.EndPointOf)];
+    }
+
+    private List<Port> AllPorts() => [.. ClientPorts(), .. _ensemble?.Ports.All ?? []];
+
+    private IEnumerable<Port> ClientPorts()
+    {
+        var config = _context.Config;
+        if (config.Listen.Port is { } plain)
+            yield return new Port("clients", config.Listen.Address, plain, Clients.OnConnectedAsync);
+        if (config.Tls.Port is { } secure)
+            yield return new Port("clients with TLS", config.Tls.Address, secure, Clients.OnSecureConnectedAsync);
+    }
+
+    private IConnectionListenerFactory Sockets()
+    {
+        var sockets = KestrelSockets.Create(_context.Loggers, options =>
+        {
+            options.UnsafePreferInlineScheduling = true;
+            options.MaxReadBufferSize = 256 * 1024;
+            options.MaxWriteBufferSize = 1024 * 1024;
+            if (_context.Config.Listen.Backlog > 0)
+                options.Backlog = _context.Config.Listen.Backlog;
+        });
+        var mostFiles = OpenFiles.Count().Most;
+        int[] forClients = [.. ClientPorts().Select(port => port.Number)];
+        return mostFiles < 0 ? sockets : new DescriptorReserve(sockets, forClients, mostFiles, () =>
+        {
+            _context.Counters.ConnectionsRejected++;
+            _context.Strangers.OnDescriptorsShort(mostFiles);
+        });
+    }
+}

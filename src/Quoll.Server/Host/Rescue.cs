@@ -1,0 +1,57 @@
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Quoll.Core.Quorum;
+using Quoll.Server.Files;
+using Quoll.Server.Loop;
+using Quoll.Storage;
+
+namespace Quoll.Server.Host;
+
+/// <summary>
+/// Saves the tree from memory after the files of a running server were deleted. The log has stopped acknowledging changes by then.
+/// </summary>
+internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger logger)
+{
+    private const int Patience = 60_000;
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    /// <param name="ensemble">The server's list, if it is in an ensemble.</param>
+    public void Run(EnsembleConfig? ensemble)
+    {
+        try
+        {
+            directory.CreateAgain();
+            if (ensemble is not { Voters.Count: > 1 })
+            {
+                var path = SaveTree();
+                new NewestLogFile(directory.Disk, directory.Snapshots, directory.Logs).Forget();
+                logger.TreeRescued(directory.Snapshots, path);
+                return;
+            }
+
+            // The server has acknowledged changes that its tree does not contain yet. This file tells the next start that the disk was
+            // lost.
+            new MembersFile(directory.Disk, directory.Snapshots).Save(Encoding.UTF8.GetBytes(ensemble.ToString()));
+            logger.MemberRescued(directory.Snapshots);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or OperationCanceledException)
+        {
+            logger.NotRescued(directory.Snapshots, e.Message);
+        }
+    }
+
+    private string SaveTree()
+    {
+        var last = loop.AskAsync(peer => peer.LastProcessed).GetAwaiter().GetResult();
+        var snapshots = directory.ReadSnapshotsAgain();
+        for (var until = PeerLoop.Now + Patience; PeerLoop.Now < until; Thread.Sleep(Pause))
+        {
+            loop.Tell(peer => peer.BeginSnapshot());
+            var now = loop.AskAsync(peer => peer.LastProcessed).GetAwaiter().GetResult();
+            if (snapshots.NewestFirst(name => name >= last && name <= now).FirstOrDefault() is { } snapshot)
+                return snapshot.Path;
+        }
+
+        throw new IOException($"no snapshot within {Patience / 1000} s");
+    }
+}

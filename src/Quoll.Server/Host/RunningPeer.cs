@@ -1,0 +1,146 @@
+using Quoll.Core;
+using Quoll.Hosting;
+using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Server.Loop;
+using Quoll.Storage;
+
+namespace Quoll.Server.Host;
+
+/// <summary>The peer with its loop, and the threads that write its log and its snapshots.</summary>
+#pragma warning disable CA1001 // Only StopAsync ends the threads: after a failure, they may never return.
+internal sealed class RunningPeer
+#pragma warning restore CA1001
+{
+    private const long LeastPreallocated = 64 * 1024;
+    private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ServerContext _context;
+    private readonly QuorumPeer _peer;
+    private readonly LogThread _log;
+    private readonly SnapshotThread _snapshots;
+    private readonly DiskWatch _diskWatch;
+    private readonly bool _needsSnapshot;
+
+    /// <summary>Recovers the data from the directory.</summary>
+    /// <exception cref="StorageException">The files can't be read, or contradict each other.</exception>
+    public RunningPeer(ServerContext context, DataDirectory directory, PeerOptions options)
+    {
+        (_context, Directory, Options) = (context, directory, options);
+        _diskWatch = new DiskWatch(context.Logger, context.Counters, directory.Logs);
+        Files = FilesOf(directory, context.Config.Storage);
+        var events = new FileEventLog(context.Logger, context.Counters);
+        var (state, report) = Recover(events);
+
+        // Also if there are only logs, so that the next start does not need snapshot.trust.empty.
+        _needsSnapshot = report.Snapshot is null && !state.IsLost;
+        _peer = new QuorumPeer(options, state, PeerLoop.Now, PeerLoop.WallClock);
+        _snapshots = new SnapshotThread(new SnapshotLane(Files, events)) { OnWritten = context.Counters.AddSnapshot };
+        _log = new LogThread(new LogLane(Files, options, events), context.Config.Storage.SlowSyncWarning)
+        {
+            Snapshots = _snapshots,
+            OnFailure = Fail,
+            OnSynced = context.Counters.AddSync,
+            OnSlowSync = OnSlowSync,
+        };
+        Loop = CreateLoop();
+        context.Counters.Directories = [("data", directory.Snapshots), ("log", directory.Logs)];
+        context.Counters.SerialPercent = () => Loop.SerialPercent;
+    }
+
+    public DataDirectory Directory { get; }
+
+    public PeerOptions Options { get; }
+
+    public ServerFiles Files { get; }
+
+    public PeerLoop Loop { get; }
+
+    /// <summary>Completes with the reason if the peer cannot continue: its disk failed, or an invariant was broken.</summary>
+    public Task<Exception> Failed => _failed.Task;
+
+    /// <summary>From here on, any thread that posts an input may run the peer.</summary>
+    public void Start()
+    {
+        (_log.Loop, _snapshots.Loop) = (Loop, Loop);
+        if (_needsSnapshot)
+            _snapshots.WriteFirst(_peer);
+        _log.Start();
+        _snapshots.Start();
+    }
+
+    public void Tick()
+    {
+        Loop.Post(new Input(InputKind.Tick));
+        _diskWatch.Look(_log.WaitsFor);
+    }
+
+    /// <summary>Returns once all received changes are on disk.</summary>
+    public async Task StopAsync()
+    {
+        _log.Dispose();
+        if (Failed.IsCompleted)
+            return;
+
+        // The second input is answered only after the effects of the first have reached the thread of the snapshots.
+        await Loop.TellAsync(peer => peer.OnStopping());
+        var zxid = await Loop.AskAsync(peer => peer.LastProcessed.ToString());
+        _snapshots.Dispose();
+        _context.Logger.Stopped(zxid);
+    }
+
+    // The log always reserves some space ahead. This reveals a full disk in time, and distinguishes an interrupted log
+    // from one that was closed.
+    private static ServerFiles FilesOf(DataDirectory directory, StorageSettings storage) =>
+        new(directory.Disk, directory.Snapshots, directory.Logs)
+        {
+            Log = storage.Log with { PreAllocSize = Math.Max(storage.Log.PreAllocSize, LeastPreallocated) },
+            Compression = storage.Compression,
+            TrustEmptySnapshot = storage.TrustEmptySnapshot,
+        };
+
+    private (RecoveredState State, RecoveryReport Report) Recover(FileEventLog events)
+    {
+        foreach (var aside in new PendingRestore(Directory).Install(PeerLoop.WallClock))
+            events.OnSetAside(aside);
+        var (state, report) = DirectoryOpener.Open(Files, Options, events);
+        events.OnRead(state, report);
+        if (report.Empty)
+            EmptyDirectory.Check(_context.Config, Directory, state, _context.Logger);
+        if (state.MissingLog is { } missing)
+            _context.Logger.LogMissing(missing);
+        if (state.Members is { } members)
+            _context.OnMembersRead(members, Path.Combine(Directory.Snapshots, MembersFile.Name));
+        return (state, report);
+    }
+
+    private PeerLoop CreateLoop()
+    {
+        var (config, logger, strangers) = (_context.Config, _context.Logger, _context.Strangers);
+        return new PeerLoop(_peer, _log, _snapshots, _context.OnNotice, Fail)
+        {
+            SlowClients = new SlowClients(config.Listen.SessionlessTimeout)
+            {
+                OnExpired = () => _context.Counters.SessionlessExpired++,
+            },
+            OnCutOff = connection => logger.CutOff(connection.Client!.SessionId, connection.Address),
+            OnTooLong = (connection, length) => strangers.OnTooLong(connection.Address, length, config.Limits.MaxFrame),
+            OnAudited = strangers.Take,
+            Tickets = TicketDesk.Open(config.Sasl, config.Storage.DataDir, logger),
+        };
+    }
+
+    private void OnSlowSync(TimeSpan took)
+    {
+        _context.Counters.SlowSyncs++;
+        _context.Counters.Events.AddSlowSync(took, PeerLoop.WallClock);
+        _context.Logger.SlowSync((long)took.TotalMilliseconds);
+    }
+
+    private void Fail(Exception e)
+    {
+        _context.Logger.Failed(e is IOException ? "its disk failed" : "an internal check failed", e);
+        if (e is FilesDeletedException or DirectoryNotFoundException)
+            new Rescue(Loop, Directory, _context.Logger).Run(_context.Config.Quorum.Ensemble);
+        _failed.TrySetResult(e);
+    }
+}

@@ -1,0 +1,55 @@
+using Microsoft.Extensions.Logging;
+using Quoll.Core;
+using Quoll.Core.Quorum;
+using Quoll.Server.Clients;
+using Quoll.Server.Config;
+using Quoll.Server.Loop;
+using Quoll.Server.Peers;
+using Quoll.Server.Status;
+
+namespace Quoll.Server.Host;
+
+/// <summary>The configuration, the logs and the counters that all parts of a server share.</summary>
+internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
+{
+    private volatile EnsembleConfig? _changedMembers;
+
+    /// <summary>The configuration of the start, with this server's current line in the ensemble.</summary>
+    public ServerConfig Config { get; private set; } = config;
+
+    public ILoggerFactory Loggers { get; } = loggers;
+
+    public ILogger Logger { get; } = new RepeatLimit(loggers.CreateLogger("Quoll.Server"), () => PeerLoop.Now);
+
+    public StrangerLog Strangers { get; } = new(loggers.CreateLogger("Quoll.Server.Clients"));
+
+    public ServerCounters Counters { get; } = new();
+
+    /// <summary>The configuration with the current members of the ensemble.</summary>
+    public ServerConfig Current() =>
+        _changedMembers is { } members ? Config with { Quorum = Config.Quorum with { Ensemble = members } } : Config;
+
+    /// <summary>The members of the last <c>reconfig</c> count, whatever the configuration file says.</summary>
+    public void OnMembersRead(EnsembleConfig saved, string file)
+    {
+        var configured = Config.Quorum.Ensemble;
+        if (!Config.Quorum.ReconfigEnabled)
+            return;
+        Config = EnsembleLines.WithSaved(Config, saved);
+        if (configured is not null && !saved.IsFromFile && EnsembleLines.Unused(configured, saved) is { } unused)
+            Logger.ListNotUsed(unused, file);
+    }
+
+    public void OnMembersChanged(EnsembleConfig members) => _changedMembers = members;
+
+    public void OnMoved(Member self) => Config = EnsembleLines.WithLine(Config, self);
+
+    public void OnNotice(Notice notice)
+    {
+        Counters.AddNotice(notice.Kind);
+        Counters.Events.Add(notice, Config.Quorum.ServerId, PeerLoop.WallClock);
+        if (notice.Quota is { IsHard: true } quota)
+            Counters.AddQuotaRefusal(quota.Path);
+        NoticeLog.Write(Logger, notice, Config);
+    }
+}

@@ -1,0 +1,20 @@
+namespace Quoll.Server.Loop;
+
+internal enum InputKind
+{
+    Opened,
+    Received,
+    Sent,
+    Closed,
+    Synced,
+    DiskRoom,
+    Tick,
+    Ask,
+    LinkReceived,
+    LinkSending,
+    LinkSent,
+    LinkEnded,
+}
+
+/// <summary>An event for the peer.</summary>
+internal readonly record struct Input(InputKind Kind, object? Subject = null, long Value = 0);

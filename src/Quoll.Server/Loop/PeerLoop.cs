@@ -1,0 +1,397 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Quoll.Core;
+using Quoll.Core.Requests;
+using Quoll.Hosting;
+using Quoll.Protocol;
+
+namespace Quoll.Server.Loop;
+
+/// <summary>
+/// Runs the peer, on one thread at a time. A thread that posts an input runs the peer itself, unless another thread does, until the inbox
+/// is empty or its turn is over. So an idle server answers on the thread on which the request arrived, and a busy server takes inputs in
+/// batches. The inbox is bounded: a connection posts one "received" at a time, and reads again only after the peer has taken it.
+/// </summary>
+internal sealed class PeerLoop : IThreadPoolWorkItem
+{
+    private const int BatchSize = 64;
+
+    /// <summary>The longest time (ms) that a posting thread may run the peer: it may be the thread that reads all sockets.</summary>
+    private const int LongestTurn = 2;
+
+    private readonly ConcurrentQueue<Input> _inbox = new();
+    private readonly Input[] _batch = new Input[BatchSize];
+    private readonly List<ClientConnection> _touched = [];
+    private readonly List<ClientConnection> _parked = [];
+    private readonly QuorumPeer _peer;
+    private readonly LogThread _log;
+    private readonly SnapshotThread _snapshots;
+    private readonly Action<Notice> _onNotice;
+    private readonly Action<Exception> _onFailure;
+    private readonly ReadGate _gate = new();
+    private readonly SharedReads[] _reads;
+    private long _busy;   // time on the turn
+    private (long At, long Busy) _lastLook;
+    private bool _failed;
+    private bool _hasMore;
+
+    public PeerLoop(
+        QuorumPeer peer, LogThread log, SnapshotThread snapshots, Action<Notice> onNotice, Action<Exception> onFailure)
+    {
+        _peer = peer;
+        _log = log;
+        _snapshots = snapshots;
+        _onNotice = onNotice;
+        _onFailure = onFailure;
+        _reads = [.. Enumerable.Range(0, _gate.Places).Select(_ => peer.AddReads())];
+    }
+
+    /// <summary>The links to other servers; null for a standalone server.</summary>
+    public IPeerLinks? Links { get; set; }
+
+    /// <summary>Takes failed logins, and all records for the audit log if there is one.</summary>
+    public Action<List<AuditRecord>>? OnAudited { get; init; }
+
+    public SlowClients SlowClients { get; init; } = new(TimeSpan.FromSeconds(10));
+
+    /// <summary>Called with a client whose request is too long, or that speaks another protocol.</summary>
+    public Action<ClientConnection, int> OnTooLong { get; init; } = (_, _) => { };
+
+    /// <summary>Called with each connection that the server closes because its client does not read.</summary>
+    public Action<ClientConnection> OnCutOff { get; init; } = _ => { };
+
+    /// <summary>Null if clients cannot log in by Kerberos.</summary>
+    public TicketDesk? Tickets { get; init; }
+
+    /// <summary>
+    /// How much of a core was used in the last seconds by what only one thread at a time can do: changes, sessions and watches.
+    /// </summary>
+    public int SerialPercent { get; private set; }
+
+    public static Instant Now => new(Stopwatch.GetTimestamp() / (Stopwatch.Frequency / 1000));
+
+    public static long WallClock => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+
+    /// <summary>Queues an input, and runs the peer on this thread unless another thread does.</summary>
+    public void Post(in Input input)
+    {
+        _inbox.Enqueue(input);
+        Run();
+    }
+
+    /// <summary>
+    /// Answers the requests that a connection has received, if all are reads that need not wait, while other threads do the same for other
+    /// connections. False if the peer has to run for them.
+    /// </summary>
+    public bool TryRead(ClientConnection connection)
+    {
+        var place = _gate.TryEnter();
+        if (place < 0)
+            return false;
+        var (reads, replies, isDone) = (_reads[place], ReplyBatch.Begin(), false);
+        try
+        {
+            isDone = !_failed && connection.TryRead(_peer, reads);
+            if (reads.Lane.Effects.Count > 0)
+                AddReplies(connection, reads.Lane, replies);
+        }
+#pragma warning disable CA1031 // As for the peer's own steps.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            _failed = true;
+            _onFailure(e);
+        }
+        finally
+        {
+            _gate.Leave(place);
+        }
+
+        if (!_failed)
+            replies.Send();
+        Run();
+        return isDone;
+    }
+
+    private static void AddReplies(ClientConnection connection, ClientLane lane, ReplyBatch replies)
+    {
+        var bytes = replies.Take(lane);
+        foreach (var effect in lane.Effects)
+            connection.Send(replies, bytes.Slice(effect.Offset, effect.Length));
+        connection.Complete(replies);
+        lane.Clear();
+    }
+
+    /// <summary>Queues an input for a thread that is in <see cref="Run"/>, but not on the turn.</summary>
+    public void Enqueue(in Input input) => _inbox.Enqueue(input);
+
+    /// <summary>Runs a query on the peer between two of its steps.</summary>
+    public Task<T> AskAsync<T>(Func<QuorumPeer, T> question)
+    {
+        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(new Input(InputKind.Ask, new Question(() => Answer(question, answer), () => answer.SetCanceled())));
+        return answer.Task;
+    }
+
+    /// <summary>Runs an action on the peer between two of its steps.</summary>
+    public void Tell(Action<QuorumPeer> what) => Post(new Input(InputKind.Ask, new Question(() => what(_peer), () => { })));
+
+    /// <summary>Reports a completed disk effect to the peer.</summary>
+    public void Report(DiskCompletion completion)
+    {
+        // Each group of changes ends in a sync, so this path avoids allocations.
+        if (completion.Kind == DiskCompletionKind.Synced)
+            Post(new Input(InputKind.Synced, null, completion.Zxid.Value));
+        else
+            Tell(completion.ReportTo);
+    }
+
+    /// <summary>Runs an action on the peer; completes when the action has run.</summary>
+    public Task TellAsync(Action<QuorumPeer> what)
+    {
+        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Post(new Input(InputKind.Ask, new Question(
+            () =>
+            {
+                what(_peer);
+                told.SetResult();
+            },
+            () => told.SetCanceled())));
+        return told.Task;
+    }
+
+    // A query changes nothing, so its failure concerns only the caller.
+    private void Answer<T>(Func<QuorumPeer, T> question, TaskCompletionSource<T> answer)
+    {
+        try
+        {
+            answer.SetResult(question(_peer));
+        }
+#pragma warning disable CA1031 // The caller receives the exception.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            answer.SetException(e);
+        }
+    }
+
+    void IThreadPoolWorkItem.Execute() => Run();
+
+    private bool HasWork => _hasMore || !_inbox.IsEmpty;
+
+    private void Run()
+    {
+        var begin = Now;
+        while (HasWork && _gate.TryTake())
+        {
+            var taken = Stopwatch.GetTimestamp();
+            var replies = ReplyBatch.Begin();
+            try
+            {
+                RunBatch(replies);
+            }
+#pragma warning disable CA1031 // After any exception the peer's state may be inconsistent: it must not send anything more.
+            catch (Exception e)
+#pragma warning restore CA1031
+            {
+                _failed = true;
+                _onFailure(e);
+            }
+            finally
+            {
+                _busy += Stopwatch.GetTimestamp() - taken;
+                _gate.Release();
+            }
+
+            // Another thread may run the peer meanwhile: sending takes longer than all the rest of a read.
+            if (!_failed)
+                replies.Send();
+
+            // This thread's time is over; the thread pool continues.
+            if (Now - begin > LongestTurn && HasWork)
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                return;
+            }
+        }
+    }
+
+    private void RunBatch(ReplyBatch replies)
+    {
+        _hasMore = false;
+        if (_failed)
+        {
+            foreach (var unheard in _batch)
+                (unheard.Subject as Question)?.Withdraw();
+            Array.Clear(_batch);
+            while (_inbox.TryDequeue(out var unheard))
+                (unheard.Subject as Question)?.Withdraw();
+            return;
+        }
+
+        // The clock is read after the inputs have arrived, so that a pause in between cannot extend the lease.
+        var count = 0;
+        while (count < BatchSize && _inbox.TryDequeue(out _batch[count]))
+            count++;
+        _peer.Advance(Now, WallClock);
+        for (var i = 0; i < count; i++)
+        {
+            (var input, _batch[i]) = (_batch[i], default);
+            Take(input);
+        }
+
+        Retry();
+        _hasMore |= _peer.HasMore;
+        Dispatch(replies);
+    }
+
+    private void Take(in Input input)
+    {
+        switch (input.Kind)
+        {
+            case InputKind.Opened:
+                var opened = (ClientConnection)input.Subject!;
+                opened.Client = _peer.OnConnected(opened.Address, opened, opened.Subject);
+                opened.Client.Identities = opened.Identities ?? opened.Client.Identities;
+                SlowClients.OnOpened(opened);
+                break;
+            case InputKind.Received:
+                var received = (ClientConnection)input.Subject!;
+                _peer.OnClientMoved(received.Client!);
+                Feed(received);
+                break;
+            case InputKind.Sent:
+                var (sent, progress) = ((ClientConnection)input.Subject!, (SendProgress)input.Value);
+                sent.OnProgress(progress);
+                if (progress == SendProgress.Flushed)
+                    _peer.OnClientMoved(sent.Client!);
+                Touch(sent);
+                break;
+            case InputKind.Closed:
+                var closed = (ClientConnection)input.Subject!;
+                _parked.Remove(closed);
+                SlowClients.OnClosed(closed);
+                _peer.OnClosed(closed.Client!);
+                closed.OnClosed();
+                break;
+            case InputKind.Synced:
+                _peer.OnSynced(new Zxid(input.Value));
+                break;
+            case InputKind.DiskRoom:
+                _peer.OnDiskRoom(input.Value != 0);
+                break;
+            case InputKind.Ask:
+                ((Question)input.Subject!).Ask();
+                break;
+            case InputKind.Tick:
+                MeasureLoad();
+                SlowClients.Drop(_peer);
+                Links?.OnTick();
+                break;
+            case InputKind.LinkReceived or InputKind.LinkSending or InputKind.LinkSent or InputKind.LinkEnded:
+                Links!.Take(input, _peer);
+                break;
+        }
+    }
+
+    private void MeasureLoad()
+    {
+        var (now, (at, busy)) = (Stopwatch.GetTimestamp(), _lastLook);
+        if (now - at < 5 * Stopwatch.Frequency)
+            return;
+        SerialPercent = at == 0 ? 0 : (int)(100 * (_busy - busy) / (now - at));
+        _lastLook = (now, _busy);
+    }
+
+    /// <summary>Passes a connection's frames to the peer, as far as the peer accepts them.</summary>
+    private void Feed(ClientConnection connection)
+    {
+        var fed = connection.Feed(_peer);
+        _hasMore |= fed == Fed.Later;
+        if (fed != Fed.All)
+            _parked.Add(connection);
+    }
+
+    private void Retry()
+    {
+        Links?.Retry(_peer);
+
+        // The connection that has waited longest goes first. Otherwise others could take all free space again and again.
+        var kept = 0;
+        for (var i = 0; i < _parked.Count; i++)
+        {
+            var fed = _parked[i].Feed(_peer);
+            _hasMore |= fed == Fed.Later;
+            if (fed != Fed.All)
+                _parked[kept++] = _parked[i];
+        }
+
+        _parked.RemoveRange(kept, _parked.Count - kept);
+    }
+
+    private void Dispatch(ReplyBatch replies)
+    {
+        var outbox = _peer.Outbox;
+        if (outbox.Disk.Effects.Count > 0)
+        {
+            _log.Take(outbox.Disk.Effects);
+            _snapshots.Take(outbox.Disk.Effects);
+        }
+
+        Links?.Take(outbox.Peers);
+
+        var bytes = replies.Take(outbox.Clients);
+        foreach (var effect in outbox.Clients.Effects)
+        {
+            var connection = (ClientConnection)effect.Client.Host!;
+            if (effect.Kind == ClientEffectKind.Send)
+                connection.Send(replies, bytes.Slice(effect.Offset, effect.Length));
+            else
+                Close(connection);
+            Touch(connection);
+        }
+
+        foreach (var notice in outbox.Notices)
+            _onNotice(notice);
+        if (outbox.Audited.Count > 0)
+            OnAudited?.Invoke(outbox.Audited);
+        if (outbox.Tickets.Count > 0)
+            Tickets!.Take(outbox.Tickets, this);
+        outbox.Clear();
+        foreach (var connection in _touched)
+        {
+            connection.Complete(replies);
+            TellRoom(connection);
+        }
+
+        _touched.Clear();
+    }
+
+    private void TellRoom(ClientConnection connection)
+    {
+        var client = connection.Client!;
+        if (client.IsFull == connection.IsFull)
+            return;
+        client.IsFull = connection.IsFull;
+        if (client.IsFull)
+            return;
+        _peer.OnClientRoom(client);
+        _hasMore = true;
+    }
+
+    private sealed record Question(Action Ask, Action Withdraw);
+
+    private void Close(ClientConnection connection)
+    {
+        connection.CloseWhenSent();
+        SlowClients.OnClosing(connection);
+    }
+
+    private void Touch(ClientConnection connection)
+    {
+        if (connection.Touched)
+            return;
+        connection.Touched = true;
+        _touched.Add(connection);
+    }
+}

@@ -1,0 +1,58 @@
+using Quoll.Core;
+
+namespace Quoll.Server.Loop;
+
+/// <summary>
+/// The replies of one turn of the peer. The thread that has run the turn sends them after it, while another may already run the next.
+/// </summary>
+internal sealed class ReplyBatch
+{
+    // Several threads may send at a time, but rarely more than two.
+    private static readonly ReplyBatch?[] Idle = new ReplyBatch?[4];
+
+    private readonly List<(ReplySender Sender, ReadOnlyMemory<byte> Bytes)> _parts = [];
+    private readonly List<ReplySender> _senders = [];
+    private LaneBuffer _bytes = new();
+
+    /// <summary>Returns an empty batch.</summary>
+    public static ReplyBatch Begin()
+    {
+        for (var i = 0; i < Idle.Length; i++)
+        {
+            if (Interlocked.Exchange(ref Idle[i], null) is { } idle)
+                return idle;
+        }
+
+        return new ReplyBatch();
+    }
+
+    /// <summary>On the turn: takes the bytes of the lane, which gets an empty buffer for them.</summary>
+    public ReadOnlyMemory<byte> Take(ClientLane lane)
+    {
+        _bytes = lane.Exchange(_bytes);
+        return _bytes.WrittenMemory;
+    }
+
+    /// <summary>On the turn: adds bytes for a connection. This thread sends them.</summary>
+    public void Add(ReplySender sender, ReadOnlyMemory<byte> bytes) => _parts.Add((sender, bytes));
+
+    /// <summary>On the turn: all bytes for this connection are added.</summary>
+    public void Complete(ReplySender sender) => _senders.Add(sender);
+
+    /// <summary>After the turn: sends everything.</summary>
+    public void Send()
+    {
+        foreach (var (sender, bytes) in _parts)
+            sender.Write(bytes.Span);
+        foreach (var sender in _senders)
+            sender.Flush();
+        _parts.Clear();
+        _senders.Clear();
+        _bytes.Clear();
+        for (var i = 0; i < Idle.Length; i++)
+        {
+            if (Interlocked.CompareExchange(ref Idle[i], this, null) is null)
+                return;
+        }
+    }
+}

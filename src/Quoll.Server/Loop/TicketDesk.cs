@@ -1,0 +1,118 @@
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.Logging;
+using Quoll.Core.Clients;
+using Quoll.Core.Requests;
+using Quoll.Protocol.Sasl;
+using Quoll.Server.Config;
+using Quoll.Server.Kerberos;
+using Quoll.Server.Tls;
+
+namespace Quoll.Server.Loop;
+
+/// <summary>
+/// Checks the tokens of clients that log in by Kerberos. The library reads and locks files meanwhile, so each check has a thread of its
+/// own. Only a few checks run at a time, and the others wait for their turn.
+/// </summary>
+#pragma warning disable CA1001 // Checks may still wait for their turn when the server stops, and the semaphore has no handle.
+internal sealed class TicketDesk
+#pragma warning restore CA1001
+{
+    /// <summary>The keys may be on a file system that hangs. The client is not read until its token is checked.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private readonly KerberosCredential _keys;
+    private readonly string _defaultRealm;
+    private readonly PrincipalNames _names;
+    private readonly SemaphoreSlim _turns = new(Environment.ProcessorCount);
+
+    private TicketDesk(KerberosIdentity service, PrincipalNames names, string dataDir)
+    {
+        _keys = ReplayCache.KeysOf(service, dataDir);
+        _defaultRealm = KerberosLibrary.DefaultRealm();
+        _names = names;
+    }
+
+    /// <summary>Returns null if clients cannot log in by Kerberos.</summary>
+    /// <exception cref="StoreException">The server's keys can't be used.</exception>
+    public static TicketDesk? Open(SaslSettings sasl, string dataDir, ILogger logger)
+    {
+        if (sasl.Service is not { } service)
+            return null;
+        try
+        {
+            var desk = new TicketDesk(service, sasl.Names, dataDir);
+            if (KerberosTrial.Run(service, desk._keys) is not { } failed)
+                return desk;
+            if (failed.Cause != TrialCause.Undecided && sasl.Passwords is not { Count: > 0 })
+                throw new KerberosException($"no client could log in: {failed.Reason}");
+            logger.TrialLoginFailed(sasl.Section, failed.Reason);
+            return desk;
+        }
+        catch (KerberosException e)
+        {
+            throw new StoreException($"{SaslKeys.LoginFile}: {sasl.LoginFile}: section {sasl.Section}: {e.Message}");
+        }
+    }
+
+    /// <summary>Begins the checks, and reports each result to the peer.</summary>
+    public void Take(IEnumerable<TicketCheck> checks, PeerLoop loop)
+    {
+        foreach (var check in checks)
+            _ = CheckAsync(check, loop);
+    }
+
+    private async Task CheckAsync(TicketCheck check, PeerLoop loop)
+    {
+        TicketAnswer? answer = null;
+        try
+        {
+            answer = await Task.Run(() => CheckInTurnAsync(check)).WaitAsync(Patience);
+        }
+        catch (TimeoutException)
+        {
+            // Without a result, the peer closes the connection.
+        }
+
+        loop.Tell(peer => peer.OnTicketChecked(check, answer));
+    }
+
+    private async Task<TicketAnswer?> CheckInTurnAsync(TicketCheck check)
+    {
+        await _turns.WaitAsync();
+        try
+        {
+            // Clients that have disconnected, or have waited too long, must not delay the others. The peer may change the state meanwhile:
+            // then one check is in vain.
+            if (check.Client.State == ClientState.Closed)
+                return null;
+            var connection = (ClientConnection)check.Client.Host!;
+            return await Task.Factory.StartNew(
+                () => Check(connection, check.Token), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        }
+        finally
+        {
+            _turns.Release();
+        }
+    }
+
+    private TicketAnswer Check(ClientConnection connection, byte[] received)
+    {
+        try
+        {
+            var login = connection.Login ??= new KerberosServerLogin();
+            var (token, principal) = login.Take(_keys, received);
+            if (principal is null)
+                return new TicketAnswer(token, null, null);
+            var user = _names.IdentityOf(principal, _defaultRealm);
+            return new TicketAnswer(null, user ?? throw new KerberosException($"ACLs cannot have the name {principal}"), null);
+        }
+        catch (KerberosException e)
+        {
+            return new TicketAnswer(null, null, e.Message);
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            return new TicketAnswer(null, null, "a pattern in security.auth_to_local takes too long for the client's name");
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using Quoll.Protocol;
+using Quoll.Server.Config;
+using Quoll.Storage;
+
+namespace Quoll.Tools.Backups;
+
+/// <summary>The files of a server, which may be Apache's. The server keeps writing them, and deletes old ones.</summary>
+/// <param name="Snapshots">The directory of the snapshots.</param>
+/// <param name="Logs">The directory of the transaction logs.</param>
+internal sealed record BackupSource(string Snapshots, string Logs)
+{
+    /// <summary>Longer than any transaction that servers write: a larger length is damage.</summary>
+    public const int MaxTxn = LimitSettings.LongestRecord;
+
+    private static readonly FileDisk ReadOnlyDisk = new() { IsReadOnly = true };
+
+    public FileDisk Disk { get; } = ReadOnlyDisk;
+
+    public UsableSnapshots Usable { get; } = new(ReadOnlyDisk, Snapshots, Logs);
+
+    /// <summary>Asks the running server for its last confirmed change; null if it is stopped.</summary>
+    public Func<Task<Zxid>>? Ask { get; init; }
+
+    /// <summary>The server's address.</summary>
+    public string? Server { get; init; }
+
+    /// <summary>The directory that the configuration calls <c>dataDir</c>.</summary>
+    public string DataDir => Path.GetFileName(Snapshots) == DataFiles.Version ? Path.GetDirectoryName(Snapshots)! : Snapshots;
+
+    public bool HasLog => DataFiles.Logs(Disk, Logs).Count > 0;
+
+    /// <summary>True if a directory, or its subdirectory version-2, has a snapshot.</summary>
+    public static bool IsIn(string dataDir) => DataFiles.Snapshots(ReadOnlyDisk, Inner(dataDir)).Count > 0;
+
+    /// <summary>Finds the directories of a data directory, or of its subdirectory version-2.</summary>
+    /// <exception cref="StorageException">There are no such files, or the newest log is missing.</exception>
+    public static BackupSource In(string dataDir, string logDir)
+    {
+        var source = new BackupSource(Inner(dataDir), Inner(logDir));
+        if (!IsIn(dataDir))
+            throw new StorageException($"{source.Snapshots} is not the data directory of a server: no file is named snapshot.ZXID.");
+        return new NewestLogFile(source.Disk, source.Snapshots, source.Logs).Missing() is { } missing
+            ? throw new StorageException(missing)
+            : source;
+    }
+
+    public static DateTimeOffset WrittenAt(UsableSnapshot snapshot) => new(File.GetLastWriteTimeUtc(snapshot.Path));
+
+    /// <summary>The last transaction that the server would have after a start.</summary>
+    /// <exception cref="StorageException">The server would not start: a file is damaged or missing.</exception>
+    public Zxid LastOnDisk() =>
+        new Recovery(Disk, Snapshots, Logs, MaxTxn) { IsReadOnly = true }.Run(() => new NoTarget()).Report.LastZxid;
+
+    /// <inheritdoc cref="HistoryFiles.Read(Zxid, Zxid, TxnTaker)"/>
+    public bool Read(Zxid after, Zxid upTo, TxnTaker take) => new HistoryFiles(Disk, Snapshots, Logs, MaxTxn).Read(after, upTo, take);
+
+    /// <summary>True if a log or a snapshot has a zxid between two others. Then changes lie between these two.</summary>
+    public bool HasFileBetween(Zxid after, Zxid before)
+    {
+        // The server may still be writing the first record of a log that follows directly.
+        var logs = DataFiles.Logs(Disk, Logs).Where(log => log.Zxid < before && log.Zxid > after && !TxnLogFormat.Follows(log.Zxid, after));
+        return logs.Any(log => !IsCopy(log)) || Usable.NewestFirst(name => name > after && name < before).Any();
+    }
+
+    private bool IsCopy((Zxid Zxid, string Path) log) => TxnLogReader.FirstIn(Disk, log.Path) < log.Zxid;
+
+    private static string Inner(string directory)
+    {
+        var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
+        var inner = Path.Combine(full, DataFiles.Version);
+        return Directory.Exists(inner) ? inner : full;
+    }
+
+    private sealed class NoTarget : IRecoveryTarget
+    {
+        public void Load(Zxid zxid, Action<ISnapshotHandler> source) => source(new SnapshotBody.Nobody());
+
+        public void Replay(ReadOnlySpan<byte> txn)
+        {
+        }
+    }
+}

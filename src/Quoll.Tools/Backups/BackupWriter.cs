@@ -1,0 +1,164 @@
+using System.Buffers.Binary;
+using Quoll.Protocol;
+using Quoll.Protocol.Checksums;
+using Quoll.Storage;
+
+namespace Quoll.Tools.Backups;
+
+/// <summary>
+/// Saves what a server has changed since the last backup, up to its last confirmed change. Unless it can prove that this continues the last
+/// backup, and that the store still has all of that, it saves a snapshot.
+/// </summary>
+/// <param name="store">The store.</param>
+/// <param name="source">The server's files.</param>
+/// <param name="clock">The clock.</param>
+/// <param name="remark">Is told why the backup can't build on the last one, and what it can't prove.</param>
+internal sealed class BackupWriter(IBackupStore store, BackupSource source, TimeProvider clock, Action<string> remark)
+{
+    private readonly LogProof _log = new(source, clock);
+
+    /// <summary>A new snapshot is saved when the log since the last one has more bytes than this, and than that snapshot.</summary>
+    public long MuchLog { get; init; } = 1 << 20;
+
+    /// <exception cref="StorageException">The server's files lack a part of its history.</exception>
+    /// <exception cref="InvalidDataException">The store does not return what was written.</exception>
+    public async Task<BackupRun> RunAsync(CancellationToken stop)
+    {
+        var list = await BackupList.ReadAsync(store, remark, stop);
+
+        // A snapshot of Apache's server may contain changes that were made while it was written. As it is listed before the server is
+        // asked, these are in the log up to the answer.
+        var listed = DataFiles.Snapshots(source.Disk, source.Snapshots).Select(file => file.Zxid).ToHashSet();
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(clock.GetUtcNow().ToUnixTimeMilliseconds());
+        var confirmed = source.Ask is null ? source.LastOnDisk() : await source.Ask();
+        var previous = await FindPreviousAsync(list, time);
+        var run = new BackupRun { Time = time == previous?.Time ? time.AddMilliseconds(1) : time, Server = source.Server };
+        var continued = previous is null ? null : await TryContinueAsync(run, previous, confirmed, stop);
+        var isWhole = continued is not null && HasBasis(list, previous!);
+        var snapshot = source.Usable.NewestFirst(name => name <= confirmed && listed.Contains(name) && (!isWhole || IsDue(name, previous!)))
+            .FirstOrDefault(snapshot => snapshot.End <= confirmed);
+        if (snapshot is not null)
+            run = await SaveSnapshotAsync(continued ?? run, snapshot, confirmed, stop);
+        else
+            run = isWhole ? continued! : throw new StorageException($"{source.Snapshots} has no usable snapshot up to {confirmed}.");
+        if (_log.Unproved is { } end)
+            remark($"No digest shows that an epoch has ended at {end}. If its last log was deleted, this backup lacks those changes.");
+        run = run with { Checksum = _log.ChecksumOf(run.Last) };
+        if (run.Last > run.After)
+            run = await SaveLogAsync(run, stop);
+        return await CompleteAsync(run, list, stop);
+    }
+
+    private bool IsDue(Zxid snapshot, BackupRun previous) =>
+        snapshot > previous.SnapshotZxid && previous.LogBytes > Math.Max(MuchLog, previous.SnapshotBytes);
+
+    private async Task<BackupRun?> FindPreviousAsync(BackupList list, DateTimeOffset time)
+    {
+        var count = list.CountUpTo(time);
+        if (count < list.Descriptions.Count)
+            remark($"Passed over: {list.Descriptions[^1]} is dated in the future. Check this machine's clock.");
+        return await list.WholeFromAsync(count - 1, step: -1);
+    }
+
+    private bool HasBasis(BackupList list, BackupRun previous)
+    {
+        var isWhole = list.HasBasisOf(previous);
+        if (!isWhole && previous.Basis is not null)
+            remark("This backup saves a snapshot: files of earlier backups were deleted or changed. quoll backup verify checks them.");
+        return isWhole;
+    }
+
+    // Null if the server has lost changes, belongs to another ensemble, or no longer has the log since that backup.
+    private async Task<BackupRun?> TryContinueAsync(BackupRun run, BackupRun previous, Zxid confirmed, CancellationToken stop)
+    {
+        var why = $"{source.Logs} does not have {previous.Last} as the last backup has it.";
+        try
+        {
+            if (_log.HasEndOf(previous))
+                return run.Continuing(previous) with { Last = await _log.FindEndAsync(previous.Last, confirmed, stop) };
+        }
+        catch (StorageException e)
+        {
+            why = e.Message;
+        }
+
+        remark($"This backup begins a new history, so moments since the last one may be missing: {why}");
+        return null;
+    }
+
+    private async Task<BackupRun> SaveSnapshotAsync(BackupRun run, UsableSnapshot snapshot, Zxid confirmed, CancellationToken stop)
+    {
+        // The log of a continuing backup goes back to the last one, so that every moment between the two can be restored.
+        if (run.Previous is null || snapshot.Zxid < run.After)
+        {
+            var end = await _log.FindEndAsync(snapshot.Zxid, run.Last > confirmed ? run.Last : confirmed, stop);
+            run = run with { After = snapshot.Zxid, Last = end };
+        }
+
+        if (run.Last < snapshot.End)
+            throw new StorageException($"{snapshot.Path} ends at {snapshot.End}, but the log ends at {run.Last}.");
+        var written = BackupSource.WrittenAt(snapshot);
+        var name = $"{run.Name}.{DataFiles.SnapshotName(snapshot.Zxid, SnapshotCompression.Gzip)}";
+        var saved = await SavedFile.WriteAsync(store, name, async to =>
+        {
+            await using var from = DiskFileStream.OpenSnapshot(new DiskFileStream(source.Disk.Open(snapshot.Path)), snapshot.Path);
+            await from.CopyToAsync(to, 1 << 20, stop);
+        }, stop);
+        return run with
+        {
+            Snapshot = saved,
+            SnapshotZxid = snapshot.Zxid,
+            SnapshotFileTime = written,
+            SnapshotBytes = saved.Bytes,
+            LogBytes = 0,
+            Basis = new BackupBasis(run.Name, ""),
+        };
+    }
+
+    private async Task<BackupRun> SaveLogAsync(BackupRun run, CancellationToken stop)
+    {
+        var saved = await SavedFile.WriteAsync(store, $"{run.Name}.{DataFiles.LogName(run.After.Next)}.gz", to =>
+        {
+            WriteLog(run, to);
+            return Task.CompletedTask;
+        }, stop);
+        return run with { Log = saved, LogBytes = run.LogBytes + saved.Bytes };
+    }
+
+    private void WriteLog(BackupRun run, Stream to)
+    {
+        var buffered = new BufferedStream(to, 1 << 16);
+        Span<byte> header = stackalloc byte[TxnLogFormat.HeaderLength];
+        TxnLogFormat.WriteHeader(header);
+        buffered.Write(header);
+
+        // The rest of a log can begin with a new epoch, and then looks whole. So its jumps must be those that were proved.
+        var last = run.After;
+        var isWhole = source.Read(last, run.Last, (zxid, txn) => _log.HasProved(last, last = zxid) && WriteRecord(buffered, txn));
+        if (!isWhole)
+            throw new StorageException($"A log in {source.Logs} was deleted during the backup. Run the backup again.");
+        buffered.Flush();
+    }
+
+    // The description comes last, and only if the store lists all files that it relies on.
+    private async Task<BackupRun> CompleteAsync(BackupRun run, BackupList before, CancellationToken stop)
+    {
+        var first = run.Basis!.First;
+        var files = (await BackupList.ReadAsync(store, remark, stop)).BasisOf(run, first).ToList();
+        var unlisted = run.Files.Select(file => file.Name).Except(files.Select(file => file.Name));
+        if (before.BasisOf(run, first).Except(files).Select(file => file.Name).Concat(unlisted).FirstOrDefault() is { } gone)
+            throw new InvalidDataException($"The target does not list {gone} as it was written. Run the backup again.");
+        return await (run with { Basis = new BackupBasis(first, BackupList.SumOf(files)) }).WriteAsync(store, stop);
+    }
+
+    private static bool WriteRecord(Stream to, ReadOnlySpan<byte> txn)
+    {
+        Span<byte> prefix = stackalloc byte[TxnLogFormat.PrefixLength];
+        BinaryPrimitives.WriteInt64BigEndian(prefix, Adler32.Append(1, txn));
+        BinaryPrimitives.WriteInt32BigEndian(prefix[8..], txn.Length);
+        to.Write(prefix);
+        to.Write(txn);
+        to.WriteByte(TxnLogFormat.EndOfRecord);
+        return true;
+    }
+}

@@ -1,0 +1,110 @@
+using Quoll.Protocol;
+using Quoll.Storage;
+
+namespace Quoll.Tools.Backups;
+
+/// <summary>Loads an earlier state from the snapshots and logs of a server, or from a single snapshot. It changes no file.</summary>
+internal static class DirectoryPast
+{
+    private static readonly Zxid Endless = new(long.MaxValue);
+
+    /// <summary>Loads the state at a point.</summary>
+    /// <exception cref="InvalidDataException">The files do not cover that point.</exception>
+    public static RestoredState Load(BackupSource source, BackupPoint point, CancellationToken stop)
+    {
+        UsableSnapshot? oldest = null;
+        foreach (var snapshot in source.Usable.NewestFirst(name => !(name > point.Zxid)))
+        {
+            oldest = snapshot;
+            if (point.Includes(snapshot.End, BackupSource.WrittenAt(snapshot)) && TryLoad(source, snapshot, point, stop) is { } state)
+                return state;
+        }
+
+        // The files may be copies, with later times. The log may still show that the oldest snapshot has nothing after the point.
+        if (oldest is not null && point.Time < BackupSource.WrittenAt(oldest) && TryLoad(source, oldest, point, stop) is { } proved)
+            return proved;
+        oldest ??= source.Usable.NewestFirst(_ => true).LastOrDefault();
+        throw new InvalidDataException(oldest is null
+            ? $"{source.Snapshots} has no whole snapshot."
+            : $"{source.Snapshots} does not have the state of {point}. Its oldest state is {oldest.End}, "
+                + $"of {BackupPoint.TextOf(BackupSource.WrittenAt(oldest))}. Backups may reach further back.");
+    }
+
+    /// <summary>Loads a snapshot of any name, such as one from the admin server.</summary>
+    /// <exception cref="InvalidDataException">The file is damaged, or does not tell its zxid.</exception>
+    public static RestoredState LoadSnapshot(string path)
+    {
+        var disk = new FileDisk { IsReadOnly = true };
+        var named = DataFiles.Snapshots(disk, Path.GetDirectoryName(path)!).Find(file => file.Path == path);
+        using var reader = new SnapshotReader(disk, path, BackupSource.MaxTxn);
+        reader.ReadAll(new SnapshotBody.Nobody());
+        var zxid = reader.LastFor(default) ?? (named.Path is not null
+            ? named.Zxid
+            : throw new InvalidDataException($"{path} does not tell at which zxid it ends. Give it the name that its server gave it."));
+        return new Replay(disk, (zxid, path), File.GetLastWriteTimeUtc(path), default).Result;
+    }
+
+    /// <summary>Reads all transactions since the oldest snapshot. Returns the spans without a gap that they cover.</summary>
+    /// <exception cref="InvalidDataException">There is no whole snapshot.</exception>
+    public static List<(Zxid After, Zxid Last)> ReadAll(BackupSource source, Action<ReadOnlySpan<byte>> take)
+    {
+        var spans = new List<(Zxid After, Zxid Last)>();
+        foreach (var snapshot in source.Usable.NewestFirst(_ => true).Reverse().Where(next => spans is [] || next.Zxid > spans[^1].Last))
+        {
+            var last = snapshot.Zxid;
+            ReadOn(source, last, (zxid, txn) =>
+            {
+                if (!IsNextKnown(source, last, zxid))
+                    return false;
+                last = zxid;
+                take(txn);
+                return true;
+            });
+            spans.Add((snapshot.Zxid, last));
+        }
+
+        return spans.Count > 0 ? spans : throw new InvalidDataException($"{source.Snapshots} has no whole snapshot.");
+    }
+
+    // Reads up to the end of the log, or to a gap in it.
+    private static void ReadOn(BackupSource source, Zxid after, TxnTaker take)
+    {
+        for (var failedAfter = default(Zxid?); ;)
+        {
+            try
+            {
+                source.Read(after, Endless, (zxid, txn) => take(after = zxid, txn));
+                return;
+            }
+            catch (StorageException) when (failedAfter != after)
+            {
+                // A record that the server is just writing can look like damage. Real damage is there a second time.
+                failedAfter = after;
+            }
+        }
+    }
+
+    private static RestoredState? TryLoad(BackupSource source, UsableSnapshot snapshot, BackupPoint point, CancellationToken stop)
+    {
+        var replay = new Replay(source.Disk, (snapshot.Zxid, snapshot.Path), BackupSource.WrittenAt(snapshot), point);
+        var logs = DataFiles.Logs(source.Disk, source.Logs);
+        if (!replay.IsComplete)
+            ReadOn(source, snapshot.Zxid, (_, txn) => !stop.IsCancellationRequested && replay.Take(txn) && !replay.IsComplete);
+        stop.ThrowIfCancellationRequested();
+        if (!replay.FitsPoint)
+            return null;
+        var last = replay.State.LastZxid;
+        if (last != point.Zxid && (!IsNextKnown(source, last, replay.Excluded) || EndsTooEarly(replay.Excluded)))
+            throw new InvalidDataException($"{source.Logs} lacks the changes after {last}, so it may not have the state of {point}.");
+        if (!replay.IsComplete && point.Zxid is not null)
+            throw new InvalidDataException($"{source.Logs} ends at {last}, before {point}.");
+        return replay.Result with { Newest = logs is [.., var (newest, _)] && newest > last ? newest : last, Server = source.Server };
+
+        // Only the digest of the next transaction shows whether an epoch had more changes than the log has.
+        bool EndsTooEarly(Zxid? next) => next is not null && next != last.Next && replay.Result.Doubt is null
+            && TryLoad(source, snapshot, new BackupPoint(null, next), stop) is not { Doubt: null };
+    }
+
+    private static bool IsNextKnown(BackupSource source, Zxid last, Zxid? next) =>
+        next == last.Next || !source.HasFileBetween(last, next ?? Endless);
+}

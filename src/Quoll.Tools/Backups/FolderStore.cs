@@ -1,0 +1,63 @@
+using Quoll.Server.Files;
+using Quoll.Storage;
+
+namespace Quoll.Tools.Backups;
+
+/// <summary>Backups in a folder.</summary>
+internal sealed class FolderStore(string folder) : IBackupStore
+{
+    private const string Unfinished = ".part";
+    private readonly FileDisk _disk = new();
+
+    public Task<IReadOnlyList<StoredFile>> ListAsync(CancellationToken stop)
+    {
+        if (!Directory.Exists(folder))
+            throw new DirectoryNotFoundException($"There is no folder {folder}.");
+
+        // Another backup may rename or delete a file meanwhile.
+        var files = new DirectoryInfo(folder).EnumerateFiles().Where(file => file.Exists);
+        return Task.FromResult<IReadOnlyList<StoredFile>>([.. files.Select(file => new StoredFile(file.Name, VersionOf(file)))]);
+    }
+
+    public async Task ReadAsync(string name, Stream to, CancellationToken stop)
+    {
+        await using var file = File.OpenRead(PathOf(name));
+        await file.CopyToAsync(to, 1 << 20, stop);
+    }
+
+    public async Task WriteAsync(string name, Func<Stream, Task> write, CancellationToken stop)
+    {
+        var part = PathOf(name) + Unfinished;
+        try
+        {
+            await using (var file = PrivateFiles.Create(part))
+            {
+                await write(file);
+                file.Flush(flushToDisk: true);
+            }
+
+            File.Move(part, PathOf(name));
+            _disk.SyncDirectory(folder);
+        }
+        catch
+        {
+            File.Delete(part);
+            throw;
+        }
+    }
+
+    public Task DeleteAsync(string name, CancellationToken stop)
+    {
+        File.Delete(PathOf(name));
+        return Task.CompletedTask;
+    }
+
+    public void Dispose()
+    {
+        // A folder holds nothing open.
+    }
+
+    private static string VersionOf(FileInfo file) => FormattableString.Invariant($"{file.Length} {file.LastWriteTimeUtc.Ticks}");
+
+    private string PathOf(string name) => Path.Combine(folder, name);
+}

@@ -1,0 +1,100 @@
+using System.Buffers;
+using Quoll.Core;
+using Quoll.Core.Zab;
+using Quoll.Hosting;
+using Quoll.Protocol;
+using Quoll.Protocol.Jute;
+using Quoll.Protocol.Records;
+using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Storage;
+
+namespace Quoll.Tools.Backups;
+
+/// <summary>Writes a restored state as the data directory of a server.</summary>
+internal static class RestoredDirectory
+{
+    /// <summary>The old ensemble may have had this number of epochs more than is known.</summary>
+    private const int EpochsAhead = 1000;
+
+    private static readonly DateTimeOffset FirstSecond = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    /// <summary>
+    /// Makes the state that of a new ensemble: it ends all sessions, and with them their ephemeral znodes, and forgets the list of servers.
+    /// </summary>
+    /// <param name="state">The state.</param>
+    /// <param name="newest">The newest transaction that is known of the old ensemble.</param>
+    /// <param name="now">The time of these changes.</param>
+    /// <returns>
+    /// The record of the new history. It shows that this history has none of the epochs in between, so a server that has confirmed writes
+    /// in one of them, after another restore, does not give them up.
+    /// </returns>
+    public static byte[] Renew(RecoveredState state, Zxid newest, DateTimeOffset now)
+    {
+        var known = Math.Max(state.LastZxid.Epoch, newest.Epoch);
+        var time = now.ToUnixTimeMilliseconds();
+        var next = Zxid.OfEpoch(EpochAfter(known, now));
+        var database = state.Database;
+        foreach (var session in database.Sessions.Keys.Union(database.Tree.Owned.Sessions).ToList())
+        {
+            next = next.Next;
+            var txn = new ArrayBufferWriter<byte>();
+            var writer = new JuteWriter(txn);
+            writer.Write(new TxnHeader(session, 0, next.Value, time, (int)OpCode.CloseSession));
+            writer.Commit();
+            state.Replay(txn.WrittenSpan);
+        }
+
+        database.LastProcessed = next;
+        database.TellConfig([], version: 0, time);
+        var table = EpochTable.Of(known + 1, next, [])!;
+        table.EndAt(next);
+        return new HistoryRecord(table, default, null).ToBytes();
+    }
+
+    /// <summary>Writes the state into an empty directory.</summary>
+    /// <returns>The file of the snapshot.</returns>
+    /// <exception cref="StorageException">The directory has data, or a server uses it.</exception>
+    public static string Write(RecoveredState state, string directory, DateTimeOffset now, byte[]? record = null)
+    {
+        var disk = new FileDisk();
+        using var target = new DataDirectory(new StorageSettings { DataDir = directory, LogDir = directory }, disk);
+        if (disk.List(target.Snapshots) is [var there, ..])
+            throw new StorageException($"{Path.Combine(target.Snapshots, there)} exists: a restore needs an empty directory.");
+        var file = WriteSnapshot(state, target.Snapshots, now);
+        new MemberNotes(disk, target.Snapshots).Save(MemberNotes.History, record);
+        return file;
+    }
+
+    /// <summary>Writes the state as a snapshot into a folder that only this user may read, and reads it back.</summary>
+    /// <returns>The file of the snapshot.</returns>
+    public static string WriteSnapshot(RecoveredState state, string folder, DateTimeOffset now)
+    {
+        var (disk, last) = (new FileDisk(), state.LastZxid);
+        PrivateFiles.Close(folder);
+        try
+        {
+            using var lane = new SnapshotLane(new ServerFiles(disk, folder, folder), new NoEvents());
+            lane.WriteFirst(new QuorumPeer(state.Database.Options, state, default, now.ToUnixTimeMilliseconds()));
+        }
+        finally
+        {
+            SnapshotFileWriter.RemoveUnfinished(disk, folder);
+        }
+
+        var written = new UsableSnapshots(disk, folder, folder).NewestFirst(name => name == last).FirstOrDefault()
+            ?? throw new StorageException($"The snapshot in {folder} is not as it was written: the disk is faulty.");
+        PrivateFiles.Close(written.Path);
+        return written.Path;
+    }
+
+    // Clients refuse a server that is behind what they have seen, also in an earlier restore that no backup knows. So the epoch is a count
+    // of seconds, unless the clock is wrong.
+    private static long EpochAfter(long known, DateTimeOffset now)
+    {
+        var seconds = (long)(now - FirstSecond).TotalSeconds;
+        return seconds > Math.Max(known, EpochsAhead) && seconds < int.MaxValue / 2 ? seconds : known + EpochsAhead;
+    }
+
+    private sealed class NoEvents : IFileEvents;
+}

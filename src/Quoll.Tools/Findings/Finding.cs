@@ -1,0 +1,31 @@
+namespace Quoll.Tools.Findings;
+
+/// <summary>How much a finding matters.</summary>
+internal enum Weight
+{
+    Good,
+    Warning,
+    Fault,
+}
+
+/// <summary>A result of a check. <c>quoll doctor</c> and the console show it.</summary>
+/// <param name="Weight">How much it matters.</param>
+/// <param name="What">What was found.</param>
+/// <param name="Advice">What the operator can do; empty if nothing is wrong.</param>
+internal sealed record Finding(Weight Weight, string What, string Advice)
+{
+    public static Finding Ok(string what) => new(Weight.Good, what, "");
+
+    public static Finding Warn(string what, string advice) => new(Weight.Warning, what, advice);
+
+    public static Finding Fault(string what, string advice) => new(Weight.Fault, what, advice);
+
+    public override string ToString() => Weight switch
+    {
+        Weight.Good => $"ok       {What}",
+        Weight.Warning => $"warning  {What}{Then}",
+        _ => $"fault    {What}{Then}",
+    };
+
+    private string Then => Advice.Length > 0 ? $"\n         {Advice}" : "";
+}

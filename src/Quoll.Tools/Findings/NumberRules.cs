@@ -1,0 +1,80 @@
+using System.Globalization;
+
+namespace Quoll.Tools.Findings;
+
+/// <summary>Finds what is unusual in the numbers of a server, Quoll's or Apache's.</summary>
+internal static class NumberRules
+{
+    private const long LeastRoom = 1L << 30;
+    private const long FewZxids = 100_000_000;
+
+    /// <summary>Names and limits of <c>mntr</c>, each with what it means.</summary>
+    private static readonly Rule[] Rules =
+    [
+        Fault("zk_log_disk_waits_ms", 0, "its disk has not answered for {0} ms", "Check its storage: no change is confirmed there."),
+        Fault("zk_unrecoverable_error_count", 0, "{0} errors ended a part of the server", "Read its log, and restart it."),
+        Warn("zk_digest_mismatches_count", 0, "its data differed from its leader's {0} times", "Its log says when, and what it did."),
+        Warn("zk_avg_fsynctime", 20, "a write takes {0} ms to reach its disk", "Put dataLogDir on a faster disk, alone."),
+        Warn("zk_avg_latency", 100, "requests take {0} ms on average", "quoll top shows the busiest clients."),
+        Warn("zk_outstanding_requests", 1000, "{0} requests wait", "quoll top shows the busiest clients."),
+        Warn("zk_connection_rejected", 0, "{0} connections were refused", "Its log says why: a limit such as maxClientCnxns, or TLS."),
+        Warn("zk_approximate_data_size", 1L << 30, "the znodes have {0} bytes", "quoll du shows where. All of it is in memory."),
+    ];
+
+    /// <summary>Applies the rules to the answer to <c>mntr</c>.</summary>
+    public static IEnumerable<Finding> Judge(string server, string numbers)
+    {
+        var known = new Dictionary<string, double>();
+        foreach (var line in numbers.Split('\n'))
+        {
+            if (line.Split('\t') is [var name, var text] && double.TryParse(text, CultureInfo.InvariantCulture, out var number))
+                known[name] = number;
+        }
+
+        foreach (var rule in Rules)
+        {
+            if (known.TryGetValue(rule.Name, out var number) && number > rule.Limit)
+            {
+                var what = string.Format(CultureInfo.InvariantCulture, rule.What, number);
+                yield return new Finding(rule.Weight, $"{server}: {what}.", rule.Advice);
+            }
+        }
+
+        if (known.TryGetValue("zk_disk_free_bytes", out var free)
+            && JudgeRoom($"The disk of {server}", (long)free, (long)known.GetValueOrDefault("zk_disk_size_bytes")) is { } room)
+        {
+            yield return room;
+        }
+
+        var open = known.GetValueOrDefault("zk_open_file_descriptor_count");
+        var most = known.GetValueOrDefault("zk_max_file_descriptor_count", double.MaxValue);
+        if (open > most * 0.8)
+        {
+            yield return Finding.Warn(
+                $"{server}: {open} of {most} files and connections are open.",
+                "Raise its limit (LimitNOFILE, ulimit -n).");
+        }
+    }
+
+    /// <summary>Warns of a disk that will soon be full.</summary>
+    public static Finding? JudgeRoom(string disk, long free, long size) => free >= Math.Min(LeastRoom, size / 10)
+        ? null
+        : Finding.Warn(
+            $"{disk} has only {free >> 20} MB left of {size >> 20} MB.",
+            "A server whose disk is full refuses changes. Delete other files, or move the directory to a larger disk.");
+
+    /// <summary>Warns of the election that follows when the numbers of an epoch are used up.</summary>
+    public static Finding? JudgeZxid(string leader, string zxid) =>
+        long.TryParse(zxid.AsSpan(2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var last)
+        && uint.MaxValue - (last & uint.MaxValue) is < FewZxids and var left
+            ? Finding.Warn(
+                $"{leader}: after {left} more changes, the ensemble elects a leader again, because zxids run out.",
+                "Restart the leader in a quiet hour: then this happens at once.")
+            : null;
+
+    private static Rule Fault(string name, long limit, string what, string advice) => new(name, limit, Weight.Fault, what, advice);
+
+    private static Rule Warn(string name, long limit, string what, string advice) => new(name, limit, Weight.Warning, what, advice);
+
+    private sealed record Rule(string Name, long Limit, Weight Weight, string What, string Advice);
+}

@@ -1,0 +1,57 @@
+using System.Globalization;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
+
+namespace Quoll.Tools.StatusClient;
+
+/// <summary>Sends a four-letter word to a server.</summary>
+internal static class FourLetterWord
+{
+    private const int Most = 16 << 20;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+
+    /// <summary>Returns the server's answer; null and the reason if it does not answer within two seconds.</summary>
+    /// <param name="server">The server, as host:port.</param>
+    /// <param name="word">The four-letter word.</param>
+    /// <param name="tls">The options for TLS; null to connect without it.</param>
+    /// <param name="stop">Cancels the request.</param>
+    public static async Task<(string? Answer, string Why)> AskAsync(
+        string server, string word, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
+    {
+        var colon = server.LastIndexOf(':');
+        var (host, port) = (server[..colon].Trim('[', ']'), int.Parse(server[(colon + 1)..], CultureInfo.InvariantCulture));
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        end.CancelAfter(Patience);
+        try
+        {
+            using var connection = new TcpClient();
+            await connection.ConnectAsync(host, port, end.Token);
+            await using var stream = await SecureAsync(connection.GetStream(), host, tls, end.Token);
+            await stream.WriteAsync(Encoding.ASCII.GetBytes(word), end.Token);
+            var (answer, buffer) = (new MemoryStream(), new byte[4096]);
+            while (answer.Length < Most && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)
+                answer.Write(buffer, 0, count);
+            return (Encoding.UTF8.GetString(answer.ToArray()), "");
+        }
+        catch (Exception e) when (
+            e is SocketException or IOException or AuthenticationException
+            || (e is OperationCanceledException && !stop.IsCancellationRequested))
+        {
+            return (null, e is OperationCanceledException ? $"timed out after {Patience.TotalSeconds} s" : e.Message);
+        }
+    }
+
+    private static async Task<Stream> SecureAsync(
+        Stream plain, string host, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
+    {
+        if (tls is null)
+            return plain;
+        var options = tls();
+        options.TargetHost = host;
+        var stream = new SslStream(plain);
+        await stream.AuthenticateAsClientAsync(options, stop);
+        return stream;
+    }
+}

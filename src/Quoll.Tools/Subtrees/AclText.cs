@@ -1,0 +1,113 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using Quoll.Client;
+using Quoll.Protocol;
+
+namespace Quoll.Tools.Subtrees;
+
+/// <summary>ACLs as zkCli writes and reads them: <c>scheme:id:cdrwa</c>, separated by commas.</summary>
+internal static class AclText
+{
+    private static readonly (char Letter, Permissions Permission)[] Letters =
+    [
+        ('c', Permissions.Create), ('d', Permissions.Delete), ('r', Permissions.Read), ('w', Permissions.Write), ('a', Permissions.Admin),
+    ];
+
+    /// <exception cref="FormatException">The text is not an ACL.</exception>
+    public static IReadOnlyList<AclEntry> Parse(string text) => [.. text.Split(',').Select(ParseEntry)];
+
+    /// <summary>Reads <c>scheme:id</c>. The id may contain commas and colons.</summary>
+    /// <param name="text">The identity.</param>
+    /// <param name="isGranted">The identity gets permissions. One that no client can have is refused, because it would lock out all
+    /// users.</param>
+    /// <exception cref="FormatException">The text is not an identity.</exception>
+    public static (string Scheme, string Id) ParseIdentity(string text, bool isGranted)
+    {
+        var colon = text.IndexOf(':', StringComparison.Ordinal);
+        if (colon <= 0 || colon == text.Length - 1)
+            throw new FormatException($"{text} does not have the form scheme:id");
+        var (scheme, id) = (text[..colon], text[(colon + 1)..]);
+        if (scheme == "auth")
+            throw new FormatException($"{text} is not an identity in ACLs: servers replace it. whoami shows your identities.");
+        if (isGranted && scheme == "digest")
+            CheckHash(id);
+        if (isGranted && scheme == "x509")
+            CheckCommas(id);
+        return (scheme, id);
+    }
+
+    public static string Write(IEnumerable<AclEntry> entries) =>
+        string.Join('\n', entries.Select(entry => $"'{entry.Scheme},'{entry.Id}\n: {Write(entry.Permissions)}"));
+
+    /// <summary>Writes entries in the form that <see cref="Parse"/> reads.</summary>
+    public static string Join(IEnumerable<AclEntry> entries) =>
+        string.Join(',', entries.Select(entry => $"{entry.Scheme}:{entry.Id}:{Write(entry.Permissions)}"));
+
+    public static string Write(Permissions permissions) =>
+        new([.. Letters.Where(each => permissions.HasFlag(each.Permission)).Select(each => each.Letter)]);
+
+    /// <summary>Reads one entry, whose id may contain commas.</summary>
+    /// <exception cref="FormatException">The text is not an entry.</exception>
+    public static AclEntry ParseEntry(string text)
+    {
+        // Ids may contain colons.
+        var (first, last) = (text.IndexOf(':', StringComparison.Ordinal), text.LastIndexOf(':'));
+        if (first < 0 || first == last)
+            throw new FormatException($"{text} does not have the form scheme:id:perm");
+        var permissions = ParsePermissions(text[(last + 1)..]);
+        var (scheme, id) = (text[..first], text[(first + 1)..last]);
+        if (scheme == "digest")
+            CheckHash(id);
+        return new AclEntry(permissions, scheme, id);
+    }
+
+    /// <exception cref="FormatException">A letter is no permission.</exception>
+    public static Permissions ParsePermissions(string letters)
+    {
+        var permissions = Permissions.None;
+        foreach (var letter in letters)
+        {
+            var found = Letters.FirstOrDefault(each => each.Letter == letter);
+            if (found.Permission == Permissions.None)
+                throw new FormatException($"Unknown perm type: {letter} (there are {Write(Permissions.All)})");
+            permissions |= found.Permission;
+        }
+
+        return permissions;
+    }
+
+    public static JsonArray ToJson(IEnumerable<AclEntry> entries) => new([.. entries.Select(entry => new JsonObject
+    {
+        ["scheme"] = entry.Scheme,
+        ["id"] = entry.Id,
+        ["permissions"] = Write(entry.Permissions),
+    })]);
+
+    // Servers compare subjects as texts, and write them without a space between two parts. A backslash precedes a comma within a part.
+    private static void CheckCommas(string subject)
+    {
+        for (var at = 0; at < subject.Length - 1; at++)
+        {
+            if (subject[at] == '\\')
+                at++;
+            else if (subject[at] == ',' && subject[at + 1] == ' ')
+                throw new FormatException($"x509:{subject} has a space after a comma, so no certificate matches. Copy the text of whoami.");
+        }
+    }
+
+    // A password in place of the hash would lock out all users, including its owner.
+    private static void CheckHash(string id)
+    {
+        var hash = id[(id.IndexOf(':', StringComparison.Ordinal) + 1)..];
+        Span<byte> bytes = stackalloc byte[SHA512.HashSizeInBytes];
+        if (Convert.TryFromBase64String(hash, bytes, out var length) && length is 16 or 20 or 32 or 48 or 64)
+            return;
+        var user = id.Split(':')[0];
+#pragma warning disable CA5350 // ZooKeeper's default algorithm.
+        var right = Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(id)));
+#pragma warning restore CA5350
+        throw new FormatException(
+            $"digest:{id} has a password instead of its hash, so no user could have that identity. With the hash: digest:{user}:{right}");
+    }
+}

@@ -1,0 +1,129 @@
+using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Quoll.Client;
+using Quoll.Protocol;
+
+namespace Quoll.Tools.Subtrees;
+
+/// <summary>A line of an export.</summary>
+/// <param name="Znode">The znode, at its new path.</param>
+/// <param name="HasAcl">False if the line names no ACL: a new znode is then open to everybody.</param>
+internal sealed record ArchivedZnode(ZnodeCopy Znode, bool HasAcl);
+
+/// <summary>
+/// A znode as a line of JSON: its path below the root, its data as text or else in base64 (null if it has none), and its ACL unless it is
+/// open to everybody. The ACL is there twice: as entries, and as the text that scripts read.
+/// </summary>
+internal static partial class ArchiveLine
+{
+    private static readonly string[] Keys = ["path", "data", "base64", "acl", "entries"];
+
+    // Text in all languages remains readable. This is safe because the lines are never embedded in HTML.
+    private static readonly JsonSerializerOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    public static string Write(string below, byte[]? data, IReadOnlyList<AclEntry> acl)
+    {
+        var line = new JsonObject { ["path"] = below };
+        if (data is null || Utf8.IsValid(data))
+            line["data"] = data is null ? null : Encoding.UTF8.GetString(data);
+        else
+            line["base64"] = Convert.ToBase64String(data);
+        if (!acl.SequenceEqual(AclEntry.Open))
+            (line["acl"], line["entries"]) = (AclText.Join(acl), AclText.ToJson(acl));
+        return line.ToJsonString(Options);
+    }
+
+    /// <summary>Reads a whole export, so that a fault in it shows before anything is written. The servers' znodes are omitted.</summary>
+    /// <param name="lines">The export, from <see cref="StrictText.Open"/>.</param>
+    /// <param name="root">The new path of its first znode.</param>
+    /// <param name="stop">Cancels the reading.</param>
+    /// <returns>The znodes, in the order of a walk.</returns>
+    /// <exception cref="CopyException">A line was not written by export.</exception>
+    public static async Task<List<ArchivedZnode>> ReadAllAsync(TextReader lines, string root, CancellationToken stop)
+    {
+        var (znodes, number) = (new List<ArchivedZnode>(), 0);
+        while (await StrictText.ReadLineAsync(lines, stop) is { } line)
+        {
+            number++;
+            if (!string.IsNullOrWhiteSpace(line))
+                znodes.Add(Read(line, number, root));
+        }
+
+        znodes.RemoveAll(each => each.Znode.Path == "/" || ZnodeCopy.IsWithin(each.Znode.Path, "/zookeeper"));
+        znodes.ForEach(each => ZnodeCopy.RefuseHidden(each.Znode.Path, each.Znode.Acl));
+
+        // Of two lines for one path, the last one counts.
+        return [.. Enumerable.Reverse(znodes).DistinctBy(each => each.Znode.Path).OrderBy(each => each.Znode.Path, ZnodeCopy.WalkOrder)];
+    }
+
+    private static ArchivedZnode Read(string line, int number, string root)
+    {
+        try
+        {
+            using var parsed = JsonDocument.Parse(line);
+            var members = parsed.RootElement;
+            if (members.EnumerateObject().Select(member => member.Name).FirstOrDefault(IsMisspelled) is { } key)
+                throw new FormatException($"\"{key}\" must be in small letters.");
+            var acl = ReadAcl(members);
+            return new ArchivedZnode(new ZnodeCopy(ReadPath(members, root), ReadData(members), acl ?? AclEntry.Open), acl is not null);
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
+        {
+            throw new CopyException($"Line {number} was not written by export: {e.Message}");
+        }
+    }
+
+    private static bool IsMisspelled(string key) => !Keys.Contains(key) && Keys.Contains(key, StringComparer.OrdinalIgnoreCase);
+
+    private static JsonElement Need(JsonElement members, string key) =>
+        members.TryGetProperty(key, out var value) ? value : throw new FormatException($"\"{key}\" is missing.");
+
+    private static string Text(JsonElement members, string key) =>
+        Need(members, key).GetString() ?? throw new FormatException($"\"{key}\" is null.");
+
+    private static string ReadPath(JsonElement members, string root)
+    {
+        var below = Text(members, "path");
+        var path = ZnodeCopy.PathIn(root, below);
+        return below is "" or ['/', ..] && ZnodePath.IsValid(Encoding.UTF8.GetBytes(path))
+            ? path
+            : throw new FormatException($"the path \"{below}\" must be empty, or a valid path that begins with a slash.");
+    }
+
+    private static byte[]? ReadData(JsonElement members)
+    {
+        if (members.TryGetProperty("base64", out var encoded))
+            return encoded.ValueKind == JsonValueKind.Null ? null : encoded.GetBytesFromBase64();
+        return Need(members, "data").GetString() is { } text ? Encoding.UTF8.GetBytes(text) : null;
+    }
+
+    private static List<AclEntry>? ReadAcl(JsonElement members)
+    {
+        var text = members.TryGetProperty("acl", out _) ? Text(members, "acl") : null;
+        if (!members.TryGetProperty("entries", out var entries))
+            return text is null ? null : [.. EndOfEntry().Split(text).Select(ReadEntry)];
+        List<AclEntry> acl = [.. entries.EnumerateArray().Select(entry =>
+            new AclEntry(AclText.ParsePermissions(Text(entry, "permissions")), Text(entry, "scheme"), Text(entry, "id")))];
+        if (acl.Count == 0)
+            throw new FormatException("\"entries\" is empty.");
+        return text is null || text == AclText.Join(acl)
+            ? acl
+            : throw new FormatException("\"acl\" and \"entries\" differ. To change an ACL, remove one of them.");
+    }
+
+    // A hidden hash has a message of its own.
+    private static AclEntry ReadEntry(string text) => HiddenEntry().Match(text) is { Success: true } hidden
+        ? new AclEntry(Permissions.None, "digest", hidden.Groups["id"].Value)
+        : AclText.ParseEntry(text);
+
+    // The subject of a certificate has commas, too.
+    [GeneratedRegex("(?<=:[cdrwa]*),(?=[^,:=]+:)")]
+    private static partial Regex EndOfEntry();
+
+    [GeneratedRegex(@"\Adigest:(?<id>[^:]*:x):[cdrwa]*\z")]
+    private static partial Regex HiddenEntry();
+}

@@ -1,0 +1,72 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
+using Quoll.Admin.Http;
+using Quoll.Server.Clients;
+using Quoll.Server.Config;
+
+namespace Quoll.Tests.Admin;
+
+/// <summary>The rules for callers on other machines. The server has the addresses 10.0.0.1 and 10.9.0.1.</summary>
+public sealed class GateTests
+{
+    private const string Far = "10.0.0.2";
+    private const string Near = "::ffff:127.0.0.1";
+
+    [Theory]
+    [InlineData("digest super:secret")]
+    [InlineData("sasl bob:secret")]
+    [InlineData("token 00")]
+    public void No_secret_is_taken_from_another_machine_in_plain_text(string header)
+    {
+        var gate = GateOf(new ServerConfig());
+
+        Assert.Equal("no-tls", Assert.Throws<ApiException>(() => gate.Identify(Request(Far, null, header))).Code);
+    }
+
+    [Theory]
+    [InlineData(Far, true)]
+    [InlineData(Near, false)]
+    public void A_password_is_taken_by_HTTPS_and_from_this_machine(string from, bool isEncrypted)
+    {
+        var request = Request(from, isEncrypted ? new HttpsConnection(null) : null, "digest ann:secret");
+
+        Assert.Equal("ann", GateOf(new ServerConfig()).Identify(request).User);
+    }
+
+    [Theory]
+    [InlineData(null, true, Near, null, false)]
+    [InlineData(null, true, Far, "", false)]
+    [InlineData(null, true, Far, "CN=alice", true)]
+    [InlineData(null, false, Far, null, false)]
+    [InlineData(null, false, Far, "", true)]
+    [InlineData(null, false, Near, null, true)]
+    [InlineData("127.0.0.1", true, Near, null, true)]
+    [InlineData("127.0.0.1", true, Far, null, false)]
+    [InlineData("10.9.0.1", true, Far, null, false)]
+    [InlineData("10.0.0.1", true, Far, null, true)]
+    public void A_caller_needs_what_the_ports_for_clients_would_demand_of_it(
+        string? plainAddress, bool needsCertificate, string from, string? subject, bool isAdmitted)
+    {
+        var clients = new TlsOptions("ssl.") { Demand = needsCertificate ? CertificateDemand.Need : CertificateDemand.Want };
+        var gate = GateOf(new ServerConfig
+        {
+            Listen = plainAddress is null ? new() { Port = null } : new() { Port = 2181, Address = IPAddress.Parse(plainAddress) },
+            Tls = new() { Port = 2281, Clients = clients },
+        });
+        var caller = gate.Identify(Request(from, subject is null ? null : new HttpsConnection(subject == "" ? null : subject), null));
+
+        Assert.Equal(isAdmitted, Record.Exception(() => gate.Admit(caller)) is not ApiException);
+    }
+
+    private static Gate GateOf(ServerConfig config) => new(() => config, config.Peer, new StrangerLog(NullLogger.Instance));
+
+    private static HttpRequest Request(string from, HttpsConnection? tls, string? authorization)
+    {
+        var context = new DefaultHttpContext();
+        (context.Connection.RemoteIpAddress, context.Connection.LocalIpAddress) = (IPAddress.Parse(from), IPAddress.Parse("10.0.0.1"));
+        context.Features.Set(tls);
+        context.Request.Headers.Authorization = authorization;
+        return context.Request;
+    }
+}

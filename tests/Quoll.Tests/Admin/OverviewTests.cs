@@ -1,0 +1,40 @@
+using Quoll.Core.Quorum;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
+
+namespace Quoll.Tests.Admin;
+
+public class OverviewTests
+{
+    [Theory]
+    [InlineData("leader follower follower", "ok Serving, and can lose one more server.")]
+    [InlineData("leader follower silent", "warn Serving. If one more voter fails, nobody serves.")]
+    [InlineData("none silent silent", "fault Nobody leads, so nothing can be changed. 1 of 3 voters answer.")]
+    [InlineData("leader follower follower follower follower", "ok Serving, and can lose 2 more servers.")]
+    [InlineData("leader silent silent", "fault A server leads, but not all that it needs answer here.")]
+    [InlineData("leader follower leader", "fault 2 servers lead. If that lasts, their lists of servers and their data differ.")]
+    public void A_sentence_says_whether_the_ensemble_works(string roles, string expected)
+    {
+        var servers = roles.Split(' ')
+            .Select((role, place) => new ServerAnswer($"zk{place + 1}:2181", place + 1, place == 0, role, ""))
+            .ToList();
+        var lines = string.Concat(servers.Select(server => $"server.{server.Id}=zk{server.Id}:2888:3888:participant\n"));
+        var headline = Headline.Of(servers, EnsembleConfig.Parse(lines + "version=0"));
+        Assert.Equal(expected, $"{headline.Weight} {headline.Text}");
+    }
+
+    [Fact]
+    public void Servers_that_cannot_be_asked_are_no_fault()
+    {
+        ServerAnswer[] servers = [new("zk1:2181", 1, true, "leader", ""), new("server 2", 2, false, "silent", "") { IsNotAsked = true }];
+        var list = EnsembleConfig.Parse("server.1=zk1:2888:3888:participant\nserver.2=zk2:2888:3888:participant\nversion=0");
+        Assert.Equal(new Headline("ok", "Serving. Not all other servers can be asked."), Headline.Of(servers, list));
+    }
+
+    [Fact]
+    public void A_server_alone_says_so()
+    {
+        var headline = Headline.Of([new ServerAnswer("localhost:2181", null, true, "standalone", "")], null);
+        Assert.Equal("Serving alone. If this server fails, nobody serves.", headline.Text);
+    }
+}

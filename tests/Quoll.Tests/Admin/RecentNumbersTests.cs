@@ -1,0 +1,39 @@
+using Quoll.Admin.Api;
+
+namespace Quoll.Tests.Admin;
+
+public class RecentNumbersTests
+{
+    [Fact]
+    public void A_disk_that_has_become_slow_is_seen_at_once()
+    {
+        var recent = new RecentNumbers();
+        Assert.Null(Ask(0, 0, 1_000_000));
+        Assert.Equal(1, Ask(1000, 1000, 1_010_000));
+        Assert.Equal(50, Ask(1010, 1500, 1_020_000));
+
+        // Nothing new is known: the last average counts. After a restart, the server counts anew.
+        Assert.Equal(50, Ask(1011, 1501, 1_021_000));
+        Assert.Equal(50, Ask(1010, 1500, 1_030_000));
+        Assert.Equal(2, Ask(10, 20, 1_040_000));
+
+        double? Ask(int count, int sum, long now)
+        {
+            (string Key, string Value)[] numbers = [("zk_cnt_fsynctime", $"{count}"), ("zk_sum_fsynctime", $"{sum}")];
+            return recent.AverageOf("zk1", numbers.ToLookup(each => each.Key, each => each.Value), now, "fsynctime");
+        }
+    }
+
+    [Fact]
+    public void Only_the_last_minute_counts()
+    {
+        var recent = new RecentNumbers();
+        Assert.Equal(0, Ask(500, 1_000_000));
+        Assert.Equal(40, Ask(540, 1_030_000));
+        Assert.Equal(0, Ask(540, 1_095_000));
+        Assert.Equal(0, Ask(3, 1_100_000));
+
+        double Ask(int count, long now) =>
+            recent.GrowthOf("zk1", new[] { $"{count}" }.ToLookup(_ => "zk_stale_sessions_expired"), now, "zk_stale_sessions_expired");
+    }
+}

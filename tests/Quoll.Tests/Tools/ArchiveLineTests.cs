@@ -1,0 +1,65 @@
+using System.Text;
+using Quoll.Client;
+using Quoll.Protocol;
+using Quoll.Tools.Subtrees;
+
+namespace Quoll.Tests.Tools;
+
+public class ArchiveLineTests
+{
+    private static readonly AclEntry[] Acl =
+    [
+        new(Permissions.All, "x509", "CN=alice,OU=Shop,C=DE"), new(Permissions.Read, "ip", "::1/128"),
+        new(Permissions.None, "sasl", "bob/host@REALM"), new(Permissions.Read, "world", "anyone"),
+    ];
+
+    [Fact]
+    public async Task An_ACL_returns_as_it_was_whatever_its_identities_contain()
+    {
+        AclEntry[] odd = [.. Acl, new(Permissions.Read, "x509", "CN=a:r,ip:b"), new(Permissions.Write, "digest", "ann:no-hash")];
+
+        Assert.Equal(odd, Assert.Single(await ReadAsync(ArchiveLine.Write("", [], odd))).Znode.Acl);
+    }
+
+    [Fact]
+    public async Task An_export_with_only_the_text_of_an_ACL_is_read() =>
+        Assert.Equal(Acl, Assert.Single(await ReadAsync($$"""{"path":"","data":"","acl":"{{AclText.Join(Acl)}}"}""")).Znode.Acl);
+
+    [Fact]
+    public async Task Lines_in_any_order_become_a_walk()
+    {
+        var lines = ((string[])["/a-b", "/a/b", "", "/a"]).Select(path => ArchiveLine.Write(path, [], AclEntry.Open));
+
+        Assert.Equal(["/r", "/r/a", "/r/a/b", "/r/a-b"], (await ReadAsync(string.Join("\r\n", lines))).Select(line => line.Znode.Path));
+    }
+
+    [Theory]
+    [InlineData("""{"path":"x","data":""}""", "begins with a slash")]
+    [InlineData("""{"path":""}""", "\"data\" is missing")]
+    [InlineData("""{"path":"","data":"","ACL":"world:anyone:r"}""", "small letters")]
+    [InlineData("""{"path":"","data":"","acl":"digest:ann:x:cdrwa"}""", "hidden")]
+    [InlineData("""{"path":"","data":"","acl":"ip:::1:r","entries":[{"scheme":"ip","id":"::1","permissions":"w"}]}""", "differ")]
+    [InlineData("""{"path":"","data":"Zürich"}""", "not UTF-8")]
+    public async Task A_wrong_line_is_refused_with_the_cause(string line, string cause)
+    {
+        var refusal = await Assert.ThrowsAsync<CopyException>(() => ReadAsync(line, Encoding.Latin1));
+
+        Assert.Contains(cause, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task A_file_with_the_mark_of_its_encoding_is_read(string encoding)
+    {
+        var read = await ReadAsync("\ufeff" + """{"path":"","data":"Zürich"}""", Encoding.GetEncoding(encoding));
+
+        Assert.Equal("Zürich"u8.ToArray(), Assert.Single(read).Znode.Data);
+    }
+
+    private static async Task<List<ArchivedZnode>> ReadAsync(string text, Encoding? encoding = null)
+    {
+        using var lines = StrictText.Open(new MemoryStream((encoding ?? Encoding.UTF8).GetBytes(text)));
+        return await ArchiveLine.ReadAllAsync(lines, "/r", TestContext.Current.CancellationToken);
+    }
+}

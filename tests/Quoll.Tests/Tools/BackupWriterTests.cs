@@ -1,0 +1,83 @@
+using Quoll.Tools.Backups;
+
+namespace Quoll.Tests.Tools;
+
+/// <summary>The remarks of a backup, and its work in a store with many others.</summary>
+public sealed class BackupWriterTests : IDisposable
+{
+    private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("quoll-backups-");
+    private readonly SteppedClock _clock = new();
+    private readonly List<string> _remarks = [];
+    private readonly ModelServer _server;
+    private readonly CountingStore _store;
+
+    public BackupWriterTests()
+    {
+        _server = new ModelServer(Path.Combine(_home.FullName, "server"), _clock);
+        _store = new CountingStore(new FolderStore(_home.CreateSubdirectory("backups").FullName));
+        _server.Write(3);
+    }
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_backup_says_when_no_digest_shows_the_end_of_an_epoch()
+    {
+        await _server.ElectAsync(withdrawn: 0, () => Task.CompletedTask);
+        await BackUpAsync();
+        Assert.StartsWith("No digest shows that an epoch has ended at 0x3.", Assert.Single(_remarks), StringComparison.Ordinal);
+
+        _server.Write(1);
+        await BackUpAsync();
+        Assert.Single(_remarks);
+    }
+
+    // A quiet server has one snapshot, so all its backups stay.
+    [Fact]
+    public async Task The_requests_of_a_backup_with_keep_do_not_grow_with_the_number_of_backups()
+    {
+        var requests = new List<int>();
+        for (var count = 0; count < 40; count++)
+        {
+            _store.Requests = 0;
+            var run = await BackUpAsync();
+            await BackupRetention.DeleteBeforeAsync(_store, run, run.Time - TimeSpan.FromMilliseconds(10), Assert.Fail, Stop);
+            requests.Add(_store.Requests);
+        }
+
+        Assert.Equal(requests[10], requests[^1]);
+    }
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        _home.Delete(recursive: true);
+    }
+
+    private Task<BackupRun> BackUpAsync()
+    {
+        _clock.Step();
+        return new BackupWriter(_store, _server.Source(isStopped: false), _clock, _remarks.Add).RunAsync(Stop);
+    }
+
+    private sealed class CountingStore(IBackupStore store) : IBackupStore
+    {
+        public int Requests { get; set; }
+
+        public Task<IReadOnlyList<StoredFile>> ListAsync(CancellationToken stop) => Counted().ListAsync(stop);
+
+        public Task ReadAsync(string name, Stream to, CancellationToken stop) => Counted().ReadAsync(name, to, stop);
+
+        public Task WriteAsync(string name, Func<Stream, Task> write, CancellationToken stop) => Counted().WriteAsync(name, write, stop);
+
+        public Task DeleteAsync(string name, CancellationToken stop) => Counted().DeleteAsync(name, stop);
+
+        public void Dispose() => store.Dispose();
+
+        private IBackupStore Counted()
+        {
+            Requests++;
+            return store;
+        }
+    }
+}
