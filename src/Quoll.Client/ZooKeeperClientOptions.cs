@@ -9,7 +9,7 @@ namespace Quoll.Client;
 public sealed record ZooKeeperClientOptions
 {
     /// <summary>The protocol sends times as 32-bit milliseconds.</summary>
-    private static readonly TimeSpan LongestTime = TimeSpan.FromMilliseconds(int.MaxValue);
+    private static readonly TimeSpan MaxTime = TimeSpan.FromMilliseconds(int.MaxValue);
 
     /// <summary>The servers, and optionally a root for all paths: <c>host1:2181,host2,[::1]:2182/app</c>. The default port is 2181. The
     /// client resolves names again for each connection.</summary>
@@ -124,8 +124,8 @@ public sealed record ZooKeeperClientOptions
         RequireTime(RequestTimeout, nameof(RequestTimeout));
         Require(ReconnectDelay >= TimeSpan.Zero, nameof(ReconnectDelay), ReconnectDelay, "zero or more");
         Require(
-            MaxReconnectDelay >= ReconnectDelay && MaxReconnectDelay <= LongestTime, nameof(MaxReconnectDelay), MaxReconnectDelay,
-            $"from {nameof(ReconnectDelay)}, {ReconnectDelay}, to {LongestTime}");
+            MaxReconnectDelay >= ReconnectDelay && MaxReconnectDelay <= MaxTime, nameof(MaxReconnectDelay), MaxReconnectDelay,
+            $"from {nameof(ReconnectDelay)}, {ReconnectDelay}, to {MaxTime}");
         Require(LeaseMargin is not { } margin || margin >= TimeSpan.Zero, nameof(LeaseMargin), LeaseMargin, "zero or more");
         Require(MaxPendingRequests > 0, nameof(MaxPendingRequests), MaxPendingRequests, "1 or more");
         Require(MaxResponse > 1024, nameof(MaxResponse), MaxResponse, "more than 1024 bytes");
@@ -142,8 +142,8 @@ public sealed record ZooKeeperClientOptions
     // .NET reads "30" as 30 days. Most people mean seconds.
     private static void RequireTime(TimeSpan time, string option) =>
         Require(
-            time > TimeSpan.Zero && time <= LongestTime, option, time,
-            $"more than zero and at most {LongestTime}; written as text, thirty seconds are \"00:00:30\", and \"30\" is thirty days");
+            time > TimeSpan.Zero && time <= MaxTime, option, time,
+            $"more than zero and at most {MaxTime}; written as text, thirty seconds are \"00:00:30\", and \"30\" is thirty days");
 
     private static void Require(bool holds, string option, object? value, string bounds)
     {

@@ -9,7 +9,7 @@ public sealed class ZooKeeperSession
 #pragma warning restore CA1001
 {
     /// <summary>The longest time that slow callbacks of the lease may delay <see cref="Ended"/>.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _time;
     private readonly long _start;
@@ -164,7 +164,7 @@ public sealed class ZooKeeperSession
         lock (_gate)
             lapseTold = _lapseTold;
         if (!lapseTold.IsCompleted)
-            await Task.WhenAny(lapseTold, Task.Delay(Patience)).ConfigureAwait(false);
+            await Task.WhenAny(lapseTold, Task.Delay(WaitTimeout)).ConfigureAwait(false);
         await Callbacks.FireAsync(_ended).ConfigureAwait(false);
     }
 

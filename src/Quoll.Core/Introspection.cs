@@ -46,7 +46,7 @@ public sealed class Introspection
     public IEnumerable<Client> Clients => _replica.Clients.All;
 
     /// <inheritdoc cref="Quoll.Core.Clients.ClientRegistry.Copy"/>
-    internal int CopyClients(int from, int most, List<Client> into) => _replica.Clients.Copy(from, most, into);
+    internal int CopyClients(int from, int max, List<Client> into) => _replica.Clients.Copy(from, max, into);
 
     /// <summary>The connection of a session; null if it has none at this server.</summary>
     internal Client? ClientOf(long session) => _replica.Service?.Sessions.Find(session)?.Client;

@@ -12,7 +12,7 @@ namespace Quoll.Extensions;
 internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, IDisposable
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
     private readonly string _path;
     private readonly ZooKeeperConfigurationOptions _options;
     private readonly ZooKeeperClientOptions _clientOptions;
@@ -112,7 +112,7 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
             }
 
             await Task.Delay(pause, Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
             await cache.DisposeAsync().ConfigureAwait(false);
             cache = new TreeCache(client, _path);
         }

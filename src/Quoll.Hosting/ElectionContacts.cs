@@ -15,7 +15,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     where TConnection : class
 {
     /// <summary>The limit of servers that are not in the list, or have no number.</summary>
-    public const int MostStrangers = 64;
+    public const int MaxStrangers = 64;
 
     /// <summary>The time (ms) after which TCP probes an idle connection, so that firewalls do not forget it between elections.</summary>
     public const int ProbedAfter = 60_000;
@@ -26,8 +26,8 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     public const int ResolvedEvery = 60_000;
 
     private const int FirstPause = 20;
-    private const int LongestPause = 1_000;
-    private const int LongestLogin = 10_000;
+    private const int MaxPause = 1_000;
+    private const int MaxLoginLength = 10_000;
     private readonly Dictionary<long, Contact> _contacts = [];
 
     /// <summary>
@@ -104,7 +104,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
             else
             {
                 // This server may have to follow that one later, when no name server answers.
-                contact.DialAt = now + LongestPause;
+                contact.DialAt = now + MaxPause;
                 Orders.Add(new(ElectionOrderKind.Resolve, server, contact.Addresses));
             }
         }
@@ -137,7 +137,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         // The other server may have lost the existing connection without this server noticing. A message over a dead connection closes it.
         // If there is no message yet, this server closes it, unless the knock may be older than the connection.
         Repeat(server, contact);
-        if (contact is { Connection: { } connection, LastWords: null } && now - contact.ConnectedAt > LongestPause)
+        if (contact is { Connection: { } connection, LastWords: null } && now - contact.ConnectedAt > MaxPause)
             Orders.Add(new(ElectionOrderKind.Close, server, Connection: connection));
         if (!contact.IsDialed)
             contact.DialAt = Later(now, contact.NotBefore);
@@ -155,7 +155,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         var contact = Find(server);
         if (contact.Connection is { } replaced)
             Orders.Add(new(ElectionOrderKind.Close, server, Connection: replaced));
-        (contact.Connection, contact.ConnectedAt, contact.DialAt) = (connection, now, now + LongestPause);
+        (contact.Connection, contact.ConnectedAt, contact.DialAt) = (connection, now, now + MaxPause);
         Repeat(server, contact);
         return true;
     }
@@ -168,7 +168,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         contact.Connection = null;
 
         // An Apache server answers a knock by replacing its connection. If this server knocked again at once, that would never end.
-        var mayBeReplaced = now - contact.KnockedAt < LongestLogin;
+        var mayBeReplaced = now - contact.KnockedAt < MaxLoginLength;
         contact.DialAt = mayBeReplaced ? now + contact.CallsBackWithin : Later(now, contact.NotBefore);
         Forget(server, contact);
         Advance(now);
@@ -221,15 +221,15 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         // If two servers have the same number, each closes the other's connection. The pause keeps them from a busy loop, and a knock does
         // not end it. After a mere knock, too, the pause grows: the other server may not want to connect.
         var wasUsed = Calls(server) && contact.ConnectedAt is not null;
-        if (wasUsed && now - contact.ConnectedAt!.Value > LongestPause)
+        if (wasUsed && now - contact.ConnectedAt!.Value > MaxPause)
             contact.Pause = FirstPause;
 
         // If the other server connects now, its login takes as long as this one did. An Apache server would end that at another knock.
-        var login = Calls(server) ? 0 : (int)Math.Min(2 * (now - contact.DialedAt), LongestLogin);
+        var login = Calls(server) ? 0 : (int)Math.Min(2 * (now - contact.DialedAt), MaxLoginLength);
         contact.CallsBackWithin = Math.Max(contact.Pause, login);
         contact.DialAt = contact.HasKnocked && !wasUsed ? now : now + contact.CallsBackWithin;
         contact.NotBefore = wasUsed ? contact.DialAt : now;
-        contact.Pause = Math.Min(contact.Pause * 2, LongestPause);
+        contact.Pause = Math.Min(contact.Pause * 2, MaxPause);
         Forget(server, contact);
         Advance(now);
     }
@@ -255,7 +255,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     }
 
     private bool HasRoomFor(long stranger) =>
-        _contacts.ContainsKey(stranger) || _contacts.Values.Count(contact => contact.Listed is null) < MostStrangers;
+        _contacts.ContainsKey(stranger) || _contacts.Values.Count(contact => contact.Listed is null) < MaxStrangers;
 
     private static Instant Later(Instant one, Instant other) => one > other ? one : other;
 

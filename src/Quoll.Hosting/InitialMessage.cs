@@ -15,13 +15,13 @@ internal readonly record struct InitialMessage(long Server, string Addresses)
 
     /// <summary>The version that every server since 3.5 accepts.</summary>
     private const long Version = -65536;
-    private const int LongestAddresses = 2048;
+    private const int MaxAddressesLength = 2048;
     private const int OldLength = 8;
 
     /// <summary>
     /// More addresses than any server has. The sender is not verified, and must not make this server connect to many machines.
     /// </summary>
-    private const int MostAddresses = 8;
+    private const int MaxAddresses = 8;
 
     /// <summary>The number that observers without a number send. This server distinguishes them by their connections.</summary>
     public const long Anonymous = long.MaxValue;
@@ -44,7 +44,7 @@ internal readonly record struct InitialMessage(long Server, string Addresses)
     public List<(string Host, int Port)> CallBackAt(IPAddress? from)
     {
         var found = new List<(string Host, int Port)>();
-        foreach (var text in Addresses.Split('|').Take(MostAddresses))
+        foreach (var text in Addresses.Split('|').Take(MaxAddresses))
         {
             var colon = text.LastIndexOf(':');
             if (colon <= 0 || !ushort.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port))
@@ -83,7 +83,7 @@ internal readonly record struct InitialMessage(long Server, string Addresses)
         if (bytes.Length < HeaderLength)
             return true;
         var addressLength = BinaryPrimitives.ReadInt32BigEndian(bytes[16..]);
-        if (addressLength is <= 0 or > LongestAddresses)
+        if (addressLength is <= 0 or > MaxAddressesLength)
             return false;
         if (bytes.Length < HeaderLength + addressLength)
             return true;

@@ -296,11 +296,11 @@ internal sealed class MemoryDisk : IDisk
             }
 
             // The length may be the old one, the new one, or end with any sector between.
-            var (least, most) = (Math.Min(Length, _syncedLength), Math.Max(Length, _syncedLength));
+            var (least, max) = (Math.Min(Length, _syncedLength), Math.Max(Length, _syncedLength));
             var length = random?.Next(3) switch
             {
                 1 => Length,
-                2 => Math.Clamp(random.Next(least, most + 1) / SectorSize * SectorSize, least, most),
+                2 => Math.Clamp(random.Next(least, max + 1) / SectorSize * SectorSize, least, max),
                 _ => _syncedLength,
             };
             _bytes.AsSpan(length).Clear();

@@ -6,11 +6,11 @@ namespace Quoll.Recipes;
 internal static class Limits
 {
     // Servers accept 2^20 - 1 bytes by default, including everything else in the request.
-    public const int MostBytes = 1_000_000;
+    public const int MaxBytes = 1_000_000;
 
     public static void ValidateData(ReadOnlyMemory<byte> data)
     {
-        if (data.Length > MostBytes)
-            throw new ArgumentException($"A znode's data has at most {MostBytes} bytes, but {data.Length} were given.", nameof(data));
+        if (data.Length > MaxBytes)
+            throw new ArgumentException($"A znode's data has at most {MaxBytes} bytes, but {data.Length} were given.", nameof(data));
     }
 }

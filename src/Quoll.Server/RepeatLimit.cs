@@ -11,9 +11,9 @@ namespace Quoll.Server;
 /// </summary>
 internal sealed partial class RepeatLimit(ILogger inner, Func<Instant> clock) : ILogger
 {
-    private const int Most = 10;
+    private const int Max = 10;
     private const int Interval = 60_000;
-    private const int MostKept = 1_000;
+    private const int MaxKept = 1_000;
     private readonly Dictionary<(string About, string Text), (Instant Since, int Count)> _written = [];
 
     public IDisposable? BeginScope<TState>(TState state)
@@ -41,14 +41,14 @@ internal sealed partial class RepeatLimit(ILogger inner, Func<Instant> clock) : 
             leftOut = 0;
             if (!_written.TryGetValue(what, out var last) || now - last.Since >= Interval)
             {
-                if (_written.Count >= MostKept)
+                if (_written.Count >= MaxKept)
                     _written.Clear();
-                leftOut = Math.Max(0, last.Count - Most);
+                leftOut = Math.Max(0, last.Count - Max);
                 last = (now, 0);
             }
 
             _written[what] = (last.Since, last.Count + 1);
-            return last.Count < Most;
+            return last.Count < Max;
         }
     }
 

@@ -82,9 +82,9 @@ internal static partial class ServerLogMessages
         "the new list of servers can't be written beside the configuration: {Why}. This server uses its own copy, {File}")]
     public static partial void MemberFilesNotWritten(this ILogger logger, string why, string file);
 
-    [LoggerMessage(19, LogLevel.Information, "{Mode}; {About}; {Files} of {MostFiles} files open, {Threads} threads, {Memory} MB managed")]
+    [LoggerMessage(19, LogLevel.Information, "{Mode}; {About}; {Files} of {MaxFiles} files open, {Threads} threads, {Memory} MB managed")]
     public static partial void Describes(
-        this ILogger logger, string mode, string about, int files, long mostFiles, int threads, long memory);
+        this ILogger logger, string mode, string about, int files, long maxFiles, int threads, long memory);
 
     [LoggerMessage(78, LogLevel.Error,
         "the disk of {Directory} hangs: it has not written the transaction log for {Seconds} s. No change is confirmed meanwhile")]
@@ -116,13 +116,13 @@ internal static partial class ServerLogMessages
     public static partial void DirectoryNotSynced(this ILogger logger, string path);
 
     [LoggerMessage(72, LogLevel.Warning,
-        "closed the connection of {Address}: its request has {Length} bytes, and jute.maxbuffer allows {Most}")]
-    public static partial void RequestTooLong(this ILogger logger, string address, long length, int most);
+        "closed the connection of {Address}: its request has {Length} bytes, and jute.maxbuffer allows {Max}")]
+    public static partial void RequestTooLong(this ILogger logger, string address, long length, int max);
 
     [LoggerMessage(73, LogLevel.Warning,
-        "refuses new clients: nearly all of the {Most} file descriptors of this process (ulimit -n) are in use, "
+        "refuses new clients: nearly all of the {Max} file descriptors of this process (ulimit -n) are in use, "
         + "and the last {Reserve} are reserved for the log, snapshots and other servers")]
-    public static partial void DescriptorsShort(this ILogger logger, long most, long reserve);
+    public static partial void DescriptorsShort(this ILogger logger, long max, long reserve);
 
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
     public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);

@@ -13,7 +13,7 @@ namespace Quoll.ServiceDiscovery;
 internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, ServiceDiscoveryOptions options, ILogger logger)
     : IServiceEndpointProviderFactory, IDisposable
 {
-    private const int MostServices = 10_000;
+    private const int MaxServices = 10_000;
     private readonly ServiceRegistry _registry = new(client, path);
     private readonly Dictionary<string, ServiceWatch> _watches = [];
     private readonly CancellationTokenSource _stop = new();
@@ -37,10 +37,10 @@ internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, S
         {
             if (_watches.TryGetValue(name, out var watch))
                 return watch;
-            if (_watches.Count == MostServices)
+            if (_watches.Count == MaxServices)
             {
                 throw new InvalidOperationException(
-                    $"Cannot watch more than {MostServices} services. Use an HttpClient without service discovery for arbitrary hosts.");
+                    $"Cannot watch more than {MaxServices} services. Use an HttpClient without service discovery for arbitrary hosts.");
             }
 
             return _watches[name] = new ServiceWatch(_registry, name, client.Options, logger, _stop.Token);

@@ -5,7 +5,7 @@ namespace Quoll.Storage;
 /// <summary>The parts of a directory that a recovery skipped or repaired, each in a sentence. Only the first 50 are kept.</summary>
 internal sealed class RecoveryRemarks
 {
-    private const int Most = 50;
+    private const int Max = 50;
     private readonly List<string> _sentences = [];
     private long _more;
     private (string Path, Zxid First, Zxid Last, Zxid After, long Count) _repeated;
@@ -15,7 +15,7 @@ internal sealed class RecoveryRemarks
 
     public void Add(string sentence)
     {
-        if (_sentences.Count < Most)
+        if (_sentences.Count < Max)
             _sentences.Add(sentence);
         else
             _more++;

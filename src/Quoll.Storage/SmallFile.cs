@@ -5,7 +5,7 @@ namespace Quoll.Storage;
 /// <summary>Files of a few lines beside the snapshots.</summary>
 internal static class SmallFile
 {
-    private const int Largest = 1 << 20;
+    private const int Max = 1 << 20;
 
     /// <summary>The text; null if there is no such file.</summary>
     public static string? Read(IDisk disk, string directory, string name)
@@ -13,7 +13,7 @@ internal static class SmallFile
         if (!disk.List(directory).Contains(name))
             return null;
         using var file = disk.Open(Path.Combine(directory, name));
-        var text = new byte[Math.Min(file.Length, Largest)];
+        var text = new byte[Math.Min(file.Length, Max)];
         return Encoding.UTF8.GetString(text.AsSpan(0, file.Read(0, text)));
     }
 

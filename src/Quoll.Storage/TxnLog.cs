@@ -25,7 +25,7 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
     /// Only groups up to this size get zeros after them. For a larger one, the zeros would cost more than an update of the file system's
     /// journal.
     /// </summary>
-    private const int LargestSmallGroup = 256 * 1024;
+    private const int MaxSmallGroup = 256 * 1024;
 
     // Begins at the last aligned position in the file, with bytes that are already on disk. The bytes to write follow.
     private readonly AlignedBuffer _buffer = new((int)Math.Clamp(options.PreAllocSize, Margin, TxnLogFormat.MaxGroup));
@@ -195,7 +195,7 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
     {
         if (Position <= _touched)
             return;
-        if (options.ForceSync && _buffer.Length <= LargestSmallGroup && _reserved - Position >= ZerosAhead)
+        if (options.ForceSync && _buffer.Length <= MaxSmallGroup && _reserved - Position >= ZerosAhead)
             _buffer.Append(ZerosAhead).Clear();
         _touched = Position;
     }

@@ -135,8 +135,8 @@ public sealed class TxnLogReader : IDisposable
         var end = EndOfWritten();
         if (end <= Position)
             return End(torn: false);
-        var most = Math.Max(TxnLogFormat.MaxGroup, TxnLogFormat.RecordLength(_maxLength));
-        if (end - Position > most)
+        var max = Math.Max(TxnLogFormat.MaxGroup, TxnLogFormat.RecordLength(_maxLength));
+        if (end - Position > max)
             throw Damaged($"an incomplete record, and {end - Position} bytes from there on, which is more than one write");
         var tear = new TxnLogTear(Peek(Position, end - Position), Position, endsFile: end == _length, _maxLength, _last);
         var damage = tear.FindDamage(out var isFollowed);

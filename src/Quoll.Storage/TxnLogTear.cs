@@ -199,7 +199,7 @@ internal readonly ref struct TxnLogTear(ReadOnlySpan<byte> written, long positio
     {
         if (last is not { } before)
             return true;
-        var most = 2 + (at / (TxnLogFormat.PrefixLength + TxnLogFormat.LeastTxn + 1));
-        return zxid > before && (zxid.Value - before.Value <= most || (zxid.Epoch > before.Epoch && zxid.Counter <= most));
+        var max = 2 + (at / (TxnLogFormat.PrefixLength + TxnLogFormat.LeastTxn + 1));
+        return zxid > before && (zxid.Value - before.Value <= max || (zxid.Epoch > before.Epoch && zxid.Counter <= max));
     }
 }

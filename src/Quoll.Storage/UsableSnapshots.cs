@@ -19,7 +19,7 @@ internal sealed record UsableSnapshot(Zxid Zxid, string Path, Zxid End);
 internal sealed class UsableSnapshots(IDisk disk, string snapshots, string logs)
 {
     /// <summary>A snapshot is whole even if a server's limit for znodes is too small for it.</summary>
-    private const int LongestPart = 1 << 29;
+    private const int MaxPart = 1 << 29;
 
     private readonly ConcurrentDictionary<(string Path, long Length), Zxid?> _ends = [];
 
@@ -52,7 +52,7 @@ internal sealed class UsableSnapshots(IDisk disk, string snapshots, string logs)
     {
         try
         {
-            using var reader = new SnapshotReader(disk, file.Path, LongestPart);
+            using var reader = new SnapshotReader(disk, file.Path, MaxPart);
             var key = (file.Path, reader.Length);
             if (_ends.TryGetValue(key, out var known))
                 return Judge(file, known);

@@ -39,7 +39,7 @@ public sealed record DifferentialOptions(Endpoint Left, Endpoint Right)
     /// </summary>
     public string? Super { get; init; }
 
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The number of differing sequences after which the run stops.</summary>
     public int MaxDifferences { get; init; } = 1;

@@ -95,7 +95,7 @@ static DifferentialOptions Parse(string[] args)
             "--left-is" => options with { LeftIs = ParseKind(Value()) },
             "--right-is" => options with { RightIs = ParseKind(Value()) },
             "--super" => options with { Super = Value() },
-            "--patience" => options with { Patience = TimeSpan.FromMilliseconds(Number()) },
+            "--patience" => options with { Timeout = TimeSpan.FromMilliseconds(Number()) },
             "--differences" => options with { MaxDifferences = Number() },
             "--shrink" => options with { ShrinkRuns = Number() },
             "--list" => options with { ListOnly = true },

@@ -5,7 +5,7 @@ namespace Quoll.Fuzz;
 /// <summary>Mutates inputs at random: whole parts, and within parts bits, numbers, lengths, and words with a meaning.</summary>
 internal sealed class Mutator(IFuzzTarget target, Random random)
 {
-    private const int LargestInput = 256 * 1024;
+    private const int MaxInput = 256 * 1024;
 
     private static readonly int[] Numbers =
     [
@@ -40,7 +40,7 @@ internal sealed class Mutator(IFuzzTarget target, Random random)
         return Bounded(random.Next(10) == 0 ? ChangeBytes(joined) : joined);
     }
 
-    private static byte[] Bounded(byte[] input) => input.Length <= LargestInput ? input : input[..LargestInput];
+    private static byte[] Bounded(byte[] input) => input.Length <= MaxInput ? input : input[..MaxInput];
 
     private void ChangeParts(List<byte[]> parts, byte[] other)
     {

@@ -127,10 +127,10 @@ public sealed class EndpointTests : IAsyncLifetime
     // The framework resolves on the thread pool, so the test cannot know when its timers are set.
     private async Task AdvanceUntilAsync(Func<Task<bool>> holds)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         while (!await holds())
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             _clock.Advance(TimeSpan.FromMilliseconds(100));
             await Task.Yield();
         }

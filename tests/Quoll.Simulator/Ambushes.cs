@@ -8,7 +8,7 @@ namespace Quoll.Simulator;
 /// </summary>
 internal sealed class Ambushes
 {
-    private const int Patience = 3_000_000;
+    private const int Timeout = 3_000_000;
     private static readonly Moment[] Moments = Enum.GetValues<Moment>();
     private readonly Simulation _simulation;
     private readonly List<Ambush> _laid = [];
@@ -81,7 +81,7 @@ internal sealed class Ambushes
     {
         var ambush = new Ambush(strikes, strike);
         _laid.Add(ambush);
-        _simulation.After(Patience, () =>
+        _simulation.After(Timeout, () =>
         {
             if (_laid.Remove(ambush))
                 MakeGood();

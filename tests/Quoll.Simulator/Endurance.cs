@@ -8,7 +8,7 @@ namespace Quoll.Simulator;
 /// </summary>
 internal sealed class Endurance(Simulation simulation, Func<int> answered)
 {
-    private const int Patience = 20_000;
+    private const int Timeout = 20_000;
 
     /// <summary>Milliseconds within which the others must notice the failure and have a leader.</summary>
     private const int Notice = 6_000;
@@ -18,9 +18,9 @@ internal sealed class Endurance(Simulation simulation, Func<int> answered)
     public void Run()
     {
         var committed = simulation.Ledger.LastCommitted;
-        if (!simulation.RunUntil(() => IsWhole(committed), Patience))
+        if (!simulation.RunUntil(() => IsWhole(committed), Timeout))
         {
-            simulation.Complain($"not all servers serve {Patience} ms after the last fault, before a single server fails");
+            simulation.Complain($"not all servers serve {Timeout} ms after the last fault, before a single server fails");
             return;
         }
 

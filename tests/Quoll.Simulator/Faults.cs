@@ -202,17 +202,17 @@ internal sealed class Faults(Simulation simulation, IReadOnlyList<IInterruptible
 
     private void Count(string fault) => Injected[fault] = Injected.GetValueOrDefault(fault) + 1;
 
-    private void Crash(SimServer server, int least, int most)
+    private void Crash(SimServer server, int least, int max)
     {
         server.Crash();
-        Restart(server, least, most);
+        Restart(server, least, max);
     }
 
-    private void Restart(SimServer server, int least, int most) =>
-        simulation.After(simulation.Between(least * 1000, most * 1000), server.Start);
+    private void Restart(SimServer server, int least, int max) =>
+        simulation.After(simulation.Between(least * 1000, max * 1000), server.Start);
 
-    private void HealAfter(int least, int most) =>
-        simulation.After(simulation.Between(least * 1000, most * 1000), simulation.Network.Heal);
+    private void HealAfter(int least, int max) =>
+        simulation.After(simulation.Between(least * 1000, max * 1000), simulation.Network.Heal);
 
     private void FailDisk(SimServer server)
     {

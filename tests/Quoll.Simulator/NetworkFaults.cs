@@ -74,6 +74,6 @@ internal sealed class NetworkFaults(Simulation simulation)
 
     private SimServer Any() => Servers[simulation.Random.Next(Servers.Count)];
 
-    private void HealAfter(int least, int most) =>
-        simulation.After(simulation.Between(least * 1000, most * 1000), simulation.Network.Heal);
+    private void HealAfter(int least, int max) =>
+        simulation.After(simulation.Between(least * 1000, max * 1000), simulation.Network.Heal);
 }

@@ -7,7 +7,7 @@ namespace Quoll.Simulator;
 /// <summary>A run of clients and faults, driven by a seed, with all checks.</summary>
 public sealed class Scenario
 {
-    private const int Patience = 30_000;
+    private const int Timeout = 30_000;
     private const int Clients = 8;
 
     /// <summary>Longer than any session lives without its client.</summary>
@@ -134,17 +134,17 @@ public sealed class Scenario
             Mend();
         }
 
-        if (!_simulation.RunUntil(() => _simulation.Servers.All(server => server.ServesChanges), Patience))
-            _simulation.Complain($"not all servers serve {Patience} ms after the last fault");
+        if (!_simulation.RunUntil(() => _simulation.Servers.All(server => server.ServesChanges), Timeout))
+            _simulation.Complain($"not all servers serve {Timeout} ms after the last fault");
 
         // On a slow line, a server may serve long before it has all changes, and its clients wait for these.
         var committed = _simulation.Ledger.LastCommitted;
-        if (!_simulation.RunUntil(() => AllHave(committed) && !_simulation.Network.CarriesHistory, Patience))
-            _simulation.Complain($"not all servers have all changes {Patience} ms after they serve");
+        if (!_simulation.RunUntil(() => AllHave(committed) && !_simulation.Network.CarriesHistory, Timeout))
+            _simulation.Complain($"not all servers have all changes {Timeout} ms after they serve");
         if (_simulation.Complaints.Count > 0)
             return;
-        if (!_simulation.RunUntil(() => _clients.TrueForAll(client => client.IsServed) && _reader is not { IsServed: false }, Patience))
-            _simulation.Complain($"not all clients are connected {Patience} ms after all servers serve");
+        if (!_simulation.RunUntil(() => _clients.TrueForAll(client => client.IsServed) && _reader is not { IsServed: false }, Timeout))
+            _simulation.Complain($"not all clients are connected {Timeout} ms after all servers serve");
 
         // A disk may have hung until just now, and the last write of a slow one takes up to three seconds.
         _simulation.Run(3_100);
@@ -158,7 +158,7 @@ public sealed class Scenario
             return;
         foreach (var server in _simulation.Servers.Where(server => !server.ServesChanges))
             _simulation.Complain($"server {server.Id} no longer serves, though there are no faults");
-        if (!_simulation.RunUntil(AllEndAlike, Patience))
+        if (!_simulation.RunUntil(AllEndAlike, Timeout))
             _simulation.Complain($"servers end at {string.Join(", ", _simulation.Servers.Select(server => server.Peer!.LastProcessed))}");
         if (_simulation.Complaints.Count == 0)
             EndChecker.Check(_simulation, _clients);

@@ -11,7 +11,7 @@ public sealed class SessionRun
 {
     private const int Rounds = 8;
     private const int Holders = 12;
-    private const int Patience = 120_000;
+    private const int Timeout = 120_000;
 
     private readonly Simulation _simulation;
     private readonly List<SessionHolder> _holders;
@@ -71,8 +71,8 @@ public sealed class SessionRun
         _simulation.Network.Heal();
         foreach (var server in Servers)
             server.Start();
-        if (!_simulation.RunUntil(() => Servers.All(server => server.ServesChanges), Patience))
-            _simulation.Complain($"not all servers serve {Patience} ms after the last fault");
+        if (!_simulation.RunUntil(() => Servers.All(server => server.ServesChanges), Timeout))
+            _simulation.Complain($"not all servers serve {Timeout} ms after the last fault");
         _simulation.Run(_simulation.Random.Next(3 * _tickTime));
         return _simulation.Complaints.Count == 0;
     }
@@ -117,13 +117,13 @@ public sealed class SessionRun
         for (var passed = 0; passed < milliseconds && _simulation.Complaints.Count == 0; passed += 50)
         {
             _simulation.Run(50);
-            if (_holders.Exists(holder => Math.Min(passed, holder.WaitsAt(server) / 1000) > LongestWait(holder)))
+            if (_holders.Exists(holder => Math.Min(passed, holder.WaitsAt(server) / 1000) > MaxWait(holder)))
                 _simulation.Complain($"server {server.Id} is cut off, and lets a client wait for too long");
         }
     }
 
     // The lease and the hold time, with a margin for slow clocks and for the intervals in which a server looks.
-    private double LongestWait(SessionHolder holder) =>
+    private double MaxWait(SessionHolder holder) =>
         (1.1 * ((2 * _leaderTimeout) + Math.Min(holder.Timeout / 4, 3000))) + 300;
 
     private void Mute(IEnumerable<SimServer> senders, IEnumerable<SimServer> receivers)
@@ -137,16 +137,16 @@ public sealed class SessionRun
     {
         _holders.ForEach(holder => holder.Stop());
         var sessions = _holders.SelectMany(holder => holder.Sessions).ToList();
-        var patience = (3 * _holders.Max(holder => holder.Timeout)) + (2 * (_syncLimit + 10) * _tickTime);
+        var timeout = (3 * _holders.Max(holder => holder.Timeout)) + (2 * (_syncLimit + 10) * _tickTime);
         var observer = Servers.FirstOrDefault(server => !_simulation.Voters.Contains(server.Id));
-        for (var passed = 0; passed < patience && !HaveEnded(); passed += 4 * _leaderTimeout)
+        for (var passed = 0; passed < timeout && !HaveEnded(); passed += 4 * _leaderTimeout)
         {
             observer?.Pause(2_500L * _leaderTimeout);
             _simulation.Run(4 * _leaderTimeout);
         }
 
         if (!HaveEnded())
-            _simulation.Complain($"sessions live {patience} ms after their clients died");
+            _simulation.Complain($"sessions live {timeout} ms after their clients died");
 
         bool HaveEnded() => sessions.TrueForAll(_simulation.Ledger.Closed.ContainsKey);
     }

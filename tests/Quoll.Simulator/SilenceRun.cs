@@ -10,7 +10,7 @@ namespace Quoll.Simulator;
 public sealed class SilenceRun
 {
     private const int Rounds = 10;
-    private const int Patience = 30_000;
+    private const int Timeout = 30_000;
 
     /// <summary>The time (ms) within which the others must acknowledge changes. Without <c>leaderTimeout</c>, it takes longer.</summary>
     private const int UntilReplaced = 800;
@@ -54,8 +54,8 @@ public sealed class SilenceRun
     // Returns the leader once all others follow it.
     private SimServer? Settle()
     {
-        if (!_simulation.RunUntil(IsWhole, Patience))
-            _simulation.Complain($"not all servers follow a leader {Patience} ms after the last fault");
+        if (!_simulation.RunUntil(IsWhole, Timeout))
+            _simulation.Complain($"not all servers follow a leader {Timeout} ms after the last fault");
         _simulation.Run(_simulation.Random.Next(300, 900));
         return Servers.FirstOrDefault(Leads);
     }

@@ -37,7 +37,7 @@ internal sealed class SimLinkEnd(SimServer server)
 internal sealed class SimNetwork
 {
     /// <summary>The longest time (µs) for which a closed connection may still send queued messages.</summary>
-    private const int ClosePatience = 5_000_000;
+    private const int CloseTimeout = 5_000_000;
 
     private readonly Simulation _simulation;
     private readonly SimElectionPort _election;
@@ -165,7 +165,7 @@ internal sealed class SimNetwork
             case PeerEffectKind.Close when effect.Link!.Host is SimLinkEnd end:
                 end.Closed = true;
                 InOrder(end, () => Arrive(end.Other, () => Break(end)));
-                _simulation.After(ClosePatience, () => Break(end));
+                _simulation.After(CloseTimeout, () => Break(end));
                 break;
         }
     }

@@ -10,7 +10,7 @@ namespace Quoll.Simulator;
 /// </summary>
 internal sealed class Simulation
 {
-    private const int MostComplaints = 20;
+    private const int MaxComplaints = 20;
     private readonly PriorityQueue<Event, (long Time, long Sequence)> _events = new();
     private readonly List<string> _complaints = [];
     private readonly int _thread = Environment.CurrentManagedThreadId;
@@ -116,7 +116,7 @@ internal sealed class Simulation
     public void Complain(string what)
     {
         Say($"!! {what}");
-        if (_complaints.Count < MostComplaints)
+        if (_complaints.Count < MaxComplaints)
             _complaints.Add(what);
     }
 
@@ -139,7 +139,7 @@ internal sealed class Simulation
         _events.Enqueue(new Event(what), (Now + microseconds, _sequence++));
     }
 
-    public long Between(int least, int most) => Random.Next(least, most + 1);
+    public long Between(int least, int max) => Random.Next(least, max + 1);
 
     public bool Chance(double chance) => Random.NextDouble() < chance;
 

@@ -14,8 +14,8 @@ namespace Quoll.Admin.Api;
 internal sealed class ApiServer : IAsyncDisposable
 {
     public const string Root = "/api/v1/";
-    private const int MostAtOnce = 1000;
-    private static readonly TimeSpan PagePatience = TimeSpan.FromMilliseconds(100);
+    private const int MaxAtOnce = 1000;
+    private static readonly TimeSpan PageTimeout = TimeSpan.FromMilliseconds(100);
     private readonly Guards _guards;
     private readonly Overview _overview;
     private readonly NumberHistory _history;
@@ -74,7 +74,7 @@ internal sealed class ApiServer : IAsyncDisposable
         using var stop = new CancellationTokenSource();
         try
         {
-            return await ReadAsync().WaitAsync(PagePatience);
+            return await ReadAsync().WaitAsync(PageTimeout);
         }
         catch (Exception e) when (e is TimeoutException or IOException or ApiException)
         {
@@ -180,8 +180,8 @@ internal sealed class ApiServer : IAsyncDisposable
 
     private static int Limit(IQueryCollection query, int byDefault) =>
         query["limit"].ToString() is not { Length: > 0 } text ? byDefault
-        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is > 0 and <= MostAtOnce ? limit
-        : throw ApiException.BadRequest($"limit: expected a number from 1 to {MostAtOnce}.");
+        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is > 0 and <= MaxAtOnce ? limit
+        : throw ApiException.BadRequest($"limit: expected a number from 1 to {MaxAtOnce}.");
 
     /// <summary>Reads a zxid or the id of a session; null if there is none.</summary>
     public static long? ReadHex(string name, string? text) =>

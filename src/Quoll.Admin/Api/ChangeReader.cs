@@ -15,7 +15,7 @@ namespace Quoll.Admin.Api;
 /// <summary>Reads the newest changes from the log files, which needs nothing of the running server.</summary>
 internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, OtherServers others, LoggedNames names)
 {
-    private const int MostFiles = 8;
+    private const int MaxFiles = 8;
     private static readonly SemaphoreSlim One = new(1);
 
     /// <summary>Returns the newest changes below a path and before a zxid.</summary>
@@ -65,7 +65,7 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
     {
         var (found, reachesBack, next) = (new List<LoggedChange>(), default(long?), default(long?));
         var files = DataFiles.Logs(directory.Disk, directory.Logs).Where(file => file.Zxid.Value <= until).Reverse().ToList();
-        for (var i = 0; i < Math.Min(files.Count, MostFiles) && found.Count < limit; i++)
+        for (var i = 0; i < Math.Min(files.Count, MaxFiles) && found.Count < limit; i++)
         {
             var (here, oldest) = ReadFile(files[i].Path, below, until, limit, stop);
             reachesBack = oldest ?? reachesBack;

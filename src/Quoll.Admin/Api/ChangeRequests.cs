@@ -13,7 +13,7 @@ namespace Quoll.Admin.Api;
 /// <summary>Answers the requests that sign users in and change something.</summary>
 internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceReader differences, PeerLoop loop)
 {
-    private const long LargestImport = 64 << 20;
+    private const long MaxImport = 64 << 20;
     private static readonly TimeSpan WritingTime = TimeSpan.FromMinutes(15);
 
     public IEnumerable<ApiRoute> Routes =>
@@ -89,7 +89,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         var existing = request.Query["existing"].ToString();
         if (existing is not ("skip" or "replace" or "plan"))
             throw ApiException.BadRequest("existing: expected skip, replace or plan.");
-        request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = LargestImport;
+        request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = MaxImport;
         using var lines = StrictText.Open(request.Body);
         try
         {

@@ -17,15 +17,15 @@ namespace Quoll.Admin.Api;
 /// <summary>Compares the znodes below a path as they were before a change with how they are now.</summary>
 internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znodes, LoggedNames names)
 {
-    private const int MostChanged = 10_000;
-    private const int MostShown = 20;
-    private const int MostData = 256 * 1024;
+    private const int MaxChanged = 10_000;
+    private const int MaxShown = 20;
+    private const int MaxData = 256 * 1024;
 
     public async Task<DifferenceAnswer> ReadAsync(string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop)
     {
         var past = await ReadPastAsync(below, since, stop);
         var named = await names.ShownAsync(past.All.Keys, since, below, identities, stop);
-        var shown = named.Select(path => past.All[path]).OrderByDescending(each => each.Last).Take(MostShown).ToList();
+        var shown = named.Select(path => past.All[path]).OrderByDescending(each => each.Last).Take(MaxShown).ToList();
         var earlier = await ReadEarlierAsync(past, shown, since, stop);
         var compared = new List<ZnodeDifference>();
         foreach (var changed in shown)
@@ -78,7 +78,7 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     {
         var node = about.Tree.Find(Encoding.UTF8.GetBytes(changed.Path));
         var kind = node == 0 ? "deleted" : changed.Existed ? "changed" : "created";
-        var isLarge = then?.Data?.Length > MostData || (node != 0 && about.Tree[node].DataLength > MostData);
+        var isLarge = then?.Data?.Length > MaxData || (node != 0 && about.Tree[node].DataLength > MaxData);
         if ((WhyHidden(about, changed, then, identities) ?? (isLarge ? "It has more than 256 kB." : null)) is { } hidden)
             return new ZnodeDifference(changed.Path, kind, null, null, hidden);
         return new ZnodeDifference(changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null);
@@ -128,7 +128,7 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
             all.Remove(known.Path);
         else
             all[known.Path] = known with { Last = change.Header.Zxid, HasNewAcl = known.HasNewAcl || change.Kind == "acl" };
-        if (all.Count > MostChanged)
+        if (all.Count > MaxChanged)
         {
             throw new ApiException(
                 StatusCodes.Status503ServiceUnavailable, "too-much",

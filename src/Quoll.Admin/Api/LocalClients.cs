@@ -14,7 +14,7 @@ namespace Quoll.Admin.Api;
 /// </summary>
 internal sealed class LocalClients(Func<ServerConfig> configuration, PeerLoop loop)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns a client, to be disposed of after the request. It can take over the session of another client.</summary>
     public ZooKeeperClient Open(Caller caller, (long Id, ReadOnlyMemory<byte> Password)? session = null) => new(new ZooKeeperClientOptions
@@ -22,8 +22,8 @@ internal sealed class LocalClients(Func<ServerConfig> configuration, PeerLoop lo
         ConnectionString = "localhost",
         Connect = (_, _, _) => ValueTask.FromResult<Stream>(Connect(caller)),
         ResumeSession = session,
-        SessionTimeout = Patience,
-        RequestTimeout = Patience,
+        SessionTimeout = Timeout,
+        RequestTimeout = Timeout,
     });
 
     private LocalStream Connect(Caller caller)

@@ -18,8 +18,8 @@ namespace Quoll.Admin.Api;
 /// </summary>
 internal sealed class OtherServers(Func<ServerConfig> configuration) : IDisposable
 {
-    private const int LongestAnswer = 1 << 20;
-    private const int MostSessions = 200;
+    private const int MaxAnswerLength = 1 << 20;
+    private const int MaxSessions = 200;
     private const int Fresh = 2000;
 
     /// <summary>After a timeout, a server is not asked for this time (ms). Otherwise it would delay each answer.</summary>
@@ -29,7 +29,7 @@ internal sealed class OtherServers(Func<ServerConfig> configuration) : IDisposab
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
     {
         Timeout = TimeSpan.FromSeconds(2),
-        MaxResponseContentBufferSize = LongestAnswer,
+        MaxResponseContentBufferSize = MaxAnswerLength,
     };
 
     public void Dispose() => _http.Dispose();
@@ -54,10 +54,10 @@ internal sealed class OtherServers(Func<ServerConfig> configuration) : IDisposab
     /// <summary>Finds the connections of the first 200 of these sessions on the other servers.</summary>
     public async Task<ILookup<string, SessionAnswer>> FindSessionsAsync(IEnumerable<string> ids, CancellationToken stop)
     {
-        var wanted = string.Join(',', ids.Distinct().Take(MostSessions));
+        var wanted = string.Join(',', ids.Distinct().Take(MaxSessions));
         var answers = wanted.Length == 0
             ? []
-            : (await AskAsync($"clients?limit={MostSessions}&ids={wanted}", PeerJson.Default.SessionsAnswer, stop)).Answers;
+            : (await AskAsync($"clients?limit={MaxSessions}&ids={wanted}", PeerJson.Default.SessionsAnswer, stop)).Answers;
         return answers.SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
             .ToLookup(session => session.Id);
     }

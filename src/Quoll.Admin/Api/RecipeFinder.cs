@@ -14,11 +14,11 @@ namespace Quoll.Admin.Api;
 /// </summary>
 internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview overview)
 {
-    private const int MostZnodes = 10_000;
-    private const int MostOfSession = 1000;
+    private const int MaxZnodes = 10_000;
+    private const int MaxOfSession = 1000;
     private const int Slice = 200;
-    private const int MostMembers = 20;
-    private const int MostData = 1024;
+    private const int MaxMembers = 20;
+    private const int MaxData = 1024;
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(4);
 
     /// <summary>Returns the recipes, and asks the other servers for the clients that are connected there.</summary>
@@ -44,7 +44,7 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
 
         // In slices, so that no client waits for it.
         var (found, next) = (new List<Ephemeral>(), 0);
-        while (next < sessions.Count && found.Count < MostZnodes)
+        while (next < sessions.Count && found.Count < MaxZnodes)
         {
             next = await loop.AskAsync(peer => Copy(peer.Introspection, sessions, next, identities, found));
             if (next < sessions.Count)
@@ -63,7 +63,7 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
         var kind = znodes.Select(each => each.Kind).MaxBy(each => each.Rank)!;
         var queue = znodes.OrderBy(each => RecipeKind.NumberIn(each.Name) ?? 0).ThenBy(each => each.Since).ToList();
         var holders = kind.CountHolders([.. queue.Select(each => each.Kind)]);
-        var members = queue.Take(MostMembers).Select((each, place) =>
+        var members = queue.Take(MaxMembers).Select((each, place) =>
         {
             var client = clients[each.Session].FirstOrDefault();
             return new RecipeMember(
@@ -85,7 +85,7 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
         for (; from < sessions.Count && seen < Slice; from++)
         {
             var node = tree.Owned.FirstEphemeral(sessions[from]);
-            for (var own = 0; node != 0 && own < MostOfSession; own++, seen++, node = tree.BranchOf(node).NextOwned)
+            for (var own = 0; node != 0 && own < MaxOfSession; own++, seen++, node = tree.BranchOf(node).NextOwned)
             {
                 if (Read(about.Tree, node, guard) is { } ephemeral)
                     found.Add(ephemeral with { Session = sessions[from], Czxid = tree.PersistedStatOf(node).Czxid });
@@ -103,18 +103,18 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
         var data = tree.DataOf(node);
         var (parent, name) = (Encoding.UTF8.GetString(tree.PathOf(tree[node].Parent)), Encoding.UTF8.GetString(tree.NameOf(node)));
         return RecipeKind.Of(parent, name, data) is { } kind
-            ? new Ephemeral(kind, parent, name, tree[node].Ctime, data[..Math.Min(data.Length, MostData)].ToArray())
+            ? new Ephemeral(kind, parent, name, tree[node].Ctime, data[..Math.Min(data.Length, MaxData)].ToArray())
             : null;
     }
 
     // The beginning of the data, if it is a line of text.
     private static string? Says(byte[] data)
     {
-        const int Most = 60;
+        const int Max = 60;
         var text = Encoding.UTF8.GetString(data);
         if (text.Length == 0 || text.Any(letter => char.IsControl(letter) || letter == '\uFFFD'))
             return null;
-        return text.Length > Most ? text[..Most] + "…" : text;
+        return text.Length > Max ? text[..Max] + "…" : text;
     }
 
     private sealed record Ephemeral(RecipeKind Kind, string Parent, string Name, long Since, byte[] Data)

@@ -16,7 +16,7 @@ internal sealed record SessionQuery(string Like, string Sort, int Limit)
 /// <summary>The sessions that have a connection.</summary>
 internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServers others, Overview overview)
 {
-    private const int MostWatches = 1000;
+    private const int MaxWatches = 1000;
     private const int Slice = 1000;
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(4);
 
@@ -88,7 +88,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
             {
                 foreach (var each in slice)
                 {
-                    each.Watches = peer.Introspection.CountWatches(each.Connection, MostWatches);
+                    each.Watches = peer.Introspection.CountWatches(each.Connection, MaxWatches);
                     each.Ephemerals = peer.Introspection.Tree.Owned.CountOf(each.Connection.SessionId);
                 }
             });

@@ -24,7 +24,7 @@ internal sealed record FoundZnode(string Path, StatPersisted Stat, bool HasChild
 internal sealed class SubtreeReader(ZnodeReader znodes)
 {
     private const int Slice = 200;
-    private const int MostData = 256 * 1024;
+    private const int MaxData = 256 * 1024;
 
     /// <summary>Counts what would go with a znode.</summary>
     public async Task<DeletePlanAnswer> PlanAsync(string root, ProvedIdentity[] identities, CancellationToken stop)
@@ -120,7 +120,7 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
             await znodes.AskAsync(about =>
             {
                 var bytes = 0;
-                for (var count = 0; count < Slice && bytes < MostData && siblings.Next < siblings.Paths.Length; count++)
+                for (var count = 0; count < Slice && bytes < MaxData && siblings.Next < siblings.Paths.Length; count++)
                 {
                     // A znode may be gone since its parent was read.
                     if (Read(about, siblings.Paths[siblings.Next++], hasData, identities) is not { } found)

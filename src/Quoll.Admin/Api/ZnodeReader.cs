@@ -14,7 +14,7 @@ namespace Quoll.Admin.Api;
 /// <summary>Reads znodes and lists of children as a client would, with the same rights.</summary>
 internal sealed class ZnodeReader(PeerLoop loop)
 {
-    private const int MostData = 256 * 1024;
+    private const int MaxData = 256 * 1024;
     private const int Slice = 2000;
     private const int Attempts = 5;
     private const int Kept = 1000;
@@ -30,7 +30,7 @@ internal sealed class ZnodeReader(PeerLoop loop)
         var acl = tree.Acls[tree[node].Acl].Entries;
         if (!about.MayUse(node, Permissions.Admin, identities))
             acl = AccessControl.Redact(acl);
-        var data = length < 0 || (length > MostData && !isWhole) ? null : tree.DataOf(node).ToArray();
+        var data = length < 0 || (length > MaxData && !isWhole) ? null : tree.DataOf(node).ToArray();
         return new ZnodeAnswer(path, data, Math.Max(length, 0), KindOf(tree, node))
         {
             Version = stat.Version,

@@ -11,8 +11,8 @@ namespace Quoll.Admin.Api;
 /// <summary>Changes znodes and ends sessions, each as a client of its own.</summary>
 internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, SubtreeReader subtrees, PeerLoop loop)
 {
-    private const int MostAtOnce = 1000;
-    private const int MostBytesAtOnce = 200_000;
+    private const int MaxAtOnce = 1000;
+    private const int MaxBytesAtOnce = 200_000;
 
     public Task<HttpAnswer> SetAsync(Caller caller, string path, SetBody body) => ChangeAsync(caller, path, async client =>
     {
@@ -59,7 +59,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         for (var done = 0; done < found.Count;)
         {
             var (next, bytes) = (new Transaction(), 0);
-            for (var at = done; at < found.Count && next.Count < MostAtOnce && bytes < MostBytesAtOnce; at++)
+            for (var at = done; at < found.Count && next.Count < MaxAtOnce && bytes < MaxBytesAtOnce; at++)
             {
                 next.Delete(found[at].Path, found[at].Stat.Version);
                 bytes += found[at].Path.Length;

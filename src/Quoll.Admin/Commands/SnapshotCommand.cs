@@ -14,7 +14,7 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
 {
     public const string Name = "snapshot";
     public const string Restore = "restore";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private readonly SemaphoreSlim _one = new(1);
     private readonly AdminSettings _settings = subject.Configuration().Admin;
@@ -78,7 +78,7 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
             _lastAt = Stopwatch.GetTimestamp();
             return await FindAsync(request.HttpContext.RequestAborted) is var (last, path)
                 ? Answer(last, new FileInfo(path), isSent: request.Query["streaming"] != "false")
-                : Refuse(StatusCodes.Status500InternalServerError, $"There was no snapshot within {Patience.TotalSeconds} s: see the log.");
+                : Refuse(StatusCodes.Status500InternalServerError, $"There was no snapshot within {Timeout.TotalSeconds} s: see the log.");
         }
         finally
         {
@@ -114,7 +114,7 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
         var loop = subject.Loop;
         var last = await loop.AskAsync(peer => peer.LastProcessed);
         var snapshots = subject.Directory.ReadSnapshotsAgain();
-        for (var start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < Patience;)
+        for (var start = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(start) < Timeout;)
         {
             var now = await loop.AskAsync(peer => peer.LastProcessed);
             if (snapshots.NewestFirst(name => name >= last && name <= now).FirstOrDefault() is var (zxid, path, _))

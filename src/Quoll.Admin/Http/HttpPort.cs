@@ -42,10 +42,10 @@ internal sealed class HttpPort(
     HttpSettings settings, string purpose, Func<HttpRequest, Task<HttpAnswer>> answer, ILoggerFactory loggers, ILogger logger)
     : IHttpApplication<HttpContext>, IAsyncDisposable
 {
-    private const int MostConnections = 100;
-    private const int LongestBody = 4 << 20;
+    private const int MaxConnections = 100;
+    private const int MaxBodyLength = 4 << 20;
     private static readonly TimeSpan RetryPause = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
     private readonly CancellationTokenSource _stop = new();
     private KestrelServer? _kestrel;
     private Task _retry = Task.CompletedTask;
@@ -74,8 +74,8 @@ internal sealed class HttpPort(
         await _retry;
         if (_kestrel is not null)
         {
-            using var patience = new CancellationTokenSource(StopPatience);
-            await _kestrel.StopAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(StopTimeout);
+            await _kestrel.StopAsync(timeout.Token);
             _kestrel.Dispose();
         }
 
@@ -126,8 +126,8 @@ internal sealed class HttpPort(
     {
         var options = new KestrelServerOptions { AddServerHeader = false };
         options.Limits.KeepAliveTimeout = settings.IdleTimeout;
-        options.Limits.MaxConcurrentConnections = MostConnections;
-        options.Limits.MaxRequestBodySize = LongestBody;
+        options.Limits.MaxConcurrentConnections = MaxConnections;
+        options.Limits.MaxRequestBodySize = MaxBodyLength;
         if (settings.Address is { } address)
             options.Listen(address, settings.Port, Secure);
         else

@@ -49,8 +49,8 @@ internal sealed class HttpsDoor(ConnectionSecurity security, bool allowsPlain, S
 
     private async Task<bool> IsTlsAsync(ConnectionContext plain)
     {
-        using var patience = new CancellationTokenSource(security.Options.HandshakeTimeout);
-        var first = (await plain.Transport.Input.ReadAtLeastAsync(1, patience.Token)).Buffer;
+        using var timeout = new CancellationTokenSource(security.Options.HandshakeTimeout);
+        var first = (await plain.Transport.Input.ReadAtLeastAsync(1, timeout.Token)).Buffer;
         var isTls = !first.IsEmpty && ConnectionSecurity.IsTls(first.FirstSpan[0]);
         plain.Transport.Input.AdvanceTo(first.Start);
         return isTls;

@@ -19,7 +19,7 @@ internal sealed class SignIn(ProvedIdentity[] identities, DateTimeOffset ends)
 /// <summary>The tokens of the users who have signed in.</summary>
 internal sealed class SignIns
 {
-    private const int Most = 1000;
+    private const int Max = 1000;
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
     private readonly ConcurrentDictionary<string, SignIn> _byToken = new();
 
@@ -38,8 +38,8 @@ internal sealed class SignIns
                 _byToken.TryRemove(old, out _);
         }
 
-        if (_byToken.Count >= Most)
-            throw new ApiException(StatusCodes.Status503ServiceUnavailable, "too-much", $"{Most} users are signed in already.");
+        if (_byToken.Count >= Max)
+            throw new ApiException(StatusCodes.Status503ServiceUnavailable, "too-much", $"{Max} users are signed in already.");
         var token = RandomNumberGenerator.GetHexString(32, lowercase: true);
         _byToken[token] = new SignIn(identities, now + Lifetime);
         return token;

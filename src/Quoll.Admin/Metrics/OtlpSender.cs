@@ -7,11 +7,11 @@ namespace Quoll.Admin.Metrics;
 /// <summary>Sends the metrics to a collector of OpenTelemetry, again and again.</summary>
 internal sealed class OtlpSender : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
     private readonly OtlpSettings _settings;
     private readonly Func<Task<byte[]>> _measure;
     private readonly ILogger _logger;
-    private readonly HttpClient _http = new() { Timeout = Patience };
+    private readonly HttpClient _http = new() { Timeout = WaitTimeout };
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _sending;
     private bool _failed;
@@ -63,7 +63,7 @@ internal sealed class OtlpSender : IAsyncDisposable
         }
         catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
         {
-            return $"it did not answer within {Patience.TotalSeconds} s";
+            return $"it did not answer within {WaitTimeout.TotalSeconds} s";
         }
     }
 

@@ -12,7 +12,7 @@ namespace Quoll.Cli.Backups;
 /// <summary>Shows earlier versions of a znode, from a server's files: <c>history</c>, and <c>get --at</c>.</summary>
 internal sealed class PastCommands
 {
-    private const int MostShown = 60;
+    private const int MaxShown = 60;
     private const string Packaged = "/etc/quoll/zoo.cfg";
 
     public Option<string?> Data { get; } = ShellCommands.Value<string?>(
@@ -99,7 +99,7 @@ internal sealed class PastCommands
         if (data is null or [])
             return "";
         var text = ZnodeBytes.Write(data, format == ByteFormat.Text && !ZnodeBytes.IsText(data) ? ByteFormat.Hex : format);
-        var line = string.Concat(text.Take(MostShown).Select(letter => char.IsControl(letter) ? ' ' : letter));
-        return $": {line}{(text.Length > MostShown ? "…" : "")}";
+        var line = string.Concat(text.Take(MaxShown).Select(letter => char.IsControl(letter) ? ' ' : letter));
+        return $": {line}{(text.Length > MaxShown ? "…" : "")}";
     }
 }

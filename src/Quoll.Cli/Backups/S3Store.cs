@@ -20,18 +20,18 @@ internal sealed class S3Store : IBackupStore
     private readonly string _target;
     private readonly string _bucket;
     private readonly string _prefix;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _timeout;
     private readonly Lazy<AmazonS3Client> _client;
 
     /// <param name="target">The bucket, as <c>s3://bucket/prefix</c>.</param>
-    /// <param name="patience">The longest time for which the store may be silent.</param>
+    /// <param name="timeout">The longest time for which the store may be silent.</param>
     /// <exception cref="ArgumentException">The target or the endpoint is invalid.</exception>
-    public S3Store(string target, TimeSpan patience)
+    public S3Store(string target, TimeSpan timeout)
     {
         var parts = target[Scheme.Length..].TrimEnd('/').Split('/');
         if (parts.Any(part => part is "" or "." or ".."))
             throw new ArgumentException($"{target}: expected s3://bucket/prefix, without empty parts.");
-        (_target, _bucket, _prefix, _patience) = (target, parts[0], string.Concat(parts.Skip(1).Select(part => part + "/")), patience);
+        (_target, _bucket, _prefix, _timeout) = (target, parts[0], string.Concat(parts.Skip(1).Select(part => part + "/")), timeout);
         var endpoint = Variable("AWS_ENDPOINT_URL_S3") ?? Variable("AWS_ENDPOINT_URL");
         if (endpoint is not null && !(Uri.TryCreate(endpoint, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"))
             throw new ArgumentException($"The endpoint {endpoint} (AWS_ENDPOINT_URL) must begin with https:// or http://.");
@@ -142,7 +142,7 @@ internal sealed class S3Store : IBackupStore
             // Not all stores read a checksum that follows the content.
             UseChunkEncoding = false,
         };
-        request.StreamTransferProgress += (_, _) => limit.CancelAfter(_patience);
+        request.StreamTransferProgress += (_, _) => limit.CancelAfter(_timeout);
         await WatchAsync(client.PutObjectAsync(request, limit.Token), stop);
     }
 
@@ -158,7 +158,7 @@ internal sealed class S3Store : IBackupStore
             AutoCloseStream = false,
             PartSize = PartSize,
         };
-        request.UploadProgressEvent += (_, _) => limit.CancelAfter(_patience);
+        request.UploadProgressEvent += (_, _) => limit.CancelAfter(_timeout);
         await WatchAsync(transfer.UploadAsync(request, limit.Token), stop);
     }
 
@@ -178,7 +178,7 @@ internal sealed class S3Store : IBackupStore
     private CancellationTokenSource Limit(CancellationToken stop)
     {
         var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        limit.CancelAfter(_patience);
+        limit.CancelAfter(_timeout);
         return limit;
     }
 
@@ -198,7 +198,7 @@ internal sealed class S3Store : IBackupStore
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new IOException($"{_target} was silent for {_patience.TotalSeconds} s (--timeout).");
+            throw new IOException($"{_target} was silent for {_timeout.TotalSeconds} s (--timeout).");
         }
     }
 

@@ -11,7 +11,7 @@ namespace Quoll.Cli.Backups;
 internal static partial class Sources
 {
     /// <summary>A store has this time to answer, unless <c>--timeout</c> gives it another.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     public static IBackupStore OpenStore(Invocation invocation, string target, bool mayBeNew = false)
     {
@@ -91,7 +91,7 @@ internal static partial class Sources
         if (invocation.Shell.IsInteractive)
             throw new UsageException("The prompt can't read a bucket. Run this as a single command.");
         SocketSettings.AllowBlocking();
-        return new S3Store(target, invocation.Shell.Settings.GivenTimeout(invocation.Parsed) ?? Patience);
+        return new S3Store(target, invocation.Shell.Settings.GivenTimeout(invocation.Parsed) ?? Timeout);
     }
 
     private static async Task<RestoredState> LoadFromFilesAsync(Invocation invocation, string source, string? logs, BackupPoint point)

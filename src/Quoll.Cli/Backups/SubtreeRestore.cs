@@ -13,7 +13,7 @@ namespace Quoll.Cli.Backups;
 /// <param name="into">Its root in the ensemble.</param>
 internal sealed class SubtreeRestore(Invocation invocation, SavedTree saved, string from, string into)
 {
-    private const int MostShown = 40;
+    private const int MaxShown = 40;
     private readonly List<Visited> _extra = [];
     private readonly HashSet<string> _parentsOfEphemerals = [];
     private int _missing;
@@ -96,12 +96,12 @@ internal sealed class SubtreeRestore(Invocation invocation, SavedTree saved, str
         else
             _changed++;
         var shown = _missing + _changed + _extra.Count;
-        if (shown <= MostShown)
+        if (shown <= MaxShown)
         {
             var sign = difference.Right is null ? '+' : difference.Left is null ? '-' : '~';
             invocation.Console.Note($"{sign} {PathOf(difference)}{(difference.What.Length > 0 ? $": {difference.What}" : "")}");
         }
-        else if (shown == MostShown + 1)
+        else if (shown == MaxShown + 1)
         {
             invocation.Console.Note("...");
         }

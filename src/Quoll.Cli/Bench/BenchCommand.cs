@@ -124,8 +124,8 @@ internal static class BenchCommand
         return json;
     }
 
-    private static int Within(Invocation invocation, Option<int> option, int least, int most) =>
-        invocation.Get(option) is var value && value >= least && value <= most
+    private static int Within(Invocation invocation, Option<int> option, int least, int max) =>
+        invocation.Get(option) is var value && value >= least && value <= max
             ? value
-            : throw new UsageException($"{option.Name} must be between {least} and {most}.");
+            : throw new UsageException($"{option.Name} must be between {least} and {max}.");
 }

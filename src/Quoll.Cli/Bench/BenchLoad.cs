@@ -85,7 +85,7 @@ internal sealed class BenchLoad(BenchPlan plan, Func<long, ValueTask> ask)
                 return;
             while (Stopwatch.GetTimestamp() is var now && now < due)
                 FineSleep.Until(due - now);
-            while (Interlocked.Read(ref _underWay) >= MostUnderWay && !stop.IsCancellationRequested)
+            while (Interlocked.Read(ref _underWay) >= MaxUnderWay && !stop.IsCancellationRequested)
                 Thread.Sleep(1);
             Interlocked.Increment(ref _underWay);
             _ = AskAtAsync(due, due >= times.Counts ? histogram : null);
@@ -93,7 +93,7 @@ internal sealed class BenchLoad(BenchPlan plan, Func<long, ValueTask> ask)
     }
 
     // If so many requests are in progress, the next ones wait here. Their latency includes this time.
-    private long MostUnderWay => 10_000L * plan.Sessions;
+    private long MaxUnderWay => 10_000L * plan.Sessions;
 
     private async Task AskAtAsync(long due, LatencyHistogram? histogram)
     {

@@ -14,7 +14,7 @@ internal static class MachineChecks
 {
     private const int Writes = 50;
     private const double SlowWrite = 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     public static IEnumerable<Finding> CheckConfiguration(ConfigReport report)
     {
@@ -109,7 +109,7 @@ internal static class MachineChecks
     private static async Task<Finding?> CheckWayAsync(Member member, MemberAddress address, bool isOwn, CancellationToken stop)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        end.CancelAfter(Patience);
+        end.CancelAfter(Timeout);
         try
         {
             var addresses = await Dns.GetHostAddressesAsync(address.Host, end.Token);
@@ -127,7 +127,7 @@ internal static class MachineChecks
         }
         catch (Exception e) when (e is SocketException || (e is OperationCanceledException && !stop.IsCancellationRequested))
         {
-            var why = e is SocketException ? e.Message : $"no answer within {Patience.TotalSeconds} s";
+            var why = e is SocketException ? e.Message : $"no answer within {Timeout.TotalSeconds} s";
             return Finding.Fault(
                 $"server.{member.Id}: cannot connect to {address.ForElections}: {why}.",
                 "That server does not run, or a firewall is between. Its election and quorum port must be open for all members.");

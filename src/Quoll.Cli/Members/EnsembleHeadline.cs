@@ -8,7 +8,7 @@ namespace Quoll.Cli.Members;
 /// <summary>The sentence on top of the console's first page: whether the ensemble works, and how many more servers may fail.</summary>
 internal static class EnsembleHeadline
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Returns null if the list of servers can't be read.</summary>
     /// <param name="invocation">The command.</param>
@@ -27,7 +27,7 @@ internal static class EnsembleHeadline
         var options = invocation.Shell.Settings.Client(invocation.Parsed) with
         {
             ConnectionString = string.Join(',', serving),
-            RequestTimeout = Patience,
+            RequestTimeout = Timeout,
         };
         try
         {

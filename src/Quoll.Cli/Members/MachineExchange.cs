@@ -17,7 +17,7 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
     private const string IfRefused =
         ". With TLS or Kerberos between the servers, give the others its line now, and restart them one by one";
 
-    private readonly MemberChange _changes = new(invocation, client, guide.Patience);
+    private readonly MemberChange _changes = new(invocation, client, guide.Timeout);
 
     /// <param name="line">The new line of an existing number.</param>
     public async Task RunAsync(string line)
@@ -51,7 +51,7 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
             Then start the new one, with an empty data directory, {number} in its file myid, and this list:
             {string.Join('\n', after.Members.Values.OrderBy(member => member.Id).Select(member => $"  server.{member.Id}={member}"))}
             """);
-        if (await guide.States.UntilAsync(guide.Patience, ProblemAsync) is { } problem)
+        if (await guide.States.UntilAsync(guide.Timeout, ProblemAsync) is { } problem)
             throw RestartGuide.Stop(problem);
 
         async Task<string?> ProblemAsync()

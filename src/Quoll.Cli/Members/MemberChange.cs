@@ -14,14 +14,14 @@ namespace Quoll.Cli.Members;
 /// </summary>
 /// <param name="invocation">The running command.</param>
 /// <param name="client">A client of the ensemble.</param>
-/// <param name="patience">The longest time to wait for new voters.</param>
-internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client, TimeSpan patience)
+/// <param name="timeout">The longest time to wait for new voters.</param>
+internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client, TimeSpan timeout)
 {
     /// <summary>No list has this version: a request that requires it changes nothing.</summary>
     private const long VersionOfNone = 1;
 
     /// <summary>A running server counts as refused if it does not serve in so many checks, a second apart.</summary>
-    private const int MostIdleChecks = 3;
+    private const int MaxIdleChecks = 3;
 
     private readonly MemberStates _states = new(invocation);
 
@@ -88,7 +88,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
             return await SendIfSafeAsync(change, plan);
         await CheckPermissionAsync(change);
         var start = Stopwatch.GetTimestamp();
-        if (await AwaitNewVotersAsync(plan, patience, mayList: true) is not { } waiting)
+        if (await AwaitNewVotersAsync(plan, timeout, mayList: true) is not { } waiting)
             return await SendIfSafeAsync(change, plan);
 
         // Servers with TLS or Kerberos accept only the hosts in their list, and only a permitted client can add one.
@@ -97,7 +97,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         try
         {
             var version = Parse(await SendAsync(Whole(waiting, plan.Before.Version)))!.Version;
-            await AwaitNewVotersAsync(plan, patience - Stopwatch.GetElapsedTime(start), mayList: false);
+            await AwaitNewVotersAsync(plan, timeout - Stopwatch.GetElapsedTime(start), mayList: false);
             return await SendIfSafeAsync(Whole(plan.After, version), plan);
         }
         catch (Exception e) when (e is ShellException or ZooKeeperException or OperationCanceledException)
@@ -171,7 +171,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
             if (await NewVotersNotInSyncAsync(plan) is not [var first, ..] missing)
                 return null;
             idleChecks = missing.TrueForAll(voter => voter.IsIdle) ? idleChecks + 1 : 0;
-            if (mayList && idleChecks > MostIdleChecks)
+            if (mayList && idleChecks > MaxIdleChecks)
                 waiting = plan.WithWaiting([.. missing.Select(voter => voter.Member)]);
             return waiting is null ? $"server {first.Member.Id} is not in sync: {first.Why}" : null;
         });

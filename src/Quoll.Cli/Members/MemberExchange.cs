@@ -11,7 +11,7 @@ namespace Quoll.Cli.Members;
 /// <param name="guide">Checks the ensemble.</param>
 internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient client, RestartGuide guide)
 {
-    private readonly MemberChange _changes = new(invocation, client, guide.Patience);
+    private readonly MemberChange _changes = new(invocation, client, guide.Timeout);
 
     /// <param name="pairs">The number of each old server, and the line of the new one.</param>
     public async Task RunAsync(IReadOnlyCollection<(long Old, string New)> pairs)
@@ -81,7 +81,7 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
         await guide.RequireWholeAsync(await guide.States.WithoutStoppedAsync(list, number));
         guide.Say($"Stop server {number} at {old} if it still runs, and then start the new one: "
             + "two servers must never have the same number.");
-        if (await guide.States.UntilAsync(guide.Patience, ProblemAsync) is { } problem)
+        if (await guide.States.UntilAsync(guide.Timeout, ProblemAsync) is { } problem)
             throw RestartGuide.Stop(problem);
 
         async Task<string?> ProblemAsync()

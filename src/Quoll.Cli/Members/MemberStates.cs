@@ -10,7 +10,7 @@ namespace Quoll.Cli.Members;
 /// <summary>Asks the members of an ensemble for their state, and waits for changes of it.</summary>
 internal sealed class MemberStates(Invocation invocation)
 {
-    private const int MostAttempts = 3;
+    private const int MaxAttempts = 3;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(50);
     private readonly string[] _named = [.. StatusCommands.Servers(invocation)];
@@ -84,10 +84,10 @@ internal sealed class MemberStates(Invocation invocation)
     }
 
     /// <summary>Waits until one of these servers leads, and all others are in sync with it.</summary>
-    /// <param name="patience">The longest time to wait.</param>
+    /// <param name="timeout">The longest time to wait.</param>
     /// <param name="servers">The addresses of all servers.</param>
     /// <returns>The fault, if the time is over; otherwise null.</returns>
-    public Task<string?> UntilWholeAsync(TimeSpan patience, IReadOnlyCollection<string> servers) => UntilAsync(patience, async () =>
+    public Task<string?> UntilWholeAsync(TimeSpan timeout, IReadOnlyCollection<string> servers) => UntilAsync(timeout, async () =>
         EnsembleCheck.Problem(await AskAsync(servers), reached: 0)
             ?? (await LagsAsync(servers)).Values.FirstOrDefault());
 
@@ -100,15 +100,15 @@ internal sealed class MemberStates(Invocation invocation)
         Task.WhenAll(servers.Select(AskAsync));
 
     /// <summary>Waits until a check finds no problem.</summary>
-    /// <param name="patience">The longest time to wait.</param>
+    /// <param name="timeout">The longest time to wait.</param>
     /// <param name="check">Returns the current problem, or null.</param>
     /// <returns>The last problem, if the time is over; otherwise null.</returns>
-    public async Task<string?> UntilAsync(TimeSpan patience, Func<Task<string?>> check)
+    public async Task<string?> UntilAsync(TimeSpan timeout, Func<Task<string?>> check)
     {
         var start = Stopwatch.GetTimestamp();
         for (string? told = null; await check() is { } problem; told = problem)
         {
-            if (Stopwatch.GetElapsedTime(start) >= patience)
+            if (Stopwatch.GetElapsedTime(start) >= timeout)
                 return problem;
             if (told != problem && !invocation.Console.IsTerminal)
                 invocation.Console.Note($"waiting: {problem}");
@@ -132,7 +132,7 @@ internal sealed class MemberStates(Invocation invocation)
     private async Task<long> TransactAsync()
     {
         var client = await invocation.ConnectAsync();
-        for (var attempt = 0; attempt < MostAttempts; attempt++)
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             if (await TryTransactAsync(client) && client.State.Server is { } server
                 && (await AskAsync(server)).Zxid is { } zxid)

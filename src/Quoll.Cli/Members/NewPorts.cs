@@ -6,7 +6,7 @@ namespace Quoll.Cli.Members;
 /// <summary>Finds out whether a running server can open the ports of a new line.</summary>
 internal static class NewPorts
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the addresses in the new line of a server at which another program listens.</summary>
     /// <param name="moved">The new line.</param>
@@ -47,11 +47,11 @@ internal static class NewPorts
     private static async Task<bool> AcceptsAsync(string host, int port, CancellationToken stop)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(Timeout);
         try
         {
-            await socket.ConnectAsync(host, port, patience.Token);
+            await socket.ConnectAsync(host, port, timeout.Token);
             return true;
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException && !stop.IsCancellationRequested)

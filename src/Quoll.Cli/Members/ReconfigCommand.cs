@@ -9,7 +9,7 @@ namespace Quoll.Cli.Members;
 /// <summary><c>reconfig</c>: adds and removes servers of a running ensemble.</summary>
 internal static class ReconfigCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     public static Command Create(ShellContext shell)
     {
@@ -35,7 +35,7 @@ internal static class ReconfigCommand
                 Members = lines ?? Items(invocation.Get(members)),
                 Version = invocation.Get(version) is { } hex ? Hex(hex) : -1,
             };
-            var run = new MemberChange(invocation, await invocation.ConnectAsync(), invocation.Get(wait) ?? Patience);
+            var run = new MemberChange(invocation, await invocation.ConnectAsync(), invocation.Get(wait) ?? Timeout);
             var plan = await run.PlanAsync(change);
             if (invocation.Get(dryRun))
             {

@@ -8,7 +8,7 @@ internal static class ReplaceCommand
 {
     private const string Quoll = "quoll";
     private const string Apache = "apache";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
     public static Command Create(ShellContext shell)
     {
@@ -26,8 +26,8 @@ internal static class ReplaceCommand
             if (numbers.Length > 0 && numbers.Length != lines.Length)
                 throw new UsageException("-remove and -add need as many servers each: every new server replaces an old one.");
             var client = await invocation.ConnectAsync();
-            var guide = new RestartGuide(invocation, invocation.Get(wait) ?? Patience);
-            var changes = new MemberChange(invocation, client, guide.Patience);
+            var guide = new RestartGuide(invocation, invocation.Get(wait) ?? Timeout);
+            var changes = new MemberChange(invocation, client, guide.Timeout);
             if (lines.Length == 0)
             {
                 await new ProgramExchange(guide, invocation.Get(to) == Quoll).RunAsync([.. (await changes.ReadAsync()).Members.Values]);

@@ -6,8 +6,8 @@ namespace Quoll.Cli.Members;
 
 /// <summary>Tells an operator which server to restart, waits until that is done, and checks the ensemble.</summary>
 /// <param name="invocation">The running command.</param>
-/// <param name="patience">The longest time in which a server must start and be in sync.</param>
-internal sealed class RestartGuide(Invocation invocation, TimeSpan patience)
+/// <param name="timeout">The longest time in which a server must start and be in sync.</param>
+internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
 {
     private const string GoOn = "Once this is solved, run the same command again: it continues with the servers that are left.";
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -17,7 +17,7 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan patience)
 
     public MemberStates States { get; } = new(invocation);
 
-    public TimeSpan Patience => patience;
+    public TimeSpan Timeout => timeout;
 
     public void Say(string text) => invocation.Console.Note(text);
 
@@ -51,13 +51,13 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan patience)
                 Say($"{server} has stopped; waiting until it serves.");
             }
 
-            if (stoppedAt != 0 && Stopwatch.GetElapsedTime(stoppedAt) > patience)
-                throw Stop($"{server} stopped, and does not serve after {patience.TotalSeconds:0} s. Its log and exit code say why");
+            if (stoppedAt != 0 && Stopwatch.GetElapsedTime(stoppedAt) > timeout)
+                throw Stop($"{server} stopped, and does not serve after {timeout.TotalSeconds:0} s. Its log and exit code say why");
             invocation.Console.Progress($"waiting until {server} {(watch.HasStopped ? "serves" : "stops")}");
             await Task.Delay(Pause, invocation.Stop);
         }
 
-        if (await States.UntilWholeAsync(patience, all) is { } problem)
+        if (await States.UntilWholeAsync(timeout, all) is { } problem)
             throw Stop(problem);
     }
 

@@ -9,7 +9,7 @@ namespace Quoll.Cli.Members;
 internal sealed class RestartWatch(string server)
 {
     /// <summary>Another server counts as stopped after this number of missing answers in a row.</summary>
-    private const int MostMissing = 5;
+    private const int MaxMissing = 5;
 
     private readonly Dictionary<string, int> _missing = [];
 
@@ -36,7 +36,7 @@ internal sealed class RestartWatch(string server)
             }
 
             _missing[answer.Server] = answer.Answers ? 0 : _missing.GetValueOrDefault(answer.Server) + 1;
-            if (_missing[answer.Server] >= MostMissing)
+            if (_missing[answer.Server] >= MaxMissing)
                 return $"{answer.Server} has stopped, too: {answer.Why}";
         }
 

@@ -13,7 +13,7 @@ namespace Quoll.Cli.Members;
 internal sealed class SyncProof(Func<Task<long>> transact, Func<string, Task<AskedServer>> ask, Func<Task> pause)
 {
     private const int Rounds = 2;
-    private const int MostPauses = 40;
+    private const int MaxPauses = 40;
 
     /// <summary>Returns the servers that are not in sync, with the reasons.</summary>
     /// <param name="servers">The addresses of the servers.</param>
@@ -54,7 +54,7 @@ internal sealed class SyncProof(Func<Task<long>> transact, Func<string, Task<Ask
     private async Task<AskedServer> AwaitAsync(string server, long zxid)
     {
         var answer = await ask(server);
-        for (var pauses = 0; pauses < MostPauses && answer.Zxid < zxid; pauses++)
+        for (var pauses = 0; pauses < MaxPauses && answer.Zxid < zxid; pauses++)
         {
             await pause();
             answer = await ask(server);

@@ -6,7 +6,7 @@ namespace Quoll.Cli.Shell;
 /// <summary>Commands that copy and move znodes.</summary>
 internal static class CopyCommands
 {
-    private const int MostAtOnce = 1000;
+    private const int MaxAtOnce = 1000;
 
     public static IEnumerable<Command> All(ShellContext shell) => [Copy(shell), Move(shell)];
 
@@ -47,7 +47,7 @@ internal static class CopyCommands
                 if (visited.IsEphemeral)
                     throw new ShellException($"{visited.Path} is ephemeral: it belongs to a session, and cannot be moved.");
                 found.Add(visited);
-                if (found.Count > MostAtOnce)
+                if (found.Count > MaxAtOnce)
                     throw new ShellException($"{source} is too large to move at once: use cp -r, check the copy, and use deleteall.");
             }
 

@@ -7,7 +7,7 @@ namespace Quoll.Cli.Shell;
 /// <summary><c>quoll import</c>: creates the znodes of an export, unless a line is wrong or a znode is in the way.</summary>
 internal static class ImportCommand
 {
-    private const int MostAsked = 256;
+    private const int MaxAsked = 256;
 
     public static Command Create(ShellContext shell)
     {
@@ -58,7 +58,7 @@ internal static class ImportCommand
         var existing = new HashSet<string>();
         if (!await ExistsAsync(root))
             return existing;
-        foreach (var paths in archive.Select(line => line.Znode.Path).Chunk(MostAsked))
+        foreach (var paths in archive.Select(line => line.Znode.Path).Chunk(MaxAsked))
         {
             var answers = await Task.WhenAll(paths.Select(ExistsAsync));
             existing.UnionWith(paths.Where((_, index) => answers[index]));

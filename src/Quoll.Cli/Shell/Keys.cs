@@ -11,12 +11,12 @@ internal sealed class Keys : IDisposable
     /// Returns the next key; null if none is pressed in time. The read remains pending and takes the next key, so call this again until a
     /// key arrives.
     /// </summary>
-    public async Task<ConsoleKey?> NextAsync(TimeSpan patience, CancellationToken stop)
+    public async Task<ConsoleKey?> NextAsync(TimeSpan timeout, CancellationToken stop)
     {
         _next ??= Task.Run(() => Console.ReadKey(intercept: true));
         try
         {
-            var key = await _next.WaitAsync(patience, stop);
+            var key = await _next.WaitAsync(timeout, stop);
             _next = null;
             return key.Key;
         }

@@ -7,7 +7,7 @@ namespace Quoll.Cli.Shell;
 /// <param name="complete">Returns the completions for the beginning of a line, as whole last words.</param>
 internal sealed class LineEditor(LineHistory history, Func<string, IEnumerable<string>> complete)
 {
-    private const int MostShown = 60;
+    private const int MaxShown = 60;
     private readonly StringBuilder _line = new();
     private string _label = "";
     private int _cursor;
@@ -209,7 +209,7 @@ internal sealed class LineEditor(LineHistory history, Func<string, IEnumerable<s
         }
         else if (found.Count > 1)
         {
-            Console.Write($"\n{string.Join("  ", found.Take(MostShown))}{(found.Count > MostShown ? $"  … {found.Count} in all" : "")}\n");
+            Console.Write($"\n{string.Join("  ", found.Take(MaxShown))}{(found.Count > MostShown ? $"  … {found.Count} in all" : "")}\n");
         }
     }
 }

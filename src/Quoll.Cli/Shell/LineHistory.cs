@@ -4,7 +4,7 @@ namespace Quoll.Cli.Shell;
 internal sealed class LineHistory
 {
     private const int Least = 1000;
-    private const int Most = 2 * Least;
+    private const int Max = 2 * Least;
     private readonly List<string> _lines = [];
     private string? _file;
     private int _forgotten;
@@ -33,7 +33,7 @@ internal sealed class LineHistory
     public void Remember(string line)
     {
         _lines.Add(line);
-        if (_lines.Count <= Most)
+        if (_lines.Count <= Max)
             return;
         _lines.RemoveRange(0, Least);
         _forgotten += Least;
@@ -59,7 +59,7 @@ internal sealed class LineHistory
             return;
         var lines = File.ReadAllLines(file);
         _lines.AddRange(lines.TakeLast(Least));
-        if (lines.Length <= Most)
+        if (lines.Length <= Max)
             return;
         var shorter = $"{file}.new";
         File.Delete(shorter);

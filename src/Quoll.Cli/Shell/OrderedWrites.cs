@@ -6,7 +6,7 @@ namespace Quoll.Cli.Shell;
 /// </summary>
 internal sealed class OrderedWrites
 {
-    private const int Most = 256;
+    private const int Max = 256;
     private readonly Queue<Task> _underWay = new();
 
     public int Done { get; private set; }
@@ -14,7 +14,7 @@ internal sealed class OrderedWrites
     public async ValueTask AddAsync(Task write)
     {
         _underWay.Enqueue(write);
-        if (_underWay.Count == Most)
+        if (_underWay.Count == Max)
             await TakeAsync();
     }
 

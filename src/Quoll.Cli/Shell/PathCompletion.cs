@@ -6,7 +6,7 @@ namespace Quoll.Cli.Shell;
 /// <summary>Completes a path with the names of existing znodes.</summary>
 internal static class PathCompletion
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     /// <summary>At the prompt, it only uses an existing connection; for a single command, it connects.</summary>
     public static IEnumerable<CompletionItem> Of(ShellContext shell, CompletionContext context)
@@ -25,11 +25,11 @@ internal static class PathCompletion
 
     private static async Task<string[]> ChildrenAsync(ShellContext shell, CompletionContext context, string parent)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         try
         {
-            var client = shell.Connected ?? await shell.ConnectAsync(context.ParseResult, patience.Token);
-            return (await client.TryGetChildrenAsync(parent, patience.Token))?.Names ?? [];
+            var client = shell.Connected ?? await shell.ConnectAsync(context.ParseResult, timeout.Token);
+            return (await client.TryGetChildrenAsync(parent, timeout.Token))?.Names ?? [];
         }
         catch (Exception e) when (e is ZooKeeperException or OperationCanceledException or ArgumentException or FormatException)
         {

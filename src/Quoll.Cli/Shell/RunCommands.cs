@@ -11,7 +11,7 @@ namespace Quoll.Cli.Shell;
 internal static class RunCommands
 {
     private const int Sigterm = 15;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     public static IEnumerable<Command> All(ShellContext shell) => [Lock(shell), Elect(shell)];
 
@@ -29,8 +29,8 @@ internal static class RunCommands
         return shell.Define("lock", help, async invocation =>
         {
             var theLock = new DistributedLock(await invocation.ConnectAsync(), invocation.Get(path));
-            var held = invocation.Get(wait) is { } patience
-                ? await theLock.TryAcquireAsync(patience, invocation.Stop)
+            var held = invocation.Get(wait) is { } timeout
+                ? await theLock.TryAcquireAsync(timeout, invocation.Stop)
                 : await theLock.AcquireAsync(invocation.Stop);
             if (held is null)
                 throw new ShellException($"The lock {theLock.Path} was not free in time.");
@@ -100,12 +100,12 @@ internal static class RunCommands
     {
         // The number of a process that has ended may belong to another one.
         var isAsked = !OperatingSystem.IsWindows() && !process.HasExited && Signal(process.Id, Sigterm) == 0;
-        using var patience = new CancellationTokenSource(isAsked ? Patience : TimeSpan.Zero);
+        using var timeout = new CancellationTokenSource(isAsked ? Timeout : TimeSpan.Zero);
 
         // A lock counts as lost one margin before another client can have it.
         using var danger = new CancellationTokenSource();
         await using var whenLost = held.Lost.Register(() => danger.CancelAfter(held.Session.Margin / 2));
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, danger.Token);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, danger.Token);
         try
         {
             await process.WaitForExitAsync(end.Token);

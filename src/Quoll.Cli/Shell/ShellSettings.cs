@@ -129,8 +129,8 @@ internal sealed class ShellSettings
     /// <exception cref="UsageException">An option is invalid.</exception>
     public ZooKeeperClientOptions Client(ParseResult parsed)
     {
-        var patience = Get(parsed, _timeout) ?? TimeSpan.FromSeconds(10);
-        if (patience <= TimeSpan.Zero)
+        var timeout = Get(parsed, _timeout) ?? TimeSpan.FromSeconds(10);
+        if (timeout <= TimeSpan.Zero)
             throw new UsageException("--timeout must be more than 0.");
         Credential[] identities = [.. (Get(parsed, _auth) ?? []).Select(ToCredential)];
         var logins = identities.Count(identity => identity.Scheme == Sasl);
@@ -142,8 +142,8 @@ internal sealed class ShellSettings
         var options = new ZooKeeperClientOptions
         {
             ConnectionString = IsGiven(parsed, _server) || Server is null ? Get(parsed, _server)! : Server,
-            SessionTimeout = patience,
-            RequestTimeout = patience,
+            SessionTimeout = timeout,
+            RequestTimeout = timeout,
             Tls = configuration.Tls,
             Credentials = logins == 0 && configuration.Login is { } login ? [login, .. identities] : identities,
         };

@@ -86,8 +86,8 @@ internal static class TopView
     {
         if (server.Zxid is not { } own || !server.HasOthers)
             return "";
-        var most = now.Servers.Where(each => each.HasOthers).Max(each => each.Zxid ?? 0);
-        return most >>> 32 == own >>> 32 ? (most - own).ToString(CultureInfo.InvariantCulture) : "an epoch";
+        var max = now.Servers.Where(each => each.HasOthers).Max(each => each.Zxid ?? 0);
+        return max >>> 32 == own >>> 32 ? (max - own).ToString(CultureInfo.InvariantCulture) : "an epoch";
     }
 
     private static string Text(double? rate) => rate?.ToString("0", CultureInfo.InvariantCulture) ?? "";

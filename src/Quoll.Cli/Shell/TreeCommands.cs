@@ -17,11 +17,11 @@ internal static class TreeCommands
         return shell.Define("tree", "Draw a znode and all below it as a tree.\nquoll tree --depth 2 /", async invocation =>
         {
             var client = await invocation.ConnectAsync();
-            var (drawing, most) = (new TreeDrawing(), invocation.Get(depth));
+            var (drawing, max) = (new TreeDrawing(), invocation.Get(depth));
             await foreach (var visited in Subtree.WalkAsync(client, invocation.Get(path), SubtreeParts.None, invocation.Stop))
             {
                 var line = drawing.Add(visited);
-                if (visited.Depth <= most)
+                if (visited.Depth <= max)
                     invocation.Show(() => line, () => ToJson(visited));
             }
         }, path, depth);
@@ -43,14 +43,14 @@ internal static class TreeCommands
             var pattern = invocation.Get(name) is { } glob ? ToPattern(glob) : null;
             var session = invocation.Get(owner) is { } text ? ToSession(text) : null;
             long? bytes = invocation.Parsed.GetResult(larger) is null ? null : invocation.Get(larger);
-            var (most, least) = (MillisecondsBefore(invocation.Get(older)), MillisecondsBefore(invocation.Get(newer)));
+            var (max, least) = (MillisecondsBefore(invocation.Get(older)), MillisecondsBefore(invocation.Get(newer)));
             var client = await invocation.ConnectAsync();
             await foreach (var visited in Subtree.WalkAsync(client, invocation.Get(path), SubtreeParts.None, invocation.Stop))
             {
                 var (stat, last) = (visited.Stat, visited.Path[(visited.Path.LastIndexOf('/') + 1)..]);
                 if ((pattern?.IsMatch(last) ?? true)
                     && (bytes is null || stat.DataLength > bytes)
-                    && (most is null || stat.Mtime < most) && (least is null || stat.Mtime >= least)
+                    && (max is null || stat.Mtime < max) && (least is null || stat.Mtime >= least)
                     && (session is null || (session == 0 ? visited.IsEphemeral : stat.EphemeralOwner == session)))
                 {
                     invocation.Show(() => visited.Path, () => ToJson(visited));
@@ -67,12 +67,12 @@ internal static class TreeCommands
         {
             var client = await invocation.ConnectAsync();
             var (order, sums) = (new List<string>(), new Dictionary<string, (long Bytes, long Znodes)>());
-            var (above, most, count) = (new List<string>(), invocation.Get(depth), 0);
+            var (above, max, count) = (new List<string>(), invocation.Get(depth), 0);
             await foreach (var visited in Subtree.WalkAsync(client, invocation.Get(path), SubtreeParts.None, invocation.Stop))
             {
                 invocation.Console.Progress(++count, "znodes read");
                 above.RemoveRange(Math.Min(visited.Depth, above.Count), Math.Max(0, above.Count - visited.Depth));
-                if (visited.Depth <= most)
+                if (visited.Depth <= max)
                 {
                     above.Add(visited.Path);
                     order.Add(visited.Path);

@@ -3,7 +3,7 @@ namespace Quoll.Client.Requests;
 /// <summary>Creates the znodes above another one.</summary>
 internal static class MissingParents
 {
-    private const int MostAttempts = 10;
+    private const int MaxAttempts = 10;
 
     /// <summary>Creates a znode, and first its missing parents, including the client's root.</summary>
     public static async ValueTask<T> CreateWithAsync<T>(
@@ -15,7 +15,7 @@ internal static class MissingParents
             {
                 return await create().ConfigureAwait(false);
             }
-            catch (NoNodeException) when (attempt < MostAttempts)
+            catch (NoNodeException) when (attempt < MaxAttempts)
             {
                 // Another client may delete a parent before this one creates the znode.
                 var full = Paths.Join(client.Root, path);

@@ -34,8 +34,8 @@ internal static class Paths
     {
         if (path.Length == 1)
             path = root.Length == 0 ? path : "";
-        var most = Encoding.UTF8.GetMaxByteCount(root.Length + path.Length);
-        var bytes = most <= room.Length ? room : new byte[most];
+        var max = Encoding.UTF8.GetMaxByteCount(root.Length + path.Length);
+        var bytes = max <= room.Length ? room : new byte[max];
         var length = Encoding.UTF8.GetBytes(root, bytes);
         return bytes[..(length + Encoding.UTF8.GetBytes(path, bytes[length..]))];
     }

@@ -6,7 +6,7 @@ namespace Quoll.Client.Session;
 internal sealed class AnswerRoom(Action<IThreadPoolWorkItem> schedule)
 {
     /// <summary>The limit in bytes. The answer that exceeds it is still accepted.</summary>
-    public const int Most = 16 << 20;
+    public const int Max = 16 << 20;
 
     private Turn? _waiter;
     private long _taken;
@@ -18,20 +18,20 @@ internal sealed class AnswerRoom(Action<IThreadPoolWorkItem> schedule)
     public void GiveBack(int length)
     {
         var left = Interlocked.Add(ref _taken, -length);
-        if (left < Most && left + length >= Most && Interlocked.Exchange(ref _waiter, null) is { } waiter)
+        if (left < Max && left + length >= Max && Interlocked.Exchange(ref _waiter, null) is { } waiter)
             schedule(waiter);
     }
 
     /// <summary>Completes when there is room. One reader waits at a time: an earlier one belongs to a closed connection.</summary>
     public Task WaitAsync()
     {
-        if (Interlocked.Read(ref _taken) < Most)
+        if (Interlocked.Read(ref _taken) < Max)
             return Task.CompletedTask;
         var waiter = new Turn();
         Interlocked.Exchange(ref _waiter, waiter);
 
         // GiveBack may have made room before it could see the waiter.
-        return Interlocked.Read(ref _taken) < Most && Interlocked.CompareExchange(ref _waiter, null, waiter) == waiter
+        return Interlocked.Read(ref _taken) < Max && Interlocked.CompareExchange(ref _waiter, null, waiter) == waiter
             ? Task.CompletedTask
             : waiter.Task;
     }

@@ -11,7 +11,7 @@ internal sealed class Connection
 #pragma warning restore CA1001
 {
     private const int FirstBuffer = 16 * 1024;
-    private const int MostInTurn = 1 << 20;
+    private const int MaxInTurn = 1 << 20;
     private readonly SessionHost _host;
     private readonly ServerAddress _server;
     private readonly CancellationTokenSource _ended = new();
@@ -194,7 +194,7 @@ internal sealed class Connection
 
             // While data is available, this loop never waits. Without a yield, a few connections could occupy all threads.
             inTurn += count;
-            if (inTurn < MostInTurn)
+            if (inTurn < MaxInTurn)
                 continue;
             inTurn = 0;
             await _host.YieldAsync().ConfigureAwait(false);
@@ -242,14 +242,14 @@ internal sealed class ReadWriteProbe(SessionHost host, ServerAddress server) : I
 {
     public async void Execute()
     {
-        using var patience = new CancellationTokenSource(host.Options.ConnectTimeout, host.Options.TimeProvider);
+        using var timeout = new CancellationTokenSource(host.Options.ConnectTimeout, host.Options.TimeProvider);
         try
         {
-            var stream = await Connection.DialAsync(host.Options, server, patience.Token).ConfigureAwait(false);
+            var stream = await Connection.DialAsync(host.Options, server, timeout.Token).ConfigureAwait(false);
             await using var _ = stream.ConfigureAwait(false);
-            await stream.WriteAsync("isro"u8.ToArray(), patience.Token).ConfigureAwait(false);
+            await stream.WriteAsync("isro"u8.ToArray(), timeout.Token).ConfigureAwait(false);
             var answer = new byte[2];
-            if (await stream.ReadAtLeastAsync(answer, 2, throwOnEndOfStream: false, patience.Token).ConfigureAwait(false) == 2
+            if (await stream.ReadAtLeastAsync(answer, 2, throwOnEndOfStream: false, timeout.Token).ConfigureAwait(false) == 2
                 && answer.AsSpan().SequenceEqual("rw"u8))
             {
                 host.OnReadWriteServer(server);

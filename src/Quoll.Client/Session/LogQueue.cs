@@ -8,7 +8,7 @@ namespace Quoll.Client.Session;
 /// </summary>
 internal sealed class LogQueue(ILogger log, Action<IThreadPoolWorkItem> schedule) : ILogger, IThreadPoolWorkItem
 {
-    private const int Most = 1000;
+    private const int Max = 1000;
     private readonly Queue<Action> _lines = new();
     private bool _isWriting;
     private int _lost;
@@ -24,7 +24,7 @@ internal sealed class LogQueue(ILogger log, Action<IThreadPoolWorkItem> schedule
     {
         lock (_lines)
         {
-            if (_lines.Count == Most)
+            if (_lines.Count == Max)
             {
                 Interlocked.Increment(ref _lost);
                 return;

@@ -18,7 +18,7 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
     private const int MaxUnsent = 1 << 18;
 
     /// <summary>The longest request that a server accepts by default (<c>jute.maxbuffer</c>).</summary>
-    private const int MostTaken = 0xfffff;
+    private const int MaxTaken = 0xfffff;
 
     private Queue<Request> _sent = new();
     private Queue<Request> _waiting = new();
@@ -128,10 +128,10 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
     }
 
     /// <summary>Fails requests whose deadline has passed. A request that was sent keeps its place until its answer arrives.</summary>
-    public void Expire(TimeSpan now, TimeSpan patience)
+    public void Expire(TimeSpan now, TimeSpan timeout)
     {
-        Expire(_sent, now, patience);
-        Expire(_waiting, now, patience);
+        Expire(_sent, now, timeout);
+        Expire(_waiting, now, timeout);
     }
 
     /// <summary>The earliest deadline of a pending request.</summary>
@@ -195,9 +195,9 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
     }
 
     // The server closes the connection without an answer if a request is too long.
-    private static string Reason(Request request, string why) => request.Length <= MostTaken
+    private static string Reason(Request request, string why) => request.Length <= MaxTaken
         ? why
-        : $"{why}, probably because the request has {request.Length} bytes: servers take {MostTaken} unless their jute.maxbuffer is larger";
+        : $"{why}, probably because the request has {request.Length} bytes: servers take {MaxTaken} unless their jute.maxbuffer is larger";
 
     private static Request? FirstLive(Queue<Request> requests)
     {
@@ -212,7 +212,7 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
 
     private static RequestOutcome OutcomeOf(Request request) => request.Xid == 0 ? RequestOutcome.NotSent : RequestOutcome.Unknown;
 
-    private void Expire(Queue<Request> requests, TimeSpan now, TimeSpan patience)
+    private void Expire(Queue<Request> requests, TimeSpan now, TimeSpan timeout)
     {
         foreach (var request in requests)
         {
@@ -223,7 +223,7 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
             var outcome = OutcomeOf(request);
             if (outcome == RequestOutcome.NotSent)
                 _dead++;
-            Finish(request, new Failure(ErrorCode.RequestTimeout, outcome, null, $"no answer within {patience.TotalSeconds:0.###} s"));
+            Finish(request, new Failure(ErrorCode.RequestTimeout, outcome, null, $"no answer within {timeout.TotalSeconds:0.###} s"));
         }
     }
 

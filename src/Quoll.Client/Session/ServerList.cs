@@ -14,7 +14,7 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
     public int Count => _servers.Length;
 
     /// <summary>The longest time in which one server may accept the client.</summary>
-    public TimeSpan Patience => Lifetime.Earlier(options.SessionTimeout / _servers.Length, options.ConnectTimeout);
+    public TimeSpan Timeout => Lifetime.Earlier(options.SessionTimeout / _servers.Length, options.ConnectTimeout);
 
     public ServerAddress Next()
     {
@@ -32,10 +32,10 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
         var rounds = Math.Min(_failures++ / _servers.Length, 30);
         if (options.ReconnectsAtOnce && _failures == 1)
             return TimeSpan.Zero;
-        var most = Math.Min(options.ReconnectDelay.Ticks * (double)(1L << rounds), options.MaxReconnectDelay.Ticks);
+        var max = Math.Min(options.ReconnectDelay.Ticks * (double)(1L << rounds), options.MaxReconnectDelay.Ticks);
         // In the first round, an attempt may follow at once. Later, the pause is at least half of its maximum.
-        var least = rounds == 0 ? 0 : most / 2;
-        return TimeSpan.FromTicks((long)(least + (random.NextDouble() * (most - least))));
+        var least = rounds == 0 ? 0 : max / 2;
+        return TimeSpan.FromTicks((long)(least + (random.NextDouble() * (max - least))));
     }
 
     /// <summary>Replaces the servers. Returns true if the current one is not among them.</summary>

@@ -12,7 +12,7 @@ namespace Quoll.Client.Session;
 internal sealed class SessionHost
 {
     private static readonly Action<IThreadPoolWorkItem> OnThreadPool = item => ThreadPool.UnsafeQueueUserWorkItem(item, preferLocal: false);
-    private static readonly TimeSpan FarewellPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FarewellTimeout = TimeSpan.FromSeconds(2);
     private readonly Lock _gate = new();
     private readonly SessionMachine _machine;
     private readonly ITimer _timer;
@@ -250,9 +250,9 @@ internal sealed class SessionHost
 
     private async ValueTask SayFarewellAsync()
     {
-        using var patience = new CancellationTokenSource(FarewellPatience, Options.TimeProvider);
+        using var timeout = new CancellationTokenSource(FarewellTimeout, Options.TimeProvider);
         var farewell = new CloseRequest { Host = this };
-        farewell.WatchFor(patience.Token);
+        farewell.WatchFor(timeout.Token);
         if (!Send(farewell))
             return;
         try

@@ -227,7 +227,7 @@ internal sealed class SessionMachine
     private void Dial()
     {
         _server = _servers.Next();
-        (_phase, _next) = (ConnectionPhase.Dialing, Now + _servers.Patience);
+        (_phase, _next) = (ConnectionPhase.Dialing, Now + _servers.Timeout);
         Effects.Dial = _server;
         Connection++;
     }

@@ -22,8 +22,8 @@ internal static class SessionWait
     public static async ValueTask<ZooKeeperSession> NextAsync(ZooKeeperClient client, SessionHost host, CancellationToken cancellation)
     {
         var options = client.Options;
-        using var patience = new CancellationTokenSource(options.RequestTimeout, options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
+        using var timeout = new CancellationTokenSource(options.RequestTimeout, options.TimeProvider);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {
             await foreach (var change in client.ObserveStateAsync(either.Token).ConfigureAwait(false))

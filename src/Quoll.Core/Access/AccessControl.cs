@@ -15,7 +15,7 @@ internal sealed class AccessControl(PeerOptions options)
     /// <summary>
     /// The length of all names of a connection's identities. They are sent with each change that a follower forwards, and stay in memory.
     /// </summary>
-    private const int MostNames = 16 * 1024;
+    private const int MaxNames = 16 * 1024;
 
     private const string Digest = "digest";
     private const string Ip = "ip";
@@ -91,7 +91,7 @@ internal sealed class AccessControl(PeerOptions options)
         if (auth.IsNull || identities.Length > options.MaxIdentities)
             return null;
         var name = DigestOf(auth.ToString());
-        if (identities.Sum(identity => identity.Name.Length) + name.Length > MostNames)
+        if (identities.Sum(identity => identity.Name.Length) + name.Length > MaxNames)
             return null;
         var added = new List<ProvedIdentity>(identities);
         if (name == options.SuperDigest)

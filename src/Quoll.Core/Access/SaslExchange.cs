@@ -12,7 +12,7 @@ namespace Quoll.Core.Access;
 internal sealed class SaslExchange(SaslUsers users, string nonce)
 {
     /// <summary>The longest response that Java's server accepts.</summary>
-    private const int LongestResponse = 4096;
+    private const int MaxResponseSize = 4096;
 
     private bool _isOver;
 
@@ -31,7 +31,7 @@ internal sealed class SaslExchange(SaslUsers users, string nonce)
     {
         var isFirst = !_isOver;
         _isOver = true;
-        if (!isFirst || response.Length > LongestResponse || SaslDirectives.Parse(response) is not { } directives)
+        if (!isFirst || response.Length > MaxResponseSize || SaslDirectives.Parse(response) is not { } directives)
             return null;
         if (!directives.TryGetValue("username", out var name))
             return null;

@@ -14,9 +14,9 @@ internal sealed class ClientRegistry
     public IEnumerable<Client> All => _clients.OfType<Client>();
 
     /// <summary>Copies the connections from an index on. Returns the index after them; 0 after the last.</summary>
-    public int Copy(int from, int most, List<Client> into)
+    public int Copy(int from, int max, List<Client> into)
     {
-        var end = Math.Min(_clients.Count, from + most);
+        var end = Math.Min(_clients.Count, from + max);
         for (var index = from; index < end; index++)
         {
             if (_clients[index] is { } client)

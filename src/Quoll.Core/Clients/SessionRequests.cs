@@ -14,12 +14,12 @@ internal sealed class SessionRequests
     /// A change is held back while the answers to the reads before it are larger than this. Applying the change forces the server to answer
     /// these reads, and to keep the answers in memory if the client reads slowly.
     /// </summary>
-    private const long MostBytesBeforeChange = 6 * 1024 * 1024;
+    private const long MaxBytesBeforeChange = 6 * 1024 * 1024;
 
     /// <summary>
     /// Limit on the answers of one step, in bytes. Only after the step does the server know whether the client accepts them.
     /// </summary>
-    public const int MostBytesAtOnce = 1024 * 1024;
+    public const int MaxBytesAtOnce = 1024 * 1024;
 
     /// <summary>
     /// The sizes of the first few answers are not looked up: that would cost time, and together they are never too large.
@@ -67,7 +67,7 @@ internal sealed class SessionRequests
     /// client expects replies in the order of its requests.
     /// </summary>
     public bool MustHold(OpCode op) => Operations.IsChange(op)
-        ? Held + Syncs > 0 || AnswerBytes > MostBytesBeforeChange
+        ? Held + Syncs > 0 || AnswerBytes > MaxBytesBeforeChange
         : op == OpCode.Sync && Held > 0;
 
     /// <summary>Counts a change, or the transaction that a session from another server waits for.</summary>

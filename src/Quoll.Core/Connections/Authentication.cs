@@ -13,8 +13,8 @@ namespace Quoll.Core.Connections;
 /// </summary>
 internal sealed class Authentication(PeerOptions options, AccessControl access, Outbox outbox)
 {
-    private const int LongestScheme = 100;
-    private const int LongestTicket = 64 * 1024;
+    private const int MaxSchemeLength = 100;
+    private const int MaxTicketLength = 64 * 1024;
     private const string Sasl = "sasl";
     private const string Kerberos = "Kerberos";
 
@@ -40,8 +40,8 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
             return false;
         var scheme = packet.Scheme.ToString();
         var identities = access.Authenticate(scheme, packet.Auth, client.Identities);
-        if (scheme.Length > LongestScheme)
-            scheme = scheme[..LongestScheme];   // for the logs
+        if (scheme.Length > MaxSchemeLength)
+            scheme = scheme[..MaxSchemeLength];   // for the logs
         outbox.Clients.Reply(client, xid, 0, identities is null ? ErrorCode.AuthFailed : ErrorCode.Ok);
         if (identities is null)
         {
@@ -66,7 +66,7 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         var mayBeTicket = client.Login is null && options.Sasl.TakesTickets;
         if (client.Tickets != TicketState.None || (mayBeTicket && KerberosServerLogin.IsFirst(token.Span)))
         {
-            if (token.Length > LongestTicket)
+            if (token.Length > MaxTicketLength)
                 return Answer(client, xid, null, OnSaslFailed(client, "its ticket is too long"));
             client.Tickets = TicketState.Checking;
             outbox.Tickets.Add(new TicketCheck(client, xid, token.Span.ToArray()));

@@ -20,7 +20,7 @@ internal sealed record ClientDoor(ClientRegistry Clients, SessionIds Ids, Outbox
 internal sealed class ClientService : ISessionEvents
 {
     /// <summary>The time (ms) after the begin of a role in which clients may return and wait.</summary>
-    private const int LongestCrowd = 60_000;
+    private const int MaxCrowd = 60_000;
 
     /// <summary>The time (ms) for which sessions still do not expire when no client waits here: some may wait at other servers.</summary>
     private const int AfterCrowd = 3_000;
@@ -216,7 +216,7 @@ internal sealed class ClientService : ISessionEvents
     public void OnCrowd()
     {
         _began ??= Pipeline.Now;
-        if (Pipeline.Now - _began.Value < LongestCrowd)
+        if (Pipeline.Now - _began.Value < MaxCrowd)
             _crowdEnds = Pipeline.Now + AfterCrowd;
     }
 

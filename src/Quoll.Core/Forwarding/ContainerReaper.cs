@@ -9,7 +9,7 @@ namespace Quoll.Core.Forwarding;
 internal sealed class ContainerReaper(Database database, LeaderRoute route)
 {
     /// <summary>The longest time between two calls of a server that runs normally, in milliseconds.</summary>
-    private const int LongestStep = 1000;
+    private const int MaxStepMs = 1000;
     private readonly Queue<byte[]> _candidates = new();
     private Instant? _nextCheck;
     private Instant _nextRemoval;
@@ -26,7 +26,7 @@ internal sealed class ContainerReaper(Database database, LeaderRoute route)
         }
 
         // While the disk is full, no time for deletions is saved up.
-        if (now - _nextRemoval > LongestStep)
+        if (now - _nextRemoval > MaxStepMs)
             _nextRemoval = now;
 
         // One step deletes at most 100 znodes, even at an unlimited rate, so that requests are not held up.

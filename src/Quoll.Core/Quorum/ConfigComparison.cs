@@ -10,8 +10,8 @@ namespace Quoll.Core.Quorum;
 internal sealed class ConfigComparison
 {
     /// <summary>Servers whose text is kept; those beyond are not compared.</summary>
-    private const int MostServers = 256;
-    private const int LongestList = 1_000;
+    private const int MaxServers = 256;
+    private const int MaxListLength = 1_000;
     private readonly Dictionary<long, (byte[] Text, EnsembleConfig? List)> _told = [];
     private List<string> _own = [];
 
@@ -32,7 +32,7 @@ internal sealed class ConfigComparison
     public string? News(long server, ReadOnlySpan<byte> text)
     {
         var isKnown = _told.TryGetValue(server, out var last);
-        var isNews = isKnown ? !text.SequenceEqual(last.Text) : _told.Count < MostServers;
+        var isNews = isKnown ? !text.SequenceEqual(last.Text) : _told.Count < MaxServers;
         if (text.IsEmpty || !isNews)
             return null;
         _told[server] = (text.ToArray(), EnsembleConfig.Parse(Encoding.UTF8.GetString(text)));
@@ -100,7 +100,7 @@ internal sealed class ConfigComparison
     private static string List(IEnumerable<string> facts)
     {
         var list = string.Join(", ", facts.Order(StringComparer.Ordinal));
-        return list.Length <= LongestList ? list : list[..LongestList] + "...";
+        return list.Length <= MaxListLength ? list : list[..MaxListLength] + "...";
     }
 
     private static List<string> Facts(string text)

@@ -7,10 +7,10 @@ namespace Quoll.Core.Quorum;
 public sealed class EnsembleConfig
 {
     /// <summary>More voters than any ensemble has; it bounds the work of a step.</summary>
-    private const int MostVoters = 64;
+    private const int MaxVoters = 64;
 
     /// <summary>More lines than any list has.</summary>
-    private const int MostLines = 1_000;
+    private const int MaxLines = 1_000;
 
     private readonly IReadOnlyDictionary<long, long> _groups;
     private readonly IReadOnlyDictionary<long, long> _weights;
@@ -25,8 +25,8 @@ public sealed class EnsembleConfig
         Version = version;
         _groups = groups ?? new Dictionary<long, long>();
         _weights = weights ?? new Dictionary<long, long>();
-        if (Voters.Count is 0 or > MostVoters)
-            throw new ArgumentException($"an ensemble has 1 to {MostVoters} participants, not {Voters.Count}");
+        if (Voters.Count is 0 or > MaxVoters)
+            throw new ArgumentException($"an ensemble has 1 to {MaxVoters} participants, not {Voters.Count}");
         var isGrouped = _groups.Count + _weights.Count > 0;
         foreach (var stranger in _groups.Keys.Concat(_weights.Keys).Where(id => !Voters.Contains(id)))
             throw new ArgumentException($"server {stranger} is in a group or has a weight, but is not a participant");
@@ -75,9 +75,9 @@ public sealed class EnsembleConfig
         var members = new Dictionary<long, Member>();
         var (groups, weights) = (new Dictionary<long, long>(), new Dictionary<long, long>());
         var lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (lines.Length > MostLines)
+        if (lines.Length > MaxLines)
         {
-            error = $"it has {lines.Length} lines, and the most is {MostLines}";
+            error = $"it has {lines.Length} lines, and the most is {MaxLines}";
             return null;
         }
 

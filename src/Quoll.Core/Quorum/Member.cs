@@ -22,7 +22,7 @@ public sealed record Member(
     long Id, IReadOnlyList<MemberAddress> Addresses, bool IsObserver, string? ClientHost = null, int? ClientPort = null)
 {
     /// <summary>The largest port number.</summary>
-    private const int LargestPort = 65535;
+    private const int MaxPort = 65535;
 
     /// <summary>The port for clients with TLS; null if the line has none. The host is null for every address.</summary>
     internal (string? Host, int Port)? SecureClient { get; init; }
@@ -95,7 +95,7 @@ public sealed record Member(
     }
 
     private static bool TryPort(string text, out int port) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port is > 0 and <= LargestPort;
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out port) && port is > 0 and <= MaxPort;
 
     private static bool TryRole(string text, out bool observer)
     {

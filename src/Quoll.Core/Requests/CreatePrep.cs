@@ -110,7 +110,7 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         var mode = (CreateMode)flags;
         if (IsTtl(mode) && !_options.ExtendedTypesEnabled)
             return ErrorCode.Unimplemented;
-        if (IsTtl(mode) ? ttl is <= 0 or > EphemeralOwner.LargestTtl : ttl >= 0)
+        if (IsTtl(mode) ? ttl is <= 0 or > EphemeralOwner.MaxTtl : ttl >= 0)
             return ErrorCode.BadArguments;
         var fits = op switch
         {

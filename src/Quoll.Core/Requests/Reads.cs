@@ -34,7 +34,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     private const int ErrorOffset = 16;
 
     /// <summary>The longest reply, in bytes: far more than clients accept, and far less than an array can hold.</summary>
-    private const int LargestReply = 128 * 1024 * 1024;
+    private const int MaxReplySize = 128 * 1024 * 1024;
 
     private readonly DataTree _tree = database.Tree;
     private readonly WatchRequests _watchRequests = new(database, watches);
@@ -138,7 +138,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             return error;
         var writer = Begin(read);
         WriteChildren(ref writer, node);
-        if (writer.Written > LargestReply)
+        if (writer.Written > MaxReplySize)
             return TooLarge();
         if (request.Watch)
             Watch(watches.Children, request.Path.Span, read.Client);
@@ -196,7 +196,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
                 continue;
             writer.WriteBytes(path);
             count++;
-            if (writer.Written > LargestReply)
+            if (writer.Written > MaxReplySize)
                 return TooLarge();
         }
 
@@ -255,7 +255,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
                 break;
             }
 
-            if (writer.Written > LargestReply)
+            if (writer.Written > MaxReplySize)
                 return TooLarge();
         }
 
@@ -323,7 +323,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     private void WriteChildren(ref JuteWriter writer, int node)
     {
         writer.WriteInt(_tree.ChildCountOf(node));
-        for (var child = _tree.FirstChildOf(node); child != 0 && writer.Written <= LargestReply; child = _tree[child].NextSibling)
+        for (var child = _tree.FirstChildOf(node); child != 0 && writer.Written <= MaxReplySize; child = _tree[child].NextSibling)
             writer.WriteBytes(_tree.NameOf(child));
     }
 }

@@ -18,7 +18,7 @@ namespace Quoll.Core.Requests;
 internal sealed class ReconfigPrep(Membership? members, PeerOptions options, Func<EnsembleConfig, bool> hasQuorum)
 {
     /// <summary>Each is compared with all members.</summary>
-    private const int MostJoiners = 64;
+    private const int MaxJoiners = 64;
 
     /// <summary>
     /// The error for a client without the permission; Ok for all other requests. The client's server refuses such a
@@ -79,7 +79,7 @@ internal sealed class ReconfigPrep(Membership? members, PeerOptions options, Fun
         }
 
         var joiners = joining.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        if (joiners.Length > MostJoiners)
+        if (joiners.Length > MaxJoiners)
             return null;
         foreach (var line in joiners)
         {

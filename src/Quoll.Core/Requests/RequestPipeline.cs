@@ -290,10 +290,10 @@ internal sealed class RequestPipeline
 
     private void AnswerWaiting(SessionRequests requests, bool isForced = false)
     {
-        var most = _outbox.Clients.Bytes.Length + SessionRequests.MostBytesAtOnce;
+        var max = _outbox.Clients.Bytes.Length + SessionRequests.MaxBytesAtOnce;
         while (requests.Waiting.TryPeek(out var next) && next.After - requests.Done <= 0)
         {
-            if (!isForced && (_outbox.Clients.IsFull || _outbox.Clients.Bytes.Length > most))
+            if (!isForced && (_outbox.Clients.IsFull || _outbox.Clients.Bytes.Length > max))
             {
                 if (!requests.IsReady)
                     _ready.Enqueue(requests);

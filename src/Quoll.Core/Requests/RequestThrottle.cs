@@ -13,7 +13,7 @@ internal sealed record ThrottleOptions
     public int MaxRequests { get; init; }
 
     /// <summary>Milliseconds after which a waiting request fails; 0: never (<c>throttled_op_wait_time</c>).</summary>
-    public int LongestWait { get; init; }
+    public int MaxWait { get; init; }
 }
 
 /// <summary>
@@ -82,7 +82,7 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
         var waited = pipeline.Now - request.Arrival;
         lane.Stats.ThrottleTime.Add(waited);
         var op = (OpCode)request.Header.Type;
-        if (options.LongestWait > 0 && waited > options.LongestWait && CanFail(op))
+        if (options.MaxWait > 0 && waited > options.MaxWait && CanFail(op))
         {
             lane.Stats.ThrottledRequests++;
 

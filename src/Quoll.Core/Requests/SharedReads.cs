@@ -12,7 +12,7 @@ namespace Quoll.Core.Requests;
 /// </summary>
 internal sealed class SharedReads
 {
-    private const int MostKept = 4096;
+    private const int MaxKept = 4096;
     private readonly List<(WatchTable Table, byte[] Path, Client Client)> _watches = [];
     private readonly List<Session> _heard = [];
     private WatchManager? _watched;   // those of the server's present role
@@ -26,7 +26,7 @@ internal sealed class SharedReads
         is OpCode.GetData or OpCode.Exists or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAcl or OpCode.Ping;
 
     /// <summary>True if there is room for what another read may leave behind.</summary>
-    public bool HasRoom => !Lane.IsFull && _watches.Count < MostKept && _heard.Count < MostKept;
+    public bool HasRoom => !Lane.IsFull && _watches.Count < MaxKept && _heard.Count < MaxKept;
 
     public void Answer(in Read read, Database database, WatchManager watches, Instant now)
     {

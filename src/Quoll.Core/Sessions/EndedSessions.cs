@@ -7,7 +7,7 @@ namespace Quoll.Core.Sessions;
 internal sealed class EndedSessions
 {
     /// <summary>Far more than can end while a request is in transit.</summary>
-    private const int Most = 10_000;
+    private const int Max = 10_000;
 
     private readonly HashSet<long> _ids = [];
     private readonly Queue<long> _order = new();
@@ -17,7 +17,7 @@ internal sealed class EndedSessions
         if (!_ids.Add(id))
             return;
         _order.Enqueue(id);
-        if (_order.Count > Most)
+        if (_order.Count > Max)
             _ids.Remove(_order.Dequeue());
     }
 

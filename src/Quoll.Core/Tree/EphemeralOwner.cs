@@ -15,7 +15,7 @@ internal enum OwnerKind
 internal readonly record struct EphemeralOwner(bool ExtendedTypes, bool Emulate353)
 {
     public const long Container = long.MinValue;
-    public const long LargestTtl = 0xFF_FFFF_FFFF;
+    public const long MaxTtl = 0xFF_FFFF_FFFF;
     private const ulong TtlMask = 0xFF00_0000_0000_0000;
 
     /// <summary>The owner field of a TTL node; milliseconds.</summary>
@@ -37,5 +37,5 @@ internal readonly record struct EphemeralOwner(bool ExtendedTypes, bool Emulate3
 
     /// <summary>The time to live of a TTL node, in milliseconds.</summary>
     public long TtlOf(long owner) =>
-        ExtendedTypes && LooksLikeTtl(owner) ? owner & LargestTtl : owner & 0x0FFF_FFFF_FFFF_FFFF;
+        ExtendedTypes && LooksLikeTtl(owner) ? owner & MaxTtl : owner & 0x0FFF_FFFF_FFFF_FFFF;
 }

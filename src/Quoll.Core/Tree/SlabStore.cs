@@ -10,15 +10,15 @@ internal sealed class SlabStore
 {
     private const int PageSize = 256 * 1024;
     private const int Grain = 16;
-    private const int LargestLinear = 2048;
-    private const int LargestSlot = 64 * 1024;
+    private const int MaxLinear = 2048;
+    private const int MaxSlot = 64 * 1024;
     private const int SpareLimit = 16;
     private const int None = -1;
 
     private readonly List<Page> _pages = [default];   // page 0 is never used: a default reference means "nothing"
     private readonly Stack<int> _freeIds = new();
     private readonly Stack<byte[]> _spare = new();
-    private readonly int[] _open = new int[(LargestLinear / Grain) + 64];
+    private readonly int[] _open = new int[(MaxLinear / Grain) + 64];
 
     /// <summary>Bytes held in pages, used or not.</summary>
     public long Reserved { get; private set; }
@@ -27,7 +27,7 @@ internal sealed class SlabStore
     {
         if (size == 0)
             return default;
-        if (size > LargestSlot)
+        if (size > MaxSlot)
             return new SlabRef(AddPage(new byte[size], size, slots: 1, sizeClass: None), 0);
 
         var (sizeClass, slotSize) = ClassOf(size);
@@ -82,7 +82,7 @@ internal sealed class SlabStore
     // Steps of 16 bytes up to 2 KB; above that, eight sizes to each doubling: at most an eighth is wasted.
     private static (int Class, int SlotSize) ClassOf(int size)
     {
-        if (size <= LargestLinear)
+        if (size <= MaxLinear)
         {
             var step = (size + Grain - 1) / Grain;
             return (step, step * Grain);
@@ -91,7 +91,7 @@ internal sealed class SlabStore
         var log = 31 - int.LeadingZeroCount(size - 1);
         var unit = 1 << (log - 3);
         var slot = (size + unit - 1) / unit * unit;
-        return ((LargestLinear / Grain) + ((log - 11) * 8) + ((slot - (1 << log)) / unit), slot);
+        return ((MaxLinear / Grain) + ((log - 11) * 8) + ((slot - (1 << log)) / unit), slot);
     }
 
     private int OpenPage(int sizeClass, int slotSize)

@@ -9,7 +9,7 @@ namespace Quoll.Core.Tree;
 /// </summary>
 internal sealed class SnapshotCursor(DataTree tree)
 {
-    private const int LargestBuffer = 16 * 1024 * 1024;
+    private const int MaxBuffer = 16 * 1024 * 1024;
     private readonly List<int> _ancestors = [];
     private readonly List<LaneBuffer> _full = [];
     private LaneBuffer _filling = new();
@@ -85,7 +85,7 @@ internal sealed class SnapshotCursor(DataTree tree)
         writer.Commit();
 
         // Begin another buffer: while the disk writes the last slice, changes can add any number of znodes.
-        if (_filling.Length < LargestBuffer)
+        if (_filling.Length < MaxBuffer)
             return;
         _full.Add(_filling);
         _filling = new LaneBuffer();

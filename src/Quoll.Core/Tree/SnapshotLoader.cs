@@ -16,7 +16,7 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
     private const int BytesOfZnode = 96;
 
     /// <summary>The index reserves room for no more znodes than this, whatever the length says.</summary>
-    private const int MostExpected = 64 * 1024 * 1024;
+    private const int MaxExpected = 64 * 1024 * 1024;
     private static readonly AclRow[] ClosedToAll = [new(Permissions.None, "world", "anyone")];
     private readonly Dictionary<long, int> _acls = new() { [OpenKey] = AclTable.OpenToAll };
     private byte[] _parentPath = [];
@@ -25,7 +25,7 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
     /// <summary>The newest change of a znode's data before the snapshot's epoch.</summary>
     public Zxid WriteOfEarlierEpoch { get; private set; }
 
-    public void OnLength(long bytes) => database.Tree.Expect((int)Math.Min(bytes / BytesOfZnode, MostExpected));
+    public void OnLength(long bytes) => database.Tree.Expect((int)Math.Min(bytes / BytesOfZnode, MaxExpected));
 
     public void OnSession(long sessionId, int timeout) => database.Sessions[sessionId] = timeout;
 

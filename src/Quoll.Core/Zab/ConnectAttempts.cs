@@ -3,12 +3,12 @@ namespace Quoll.Core.Zab;
 /// <summary>Limits how often and for how long a learner tries to connect to its master, with a pause between attempts.</summary>
 internal sealed class ConnectAttempts(Instant until)
 {
-    private const int Most = 5;
+    private const int Max = 5;
     private const int Pause = 100;
     private int _made;
     private Instant? _next;
 
-    public bool MayGoOn(Instant now) => _made < Most && now < until;
+    public bool MayGoOn(Instant now) => _made < Max && now < until;
 
     public void Begin() => _made++;
 

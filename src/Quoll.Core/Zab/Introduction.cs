@@ -11,7 +11,7 @@ internal static class Introduction
     private const int BeforeData = 4 + 8;
 
     /// <summary>The most bytes that a packet's other fields may take.</summary>
-    private const int LargestHeader = 64 * 1024;
+    private const int MaxHeaderSize = 64 * 1024;
 
     /// <summary>The learner's number, protocol version and configuration version.</summary>
     public static byte[] Of(Ensemble ensemble)
@@ -36,12 +36,12 @@ internal static class Introduction
     /// <summary>The reason why these first bytes cannot become a packet; null if they can.</summary>
     public static string? FaultIn(ReadOnlySpan<byte> begun, long maxTxn)
     {
-        if (begun.Length > maxTxn + LargestHeader)
-            return $"a packet of more than {maxTxn + LargestHeader} bytes";
+        if (begun.Length > maxTxn + MaxHeaderSize)
+            return $"a packet of more than {maxTxn + MaxHeaderSize} bytes";
         if (begun.Length < BeforeData + 4)
             return null;
         var length = BinaryPrimitives.ReadInt32BigEndian(begun[BeforeData..]);
-        return length >= -1 && length <= maxTxn + LargestHeader ? null : $"a packet with {length} bytes of data";
+        return length >= -1 && length <= maxTxn + MaxHeaderSize ? null : $"a packet with {length} bytes of data";
     }
 
     /// <summary>The reason why the sender cannot be a learner of this server; null if it can.</summary>

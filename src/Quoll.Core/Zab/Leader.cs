@@ -15,7 +15,7 @@ internal sealed class Leader : LearnerMaster
     private readonly DiskLane _disk;
     private LoneEpoch? _unsavedEpoch;
     private readonly QuorumCheck? _check;
-    private Instant _patience;
+    private Instant _timeout;
     private readonly HashSet<long> _promised = [];
     private Zxid _synced;
     private Instant _diskMoved;
@@ -45,7 +45,7 @@ internal sealed class Leader : LearnerMaster
         _check = new QuorumCheck(Set, Ping);
         Proposals = new Proposals(ensemble.History.Last);
         Sync = new LearnerSync(ensemble, this, snapshot);
-        _patience = now + ensemble.InitTime;
+        _timeout = now + ensemble.InitTime;
         _nextPing = now;
         _nextCheck = now + ensemble.TickTime;
         _epoch = Math.Max(ensemble.Epochs.Accepted, ensemble.NewestPromise) + 1;
@@ -167,7 +167,7 @@ internal sealed class Leader : LearnerMaster
     public void OnSyncGoesOn()
     {
         if (Phase == LeaderPhase.Synchronizing)
-            _patience = Now + Ensemble.InitTime;
+            _timeout = Now + Ensemble.InitTime;
     }
 
     public void Advance(Instant now)
@@ -175,7 +175,7 @@ internal sealed class Leader : LearnerMaster
         Now = now;
         if (IsAlone || Ended is not null)
             return;
-        if (Phase != LeaderPhase.Broadcasting && now >= _patience)
+        if (Phase != LeaderPhase.Broadcasting && now >= _timeout)
         {
             Ended = $"no quorum within {Ensemble.InitTime} ms ({Phase})";
             return;

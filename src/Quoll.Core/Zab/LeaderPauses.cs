@@ -15,7 +15,7 @@ internal sealed class LeaderPauses
     private long _longestBefore;
 
     /// <summary>The longest recent pause, in milliseconds.</summary>
-    public long Longest => Math.Max(_longest, _longestBefore);
+    public long Max => Math.Max(_longest, _longestBefore);
 
     /// <summary>A leader has sent something after so many milliseconds.</summary>
     public void OnEnded(long milliseconds, Instant now)

@@ -20,7 +20,7 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     private int _interval;
 
     /// <summary>The leader is silent for clearly longer than it usually is.</summary>
-    public bool IsSuspicious => Silence >= Patience;
+    public bool IsSuspicious => Silence >= Timeout;
 
     private long Silence => ensemble.Awake - _heard;
 
@@ -28,8 +28,8 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     /// Only a leader that announces its next ping is suspected: Apache's leaders are silent for half a tick when all is well. A leader that
     /// was slow before, because of its machine or its line, is given more time.
     /// </summary>
-    private long Patience => _interval == 0 || ensemble.LeaderTimeout == 0 ? long.MaxValue : Math.Clamp(
-        2 * ensemble.Pauses.Longest, Math.Max(ensemble.LeaderTimeout, 4 * _interval),
+    private long Timeout => _interval == 0 || ensemble.LeaderTimeout == 0 ? long.MaxValue : Math.Clamp(
+        2 * ensemble.Pauses.Max, Math.Max(ensemble.LeaderTimeout, 4 * _interval),
         Math.Max(TimesAlone * ensemble.LeaderTimeout, 4 * _interval));
 
     /// <summary>The leader has sent something.</summary>
@@ -70,7 +70,7 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
         }
 
         // The others can go on without this server, so only its own clients have to move.
-        return ensemble.Votes && Silence >= TimesAlone * Patience && IsQuorum(hears: true, leader)
+        return ensemble.Votes && Silence >= TimesAlone * Timeout && IsQuorum(hears: true, leader)
             ? $"only this server has received nothing from it for {Silence} ms"
             : null;
     }

@@ -88,14 +88,14 @@ internal sealed class LearnerHandler(Link link)
     /// </summary>
     /// <param name="last">The last transaction it was sent.</param>
     /// <param name="now">The time.</param>
-    /// <param name="patience">The longest time for an acknowledgement, in milliseconds.</param>
-    public bool IsTooSlow(Zxid last, Instant now, int patience)
+    /// <param name="timeout">The longest time for an acknowledgement, in milliseconds.</param>
+    public bool IsTooSlow(Zxid last, Instant now, int timeout)
     {
         if (State != HandlerState.Active || IsObserver)
             return false;
         if (Acked < _expected)
             return now >= _expectedUntil;
-        (_expected, _expectedUntil) = (last, now + patience);
+        (_expected, _expectedUntil) = (last, now + timeout);
         return false;
     }
 

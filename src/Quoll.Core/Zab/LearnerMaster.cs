@@ -224,9 +224,9 @@ internal abstract class LearnerMaster
         // A learner that awaits a snapshot is not late: it waits for this server.
         foreach (var late in Learners.Where(learner => Now >= learner.Deadline && learner.State != HandlerState.AwaitingSnapshot).ToList())
             Refuse(late, "it sent no packet in time");
-        var patience = LeaderWatch.TimesAlone * Ensemble.LeaderTimeout;
-        if (patience > 0 && Set.Vanished(Ensemble.Awake, patience) is { } gone)
-            Refuse(gone, $"it has sent nothing for {patience} ms, and the others have");
+        var timeout = LeaderWatch.TimesAlone * Ensemble.LeaderTimeout;
+        if (timeout > 0 && Set.Vanished(Ensemble.Awake, timeout) is { } gone)
+            Refuse(gone, $"it has sent nothing for {timeout} ms, and the others have");
     }
 
     /// <summary>Closes the connection of a learner, and logs the reason.</summary>

@@ -47,12 +47,12 @@ internal sealed class LearnerSet(long self, Membership members)
     /// A Quoll learner that has sent nothing for so long, while the others are a quorum and still answer. It is closed early, so that its
     /// clients move to another server. Apache's servers may stand still for longer.
     /// </summary>
-    public LearnerHandler? Vanished(Instant awake, int patience)
+    public LearnerHandler? Vanished(Instant awake, int timeout)
     {
         foreach (var learner in _learners)
         {
-            if (learner is { State: HandlerState.Active, CutsExactly: true } && awake - learner.Heard >= patience)
-                return HasQuorumSince(awake + (-patience / 2)) ? learner : null;
+            if (learner is { State: HandlerState.Active, CutsExactly: true } && awake - learner.Heard >= timeout)
+                return HasQuorumSince(awake + (-timeout / 2)) ? learner : null;
         }
 
         return null;

@@ -11,7 +11,7 @@ internal sealed class Proposals(Zxid last)
 {
     // The outstanding transactions usually fill a few chunks; no more spare ones are kept.
     private const int ChunkSize = 256 * 1024;
-    private const int MostSpare = 8;
+    private const int MaxSpare = 8;
     private readonly Queue<Proposal> _queue = new();
     private readonly Stack<Chunk> _spare = new();
     private Chunk _filling = new([]);   // a role that proposes nothing needs none
@@ -92,7 +92,7 @@ internal sealed class Proposals(Zxid last)
     private void Recycle(Chunk chunk)
     {
         chunk.Used = 0;
-        if (chunk.Bytes.Length == ChunkSize && _spare.Count < MostSpare)
+        if (chunk.Bytes.Length == ChunkSize && _spare.Count < MaxSpare)
             _spare.Push(chunk);
     }
 

@@ -11,7 +11,7 @@ internal sealed class ProtocolStats
     private const int TimeOffset = 20;
 
     /// <summary>Server ids are bytes in session ids, so no ensemble has more.</summary>
-    private const int MostServers = 256;
+    private const int MaxServers = 256;
 
     private long _servesSince;
     private Instant? _unavailableSince;
@@ -85,7 +85,7 @@ internal sealed class ProtocolStats
     {
         if (!Acknowledgements.TryGetValue(server, out var times))
         {
-            if (Acknowledgements.Count == MostServers)
+            if (Acknowledgements.Count == MaxServers)
                 return;
             Acknowledgements[server] = times = new Summary { Quantiles = new Quantiles() };
         }

@@ -201,7 +201,7 @@ internal static unsafe partial class KerberosLibrary
 /// </summary>
 internal sealed class KerberosException(string message, uint code = 0) : Exception(Line(message))
 {
-    private const int Longest = 250;
+    private const int Max = 250;
 
     /// <summary>The library adds the error numbers of RFC 4120, section 7.5.9, to this one.</summary>
     private const uint FirstCode = 0x96c7_3a00;
@@ -213,5 +213,5 @@ internal sealed class KerberosException(string message, uint code = 0) : Excepti
     public bool IsWrongKey => code is FirstCode + 24 or FirstCode + 31;
 
     private static string Line(string text) =>
-        string.Concat(text.Take(Longest).Select(character => char.IsControl(character) ? '?' : character));
+        string.Concat(text.Take(Max).Select(character => char.IsControl(character) ? '?' : character));
 }

@@ -33,7 +33,7 @@ public sealed class DoubleBarrier
         ArgumentNullException.ThrowIfNull(client);
         ZnodePaths.ValidateBelowRoot(path);
         ArgumentOutOfRangeException.ThrowIfLessThan(members, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(members, GatheringPlan.MostMembers);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(members, GatheringPlan.MaxMembers);
         _client = client;
         _gathering = new Gathering(client, new GatheringPlan(path, "ready", members, IsLimit: false));
         _identity = Encoding.UTF8.GetBytes(identity ?? $"{Environment.MachineName}:{Environment.ProcessId}");
@@ -52,8 +52,8 @@ public sealed class DoubleBarrier
     /// <inheritdoc cref="EnterAsync" path="/exception"/>
     public async ValueTask<BarrierTicket?> TryEnterAsync(TimeSpan wait, CancellationToken cancellationToken = default)
     {
-        using var patience = Queueing.Waiting.For(wait, _client.Options.TimeProvider);
-        return await _gathering.EnterAsync(_identity, patience.Token, cancellationToken).ConfigureAwait(false) is { } entry
+        using var timeout = Queueing.Waiting.For(wait, _client.Options.TimeProvider);
+        return await _gathering.EnterAsync(_identity, timeout.Token, cancellationToken).ConfigureAwait(false) is { } entry
             ? new BarrierTicket(entry, _gathering)
             : null;
     }

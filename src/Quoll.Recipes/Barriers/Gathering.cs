@@ -20,11 +20,11 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
 {
     /// <summary>Joins, and waits until the group is complete. If the session ends first, joins again in the next one.</summary>
     /// <param name="data">The data of the member's znode.</param>
-    /// <param name="patience">When this fires, the member withdraws. The result is null, unless the member was counted before.</param>
+    /// <param name="timeout">When this fires, the member withdraws. The result is null, unless the member was counted before.</param>
     /// <param name="cancellation">When this fires, the member withdraws in the background.</param>
-    public async ValueTask<Entry?> EnterAsync(ReadOnlyMemory<byte> data, CancellationToken patience, CancellationToken cancellation)
+    public async ValueTask<Entry?> EnterAsync(ReadOnlyMemory<byte> data, CancellationToken timeout, CancellationToken cancellation)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience, cancellation);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellation);
         while (true)
         {
             ZooKeeperSession? session = null;
@@ -48,7 +48,7 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
             {
                 // The server deletes the znode with its session. Join again in the next one.
             }
-            catch (OperationCanceledException) when (patience.IsCancellationRequested && !cancellation.IsCancellationRequested)
+            catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
                 return member is null ? null : await WithdrawAsync(member, cancellation).ConfigureAwait(false);
             }
@@ -175,7 +175,7 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
                 return null;
         }
 
-        members = [.. members.Take(GatheringPlan.MostMembers)];
+        members = [.. members.Take(GatheringPlan.MaxMembers)];
         var roster = Roster.Encode(members);
         var transaction = new Transaction();
         foreach (var name in members)

@@ -9,7 +9,7 @@ namespace Quoll.Recipes.Barriers;
 internal sealed record GatheringPlan(string Path, string Mark, int Size, bool IsLimit)
 {
     /// <summary>The transaction that completes a group checks all members, and must fit into one request.</summary>
-    public const int MostMembers = 5000;
+    public const int MaxMembers = 5000;
 
     /// <summary>The child that stores the group's size.</summary>
     public const string SizeName = "num";

@@ -30,7 +30,7 @@ public sealed class GatheringQueue
         ArgumentNullException.ThrowIfNull(client);
         ZnodePaths.ValidateBelowRoot(path);
         ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(size, GatheringPlan.MostMembers);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(size, GatheringPlan.MaxMembers);
         _client = client;
         _plan = new GatheringPlan(path, "started", size, IsLimit: true);
         _gathering = new Gathering(client, _plan);

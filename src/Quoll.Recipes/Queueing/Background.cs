@@ -6,7 +6,7 @@ namespace Quoll.Recipes.Queueing;
 internal static class Background
 {
     /// <summary>The longest time for which a release waits for the server.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Waits for a time to pass. A cancelled <see cref="Task.Delay(TimeSpan, TimeProvider, CancellationToken)"/> continues on the thread
@@ -96,7 +96,7 @@ internal static class Background
             return;
         try
         {
-            await giving.WaitAsync(Patience, client.Options.TimeProvider).ConfigureAwait(false);
+            await giving.WaitAsync(Timeout, client.Options.TimeProvider).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

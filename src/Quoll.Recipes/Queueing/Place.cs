@@ -38,14 +38,14 @@ internal sealed class Place
     /// <param name="client">The client in whose session to queue.</param>
     /// <param name="plan">The queue, and the kind and data of the znode.</param>
     /// <param name="cancellation">Cancels the wait, and gives the place up.</param>
-    /// <param name="patience">Fires when the time to wait is over.</param>
+    /// <param name="timeout">Fires when the time to wait is over.</param>
     /// <returns>The place at the head of the queue; null if others hold the lock and the caller does not wait longer.</returns>
     /// <exception cref="ConnectionLossException">The client got no session within its request timeout, or no server answered within the
     /// time to wait.</exception>
     public static async ValueTask<Place?> QueueAsync(
-        ZooKeeperClient client, QueuePlan plan, CancellationToken cancellation, CancellationToken patience = default)
+        ZooKeeperClient client, QueuePlan plan, CancellationToken cancellation, CancellationToken timeout = default)
     {
-        using var both = patience.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(patience, cancellation) : null;
+        using var both = timeout.CanBeCanceled ? CancellationTokenSource.CreateLinkedTokenSource(timeout, cancellation) : null;
         var either = both?.Token ?? cancellation;
         var hasSeenOthers = false;
         while (true)
@@ -75,7 +75,7 @@ internal sealed class Place
             catch (Exception e)
             {
                 place?.Leave();
-                if (e is not OperationCanceledException || cancellation.IsCancellationRequested || !patience.IsCancellationRequested)
+                if (e is not OperationCanceledException || cancellation.IsCancellationRequested || !timeout.IsCancellationRequested)
                     throw;
                 if (hasSeenOthers || place?._hasSeenOthers == true)
                     return null;
@@ -109,7 +109,7 @@ internal sealed class Place
         {
             try
             {
-                await _made.WaitAsync(Background.Patience, Client.Options.TimeProvider, cancellation).ConfigureAwait(false);
+                await _made.WaitAsync(Background.Timeout, Client.Options.TimeProvider, cancellation).ConfigureAwait(false);
             }
             catch (TimeoutException)
             {

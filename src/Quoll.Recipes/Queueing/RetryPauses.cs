@@ -10,7 +10,7 @@ internal sealed class RetryPauses(ZooKeeperClient client)
 {
     private const int AtOnce = 3;
     private static readonly TimeSpan First = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Max = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(30);
     private long _last;
 
@@ -27,6 +27,6 @@ internal sealed class RetryPauses(ZooKeeperClient client)
         if (++Count <= AtOnce)
             return Task.CompletedTask;
         var pause = First * Math.Pow(2, Math.Min(Count - AtOnce - 1, 10));
-        return Background.PauseAsync(pause < Longest ? pause : Longest, clock, cancellation);
+        return Background.PauseAsync(pause < Max ? pause : Max, clock, cancellation);
     }
 }

@@ -6,15 +6,15 @@ namespace Quoll.Recipes.Queueing;
 internal static class Waiting
 {
     /// <summary>Timers are limited to about 49 days.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromDays(49);
+    private static readonly TimeSpan Max = TimeSpan.FromDays(49);
 
     /// <summary>Returns the place if its turn comes in time. Otherwise gives the place up and returns null.</summary>
     public static async ValueTask<Place?> TryAsync(ZooKeeperClient client, QueuePlan plan, TimeSpan wait, CancellationToken cancellation)
     {
-        using var patience = For(wait, client.Options.TimeProvider);
+        using var timeout = For(wait, client.Options.TimeProvider);
         return wait == TimeSpan.Zero
             ? await Place.QueueAsync(client, plan with { WaitsForTurn = false }, cancellation).ConfigureAwait(false)
-            : await Place.QueueAsync(client, plan, cancellation, patience.Token).ConfigureAwait(false);
+            : await Place.QueueAsync(client, plan, cancellation, timeout.Token).ConfigureAwait(false);
     }
 
     /// <summary>Makes a request that repeats itself until it is answered, but no longer than the caller wants to wait.</summary>
@@ -24,8 +24,8 @@ internal static class Waiting
         ZooKeeperClient client, string path, TimeSpan wait, Func<CancellationToken, ValueTask> request, CancellationToken cancellation)
     {
         // A caller that does not want to wait for others still waits for the server's answer.
-        using var patience = For(wait == TimeSpan.Zero ? client.Options.RequestTimeout : wait, client.Options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellation);
+        using var timeout = For(wait == TimeSpan.Zero ? client.Options.RequestTimeout : wait, client.Options.TimeProvider);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {
             await request(either.Token).ConfigureAwait(false);
@@ -41,7 +41,7 @@ internal static class Waiting
     /// <exception cref="ArgumentOutOfRangeException">The time is negative.</exception>
     public static CancellationTokenSource For(TimeSpan wait, TimeProvider clock)
     {
-        if (wait == Timeout.InfiniteTimeSpan || wait > Longest)
+        if (wait == Timeout.InfiniteTimeSpan || wait > Max)
             return new CancellationTokenSource();
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         return new CancellationTokenSource(wait, clock);

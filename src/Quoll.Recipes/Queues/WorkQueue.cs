@@ -25,7 +25,7 @@ namespace Quoll.Recipes;
 /// </remarks>
 public sealed class WorkQueue
 {
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromHours(1);
     private readonly ZooKeeperClient _client;
     private readonly WorkQueueOptions _options;
     private readonly QueuePaths _paths;
@@ -240,8 +240,8 @@ public sealed class WorkQueue
 
     private async ValueTask UntilAsync(QueueReader reader, long? due, ZooKeeperSession session, CancellationToken cancellation)
     {
-        var sleep = due is { } at ? TimeSpan.FromMilliseconds(Math.Max(at - Now, 1)) : LongestSleep;
-        using var time = new CancellationTokenSource(sleep < LongestSleep ? sleep : LongestSleep, _client.Options.TimeProvider);
+        var sleep = due is { } at ? TimeSpan.FromMilliseconds(Math.Max(at - Now, 1)) : MaxSleep;
+        using var time = new CancellationTokenSource(sleep < MaxSleep ? sleep : MaxSleep, _client.Options.TimeProvider);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation, session.Ended, time.Token);
         try
         {

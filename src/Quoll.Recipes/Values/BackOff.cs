@@ -6,7 +6,7 @@ namespace Quoll.Recipes;
 /// <summary>Pauses for clients whose changes collided.</summary>
 internal static class BackOff
 {
-    private const int LongestMilliseconds = 64;
+    private const int MaxMilliseconds = 64;
 
     /// <summary>
     /// Waits for a time that differs between sessions: up to a millisecond in the first round, up to twice as long in each round that
@@ -16,8 +16,8 @@ internal static class BackOff
     {
         // Derived from the session and the round, so that a run can be repeated. The factor spreads numbers that are close together.
         var drawn = (ushort)(unchecked((ulong)((client.Session?.Id ?? 0) + round) * 0x9E37_79B9_7F4A_7C15) >> 48);
-        var most = Math.Min(1 << Math.Min(round, 16), LongestMilliseconds);
-        var pause = TimeSpan.FromMilliseconds((double)most * drawn / ushort.MaxValue);
+        var max = Math.Min(1 << Math.Min(round, 16), MaxMilliseconds);
+        var pause = TimeSpan.FromMilliseconds((double)max * drawn / ushort.MaxValue);
         return Background.PauseAsync(pause, client.Options.TimeProvider, cancellation);
     }
 }

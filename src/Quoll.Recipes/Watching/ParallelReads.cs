@@ -5,17 +5,17 @@ namespace Quoll.Recipes.Watching;
 /// <summary>Reads several znodes, with a limited number of concurrent requests.</summary>
 internal static class ParallelReads
 {
-    private const int Most = 64;
+    private const int Max = 64;
 
     /// <summary>Returns the results in the order of the items.</summary>
     public static async IAsyncEnumerable<(TItem Item, TResult Read)> InOrderAsync<TItem, TResult>(
-        IEnumerable<TItem> items, Func<TItem, Task<TResult>> read, int most = Most)
+        IEnumerable<TItem> items, Func<TItem, Task<TResult>> read, int max = Max)
     {
         var underWay = new Queue<(TItem Item, Task<TResult> Read)>();
         foreach (var item in items)
         {
             underWay.Enqueue((item, read(item)));
-            if (underWay.Count < most)
+            if (underWay.Count < max)
                 continue;
             var first = underWay.Dequeue();
             yield return (first.Item, await first.Read.ConfigureAwait(false));

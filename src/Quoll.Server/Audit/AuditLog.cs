@@ -16,7 +16,7 @@ internal sealed class AuditLog : IDisposable
     private const long QueueBytes = 16 * 1024 * 1024;
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan LongestWrite = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWrite = TimeSpan.FromSeconds(5);
     private readonly AuditSettings _settings;
     private readonly AuditFile _file;
     private readonly AuditFormat _format;
@@ -77,8 +77,8 @@ internal sealed class AuditLog : IDisposable
     {
         if (_reported != 0 && Stopwatch.GetElapsedTime(_reported) < ReportInterval)
             return;
-        var isStuck = Volatile.Read(ref _writing) is not 0 and var since && Stopwatch.GetElapsedTime(since) > LongestWrite;
-        var failure = isStuck ? $"no answer for {LongestWrite.TotalSeconds} s" : Volatile.Read(ref _failure);
+        var isStuck = Volatile.Read(ref _writing) is not 0 and var since && Stopwatch.GetElapsedTime(since) > MaxWrite;
+        var failure = isStuck ? $"no answer for {MaxWrite.TotalSeconds} s" : Volatile.Read(ref _failure);
         var dropped = _queue.TakeDropped();
         if (failure is null && dropped == 0)
             return;
@@ -95,7 +95,7 @@ internal sealed class AuditLog : IDisposable
         if (_hasStarted)
             _queue.Add(new AuditLine("serverStop", "invoked") { Users = [Environment.UserName] });
         _queue.End();
-        _thread.Join(LongestWrite);
+        _thread.Join(MaxWrite);
         var lost = _queue.Count + _batch.Count + _queue.TakeDropped();
         if (lost > 0)
             _logger.AuditIncomplete(_file.Path, lost);

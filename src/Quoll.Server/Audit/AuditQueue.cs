@@ -56,11 +56,11 @@ internal sealed class AuditQueue(long capacity, bool waits)
         var now = DateTimeOffset.Now;
 
         // Requests in progress can't wait any more, nor can transactions of other servers: they get as much space again.
-        var most = waits ? capacity * 2 : capacity;
+        var max = waits ? capacity * 2 : capacity;
         lock (_gate)
         {
             foreach (var record in records)
-                Add(new AuditEntry(now, record, null), most);
+                Add(new AuditEntry(now, record, null), max);
         }
 
         UpdateRoom();
@@ -134,9 +134,9 @@ internal sealed class AuditQueue(long capacity, bool waits)
         }
     }
 
-    private void Add(in AuditEntry entry, long most)
+    private void Add(in AuditEntry entry, long max)
     {
-        if (_bytes + entry.Bytes > most)
+        if (_bytes + entry.Bytes > max)
         {
             _dropped++;
             return;

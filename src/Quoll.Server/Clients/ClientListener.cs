@@ -183,13 +183,13 @@ internal sealed class ClientListener(
     // Many clients may share one address. A client with a certificate counts for the certificate's owner instead.
     private async Task ServeOwnerAsync(SecureConnection connection, string address, string owner)
     {
-        var most = config.Limits.ConnectionsPerCertificate;
+        var max = config.Limits.ConnectionsPerCertificate;
         Leave(address);
         var count = Enter(owner);
         try
         {
-            if (count > most)
-                Refuse(address, $"{owner} has {most} connections already (maxClientCnxnsPerCertificate)");
+            if (count > max)
+                Refuse(address, $"{owner} has {max} connections already (maxClientCnxnsPerCertificate)");
             else
                 await ServeSecuredAsync(connection, address);
         }
@@ -214,15 +214,15 @@ internal sealed class ClientListener(
     /// <summary>The first four bytes and those that came with them; null if the client sent fewer in time.</summary>
     private async Task<ReadOnlySequence<byte>?> FirstBytesAsync(ConnectionContext connection)
     {
-        using var patience = new CancellationTokenSource(config.Listen.SessionlessTimeout);
+        using var timeout = new CancellationTokenSource(config.Listen.SessionlessTimeout);
         try
         {
-            var first = (await connection.Transport.Input.ReadAtLeastAsync(4, patience.Token)).Buffer;
+            var first = (await connection.Transport.Input.ReadAtLeastAsync(4, timeout.Token)).Buffer;
             return first.Length < 4 ? null : first;
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
         {
-            words.Counters.SessionlessExpired += patience.IsCancellationRequested ? 1 : 0;
+            words.Counters.SessionlessExpired += timeout.IsCancellationRequested ? 1 : 0;
             return null;
         }
     }

@@ -13,20 +13,20 @@ namespace Quoll.Server.Clients;
 internal sealed class StrangerLog(ILogger logger)
 {
     private const int Interval = 60_000;
-    private const int MostKept = 1_000;
-    private const int MostFailedLogins = 10;
+    private const int MaxKept = 1_000;
+    private const int MaxFailedLogins = 10;
     private readonly Dictionary<(string? Address, string Reason), (Instant Since, int Count)> _told = [];
 
     /// <summary>Null if the server writes no audit log. It receives every refusal.</summary>
     public AuditLog? Audit { get; set; }
 
     /// <summary>The server does not accept a frame's length: the request is too long, or the client speaks another protocol.</summary>
-    public void OnTooLong(string address, int length, int most)
+    public void OnTooLong(string address, int length, int max)
     {
         if (ProtocolOf(length) is { } protocol)
             OnRefused(address, $"it speaks {protocol}, but this port accepts only the ZooKeeper protocol");
         else if (IsNews(address, "a request is too long"))
-            logger.RequestTooLong(address, (uint)length, most);
+            logger.RequestTooLong(address, (uint)length, max);
     }
 
     public void OnRefused(string address, string reason)
@@ -41,7 +41,7 @@ internal sealed class StrangerLog(ILogger logger)
     {
         foreach (var record in records)
         {
-            if (record.Login is { } login && IsNews(record.Address, nameof(LoginFault), MostFailedLogins))
+            if (record.Login is { } login && IsNews(record.Address, nameof(LoginFault), MaxFailedLogins))
             {
                 var user = login.User is null ? "" : $", as {Printable(login.User)},";
                 logger.LoginFailed(record.Address, record.SessionId, user, Printable(login.Scheme), login.Why);
@@ -52,23 +52,23 @@ internal sealed class StrangerLog(ILogger logger)
     }
 
     /// <summary>The server refuses all new clients. Logs this once a minute for all addresses together.</summary>
-    public void OnDescriptorsShort(long most)
+    public void OnDescriptorsShort(long max)
     {
         if (IsNews(null, nameof(OnDescriptorsShort)))
-            logger.DescriptorsShort(most, DescriptorReserve.SizeFor(most));
+            logger.DescriptorsShort(max, DescriptorReserve.SizeFor(max));
     }
 
     private static string Printable(string text) => string.Concat(text.Select(letter => char.IsControl(letter) ? '?' : letter));
 
-    private bool IsNews(string? address, string reason, int most = 1)
+    private bool IsNews(string? address, string reason, int max = 1)
     {
         lock (_told)
         {
             if (!_told.TryGetValue((address, reason), out var last) || PeerLoop.Now - last.Since >= Interval)
                 last = (PeerLoop.Now, 0);
-            if (last.Count == most)
+            if (last.Count == max)
                 return false;
-            if (_told.Count >= MostKept)
+            if (_told.Count >= MaxKept)
                 _told.Clear();
             _told[(address, reason)] = (last.Since, last.Count + 1);
             return true;

@@ -9,7 +9,7 @@ namespace Quoll.Server.Config;
 /// </summary>
 internal sealed partial class AuthToLocal
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
     private readonly List<Rule> _rules = [];
 
     public static AuthToLocal Default { get; } = Parse("DEFAULT")!;
@@ -92,6 +92,6 @@ internal sealed partial class AuthToLocal
         }
 
         private static Regex? New(Group pattern, string before, string after) =>
-            pattern.Success ? new(before + JavaPatterns.Pattern(pattern.Value) + after, RegexOptions.CultureInvariant, Patience) : null;
+            pattern.Success ? new(before + JavaPatterns.Pattern(pattern.Value) + after, RegexOptions.CultureInvariant, Timeout) : null;
     }
 }

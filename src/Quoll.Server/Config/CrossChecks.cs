@@ -22,7 +22,7 @@ internal static class CrossChecks
             Storage = storage with { LogDir = storage.LogDir.Length == 0 ? storage.DataDir : storage.LogDir },
         };
         DirectoryChecks.Check(config.Storage, report);
-        if (config.Peer.Throttle is { MaxRequests: 0, LongestWait: > 0 } && report.Find("throttled_op_wait_time") is { } wait)
+        if (config.Peer.Throttle is { MaxRequests: 0, MaxWait: > 0 } && report.Find("throttled_op_wait_time") is { } wait)
             report.Warn(wait, $"{wait.Key} has no effect without request_throttle_max_requests: no request waits");
         if (config.Quorum.HasOthers)
         {

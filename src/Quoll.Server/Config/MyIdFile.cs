@@ -11,9 +11,9 @@ internal static class MyIdFile
     public const string Name = "myid";
 
     /// <summary>A server's number is the top byte of its session ids, and with extended types 0xff has another meaning there.</summary>
-    private const int LargestWithExtendedTypes = 0xfe;
+    private const int MaxWithExtendedTypes = 0xfe;
 
-    private const int LongestNumber = 64;
+    private const int MaxNumber = 64;
 
     /// <summary>Reads the file. Returns null, and reports an error, if it names no server of the ensemble.</summary>
     public static long? Read(ServerConfig config, EnsembleConfig ensemble, Setting at, ConfigReport report)
@@ -24,7 +24,7 @@ internal static class MyIdFile
         try
         {
             using var reader = new StreamReader(path);
-            var start = new char[LongestNumber];
+            var start = new char[MaxNumber];
             text = new string(start, 0, reader.ReadBlock(start)).Split('\n')[0].Trim();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -38,8 +38,8 @@ internal static class MyIdFile
         var mayJoin = config.Quorum.ReconfigEnabled && OwnLineFile.Read(config.Storage.DataDir, id) is not null;
         if (!ensemble.Members.ContainsKey(id) && !mayJoin)
             return Fail($"{path} says {id}, but there is no server.{id}: the servers are {servers}");
-        if (config.Peer.ExtendedTypesEnabled && id is < 0 or > LargestWithExtendedTypes)
-            return Fail($"{path} says {id}: with extendedTypesEnabled=true the largest is {LargestWithExtendedTypes}");
+        if (config.Peer.ExtendedTypesEnabled && id is < 0 or > MaxWithExtendedTypes)
+            return Fail($"{path} says {id}: with extendedTypesEnabled=true the largest is {MaxWithExtendedTypes}");
         return id;
 
         long? Fail(string what)

@@ -7,7 +7,7 @@ namespace Quoll.Server.Config;
 internal static class PeerSettings
 {
     /// <summary>The peer has <c>initLimit</c> and <c>syncLimit</c> as 32-bit milliseconds, and doubles them.</summary>
-    private const int LongestLimit = int.MaxValue / 2;
+    private const int MaxLimit = int.MaxValue / 2;
 
     public static PeerOptions Of(ServerConfig config) => config.Peer with
     {
@@ -19,8 +19,8 @@ internal static class PeerSettings
         ElectionAlg = config.Quorum.ElectionAlg,
         ReconfigEnabled = config.Quorum.ReconfigEnabled,
         StandaloneEnabled = config.Quorum.StandaloneEnabled,
-        InitLimit = Math.Min(config.Quorum.InitLimit, LongestLimit / config.Peer.TickTime),
-        SyncLimit = Math.Min(config.Quorum.SyncLimit, LongestLimit / config.Peer.TickTime),
+        InitLimit = Math.Min(config.Quorum.InitLimit, MaxLimit / config.Peer.TickTime),
+        SyncLimit = Math.Min(config.Quorum.SyncLimit, MaxLimit / config.Peer.TickTime),
         FollowersServeObservers = config.Quorum.ObserverMasterPort > 0,
         MaxTxn = config.Limits.MaxTxn,
         AcceptsCertificates = config.Tls.ForClients,

@@ -120,7 +120,7 @@ internal sealed record LimitSettings
     /// The limit of frames and transactions, whatever the configuration says. With its headers, such a record fits into
     /// a gigabyte; a buffer of that size cannot be doubled.
     /// </summary>
-    public const int LongestRecord = 1023 << 20;
+    public const int MaxRecordSize = 1023 << 20;
 
     /// <summary>0: no limit.</summary>
     public int ConnectionsPerAddress { get; init; }
@@ -132,13 +132,13 @@ internal sealed record LimitSettings
     public int Connections { get; init; }
 
     /// <summary>The longest frame that is accepted, in bytes.</summary>
-    public int MaxFrame { get; init => field = Math.Min(value, LongestRecord); }
+    public int MaxFrame { get; init => field = Math.Min(value, MaxRecordSize); }
 
     /// <summary>A string or buffer in a record may exceed <see cref="MaxFrame"/> by this number of bytes.</summary>
     public int ExtraSize { get; init; }
 
     /// <summary>The longest transaction, which may be longer than the request that caused it.</summary>
-    public int MaxTxn => (int)Math.Min((long)MaxFrame + ExtraSize, LongestRecord);
+    public int MaxTxn => (int)Math.Min((long)MaxFrame + ExtraSize, MaxRecordSize);
 }
 
 internal sealed record StorageSettings

@@ -9,7 +9,7 @@ namespace Quoll.Server.Config;
 internal static class ServerConfigReader
 {
     /// <summary>No zoo.cfg is as large. The limit keeps the server from reading a wrong file, such as a log, into memory.</summary>
-    private const int LargestFile = 1 << 20;
+    private const int MaxFileSize = 1 << 20;
 
     /// <param name="file">The configuration file, or a directory that contains <c>zoo.cfg</c>.</param>
     /// <param name="overrides">The settings of the command line.</param>
@@ -87,9 +87,9 @@ internal static class ServerConfigReader
         try
         {
             using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-            var bytes = new byte[LargestFile + 1];
+            var bytes = new byte[MaxFileSize + 1];
             var length = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            if (length <= LargestFile)
+            if (length <= MaxFileSize)
                 return bytes[..length];
             report.Error(new ConfigProblem("is larger than 1 MiB; is it a configuration?", null, path, null));
         }

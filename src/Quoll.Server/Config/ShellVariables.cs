@@ -18,7 +18,7 @@ internal sealed record ShellText(string Text, string Source, int? Line = null);
 /// <param name="environment">Returns the value of an environment variable; null for none.</param>
 internal sealed partial class ShellVariables(string directory, Func<string, string?> environment)
 {
-    private const int MostFiles = 32;
+    private const int MaxFiles = 32;
     private const string AnyVariable = "only a shell can tell which variables this sets. Write them out";
     private static readonly SearchValues<char> NotLiteral = SearchValues.Create($"{ShellWords.Maybe}{ShellWords.Unknown}\0*?[{{");
     private readonly Dictionary<string, string?> _values = new(StringComparer.Ordinal);
@@ -54,8 +54,8 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
     private void Read(string path, bool isConditional)
     {
         var problems = new ConfigReport();
-        if (++_files > MostFiles)
-            problems.Error(new ConfigProblem($"cannot be read: the scripts include more than {MostFiles} files", null, path, null));
+        if (++_files > MaxFiles)
+            problems.Error(new ConfigProblem($"cannot be read: the scripts include more than {MaxFiles} files", null, path, null));
         else if (ServerConfigReader.ReadBytes(path, problems) is { } bytes)
             new Script(this, path, ZooCfgFile.Decode(bytes).Replace("\r\n", "\n", StringComparison.Ordinal), isConditional).Run();
         Unread.AddRange(problems.Errors);

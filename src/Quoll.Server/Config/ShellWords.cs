@@ -18,7 +18,7 @@ internal sealed partial class ShellWords(string script, Func<string, string?> va
     public const char Unknown = '\uE001';
 
     /// <summary>The most characters in a word. Variables that repeat each other could otherwise fill the memory.</summary>
-    private const int Longest = 1 << 16;
+    private const int Max = 1 << 16;
 
     private const int Deepest = 16;
     private readonly List<string> _documentEnds = [];
@@ -73,7 +73,7 @@ internal sealed partial class ShellWords(string script, Func<string, string?> va
         IsBroken |= ++_depth > Deepest;
         while (!AtEnd && !ends.Contains(script[_at], StringComparison.Ordinal))
         {
-            IsBroken |= value.Length > Longest;
+            IsBroken |= value.Length > Max;
             if (IsBroken)
                 _at = script.Length;
             else

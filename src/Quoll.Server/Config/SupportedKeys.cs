@@ -74,7 +74,7 @@ internal static class SupportedKeys
         Int("request_throttle_max_requests", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxRequests = v } } }),
         Int("throttled_op_wait_time", "0", 0, (c, v) =>
-            c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { LongestWait = v } } }),
+            c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxWait = v } } }),
         Admission("tokens", "0", 0, (a, v) => a with { Tokens = v }),
         Admission("fill_time", "1", 1, (a, v) => a with { FillTime = v }),
         Admission("fill_count", "1", 1, (a, v) => a with { FillCount = v }),

@@ -20,7 +20,7 @@ internal sealed class PendingRestore(DataDirectory directory)
         if (DataFiles.Snapshots(disk, Folder) is [.., var (_, path)])
         {
             new NewestLogFile(disk, directory.Snapshots, directory.Logs).Forget();
-            new HistoryFiles(disk, directory.Snapshots, directory.Logs, LimitSettings.LongestRecord).KeepOnly(null, aside);
+            new HistoryFiles(disk, directory.Snapshots, directory.Logs, LimitSettings.MaxRecordSize).KeepOnly(null, aside);
             var notes = new MemberNotes(disk, directory.Snapshots);
             notes.Save(MemberNotes.History, []);
             notes.Save(MemberNotes.Alone, []);

@@ -6,15 +6,15 @@ namespace Quoll.Server.Host;
 /// <summary>Logs a disk that hangs. Such a disk returns no error, and every change waits for it.</summary>
 internal sealed class DiskWatch(ILogger logger, ServerCounters counters, string directory)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
     private TimeSpan? _told;
 
     /// <param name="waits">Returns the time for which the disk has not answered.</param>
     public void Look(TimeSpan waits)
     {
-        counters.DiskWaits = waits < Patience ? TimeSpan.Zero : waits;
-        if (waits < Patience)
+        counters.DiskWaits = waits < Timeout ? TimeSpan.Zero : waits;
+        if (waits < Timeout)
         {
             _told = null;
         }

@@ -119,12 +119,12 @@ internal sealed class Network : IDisposable
             if (_context.Config.Listen.Backlog > 0)
                 options.Backlog = _context.Config.Listen.Backlog;
         });
-        var mostFiles = OpenFiles.Count().Most;
+        var maxFiles = OpenFiles.Count().Max;
         int[] forClients = [.. ClientPorts().Select(port => port.Number)];
-        return mostFiles < 0 ? sockets : new DescriptorReserve(sockets, forClients, mostFiles, () =>
+        return maxFiles < 0 ? sockets : new DescriptorReserve(sockets, forClients, maxFiles, () =>
         {
             _context.Counters.ConnectionsRejected++;
-            _context.Strangers.OnDescriptorsShort(mostFiles);
+            _context.Strangers.OnDescriptorsShort(maxFiles);
         });
     }
 }

@@ -12,7 +12,7 @@ namespace Quoll.Server.Host;
 /// </summary>
 internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger logger)
 {
-    private const int Patience = 60_000;
+    private const int Timeout = 60_000;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <param name="ensemble">The server's list, if it is in an ensemble.</param>
@@ -44,7 +44,7 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
     {
         var last = loop.AskAsync(peer => peer.LastProcessed).GetAwaiter().GetResult();
         var snapshots = directory.ReadSnapshotsAgain();
-        for (var until = PeerLoop.Now + Patience; PeerLoop.Now < until; Thread.Sleep(Pause))
+        for (var until = PeerLoop.Now + Timeout; PeerLoop.Now < until; Thread.Sleep(Pause))
         {
             loop.Tell(peer => peer.BeginSnapshot());
             var now = loop.AskAsync(peer => peer.LastProcessed).GetAwaiter().GetResult();
@@ -52,6 +52,6 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
                 return snapshot.Path;
         }
 
-        throw new IOException($"no snapshot within {Patience / 1000} s");
+        throw new IOException($"no snapshot within {Timeout / 1000} s");
     }
 }

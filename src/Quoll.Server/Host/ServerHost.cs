@@ -44,7 +44,7 @@ internal sealed class ServerHost : IAsyncDisposable
             return;
         var (files, status) = (OpenFiles.Count(), await _parts.AskStatusAsync());
         var megabytes = GC.GetTotalMemory(false) >> 20;
-        _logger.Describes(status.Mode, status.ToString(), files.Open, files.Most, ThreadPool.ThreadCount, megabytes);
+        _logger.Describes(status.Mode, status.ToString(), files.Open, files.Max, ThreadPool.ThreadCount, megabytes);
     }
 
     /// <summary>Closes all connections, and returns once all received changes are on disk.</summary>

@@ -11,7 +11,7 @@ namespace Quoll.Server.Host;
 /// </summary>
 internal sealed class ServiceManager : IDisposable
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(5);
     private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
     private readonly UnixDomainSocketEndPoint _manager;
     private readonly PeriodicTimer _timer;
@@ -36,7 +36,7 @@ internal sealed class ServiceManager : IDisposable
 
         // Report twice as often as systemd expects it, as its manual recommends.
         var isWatched = long.TryParse(variable("WATCHDOG_USEC"), NumberStyles.None, CultureInfo.InvariantCulture, out var limit);
-        var pause = isWatched ? TimeSpan.FromMilliseconds(Math.Clamp(limit / 2000, 1, LongestPause.TotalMilliseconds)) : LongestPause;
+        var pause = isWatched ? TimeSpan.FromMilliseconds(Math.Clamp(limit / 2000, 1, MaxPause.TotalMilliseconds)) : MaxPause;
         var manager = new ServiceManager(path, pause, ask);
         manager.Send("READY=1");
         _ = manager.ReportAsync();

@@ -6,7 +6,7 @@ namespace Quoll.Server.Kerberos;
 internal static class KerberosTrial
 {
     /// <summary>The key server may be down, and a start must not depend on it.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Logs in as a user to a service whose keys this server has. Returns null if that works.</summary>
     /// <param name="user">The user, with the file of its keys.</param>
@@ -18,9 +18,9 @@ internal static class KerberosTrial
         var login = Task.Factory.StartNew(
             () => LogIn(new KerberosClientLogin(user, service), keys, whyRefused), default, TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        return login.Wait(Patience)
+        return login.Wait(Timeout)
             ? login.Result
-            : new TrialFailure($"timed out after {Patience.TotalSeconds} s", TrialCause.Undecided);
+            : new TrialFailure($"timed out after {Timeout.TotalSeconds} s", TrialCause.Undecided);
     }
 
     /// <summary>Logs in to a service with its own keys. Returns null if that works, or if its name or file is left to the system.</summary>

@@ -155,7 +155,7 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
     {
         // Replies of this step count as waiting, too, but reach this connection only at the end of the step.
         var answers = peer.Outbox.Clients.Bytes;
-        var most = answers.Length + MaxWaitingWhenRead;
+        var max = answers.Length + MaxWaitingWhenRead;
         for (var frames = 0; !_closing && !_closed; frames++)
         {
             // Nearly every frame lies in one segment. If one does not, drop the bytes before it.
@@ -175,7 +175,7 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
 
             if (rest - 4 < length)
                 break;
-            if (frames == FramesAtOnce || peer.Outbox.Clients.IsFull || answers.Length > most)
+            if (frames == FramesAtOnce || peer.Outbox.Clients.IsFull || answers.Length > max)
                 return Fed.Later;
             if (IsFull || !peer.Accepts(Client!))
                 return Fed.Blocked;

@@ -14,7 +14,7 @@ internal sealed class LogThread : IDisposable
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The longest time that a stopping server waits for a disk that does not answer.</summary>
-    private static readonly TimeSpan LastPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LastTimeout = TimeSpan.FromSeconds(5);
     private readonly LogLane _lane;
     private readonly TimeSpan _slowSync;
     private readonly Thread _thread;
@@ -86,7 +86,7 @@ internal sealed class LogThread : IDisposable
         _arrived.Set();
         while (_thread.IsAlive && !_thread.Join(CheckInterval))
         {
-            if (WaitsFor < LastPatience)
+            if (WaitsFor < LastTimeout)
                 continue;
             OnFailure(new IOException($"no answer for {WaitsFor.TotalSeconds:0} s; no change that waits for the disk was confirmed"));
             return;

@@ -17,7 +17,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     private const int BatchSize = 64;
 
     /// <summary>The longest time (ms) that a posting thread may run the peer: it may be the thread that reads all sockets.</summary>
-    private const int LongestTurn = 2;
+    private const int MaxTurnMs = 2;
 
     private readonly ConcurrentQueue<Input> _inbox = new();
     private readonly Input[] _batch = new Input[BatchSize];
@@ -208,7 +208,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
                 replies.Send();
 
             // This thread's time is over; the thread pool continues.
-            if (Now - begin > LongestTurn && HasWork)
+            if (Now - begin > MaxTurnMs && HasWork)
             {
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                 return;

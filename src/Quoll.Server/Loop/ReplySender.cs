@@ -12,7 +12,7 @@ namespace Quoll.Server.Loop;
 internal sealed class ReplySender(PipeWriter output, Action<SendProgress> onProgress)
 {
     /// <summary>Bytes in a flush. Each completed flush shows that a slow client is alive.</summary>
-    private const int MostAtOnce = 64 * 1024;
+    private const int MaxAtOnce = 64 * 1024;
 
     private ArrayBufferWriter<byte> _waiting = new();
     private int _taken;   // bytes of _waiting that were given to a thread
@@ -30,9 +30,9 @@ internal sealed class ReplySender(PipeWriter output, Action<SendProgress> onProg
     /// <summary>On the turn: adds replies behind the earlier ones.</summary>
     public void Add(ReplyBatch batch, ReadOnlyMemory<byte> bytes)
     {
-        if (_batch is null && bytes.Length <= MostAtOnce && IsIdle)
+        if (_batch is null && bytes.Length <= MaxAtOnce && IsIdle)
             Begin(batch);
-        if (_batch is null || Waiting > 0 || _batched + bytes.Length > MostAtOnce)
+        if (_batch is null || Waiting > 0 || _batched + bytes.Length > MaxAtOnce)
         {
             _waiting.Write(bytes.Span);
             return;
@@ -121,7 +121,7 @@ internal sealed class ReplySender(PipeWriter output, Action<SendProgress> onProg
 
     private void TakeWaiting(ReplyBatch batch)
     {
-        var some = _waiting.WrittenMemory.Slice(_taken, Math.Min(Waiting, MostAtOnce));
+        var some = _waiting.WrittenMemory.Slice(_taken, Math.Min(Waiting, MaxAtOnce));
         batch.Add(this, some);
         _taken += some.Length;
         if (_taken < Waiting)

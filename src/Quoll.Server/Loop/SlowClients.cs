@@ -3,10 +3,10 @@ using Quoll.Core;
 namespace Quoll.Server.Loop;
 
 /// <summary>Closes connections whose clients take too long to log in, or to read the last replies.</summary>
-/// <param name="patience">
+/// <param name="timeout">
 /// The longest time that a connection may be without a session or a required identity (<c>nio.sessionlessCnxnTimeout</c>).
 /// </param>
-internal sealed class SlowClients(TimeSpan patience)
+internal sealed class SlowClients(TimeSpan timeout)
 {
     private readonly HashSet<ClientConnection> _newcomers = [];
     private readonly HashSet<ClientConnection> _leaving = [];
@@ -30,7 +30,7 @@ internal sealed class SlowClients(TimeSpan patience)
     {
         _newcomers.RemoveWhere(newcomer =>
         {
-            if (PeerLoop.Now - newcomer.Opened <= patience.TotalMilliseconds)
+            if (PeerLoop.Now - newcomer.Opened <= timeout.TotalMilliseconds)
                 return false;
             if (newcomer.Client!.SessionId != 0)
                 return peer.RequireIdentity(newcomer.Client);
@@ -40,7 +40,7 @@ internal sealed class SlowClients(TimeSpan patience)
         });
         foreach (var connection in _leaving)
         {
-            if (PeerLoop.Now - connection.ClosingSince > patience.TotalMilliseconds)
+            if (PeerLoop.Now - connection.ClosingSince > timeout.TotalMilliseconds)
                 connection.Abort();
         }
     }

@@ -18,7 +18,7 @@ internal sealed class TicketDesk
 #pragma warning restore CA1001
 {
     /// <summary>The keys may be on a file system that hangs. The client is not read until its token is checked.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly KerberosCredential _keys;
     private readonly string _defaultRealm;
@@ -66,7 +66,7 @@ internal sealed class TicketDesk
         TicketAnswer? answer = null;
         try
         {
-            answer = await Task.Run(() => CheckInTurnAsync(check)).WaitAsync(Patience);
+            answer = await Task.Run(() => CheckInTurnAsync(check)).WaitAsync(Timeout);
         }
         catch (TimeoutException)
         {

@@ -6,7 +6,7 @@ namespace Quoll.Server.Peers;
 /// <summary>The wait of a leader that is being stopped.</summary>
 internal static class Departure
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
 
     public static async Task UntilFollowersAreLevelAsync(PeerLoop loop)
@@ -14,7 +14,7 @@ internal static class Departure
         var clock = Stopwatch.StartNew();
         try
         {
-            while (!await loop.AskAsync(peer => peer.TryLeave()) && clock.Elapsed < Patience)
+            while (!await loop.AskAsync(peer => peer.TryLeave()) && clock.Elapsed < Timeout)
                 await Task.Delay(Pause);
         }
         catch (OperationCanceledException)

@@ -13,7 +13,7 @@ namespace Quoll.Server.Peers;
 /// </summary>
 internal sealed class ElectionConnection(long server, ConnectionContext context)
 {
-    private const int LongestMessage = 512 * 1024;
+    private const int MaxMessageLength = 512 * 1024;
     private const int TcpUserTimeout = 18;
     private readonly Lock _gate = new();
     private byte[]? _next;
@@ -104,7 +104,7 @@ internal sealed class ElectionConnection(long server, ConnectionContext context)
         var reader = new SequenceReader<byte>(rest);
         if (!reader.TryReadBigEndian(out int length))
             return false;
-        if (length is <= 0 or > LongestMessage)
+        if (length is <= 0 or > MaxMessageLength)
             throw new InvalidDataException($"a message of {length} bytes");
         if (reader.Remaining < length)
             return false;

@@ -15,7 +15,7 @@ namespace Quoll.Server.Peers;
 /// </summary>
 internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, NameMemory names, ILogger logger) : IElectionPort
 {
-    private const int LargestDatagram = 65536;
+    private const int MaxDatagram = 65536;
 
     /// <summary>The interval (ms) at which the peer runs during an election, so that its time advances between two answers.</summary>
     private const int WakeEvery = 25;
@@ -126,7 +126,7 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
 
     private async Task ReceiveAsync(Socket socket)
     {
-        var buffer = new byte[LargestDatagram];
+        var buffer = new byte[MaxDatagram];
         var any = new IPEndPoint(socket.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0);
         while (true)
         {

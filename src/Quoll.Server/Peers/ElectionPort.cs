@@ -19,9 +19,9 @@ namespace Quoll.Server.Peers;
 internal sealed class ElectionPort : ConnectionHandler, IElectionPort
 {
     /// <summary>The limit of connections without an initial message; no ensemble has as many.</summary>
-    private const int MostNewcomers = 512;
+    private const int MaxNewcomers = 512;
 
-    private const int MostStrangers = ElectionContacts<ElectionConnection>.MostStrangers;
+    private const int MaxStrangers = ElectionContacts<ElectionConnection>.MaxStrangers;
     private readonly QuorumSettings _settings;
     private readonly PeerLoop _loop;
     private readonly PeerConnections _links;
@@ -185,7 +185,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
     {
         try
         {
-            if (Interlocked.Increment(ref _newcomers) <= MostNewcomers)
+            if (Interlocked.Increment(ref _newcomers) <= MaxNewcomers)
             {
                 if (await ReadInitialMessageAsync(connection) is not { } message)
                     return null;
@@ -195,7 +195,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 return null;
             }
 
-            _logger.PeerRefused(RemoteOf(connection), $"{MostNewcomers} other connections have not sent an initial message");
+            _logger.PeerRefused(RemoteOf(connection), $"{MaxNewcomers} other connections have not sent an initial message");
             return null;
         }
         finally
@@ -206,13 +206,13 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
 
     private async Task<InitialMessage?> ReadInitialMessageAsync(ConnectionContext connection)
     {
-        using var patience = new CancellationTokenSource(_settings.ConnectTimeout);
+        using var timeout = new CancellationTokenSource(_settings.ConnectTimeout);
         var input = connection.Transport.Input;
         try
         {
             while (true)
             {
-                var result = await input.ReadAsync(patience.Token);
+                var result = await input.ReadAsync(timeout.Token);
                 if (!InitialMessage.TryRead(result.Buffer.ToArray(), out var message, out var length))
                 {
                     _logger.PeerRefused(RemoteOf(connection), "its first bytes are not those of a ZooKeeper server");
@@ -278,7 +278,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         if (!isKept)
         {
             if (isStranger)
-                _logger.PeerRefused(RemoteOf(context), $"server {server} and {MostStrangers} others are not in the configuration");
+                _logger.PeerRefused(RemoteOf(context), $"server {server} and {MaxStrangers} others are not in the configuration");
             return;
         }
 

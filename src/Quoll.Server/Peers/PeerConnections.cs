@@ -16,7 +16,7 @@ namespace Quoll.Server.Peers;
 internal sealed class PeerConnections(ServerConfig config, MemberList members, ConnectionSecurity? security, ILogger logger) : IDisposable
 {
     /// <summary>The limit of connections without a complete handshake; no ensemble has as many.</summary>
-    private const int MostNewcomers = 512;
+    private const int MaxNewcomers = 512;
 
     private const int WithTls = 0;
     private const int WithoutTls = 1;
@@ -123,8 +123,8 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     {
         try
         {
-            if (Interlocked.Increment(ref _newcomers) > MostNewcomers)
-                throw new IOException($"{MostNewcomers} other connections have not finished their TLS handshake");
+            if (Interlocked.Increment(ref _newcomers) > MaxNewcomers)
+                throw new IOException($"{MaxNewcomers} other connections have not finished their TLS handshake");
             if (security is null)
                 return connection;
             if (await BeginsWithTlsAsync(connection))
@@ -147,11 +147,11 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
 
     private async Task<bool> BeginsWithTlsAsync(ConnectionContext connection)
     {
-        using var patience = new CancellationTokenSource(security!.Options.HandshakeTimeout);
+        using var timeout = new CancellationTokenSource(security!.Options.HandshakeTimeout);
         try
         {
             var input = connection.Transport.Input;
-            var first = (await input.ReadAsync(patience.Token)).Buffer;
+            var first = (await input.ReadAsync(timeout.Token)).Buffer;
             var isTls = !first.IsEmpty && ConnectionSecurity.IsTls(first.FirstSpan[0]);
             input.AdvanceTo(first.Start);
             return isTls;

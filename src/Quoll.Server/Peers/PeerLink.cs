@@ -15,15 +15,15 @@ namespace Quoll.Server.Peers;
 internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
 {
     /// <summary>
-    /// Bytes that may wait for a server that has taken nothing for <see cref="Patience"/>. Beyond that, this server closes the connection,
+    /// Bytes that may wait for a server that has taken nothing for <see cref="Timeout"/>. Beyond that, this server closes the connection,
     /// and the other one reconnects.
     /// </summary>
     private const int MaxWaiting = 64 * 1024 * 1024;
 
-    private const int Patience = 10_000;
+    private const int Timeout = 10_000;
 
     /// <summary>Bytes in a flush. Each completed flush shows that the other server reads.</summary>
-    private const int MostAtOnce = 1024 * 1024;
+    private const int MaxAtOnce = 1024 * 1024;
 
     /// <summary>The interval (ms) at which the host reports to the peer that the other server is reading a part of the history.</summary>
     private const int SignOfLifeInterval = 100;
@@ -118,7 +118,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
                 _start = _end = 0;
         }
 
-        if (_kept && _end - _start <= links.LargestPacket)
+        if (_kept && _end - _start <= links.MaxPacketSize)
             Release();
     }
 
@@ -135,7 +135,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
         }
 
         _waitingBytes += bytes.Length;
-        if (_waitingBytes > MaxWaiting && PeerLoop.Now - _moved > Patience)
+        if (_waitingBytes > MaxWaiting && PeerLoop.Now - _moved > Timeout)
         {
             links.OnCutOff(this);
             Abort();
@@ -248,7 +248,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
 
     private void Enqueue(ReadOnlySpan<byte> bytes)
     {
-        if (_last is not { WrittenCount: < MostAtOnce } last)
+        if (_last is not { WrittenCount: < MaxAtOnce } last)
             _waiting.Enqueue(new Outgoing(_last = last = new ArrayBufferWriter<byte>(), default));
         last.Write(bytes);
     }

@@ -15,9 +15,9 @@ namespace Quoll.Server.Peers;
 internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
 {
     /// <summary>The limit of open connections; no ensemble has as many. Further ones are refused.</summary>
-    private const int MostLinks = 512;
+    private const int MaxLinks = 512;
 
-    private const int LargestHeader = 128 * 1024;
+    private const int MaxHeaderSize = 128 * 1024;
     private readonly QuorumSettings _settings;
     private readonly PeerLoop _loop;
     private readonly IElectionPort _election;
@@ -36,7 +36,7 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
         _connections = connections;
         _logger = logger;
         Files = files;
-        LargestPacket = config.Limits.MaxTxn + LargestHeader;
+        MaxPacketSize = config.Limits.MaxTxn + MaxHeaderSize;
     }
 
     public HistorySender Files { get; }
@@ -45,7 +45,7 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
     public Action<EnsembleConfig> ListChanged { get; set; } = _ => { };
 
     /// <summary>The length of the longest packet. A link stops reading while more bytes than this wait.</summary>
-    public int LargestPacket { get; }
+    public int MaxPacketSize { get; }
 
     /// <summary>Another server has connected to the quorum port.</summary>
     public override Task OnConnectedAsync(ConnectionContext connection) => RunAsync(connection, (peer, link) => peer.OnLink(link));
@@ -141,9 +141,9 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
     {
         try
         {
-            if (Interlocked.Increment(ref _open) > MostLinks)
+            if (Interlocked.Increment(ref _open) > MaxLinks)
             {
-                _logger.PeerRefused(connection.RemoteEndPoint?.ToString() ?? "", $"there are {MostLinks} connections already");
+                _logger.PeerRefused(connection.RemoteEndPoint?.ToString() ?? "", $"there are {MaxLinks} connections already");
                 connection.Abort();
                 return;
             }

@@ -16,14 +16,14 @@ namespace Quoll.Server.Peers;
 /// <summary>Logs in to other servers by SASL, and checks their logins, with the mechanism DIGEST-MD5 or by Kerberos.</summary>
 /// <param name="settings">The users that may log in, and this server's own user.</param>
 /// <param name="members">The servers that may log in.</param>
-/// <param name="patience">The longest time that a login may take.</param>
+/// <param name="timeout">The longest time that a login may take.</param>
 /// <param name="dataDir">The directory for the replay cache of Kerberos.</param>
 /// <exception cref="StoreException">The keys for Kerberos can't be used.</exception>
-internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, TimeSpan patience, string dataDir)
+internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, TimeSpan timeout, string dataDir)
 {
     private const long Magic = 0x5f24_3501_3501_edcc;
     private const int HeaderLength = 16;
-    private const int LongestToken = 64 * 1024;
+    private const int MaxTokenLength = 64 * 1024;
     private const int InProgress = 0;
     private const int Success = 1;
     private const int Failure = -1;
@@ -39,7 +39,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     {
         if (!settings.IsOn)
             return null;
-        using var end = new CancellationTokenSource(patience);
+        using var end = new CancellationTokenSource(timeout);
         if (!await BeginsAsync(connection.Transport.Input, end.Token))
             return settings.IsDemanded ? "it did not log in by SASL (quorum.auth.serverRequireSasl)" : null;
         var fault = await TryAsync(async () =>
@@ -75,7 +75,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     {
         if (!settings.LogsIn)
             return null;
-        using var end = new CancellationTokenSource(patience);
+        using var end = new CancellationTokenSource(timeout);
         if (settings.Self is { } self)
         {
             return await TryAsync(async () =>
@@ -151,7 +151,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     {
         if (_service is not var (keys, realm))
             return ($"section {settings.UsersSection} has no keys for Kerberos", false);
-        using var end = new CancellationTokenSource(patience);
+        using var end = new CancellationTokenSource(timeout);
         var lookups = end.Token;
         var service = ServiceAtAsync(host, lookups).GetAwaiter().GetResult();
         var failed = KerberosTrial.Run(self, service, keys, user => WhyNoMemberAsync(user, realm, lookups).GetAwaiter().GetResult());
@@ -279,7 +279,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
         var bytes = header.Buffer.Slice(0, HeaderLength).ToArray();
         var status = BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(8));
         var length = BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(12));
-        if (ReadLong(header.Buffer) != Magic || length is < -1 or > LongestToken)
+        if (ReadLong(header.Buffer) != Magic || length is < -1 or > MaxTokenLength)
             throw new InvalidDataException("it sent something else");
         input.AdvanceTo(header.Buffer.GetPosition(HeaderLength));
         if (length <= 0)

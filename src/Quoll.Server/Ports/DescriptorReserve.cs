@@ -10,20 +10,20 @@ namespace Quoll.Server.Ports;
 /// </summary>
 /// <param name="inner">The listener.</param>
 /// <param name="ports">The ports for clients; connections of other servers may use the reserve.</param>
-/// <param name="most">The number of descriptors that this process may have.</param>
+/// <param name="max">The number of descriptors that this process may have.</param>
 /// <param name="onRefused">Called for each connection that is closed.</param>
-internal sealed class DescriptorReserve(IConnectionListenerFactory inner, IReadOnlyList<int> ports, long most, Action onRefused)
+internal sealed class DescriptorReserve(IConnectionListenerFactory inner, IReadOnlyList<int> ports, long max, Action onRefused)
     : IConnectionListenerFactory
 {
-    private const int Largest = 100;
+    private const int Max = 100;
 
     /// <summary>The number of reserved descriptors.</summary>
-    public static long SizeFor(long most) => Math.Min(Largest, most / 4);
+    public static long SizeFor(long max) => Math.Min(Max, max / 4);
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         var listener = await inner.BindAsync(endpoint, cancellationToken);
-        return endpoint is IPEndPoint at && ports.Contains(at.Port) ? new Listener(listener, most - SizeFor(most), onRefused) : listener;
+        return endpoint is IPEndPoint at && ports.Contains(at.Port) ? new Listener(listener, max - SizeFor(max), onRefused) : listener;
     }
 
     private sealed class Listener(IConnectionListener inner, long limit, Action onRefused) : IConnectionListener

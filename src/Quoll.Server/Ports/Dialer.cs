@@ -14,8 +14,8 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
     /// <summary>The connection, or why there is none.</summary>
     public async Task<(ConnectionContext? Connection, string Why)> ConnectAsync(IEnumerable<(string Host, int Port)> addresses)
     {
-        using var patience = new CancellationTokenSource(timeout);
-        var attempts = addresses.Select(address => TryAsync(address.Host, address.Port, patience.Token)).ToList();
+        using var waitTimeout = new CancellationTokenSource(timeout);
+        var attempts = addresses.Select(address => TryAsync(address.Host, address.Port, waitTimeout.Token)).ToList();
         Socket? first = null;
         var whys = new List<string>();
         while (attempts.Count > 0)
@@ -30,7 +30,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
             else if (first is null)
             {
                 first = socket;
-                await patience.CancelAsync();
+                await waitTimeout.CancelAsync();
             }
             else
             {
@@ -46,24 +46,24 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
     /// <summary>True if all these names can be resolved, now or from memory.</summary>
     public async Task<bool> KnowsAsync(IEnumerable<(string Host, int Port)> addresses)
     {
-        using var patience = new CancellationTokenSource(timeout);
-        var found = await Task.WhenAll(addresses.Select(address => Names.FindAsync(address.Host, patience.Token)));
+        using var waitTimeout = new CancellationTokenSource(timeout);
+        var found = await Task.WhenAll(addresses.Select(address => Names.FindAsync(address.Host, waitTimeout.Token)));
         return Array.TrueForAll(found, known => known.Length > 0);
     }
 
     public void Dispose() => _buffers.Dispose();
 
-    private async Task<(Socket? Socket, string Why)> TryAsync(string host, int port, CancellationToken patience)
+    private async Task<(Socket? Socket, string Why)> TryAsync(string host, int port, CancellationToken waitTimeout)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
             if (keepAlive)
                 socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            var found = await Names.FindAsync(host, patience);
+            var found = await Names.FindAsync(host, waitTimeout);
             if (found.Length > 0)
             {
-                await socket.ConnectAsync(found, port, patience);
+                await socket.ConnectAsync(found, port, waitTimeout);
                 return (socket, "");
             }
 

@@ -9,18 +9,18 @@ namespace Quoll.Server.Ports;
 internal sealed class NameMemory(Func<string, Task<IPAddress[]>> resolve)
 {
     /// <summary>The longest time that a lookup of a known name waits for newer addresses.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMilliseconds(250);
     private readonly Lock _gate = new();
     private readonly KnownAddresses _known = new();
     private readonly Dictionary<string, Task> _asked = [];
 
     /// <summary>Returns the addresses of a name; none if it was never resolved.</summary>
-    public Task<IPAddress[]> FindAsync(string host, CancellationToken stop) => FindAsync(host, Patience, stop);
+    public Task<IPAddress[]> FindAsync(string host, CancellationToken stop) => FindAsync(host, WaitTimeout, stop);
 
     /// <summary>Returns the last addresses of a known name at once. The lookup updates them for later calls.</summary>
     public Task<IPAddress[]> RecallAsync(string host, CancellationToken stop) => FindAsync(host, TimeSpan.Zero, stop);
 
-    private async Task<IPAddress[]> FindAsync(string host, TimeSpan patience, CancellationToken stop)
+    private async Task<IPAddress[]> FindAsync(string host, TimeSpan timeout, CancellationToken stop)
     {
         if (IPAddress.TryParse(host, out var address))
             return [address];
@@ -34,7 +34,7 @@ internal sealed class NameMemory(Func<string, Task<IPAddress[]>> resolve)
             isKnown = _known.Of(host).Length > 0;
         }
 
-        await Task.WhenAny(answer, Task.Delay(isKnown ? patience : Timeout.InfiniteTimeSpan, stop));
+        await Task.WhenAny(answer, Task.Delay(isKnown ? timeout : Timeout.InfiniteTimeSpan, stop));
         lock (_gate)
             return _known.Of(host);
     }

@@ -15,7 +15,7 @@ namespace Quoll.Server.Ports;
 internal sealed class OpenPorts : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan StopPatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
     private readonly KestrelServer _kestrel;
     private readonly Listeners _listeners;
 
@@ -72,8 +72,8 @@ internal sealed class OpenPorts : IDisposable
     /// <summary>Closes the ports, and all connections that do not end at once.</summary>
     public async Task CloseAsync()
     {
-        using var patience = new CancellationTokenSource(StopPatience);
-        await _kestrel.StopAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(StopTimeout);
+        await _kestrel.StopAsync(timeout.Token);
     }
 
     public void Dispose() => _kestrel.Dispose();

@@ -81,7 +81,7 @@ internal static class MonitorReport
         ("global_sessions", status.GlobalSessions), ("local_sessions", status.LocalSessions),
         ("last_client_response_size", status.LastResponseSize),
         ("max_client_response_size", status.ResponseSizes.MaxOrNone), ("min_client_response_size", status.ResponseSizes.MinOrNone),
-        ("open_file_descriptor_count", files.Open), ("max_file_descriptor_count", files.Most),
+        ("open_file_descriptor_count", files.Open), ("max_file_descriptor_count", files.Max),
         ("outstanding_tls_handshake", counters.Handshakes),
         ("log_disk_waits_ms", (long)counters.DiskWaits.TotalMilliseconds), ("serial_work_percent", counters.SerialPercent()),
     ];

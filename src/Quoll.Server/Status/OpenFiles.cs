@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Quoll.Server.Status;
 
 /// <summary>The number of open files and sockets of this process, and its limit; -1 if the system does not report them.</summary>
-internal readonly record struct OpenFiles(int Open, long Most)
+internal readonly record struct OpenFiles(int Open, long Max)
 {
     private const string Limit = "Max open files";
 
@@ -14,7 +14,7 @@ internal readonly record struct OpenFiles(int Open, long Most)
             return new OpenFiles(Process.GetCurrentProcess().HandleCount, -1);
         var line = File.ReadLines("/proc/self/limits").First(limit => limit.StartsWith(Limit, StringComparison.Ordinal));
         var fields = line[Limit.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        var isKnown = long.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out var most);
-        return new OpenFiles(Directory.GetFileSystemEntries("/proc/self/fd").Length, isKnown ? most : -1);
+        var isKnown = long.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out var max);
+        return new OpenFiles(Directory.GetFileSystemEntries("/proc/self/fd").Length, isKnown ? max : -1);
     }
 }

@@ -14,7 +14,7 @@ internal static class ProcessFigures
             Reading.Seconds("process_start_time_seconds", process.StartTime.ToUniversalTime() - DateTime.UnixEpoch, ReadingKind.Gauge),
             Reading.Gauge("process_resident_memory_bytes", process.WorkingSet64),
             Reading.Gauge("process_virtual_memory_bytes", process.VirtualMemorySize64),
-            Reading.Gauge("process_open_fds", files.Open), Reading.Gauge("process_max_fds", files.Most),
+            Reading.Gauge("process_open_fds", files.Open), Reading.Gauge("process_max_fds", files.Max),
             Reading.Gauge("dotnet_gc_last_collection_heap_size_bytes", GC.GetGCMemoryInfo().HeapSizeBytes),
             Reading.Seconds("dotnet_gc_pause_time_seconds_total", GC.GetTotalPauseDuration(), ReadingKind.Counter),
             Reading.Gauge("dotnet_thread_pool_thread_count", ThreadPool.ThreadCount),

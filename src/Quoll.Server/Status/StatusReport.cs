@@ -21,8 +21,8 @@ internal static class StatusReport
         text.Append(CultureInfo.InvariantCulture, $"Zxid: {status.LastProcessed}\nMode: {status.Mode}\nNode count: {status.Znodes}\n");
         if (status is { Leader: { } leader, ProposalSizes: var sizes })
         {
-            var (least, most) = sizes.Count == 0 ? (-1, -1) : (sizes.Min, sizes.Max);
-            text.Append(CultureInfo.InvariantCulture, $"Proposal sizes last/min/max: {leader.LastProposalSize}/{least}/{most}\n");
+            var (least, max) = sizes.Count == 0 ? (-1, -1) : (sizes.Min, sizes.Max);
+            text.Append(CultureInfo.InvariantCulture, $"Proposal sizes last/min/max: {leader.LastProposalSize}/{least}/{max}\n");
         }
 
         return text.ToString();

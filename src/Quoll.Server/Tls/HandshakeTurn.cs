@@ -8,11 +8,11 @@ namespace Quoll.Server.Tls;
 /// gets its answer in time, instead of all getting theirs too late. A handshake has no turn while it waits for the other side.
 /// </summary>
 /// <param name="turns">Gives out the turns. Handshakes between servers do not wait for those of clients.</param>
-/// <param name="patience">The longest time for which the other side may be silent, in total.</param>
+/// <param name="timeout">The longest time for which the other side may be silent, in total.</param>
 /// <param name="gone">Fires when the other side has closed the connection.</param>
-internal sealed class HandshakeTurn(HandshakeTurns turns, TimeSpan patience, CancellationToken gone) : IDisposable
+internal sealed class HandshakeTurn(HandshakeTurns turns, TimeSpan timeout, CancellationToken gone) : IDisposable
 {
-    private TimeSpan _patience = patience;
+    private TimeSpan _timeout = timeout;
     private bool _hasTurn;
 
     public Task TakeTurnAsync() => TakeTurnAsync(answered: null);
@@ -26,7 +26,7 @@ internal sealed class HandshakeTurn(HandshakeTurns turns, TimeSpan patience, Can
         var awaited = turns.Await();
         _hasTurn = false;
         var began = Stopwatch.GetTimestamp();
-        using var end = new CancellationTokenSource(_patience > TimeSpan.Zero ? _patience : TimeSpan.Zero);
+        using var end = new CancellationTokenSource(_timeout > TimeSpan.Zero ? _timeout : TimeSpan.Zero);
         try
         {
             result = await input.ReadAsync(end.Token);
@@ -36,7 +36,7 @@ internal sealed class HandshakeTurn(HandshakeTurns turns, TimeSpan patience, Can
             throw new TimeoutException("the other side did not finish the TLS handshake in time");
         }
 
-        _patience -= Stopwatch.GetElapsedTime(began);
+        _timeout -= Stopwatch.GetElapsedTime(began);
         await TakeTurnAsync(awaited);
         return result;
     }

@@ -10,7 +10,7 @@ namespace Quoll.Server.Tls;
 internal sealed class HandshakeTurns(int free)
 {
     /// <summary>As many clients may owe an answer before another handshake begins.</summary>
-    private const int MostAwaited = 64;
+    private const int MaxAwaited = 64;
 
     /// <summary>A client that takes longer to answer no longer counts, so that silent ones keep nobody out.</summary>
     private static readonly TimeSpan AnswersWithin = TimeSpan.FromMilliseconds(500);
@@ -79,7 +79,7 @@ internal sealed class HandshakeTurns(int free)
     {
         while (_awaited.TryPeek(out var first) && (first.IsSettled || Stopwatch.GetElapsedTime(first.Since) > AnswersWithin))
             Settle(_awaited.Dequeue());
-        while (_free > 0 && (_begun.TryPop(out var next) || (_owed < MostAwaited && _newcomers.TryPop(out next))))
+        while (_free > 0 && (_begun.TryPop(out var next) || (_owed < MaxAwaited && _newcomers.TryPop(out next))))
         {
             if (next.TrySetResult())
                 _free--;

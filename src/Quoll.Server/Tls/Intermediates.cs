@@ -10,7 +10,7 @@ namespace Quoll.Server.Tls;
 /// </summary>
 internal sealed class Intermediates
 {
-    private const int Most = 100;
+    private const int Max = 100;
     private readonly ConcurrentDictionary<string, byte[]> _known = new();
 
     /// <summary>Builds an incomplete chain again, with the remembered certificates. Returns the errors that are left.</summary>
@@ -29,7 +29,7 @@ internal sealed class Intermediates
     {
         foreach (var element in chain?.ChainElements.Skip(1) ?? [])
         {
-            if (_known.Count < Most)
+            if (_known.Count < Max)
                 _known.TryAdd(element.Certificate.Thumbprint, element.Certificate.RawData);
         }
     }

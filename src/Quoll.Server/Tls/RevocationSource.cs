@@ -12,14 +12,14 @@ namespace Quoll.Server.Tls;
 /// <param name="onFault">Receives the reason for each failed download.</param>
 internal sealed class RevocationSource(Uri address, bool isOcsp, TimeProvider clock, Action<string> onFault)
 {
-    private const int Largest = 100 * 1024 * 1024;
+    private const int Max = 100 * 1024 * 1024;
 
     // Java has the same times for lists.
     private static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DownloadTimeout = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan PauseAfterFault = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private static readonly HttpClient Http = new(new SocketsHttpHandler
     {
@@ -30,7 +30,7 @@ internal sealed class RevocationSource(Uri address, bool isOcsp, TimeProvider cl
         SslOptions = { CertificateChainPolicy = new() { DisableCertificateDownloads = true, RevocationMode = X509RevocationMode.NoCheck } },
     })
     {
-        MaxResponseContentBufferSize = Largest,
+        MaxResponseContentBufferSize = Max,
     };
 
     private readonly Lock _gate = new();
@@ -55,7 +55,7 @@ internal sealed class RevocationSource(Uri address, bool isOcsp, TimeProvider cl
             Asked = clock.GetTimestamp();
             if (_download.IsCompleted && IsDue())
                 (_began, _download) = (Asked, Task.Run(() => RefreshAsync(certificate, issuer)));
-            (download, left) = (_download, Patience - clock.GetElapsedTime(_began));
+            (download, left) = (_download, Timeout - clock.GetElapsedTime(_began));
         }
 
         if (!hasAlternative && Valid() is null)

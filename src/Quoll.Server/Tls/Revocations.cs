@@ -14,7 +14,7 @@ namespace Quoll.Server.Tls;
 /// <param name="onFault">Receives the reason for each failed download.</param>
 internal sealed class Revocations(bool prefersOcsp, TimeProvider clock, Action<string> onFault)
 {
-    private const int MostSources = 20_000;
+    private const int MaxSources = 20_000;
     private const string NoSource = "names no revocation list and no OCSP responder that this server can ask";
     private readonly ConcurrentDictionary<string, RevocationSource> _sources = new();
 
@@ -82,9 +82,9 @@ internal sealed class Revocations(bool prefersOcsp, TimeProvider clock, Action<s
     {
         if (_sources.TryGetValue(key, out var known))
             return known;
-        if (_sources.Count >= MostSources)
+        if (_sources.Count >= MaxSources)
         {
-            foreach (var (idle, _) in _sources.ToArray().OrderBy(pair => pair.Value.Asked).Take(MostSources / 2))
+            foreach (var (idle, _) in _sources.ToArray().OrderBy(pair => pair.Value.Asked).Take(MaxSources / 2))
                 _sources.TryRemove(idle, out _);
         }
 

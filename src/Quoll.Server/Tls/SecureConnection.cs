@@ -11,7 +11,7 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     /// <summary>The longest TLS record.</summary>
     private const int Record = 16 * 1024;
 
-    private static readonly TimeSpan GoodbyePatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromSeconds(10);
     private readonly ConnectionContext _plain;
     private readonly TlsStream _stream;
 
@@ -64,7 +64,7 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     {
         try
         {
-            await SayGoodbyeAsync().WaitAsync(GoodbyePatience);
+            await SayGoodbyeAsync().WaitAsync(GoodbyeTimeout);
         }
         catch (Exception e)
             when (e is IOException or OperationCanceledException or InvalidOperationException or TimeoutException or NotSupportedException)

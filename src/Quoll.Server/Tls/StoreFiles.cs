@@ -11,7 +11,7 @@ internal sealed class StoreFiles
     private const string AuthorityFile = "ca.crt";
 
     /// <summary>The public authorities of a JVM take 200 KB.</summary>
-    private const int LargestFile = 16 * 1024 * 1024;
+    private const int MaxFileSize = 16 * 1024 * 1024;
 
     private byte[] _digest = [];
 
@@ -98,8 +98,8 @@ internal sealed class StoreFiles
             while (file.Read(buffer) is > 0 and var count)
             {
                 content.Write(buffer, 0, count);
-                if (content.Length > LargestFile)
-                    throw new StoreException($"{key}: {path}: larger than {LargestFile >> 20} MB, which is no key or certificate");
+                if (content.Length > MaxFileSize)
+                    throw new StoreException($"{key}: {path}: larger than {MaxFileSize >> 20} MB, which is no key or certificate");
             }
 
             var bytes = content.ToArray();

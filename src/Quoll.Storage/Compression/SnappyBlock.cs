@@ -23,9 +23,9 @@ internal static class SnappyBlock
         ArgumentOutOfRangeException.ThrowIfNegative(length);
 
         // A literal costs one byte in sixty and a copy never more than it covers; a sixth is what every implementation reserves.
-        var most = 32L + length + length / 6;
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(most, int.MaxValue, nameof(length));
-        return (int)most;
+        var max = 32L + length + length / 6;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(max, int.MaxValue, nameof(length));
+        return (int)max;
     }
 
     /// <summary>Writes the block for <paramref name="input"/> and returns its length in bytes.</summary>

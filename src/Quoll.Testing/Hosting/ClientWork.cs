@@ -13,7 +13,7 @@ namespace Quoll.Testing.Hosting;
 /// </remarks>
 internal sealed class ClientWork : PipeScheduler, IThreadPoolWorkItem
 {
-    private const int MostLooks = 20;
+    private const int MaxLooks = 20;
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan LongEnough = TimeSpan.FromMilliseconds(100);
 
@@ -110,7 +110,7 @@ internal sealed class ClientWork : PipeScheduler, IThreadPoolWorkItem
             await Task.Delay(by == _elsewhere ? Moment : LongEnough).ConfigureAwait(false);
             if (!IsHeld(item))
                 return;
-            if (by == _elsewhere || looks == MostLooks || scheduler.ThreadState.HasFlag(ThreadState.WaitSleepJoin))
+            if (by == _elsewhere || looks == MaxLooks || scheduler.ThreadState.HasFlag(ThreadState.WaitSleepJoin))
                 break;
         }
 

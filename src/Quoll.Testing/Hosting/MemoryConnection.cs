@@ -24,7 +24,7 @@ internal sealed class MemoryConnection(
     private const int MaxUnread = 1024 * 1024;
 
     /// <summary>The connection breaks if more bytes than this wait for the client.</summary>
-    private const int MostUnread = 16 * 1024 * 1024;
+    private const int BreaksAbove = 16 * 1024 * 1024;
 
     /// <summary>The client's writes wait while more bytes than this wait for the server.</summary>
     private const int MaxUntaken = 64 * 1024;
@@ -151,7 +151,7 @@ internal sealed class MemoryConnection(
 
         _unread += frames.Length;
         _client?.IsFull = _unread > MaxUnread;
-        if (_unread > MostUnread)
+        if (_unread > BreaksAbove)
             Break();
         else
             Deliver(frames);

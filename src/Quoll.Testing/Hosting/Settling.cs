@@ -4,7 +4,7 @@ namespace Quoll.Testing.Hosting;
 internal sealed class Settling(EventLoop loop, TestClock? clock)
 {
     /// <summary>The time limit. Clients' work takes far less. It ends the wait if work itself waits for the clock to move.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public ClientWork Work { get; } = new(loop, clock);
 
@@ -15,13 +15,13 @@ internal sealed class Settling(EventLoop loop, TestClock? clock)
         var isDone = Work.NothingElseIsOpen();
         if (isDone())
             return;
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         try
         {
             while (!isDone())
             {
                 if (!Work.TryRunOne())
-                    loop.WaitAsync(() => isDone() || Work.HasQueued, patience.Token).GetAwaiter().GetResult();
+                    loop.WaitAsync(() => isDone() || Work.HasQueued, timeout.Token).GetAwaiter().GetResult();
             }
         }
         catch (OperationCanceledException)

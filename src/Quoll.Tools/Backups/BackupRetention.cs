@@ -6,7 +6,7 @@ internal static class BackupRetention
     private const string Snapshot = ".snapshot.";
 
     /// <summary>A backup that began this long ago, and has no description yet, was interrupted.</summary>
-    private static readonly TimeSpan LongestBackup = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxBackupTime = TimeSpan.FromDays(1);
 
     /// <summary>Deletes the files that no state since a time needs, and those of interrupted backups.</summary>
     /// <param name="store">The store.</param>
@@ -22,7 +22,7 @@ internal static class BackupRetention
         var kept = await FirstNeededAsync(list, newest, oldest);
         if (list.Descriptions.Exists(file => IsBefore(file, kept)) && !await IsWholeAsync(store, list, kept, remark, stop))
             kept = "";
-        var interrupted = BackupRun.NameAt(newest.Time - LongestBackup);
+        var interrupted = BackupRun.NameAt(newest.Time - MaxBackupTime);
 
         // First the descriptions, the newest first: what an interruption leaves can still be restored.
         var old = list.Files.Where(file => IsBefore(file.Name, list.IsComplete(file) ? kept : interrupted))

@@ -10,7 +10,7 @@ namespace Quoll.Tools.Backups;
 internal sealed record BackupSource(string Snapshots, string Logs)
 {
     /// <summary>Longer than any transaction that servers write: a larger length is damage.</summary>
-    public const int MaxTxn = LimitSettings.LongestRecord;
+    public const int MaxTxn = LimitSettings.MaxRecordSize;
 
     private static readonly FileDisk ReadOnlyDisk = new() { IsReadOnly = true };
 

@@ -7,7 +7,7 @@ namespace Quoll.Tools.Backups;
 /// <summary>Proves that a server's log has all changes between two zxids.</summary>
 internal sealed class LogProof(BackupSource source, TimeProvider clock)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly HashSet<(Zxid Last, Zxid Next)> _proved = [];
 
@@ -48,7 +48,7 @@ internal sealed class LogProof(BackupSource source, TimeProvider clock)
         var isEpochStart = confirmed.Counter == 0;
         for (var start = clock.GetTimestamp(); (last = ReadUpTo(last, confirmed, jumps)) < confirmed;)
         {
-            var isLate = source.Ask is null || clock.GetElapsedTime(start) > Patience;
+            var isLate = source.Ask is null || clock.GetElapsedTime(start) > Timeout;
             if (source.HasFileBetween(last, confirmed.Next) || (isLate && !isEpochStart))
                 throw Lacks(last, confirmed);
             if (isEpochStart)

@@ -7,7 +7,7 @@ namespace Quoll.Tools.Findings;
 /// <summary>The state of an ensemble in one sentence.</summary>
 internal sealed record Headline(string Weight, string Text)
 {
-    private const int MostCounted = 12;
+    private const int MaxCounted = 12;
 
     /// <summary>Some servers may be missing, but the one that was asked does not know where to ask them.</summary>
     public static Headline Partly { get; } = new("ok", "Serving. Not all other servers can be asked.");
@@ -52,7 +52,7 @@ internal sealed record Headline(string Weight, string Text)
     {
         if (!ensemble.Verifier.IsQuorum(there))
             return -1;
-        if (there.Length > MostCounted)
+        if (there.Length > MaxCounted)
             return there.Length - (ensemble.Voters.Count / 2) - 1;
         var fewest = there.Length;
         for (var gone = 0u; gone < 1u << there.Length; gone++)

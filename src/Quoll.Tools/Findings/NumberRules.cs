@@ -47,11 +47,11 @@ internal static class NumberRules
         }
 
         var open = known.GetValueOrDefault("zk_open_file_descriptor_count");
-        var most = known.GetValueOrDefault("zk_max_file_descriptor_count", double.MaxValue);
-        if (open > most * 0.8)
+        var max = known.GetValueOrDefault("zk_max_file_descriptor_count", double.MaxValue);
+        if (open > max * 0.8)
         {
             yield return Finding.Warn(
-                $"{server}: {open} of {most} files and connections are open.",
+                $"{server}: {open} of {max} files and connections are open.",
                 "Raise its limit (LimitNOFILE, ulimit -n).");
         }
     }

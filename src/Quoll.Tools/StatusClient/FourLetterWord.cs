@@ -9,8 +9,8 @@ namespace Quoll.Tools.StatusClient;
 /// <summary>Sends a four-letter word to a server.</summary>
 internal static class FourLetterWord
 {
-    private const int Most = 16 << 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private const int Max = 16 << 20;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns the server's answer; null and the reason if it does not answer within two seconds.</summary>
     /// <param name="server">The server, as host:port.</param>
@@ -23,7 +23,7 @@ internal static class FourLetterWord
         var colon = server.LastIndexOf(':');
         var (host, port) = (server[..colon].Trim('[', ']'), int.Parse(server[(colon + 1)..], CultureInfo.InvariantCulture));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        end.CancelAfter(Patience);
+        end.CancelAfter(Timeout);
         try
         {
             using var connection = new TcpClient();
@@ -31,7 +31,7 @@ internal static class FourLetterWord
             await using var stream = await SecureAsync(connection.GetStream(), host, tls, end.Token);
             await stream.WriteAsync(Encoding.ASCII.GetBytes(word), end.Token);
             var (answer, buffer) = (new MemoryStream(), new byte[4096]);
-            while (answer.Length < Most && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)
+            while (answer.Length < Max && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)
                 answer.Write(buffer, 0, count);
             return (Encoding.UTF8.GetString(answer.ToArray()), "");
         }
@@ -39,7 +39,7 @@ internal static class FourLetterWord
             e is SocketException or IOException or AuthenticationException
             || (e is OperationCanceledException && !stop.IsCancellationRequested))
         {
-            return (null, e is OperationCanceledException ? $"timed out after {Patience.TotalSeconds} s" : e.Message);
+            return (null, e is OperationCanceledException ? $"timed out after {Timeout.TotalSeconds} s" : e.Message);
         }
     }
 

@@ -11,7 +11,7 @@ namespace Quoll.Tools.Subtrees;
 internal sealed class OpenedParents(ZooKeeperClient client)
 {
     private const Permissions ForChildren = Permissions.Create | Permissions.Delete;
-    private const int MostAtOnce = 256;
+    private const int MaxAtOnce = 256;
     private readonly ConcurrentQueue<(string Path, IReadOnlyList<AclEntry> Acl)> _waiting = new();
     private AclEntry? _own;
 
@@ -34,9 +34,9 @@ internal sealed class OpenedParents(ZooKeeperClient client)
     public async Task CloseAsync()
     {
         var all = _waiting.ToArray();
-        for (var next = 0; next < all.Length; next += MostAtOnce)
+        for (var next = 0; next < all.Length; next += MaxAtOnce)
         {
-            var sent = all.Skip(next).Take(MostAtOnce).Select(znode => client.SetAclAsync(znode.Path, znode.Acl).AsTask()).ToList();
+            var sent = all.Skip(next).Take(MaxAtOnce).Select(znode => client.SetAclAsync(znode.Path, znode.Acl).AsTask()).ToList();
             await Task.WhenAll(sent);
             sent.ForEach(_ => _waiting.TryDequeue(out var _));
         }

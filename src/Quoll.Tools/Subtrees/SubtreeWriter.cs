@@ -11,7 +11,7 @@ namespace Quoll.Tools.Subtrees;
 internal sealed class SubtreeWriter
 {
     /// <summary>A client can advance a counter only by creating znodes. This many take some seconds, and 150 MB of log.</summary>
-    public const int MostAdvance = 1_000_000;
+    public const int MaxAdvance = 1_000_000;
 
     private const string Filler = "quoll-advances-the-counter";
     private readonly ZooKeeperClient _client;
@@ -145,7 +145,7 @@ internal sealed class SubtreeWriter
         if (child.Sequence is { } number && !(number >= parent?.OfOriginal))
         {
             parent ??= await ReadParentAsync(child.Parent);
-            if (number - parent.Counter > MostAdvance)
+            if (number - parent.Counter > MaxAdvance)
                 Behind[parent.Path] = parent.OfOriginal is not null;
             for (; parent.Counter < number && !Behind.ContainsKey(parent.Path); parent.Counter++)
                 await AdvanceAsync(parent.Path);

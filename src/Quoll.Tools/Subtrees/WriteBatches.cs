@@ -12,8 +12,8 @@ namespace Quoll.Tools.Subtrees;
 internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken stop)
 {
     private const int BytesOfOperation = 60;
-    private const int MostBytes = 50_000;
-    private const int MostAtomicBytes = 900_000;
+    private const int MaxBytes = 50_000;
+    private const int MaxAtomicBytes = 900_000;
     private List<Write> _next = [];
     private int _nextBytes;
     private Task _sent = Task.CompletedTask;
@@ -37,7 +37,7 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
     public async ValueTask AddAsync(Write write)
     {
         var bytes = BytesOfOperation + Encoding.UTF8.GetByteCount(write.Path) + write.Bytes;
-        if (_next.Count > 0 && _nextBytes + bytes > (IsAtomic ? MostAtomicBytes : MostBytes))
+        if (_next.Count > 0 && _nextBytes + bytes > (IsAtomic ? MaxAtomicBytes : MaxBytes))
         {
             if (IsAtomic)
                 throw new CopyException("This is too large to move at once: use cp -r, check the copy, and use deleteall.");

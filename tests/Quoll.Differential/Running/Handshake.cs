@@ -5,7 +5,7 @@ using Quoll.Differential.Wire;
 namespace Quoll.Differential.Running;
 
 /// <summary>Opens connections and attaches them to sessions, with valid or invalid credentials.</summary>
-internal sealed class Handshake(Side side, TimeSpan patience)
+internal sealed class Handshake(Side side, TimeSpan timeout)
 {
     // Easy to recognise in a server's log. No server creates an id with a time part so far off.
     private const long UnknownSession = 0x0100_DEAD_BEEF_0001;
@@ -31,7 +31,7 @@ internal sealed class Handshake(Side side, TimeSpan patience)
         }
 
         await connection.SendAsync(Request(op, id, password));
-        var (arrival, payload) = await connection.ReadAsync(patience);
+        var (arrival, payload) = await connection.ReadAsync(timeout);
         if (arrival == Arrival.Frame)
         {
             lines.Add(Decoder.Handshake(side, op, password, payload));
@@ -44,7 +44,7 @@ internal sealed class Handshake(Side side, TimeSpan patience)
         }
 
         if (lines[^1]["id"] == "0")
-            await new SideRunner(side, patience, ensemble: false).DrainAsync(op.Slot, lines);
+            await new SideRunner(side, timeout, ensemble: false).DrainAsync(op.Slot, lines);
 
         if (old is not null)
             await PingOldAsync(op.Slot, old, lines);
@@ -89,7 +89,7 @@ internal sealed class Handshake(Side side, TimeSpan patience)
     {
         while (true)
         {
-            var (arrival, payload) = await old.ReadAsync(patience);
+            var (arrival, payload) = await old.ReadAsync(timeout);
             if (arrival == Arrival.Frame && new WireReader(payload).Int() == Opcode.NotificationXid)
             {
                 lines.Add(Decoder.Event(side, slot, payload));
@@ -101,7 +101,7 @@ internal sealed class Handshake(Side side, TimeSpan patience)
             // Closes a connection that is still alive, and waits for the server: its watches must not outlive this step.
             old.FinishSending();
             while (arrival == Arrival.Frame)
-                arrival = (await old.ReadAsync(patience)).Arrival;
+                arrival = (await old.ReadAsync(timeout)).Arrival;
 
             old.Dispose();
             return;

@@ -63,9 +63,9 @@ internal sealed class RawConnection : IDisposable
         }
     }
 
-    public async Task<(Arrival Arrival, byte[] Payload)> ReadAsync(TimeSpan patience)
+    public async Task<(Arrival Arrival, byte[] Payload)> ReadAsync(TimeSpan timeout)
     {
-        using var limit = new CancellationTokenSource(patience);
+        using var limit = new CancellationTokenSource(timeout);
         try
         {
             if (!await FillAsync(4, limit.Token))

@@ -97,8 +97,8 @@ internal sealed class SequenceRunner(DifferentialOptions options, string root, D
     private async Task<(List<Line> Left, List<Line> Right)> BothAsync(IReadOnlyList<Op> step)
     {
         var lines = await Task.WhenAll(
-            new SideRunner(_left, options.Patience, options.Ensemble).RunAsync(step),
-            new SideRunner(_right, options.Patience, options.Ensemble).RunAsync(step));
+            new SideRunner(_left, options.Timeout, options.Ensemble).RunAsync(step),
+            new SideRunner(_right, options.Timeout, options.Ensemble).RunAsync(step));
         return (lines[0], lines[1]);
     }
 

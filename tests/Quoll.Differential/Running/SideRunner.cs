@@ -8,7 +8,7 @@ namespace Quoll.Differential.Running;
 /// Runs one step on one server, and collects all that the server does because of it. Afterwards nothing is under way: the replies have
 /// arrived, and so have the events for other sessions, because each of these was sent a ping, and events precede its reply.
 /// </summary>
-internal sealed class SideRunner(Side side, TimeSpan patience, bool ensemble)
+internal sealed class SideRunner(Side side, TimeSpan timeout, bool ensemble)
 {
     public async Task<List<Line>> RunAsync(IReadOnlyList<Op> step)
     {
@@ -16,7 +16,7 @@ internal sealed class SideRunner(Side side, TimeSpan patience, bool ensemble)
         switch (step[0])
         {
             case ConnectOp connect:
-                await new Handshake(side, patience).RunAsync(connect, lines);
+                await new Handshake(side, timeout).RunAsync(connect, lines);
                 break;
             case DisconnectOp disconnect:
                 await DisconnectAsync(disconnect.Slot, lines);
@@ -45,7 +45,7 @@ internal sealed class SideRunner(Side side, TimeSpan patience, bool ensemble)
         var state = side[slot];
         while (state.Connection is { } connection)
         {
-            var (arrival, payload) = await connection.ReadAsync(patience);
+            var (arrival, payload) = await connection.ReadAsync(timeout);
             if (arrival == Arrival.Frame)
                 lines.Add(Unasked(slot, payload));
             else
@@ -65,7 +65,7 @@ internal sealed class SideRunner(Side side, TimeSpan patience, bool ensemble)
         await connection.SendAsync([.. ops.SelectMany(op => op.Encode(side))]);
         for (var answered = 0; answered < ops.Count;)
         {
-            var (arrival, payload) = await connection.ReadAsync(patience);
+            var (arrival, payload) = await connection.ReadAsync(timeout);
             if (arrival != Arrival.Frame)
             {
                 Drop(slot, arrival, lines);
@@ -114,7 +114,7 @@ internal sealed class SideRunner(Side side, TimeSpan patience, bool ensemble)
         }
 
         // The server closes the connection when the session expires, and not before.
-        await new Handshake(side, patience).RunAsync(new ConnectOp(slot, Attach.Own, slot, KeepOld: false, Timeout: 1), lines);
+        await new Handshake(side, timeout).RunAsync(new ConnectOp(slot, Attach.Own, slot, KeepOld: false, Timeout: 1), lines);
         await DrainAsync(slot, lines);
         side.Opened.Remove(side[slot].SessionId);
     }
@@ -153,7 +153,7 @@ internal sealed class SideRunner(Side side, TimeSpan patience, bool ensemble)
     {
         while (side[slot].Connection is { } connection)
         {
-            var (arrival, payload) = await connection.ReadAsync(patience);
+            var (arrival, payload) = await connection.ReadAsync(timeout);
             if (arrival != Arrival.Frame)
             {
                 Drop(slot, arrival, lines);

@@ -16,7 +16,7 @@ internal sealed class SnapshotTarget : IFuzzTarget
 {
     private const int HeaderLength = 16;
     private const int SealLength = 13;
-    private const int LargestPlain = 1 << 20;
+    private const int MaxPlain = 1 << 20;
 
     public string Name => "snapshot";
 
@@ -180,7 +180,7 @@ internal sealed class SnapshotTarget : IFuzzTarget
         var block = new byte[4096];
         try
         {
-            while (plain.Length < LargestPlain && stream.Read(block) is > 0 and var read)
+            while (plain.Length < MaxPlain && stream.Read(block) is > 0 and var read)
                 plain.Write(block, 0, read);
         }
         catch (InvalidDataException)

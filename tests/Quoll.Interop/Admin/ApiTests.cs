@@ -93,8 +93,8 @@ public sealed class ApiTests : IAsyncLifetime
         Assert.Equal((true, own), (first.GetProperty("holds").GetBoolean(), first.GetProperty("session").GetString()));
         var session = (await GetAsync($"sessions?like={own}")).GetProperty("sessions").EnumerateArray().Single();
         Assert.Equal("holds /locks/report", session.GetProperty("says")[0].GetString());
-        var most = (await GetAsync("sessions?sort=ephemerals&limit=1")).GetProperty("sessions")[0];
-        Assert.Equal(1, most.GetProperty("ephemerals").GetInt32());
+        var max = (await GetAsync("sessions?sort=ephemerals&limit=1")).GetProperty("sessions")[0];
+        Assert.Equal(1, max.GetProperty("ephemerals").GetInt32());
         await GetAsync("sessions?sort=none", 400);
         var change = (await GetAsync("changes?below=/locks&limit=1")).GetProperty("changes")[0];
         Assert.Equal($"0x{second.Session!.Id:x}", change.GetProperty("session").GetString());

@@ -12,7 +12,7 @@ public sealed class CrashTests
     private const int DefaultRounds = 5;
     private const int DefaultSeed = 1;
     private const int Loaders = 4;
-    private const int MostWrites = 2000;
+    private const int MaxWrites = 2000;
     private const string Unfinished = "writing.*";
 
     private static readonly TimeSpan SnapshotWithin = TimeSpan.FromSeconds(5);
@@ -31,7 +31,7 @@ public sealed class CrashTests
         {
             await using (var load = await CrashLoad.BeginAsync([server], ledger, Loaders, $"{round}"))
             {
-                await load.UntilAcknowledgedAsync(random.Next(1, MostWrites));
+                await load.UntilAcknowledgedAsync(random.Next(1, MaxWrites));
                 if (kind == ServerKind.Quoll && random.Next(3) == 0)
                     WaitForSnapshot(server);
                 server.Kill();

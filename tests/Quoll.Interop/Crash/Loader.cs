@@ -11,7 +11,7 @@ namespace Quoll.Interop.Crash;
 internal sealed record LoaderTask(string Name, string Counter, int Value, string? Shared = null);
 
 /// <summary>A connection that writes until the server dies, at full speed unless the ledger is far ahead.</summary>
-internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, LoaderTask task, SessionPatience? patience = null)
+internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, LoaderTask task, SessionWaitTimeout? timeout = null)
 {
     private const int BadVersion = -103;
     public const string Singles = "/crash/singles";
@@ -119,7 +119,7 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
     // Closing a session deletes its ephemeral znode.
     private async Task LeaveAsync(string path)
     {
-        using var leaving = await RawSession.OpenAsync(at, patience);
+        using var leaving = await RawSession.OpenAsync(at, timeout);
         var created = await DoAsync(path, () => leaving.CreateAsync(path, path, flags: 1));
         ledger.NoteCreated(path, created.Zxid);
         ledger.ExpectDeletion(path);

@@ -9,9 +9,9 @@ namespace Quoll.Interop.Crash;
 internal sealed record Reply(long Zxid, int Error, ReadOnlyMemory<byte> Body);
 
 /// <summary>How long a client waits for a connection and for a reply; null waits without a limit.</summary>
-internal sealed record SessionPatience(TimeSpan Connects, TimeSpan? Replies)
+internal sealed record SessionWaitTimeout(TimeSpan Connects, TimeSpan? Replies)
 {
-    public static SessionPatience Long { get; } = new(TimeSpan.FromSeconds(30), null);
+    public static SessionWaitTimeout Long { get; } = new(TimeSpan.FromSeconds(30), null);
 }
 
 /// <summary>The session has expired or never existed.</summary>
@@ -58,8 +58,8 @@ internal sealed class RawSession : IDisposable
     public static Task<RawSession> OpenAsync(int port, int timeoutMs = TimeoutMs) =>
         OpenAsync(new IPEndPoint(IPAddress.Loopback, port), null, timeoutMs);
 
-    public static Task<RawSession> OpenAsync(IPEndPoint at, SessionPatience? patience = null, int timeoutMs = TimeoutMs) =>
-        ConnectAsync(at, null, timeoutMs, patience ?? SessionPatience.Long);
+    public static Task<RawSession> OpenAsync(IPEndPoint at, SessionWaitTimeout? waitTimeout = null, int timeoutMs = TimeoutMs) =>
+        ConnectAsync(at, null, timeoutMs, waitTimeout ?? SessionWaitTimeout.Long);
 
     public static Task<RawSession> ResumeAsync(int port, RawSession session) =>
         ResumeAsync(new IPEndPoint(IPAddress.Loopback, port), session);
@@ -67,21 +67,21 @@ internal sealed class RawSession : IDisposable
     /// <summary>
     /// Resumes a session on a new connection; throws <see cref="UnknownSessionException"/> if the server does not know the session.
     /// </summary>
-    public static Task<RawSession> ResumeAsync(IPEndPoint at, RawSession session, SessionPatience? patience = null) =>
-        ConnectAsync(at, session, TimeoutMs, patience ?? SessionPatience.Long);
+    public static Task<RawSession> ResumeAsync(IPEndPoint at, RawSession session, SessionWaitTimeout? waitTimeout = null) =>
+        ConnectAsync(at, session, TimeoutMs, waitTimeout ?? SessionWaitTimeout.Long);
 
-    private static async Task<RawSession> ConnectAsync(IPEndPoint at, RawSession? of, int timeoutMs, SessionPatience patient)
+    private static async Task<RawSession> ConnectAsync(IPEndPoint at, RawSession? of, int timeoutMs, SessionWaitTimeout patient)
     {
         var session = new RawSession(of?.Order ?? new SessionOrder()) { At = at };
         try
         {
-            using var patience = new CancellationTokenSource(patient.Connects);
-            await session._socket.ConnectAsync(at, patience.Token);
+            using var waitTimeout = new CancellationTokenSource(patient.Connects);
+            await session._socket.ConnectAsync(at, waitTimeout.Token);
             var request = new JuteBuilder().Int(0).Long(session.Order.LastZxid).Int(timeoutMs).Long(of?.Id ?? 0);
             request.Buffer(of?.Password ?? new byte[16]).Bool(false);
-            await session._socket.SendAsync(request.ToFrame(), patience.Token);
+            await session._socket.SendAsync(request.ToFrame(), waitTimeout.Token);
             var stream = new BufferedStream(new NetworkStream(session._socket));
-            session.Begin(await ReadFrameAsync(stream, patience.Token));
+            session.Begin(await ReadFrameAsync(stream, waitTimeout.Token));
             _ = session.ReadRepliesAsync(stream);
             _ = session.WatchRepliesAsync(patient.Replies);
             return session;

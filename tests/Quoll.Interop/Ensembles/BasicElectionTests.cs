@@ -53,8 +53,8 @@ public sealed class BasicElectionTests
         }
 
         await stranger.SendAsync(new byte[] { 1, 2, 3, 4 }, to, TestContext.Current.CancellationToken);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        var answer = await stranger.ReceiveAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        var answer = await stranger.ReceiveAsync(timeout.Token);
         Assert.Equal(36, answer.Buffer.Length);
         Assert.Equal([1, 2, 3, 4], answer.Buffer[..4]);
     }

@@ -7,7 +7,7 @@ namespace Quoll.Interop.Faults;
 /// <summary>Invalid frames: the server closes the connection that sent them, and nothing else happens.</summary>
 public sealed class BadFrameTests
 {
-    private const int LargestFrame = 0xfffff;
+    private const int MaxFrameSize = 0xfffff;
 
     /// <summary>Text in the place of a length, and invalid lengths.</summary>
     private static readonly (string What, byte[] Bytes)[] NoFrames =
@@ -124,10 +124,10 @@ public sealed class BadFrameTests
         using var client = await WireClient.OpenAsync(server.Port);
         var around = client.Frame(1, body => body.String("/large").Buffer([]).OpenAcl().Int(0)).Length - 4;
 
-        Assert.Equal(0, (await client.CreateAsync("/large", new byte[LargestFrame - around])).Error);
-        Assert.Equal(LargestFrame - around, (await client.GetAsync("/large")).Body.Length - 4 - 68);
+        Assert.Equal(0, (await client.CreateAsync("/large", new byte[MaxFrameSize - around])).Error);
+        Assert.Equal(MaxFrameSize - around, (await client.GetAsync("/large")).Body.Length - 4 - 68);
 
-        var tooLarge = new byte[LargestFrame - around + 1];
+        var tooLarge = new byte[MaxFrameSize - around + 1];
         await client.SendInVainAsync(client.Frame(1, body => body.String("/larga").Buffer(tooLarge).OpenAcl().Int(0)));
         Assert.Equal(0, await client.ReadToEndAsync());
         Assert.Null(await witness.Session.GetAsync("/larga"));

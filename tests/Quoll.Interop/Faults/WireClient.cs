@@ -7,7 +7,7 @@ namespace Quoll.Interop.Faults;
 /// <summary>A connection that sends exactly the given bytes, and reads only on request.</summary>
 internal sealed class WireClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Socket _socket;
     private int _xid;
@@ -35,8 +35,8 @@ internal sealed class WireClient : IDisposable
         if (receiveBuffer > 0)
             socket.ReceiveBufferSize = receiveBuffer;
 
-        using var patience = new CancellationTokenSource(Patience);
-        await socket.ConnectAsync(server, patience.Token);
+        using var waitTimeout = new CancellationTokenSource(WaitTimeout);
+        await socket.ConnectAsync(server, waitTimeout.Token);
         return new WireClient(socket);
     }
 
@@ -60,8 +60,8 @@ internal sealed class WireClient : IDisposable
 
     public async Task SendAsync(ReadOnlyMemory<byte> bytes)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        await _socket.SendAsync(bytes, patience.Token);
+        using var waitTimeout = new CancellationTokenSource(WaitTimeout);
+        await _socket.SendAsync(bytes, waitTimeout.Token);
     }
 
     /// <summary>Sends bytes to a server that may close the connection before it has received all of them.</summary>
@@ -188,10 +188,10 @@ internal sealed class WireClient : IDisposable
     // A reset ends the connection, too: the server's system sends it if the server closes the socket with unread bytes.
     private async Task<int> ReadAsync(Memory<byte> buffer)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var waitTimeout = new CancellationTokenSource(WaitTimeout);
         try
         {
-            return await _socket.ReceiveAsync(buffer, patience.Token);
+            return await _socket.ReceiveAsync(buffer, waitTimeout.Token);
         }
         catch (SocketException)
         {
@@ -199,7 +199,7 @@ internal sealed class WireClient : IDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"the server neither sent anything nor closed the connection for {Patience.TotalSeconds} s");
+            throw new TimeoutException($"the server neither sent anything nor closed the connection for {WaitTimeout.TotalSeconds} s");
         }
     }
 }

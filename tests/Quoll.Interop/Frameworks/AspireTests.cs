@@ -15,8 +15,8 @@ public sealed class AspireTests
     [Fact]
     public async Task A_service_uses_the_server_of_its_app_host_before_and_after_the_server_is_killed()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(4));
-        var token = patience.Token;
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(4));
+        var token = timeout.Token;
         await using var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AspireHost>(
             [$"--program={ServerCommand.QuollProgram}", "--Logging:LogLevel:Default=None"], token);
         await using var app = await builder.BuildAsync(token);

@@ -35,11 +35,11 @@ internal sealed record PackagingScript(int ExitCode, string Output, string Error
         foreach (var (name, value) in command.Environment)
             start.Environment[name] = value;
         using var process = Process.Start(start)!;
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        patience.CancelAfter(EndsWithin);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(EndsWithin);
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -48,7 +48,7 @@ internal sealed record PackagingScript(int ExitCode, string Output, string Error
         }
 
         return new PackagingScript(
-            process.ExitCode, await File.ReadAllTextAsync(output, patience.Token), await File.ReadAllTextAsync(errors, patience.Token));
+            process.ExitCode, await File.ReadAllTextAsync(output, timeout.Token), await File.ReadAllTextAsync(errors, timeout.Token));
     }
 
     /// <summary>Checks that the script succeeded, and returns its output.</summary>

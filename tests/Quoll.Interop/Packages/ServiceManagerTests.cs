@@ -28,9 +28,9 @@ public sealed class ServiceManagerTests
 
     private static async Task<string> ReceiveAsync(Socket manager)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        patience.CancelAfter(TimeSpan.FromSeconds(30));
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        timeout.CancelAfter(TimeSpan.FromSeconds(30));
         var bytes = new byte[4096];
-        return Encoding.UTF8.GetString(bytes, 0, await manager.ReceiveAsync(bytes, patience.Token));
+        return Encoding.UTF8.GetString(bytes, 0, await manager.ReceiveAsync(bytes, timeout.Token));
     }
 }

@@ -57,10 +57,10 @@ public sealed class BarrierTests(RecipeServers servers)
         var root = await servers.CreateRootAsync(kind);
         await using var client = await servers.ConnectAsync(kind, root);
         await new DistributedBarrier(client, "/barrier").SetAsync();
-        using var patience = new CancellationTokenSource();
-        var waiting = new DistributedBarrier(client, "/barrier").WaitAsync(patience.Token).AsTask();
+        using var timeout = new CancellationTokenSource();
+        var waiting = new DistributedBarrier(client, "/barrier").WaitAsync(timeout.Token).AsTask();
 
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }

@@ -76,11 +76,11 @@ public sealed class DoubleBarrierTests(RecipeServers servers)
         await using var other = await servers.ConnectAsync(kind, root);
         var (one, two) = (new DoubleBarrier(client, Path, 2), new DoubleBarrier(other, Path, 2));
         var tickets = await Within(Task.WhenAll(one.EnterAsync().AsTask(), two.EnterAsync().AsTask()));
-        using var patience = new CancellationTokenSource();
-        var leaving = tickets[0].LeaveAsync(patience.Token).AsTask();
+        using var timeout = new CancellationTokenSource();
+        var leaving = tickets[0].LeaveAsync(timeout.Token).AsTask();
         Assert.False(leaving.IsCompleted);
 
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => leaving);
         await Within(tickets[1].LeaveAsync().AsTask());

@@ -7,7 +7,7 @@ namespace Quoll.Interop.Recipes;
 /// <summary>Elections on both kinds of servers.</summary>
 public sealed class ElectionTests(RecipeServers servers)
 {
-    private static readonly TimeSpan Patience = Faults.Patience;
+    private static readonly TimeSpan WaitTimeout = Faults.WaitTimeout;
 
     [Theory]
     [EachServer]
@@ -18,7 +18,7 @@ public sealed class ElectionTests(RecipeServers servers)
         var a = new LeaderLatch(client, "/election", new ElectionOptions { Identity = "a" });
         await a.WaitAsync();
         await using var b = new LeaderLatch(client, "/election", new ElectionOptions { Identity = "b" });
-        await Deadline.UntilAsync(Patience, "b is a candidate", async () => (await a.Election.GetCandidatesAsync()).Count == 2);
+        await Deadline.UntilAsync(WaitTimeout, "b is a candidate", async () => (await a.Election.GetCandidatesAsync()).Count == 2);
         Assert.True(a.IsLeader);
         Assert.False(b.IsLeader);
         Assert.Equal("a", (await b.Election.GetLeaderAsync())?.Identity);
@@ -59,8 +59,8 @@ public sealed class ElectionTests(RecipeServers servers)
         var root = await servers.CreateRootAsync(kind);
         await using var client = await servers.ConnectAsync(kind, root);
         var election = new LeaderElection(client, "/election", new ElectionOptions { Identity = "a" });
-        using var patience = new CancellationTokenSource(Patience);
-        var seen = election.ObserveLeaderAsync(patience.Token).GetAsyncEnumerator(patience.Token);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
+        var seen = election.ObserveLeaderAsync(timeout.Token).GetAsyncEnumerator(timeout.Token);
 
         Assert.True(await seen.MoveNextAsync());
         Assert.Null(seen.Current);

@@ -44,16 +44,16 @@ public sealed class GroupTests(RecipeServers servers)
         var before = await new GroupMembership(first, "/group").JoinAsync("same");
         await second.SyncAsync();
         var group = new GroupMembership(second, "/group");
-        using var patience = new CancellationTokenSource();
-        var giving = group.JoinAsync("same", default, patience.Token).AsTask();
+        using var timeout = new CancellationTokenSource();
+        var giving = group.JoinAsync("same", default, timeout.Token).AsTask();
         var waiting = group.JoinAsync("same").AsTask();
 
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => giving);
         Assert.False(waiting.IsCompleted);
         await before.DisposeAsync();
 
-        await using var joined = await waiting.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await using var joined = await waiting.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.Equal(second.Session!.Id, Assert.Single(await group.GetMembersAsync()).SessionId);
     }
 

@@ -21,7 +21,7 @@ public sealed class LockTests(RecipeServers servers)
         Assert.Null(await mutex.TryAcquireAsync());
         var waiting = mutex.AcquireAsync().AsTask();
         await Deadline.UntilAsync(
-            Faults.Patience, "the second queues",
+            Faults.WaitTimeout, "the second queues",
             async () => (await mutex.GetContendersAsync()) is [{ IsHolder: true }, { IsHolder: false, Identity: "the second" }]);
         Assert.False(waiting.IsCompleted);
 
@@ -40,14 +40,14 @@ public sealed class LockTests(RecipeServers servers)
         await using var client = await servers.ConnectAsync(kind, root);
         var mutex = new DistributedLock(client, "/lock");
         await using var held = await mutex.AcquireAsync();
-        using var patience = new CancellationTokenSource();
-        var waiting = mutex.AcquireAsync(patience.Token).AsTask();
+        using var timeout = new CancellationTokenSource();
+        var waiting = mutex.AcquireAsync(timeout.Token).AsTask();
 
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         await Deadline.UntilAsync(
-            Faults.Patience, "the holder is alone",
+            Faults.WaitTimeout, "the holder is alone",
             async () => (await client.GetChildrenAsync("/lock")).Names.Length == 1);
     }
 
@@ -65,7 +65,7 @@ public sealed class LockTests(RecipeServers servers)
 
         var lost = new TaskCompletionSource();
         await using var registration = held.Lost.Register(lost.SetResult);
-        await lost.Task.WaitAsync(Faults.Patience, TestContext.Current.CancellationToken);
+        await lost.Task.WaitAsync(Faults.WaitTimeout, TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<LockLostException>(async () => await held.Fenced.SetAsync("/data", "too late"u8.ToArray()));
         Assert.Equal("by the holder", Encoding.UTF8.GetString((await client.GetAsync("/data")).Data));
     }

@@ -162,11 +162,11 @@ public sealed class WorkQueueTests(RecipeServers servers)
         var root = await servers.CreateRootAsync(kind);
         await using var client = await servers.ConnectAsync(kind, root);
         var queue = new WorkQueue(client, Path);
-        using var patience = new CancellationTokenSource();
-        var waiting = queue.TakeAsync(patience.Token).AsTask();
+        using var timeout = new CancellationTokenSource();
+        var waiting = queue.TakeAsync(timeout.Token).AsTask();
         await UntilLinedUpAsync(client, 1);
 
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         await queue.EnqueueAsync(Bytes("work"));
 

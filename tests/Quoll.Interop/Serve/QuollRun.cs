@@ -18,10 +18,10 @@ internal sealed record QuollRun(int ExitCode, string Output)
         using var process = Process.Start(command)!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();
-        using var patience = new CancellationTokenSource(EndsWithin);
+        using var timeout = new CancellationTokenSource(EndsWithin);
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {

@@ -6,13 +6,13 @@ namespace Quoll.Interop.Servers;
 internal static class Deadline
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(100);
 
     public static async Task<T> PollAsync<T>(TimeSpan within, string what, Func<Task<T?>> probe, Func<string>? explain = null)
         where T : class
     {
         var started = Stopwatch.GetTimestamp();
-        for (var pause = FirstPause; ; pause = pause < LongestPause ? 2 * pause : LongestPause)
+        for (var pause = FirstPause; ; pause = pause < MaxPause ? 2 * pause : MaxPause)
         {
             if (await probe() is { } found)
                 return found;

@@ -7,23 +7,23 @@ namespace Quoll.Interop.Servers;
 /// <summary>Two requests over a plain socket that show whether a server is serving.</summary>
 internal static class Handshake
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     // Short, because Apache 3.8 never replies on a connection that was opened a moment too early. The next connection gets a reply.
-    private static readonly TimeSpan ProbePatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Tries to resume a session that does not exist. A serving server refuses this at once, and logs nothing.</summary>
     public static async Task<bool> IsAnsweredAsync(IPEndPoint at)
     {
-        using var patience = new CancellationTokenSource(ProbePatience);
+        using var timeout = new CancellationTokenSource(ProbeTimeout);
         try
         {
             using var client = new TcpClient();
-            await client.ConnectAsync(at, patience.Token);
+            await client.ConnectAsync(at, timeout.Token);
             var stream = client.GetStream();
-            await stream.WriteAsync(ResumeUnknownSession(), patience.Token);
+            await stream.WriteAsync(ResumeUnknownSession(), timeout.Token);
             var answer = new byte[4 + 37];
-            await stream.ReadExactlyAsync(answer, patience.Token);
+            await stream.ReadExactlyAsync(answer, timeout.Token);
             return answer[3] == 37;
         }
         catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
@@ -35,12 +35,12 @@ internal static class Handshake
     /// <summary>Sends a four-letter word and returns the whole reply.</summary>
     public static async Task<string> AskAsync(IPEndPoint at, string word)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         using var client = new TcpClient();
-        await client.ConnectAsync(at, patience.Token);
-        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), patience.Token);
+        await client.ConnectAsync(at, timeout.Token);
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token);
         using var reader = new StreamReader(client.GetStream());
-        return await reader.ReadToEndAsync(patience.Token);
+        return await reader.ReadToEndAsync(timeout.Token);
     }
 
     private static byte[] ResumeUnknownSession()

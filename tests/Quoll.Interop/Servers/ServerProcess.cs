@@ -191,10 +191,10 @@ internal sealed class ServerProcess : IAsyncDisposable
     public async Task<int> EndAsync()
     {
         var process = _process ?? throw new InvalidOperationException("the server is not running");
-        using var patience = new CancellationTokenSource(StopsWithin);
+        using var timeout = new CancellationTokenSource(StopsWithin);
         try
         {
-            await process.WaitForExitAsync(patience.Token);
+            await process.WaitForExitAsync(timeout.Token);
         }
         catch (OperationCanceledException)
         {

@@ -57,7 +57,7 @@ internal sealed record Step(Operation Operation, Operation Source, long Call, lo
 /// </summary>
 internal sealed class Linearizability
 {
-    private const int MostStates = 3_000_000;
+    private const int MaxStates = 3_000_000;
     private readonly List<Step> _known;
     private readonly List<Step> _unknown;
     private readonly HashSet<string> _observed;
@@ -99,8 +99,8 @@ internal sealed class Linearizability
         {
             if (done > furthest)
                 (furthest, where) = (done, (_next, state));
-            if (_seen.Count > MostStates)
-                return $"undecided after {MostStates} states; {Tell(where)}";
+            if (_seen.Count > MaxStates)
+                return $"undecided after {MaxStates} states; {Tell(where)}";
             if (moves.Peek().TryPop(out var move))
             {
                 var after = StepOf(move).On(state)!.Value;

@@ -12,7 +12,7 @@ namespace Quoll.Simulator.Clients;
 /// <param name="request">Writes a request with its header, for an xid.</param>
 internal sealed class SimAsker(Simulation simulation, int pause, Func<int, byte[]> request) : ISimClient
 {
-    private const int Patience = 1_200_000;
+    private const int Timeout = 1_200_000;
     private SimConnection? _connection;
     private long _lastZxid;
     private long _heardAt;
@@ -21,7 +21,7 @@ internal sealed class SimAsker(Simulation simulation, int pause, Func<int, byte[
     private bool _stopped;
 
     /// <summary>A server serves the client.</summary>
-    public bool IsServed => _open && simulation.Now - _heardAt < Patience;
+    public bool IsServed => _open && simulation.Now - _heardAt < Timeout;
 
     public void Begin()
     {
@@ -29,7 +29,7 @@ internal sealed class SimAsker(Simulation simulation, int pause, Func<int, byte[
             return;
         if (_connection is null)
             Connect();
-        else if (simulation.Now - _heardAt > Patience)
+        else if (simulation.Now - _heardAt > Timeout)
             Leave(_connection);
         else if (_open)
             _connection.Send(request(++_xid), _ => { }, _ => { });

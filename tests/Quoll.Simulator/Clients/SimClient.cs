@@ -11,10 +11,10 @@ namespace Quoll.Simulator.Clients;
 /// </summary>
 internal sealed class SimClient : ISimClient, IInterruptible
 {
-    private readonly int _mostOutstanding;
+    private readonly int _maxOutstanding;
     private const int SetWatchesXid = -8;
     private const int HeardAgain = 2_000_000;
-    private const int Patience = 1_200_000;
+    private const int Timeout = 1_200_000;
 
     /// <summary>If clients notify each other of changes, so many of them write, and the others read.</summary>
     private const int Writers = 2;
@@ -44,7 +44,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
         _simulation = simulation;
         _number = number;
         _timeout = number % 3 == 0 ? 6000 : 4000;
-        _mostOutstanding = simulation.Traits.SlowLines ? 40 : 6;
+        _maxOutstanding = simulation.Traits.SlowLines ? 40 : 6;
         _workload = new Workload(simulation.Random, number);
     }
 
@@ -105,7 +105,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
     /// </summary>
     public void OnTold(string path)
     {
-        if (!IsReader || !_open || _simulation.Now < _silentUntil || _outstanding.Count + 2 > _mostOutstanding)
+        if (!IsReader || !_open || _simulation.Now < _silentUntil || _outstanding.Count + 2 > _maxOutstanding)
             return;
         if (!OnlyReads && _simulation.Chance(0.2))
             _workload.Write(Send);
@@ -251,7 +251,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
             writer.WriteBool(false);
         }));
         var connection = _connection;
-        _simulation.After(Patience, () =>
+        _simulation.After(Timeout, () =>
         {
             if (connection == _connection && !_open)
                 Interrupt();
@@ -274,7 +274,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
     {
         if (_stopped)
             return;
-        var waitsTooLong = _outstanding.TryPeek(out var oldest) && _simulation.Now - Math.Max(oldest.Invoked, _repliedAt) > Patience;
+        var waitsTooLong = _outstanding.TryPeek(out var oldest) && _simulation.Now - Math.Max(oldest.Invoked, _repliedAt) > Timeout;
         if (waitsTooLong && MustBeAnswered && _connection is { IsAlive: true, IsIdle: true })
             _simulation.Complain($"client {_number} waits for [{oldest}], though nothing is on its way and there are no faults");
         if (_connection is { IsAlive: false } || waitsTooLong)
@@ -337,8 +337,8 @@ internal sealed class SimClient : ISimClient, IInterruptible
 
     private void Ask()
     {
-        var most = IsWriter ? 1 : _simulation.Random.Next(1, _simulation.Traits.SlowLines && _simulation.Chance(0.05) ? 40 : 5);
-        for (var count = most; count > 0 && _outstanding.Count < _mostOutstanding; count--)
+        var max = IsWriter ? 1 : _simulation.Random.Next(1, _simulation.Traits.SlowLines && _simulation.Chance(0.05) ? 40 : 5);
+        for (var count = max; count > 0 && _outstanding.Count < _maxOutstanding; count--)
         {
             if (IsReader)
                 _workload.NextRead(Send);

@@ -10,7 +10,7 @@ namespace Quoll.Simulator.Clients;
 internal sealed class SimConnection(Simulation simulation, SimServer server, ISimClient client)
 {
     /// <summary>In bytes; the real host allows a megabyte.</summary>
-    private const int MostWaiting = 1_000;
+    private const int MaxWaiting = 1_000;
 
     private readonly int _life = server.Life;
     private readonly long _rate = simulation.Traits.SlowLines && simulation.Chance(0.5) ? simulation.Between(2, 40) : 0;   // bytes a ms
@@ -36,7 +36,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     public long Server => server.Id;
 
-    private bool IsFull => _waiting > MostWaiting && !_left;
+    private bool IsFull => _waiting > MaxWaiting && !_left;
 
     public void Connect(byte[] request) => Up(() =>
     {

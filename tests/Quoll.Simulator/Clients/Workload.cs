@@ -13,7 +13,7 @@ internal sealed class Workload(Random random, int number)
     public const string Directory = "/d";
 
     private const int Registers = 5;
-    private const int MostOwn = 3;
+    private const int MaxOwn = 3;
     private readonly Dictionary<string, int> _versions = [];
     private readonly List<string> _own = [];
     private int _values;
@@ -88,7 +88,7 @@ internal sealed class Workload(Random random, int number)
 
     private void ComeAndGo(Action<Operation> send)
     {
-        if (_own.Count >= MostOwn)
+        if (_own.Count >= MaxOwn)
         {
             var index = random.Next(_own.Count);
             send(new Operation(OpCode.Delete, _own[index]));

@@ -16,7 +16,7 @@ internal enum ClientUse
 /// <summary>The machines of an operator, each with a client, and what the operator can do to them.</summary>
 internal sealed class Site(Simulation simulation)
 {
-    private const int Patience = 40_000;
+    private const int Timeout = 40_000;
     private static readonly DiskEffectKind[] Effects = Enum.GetValues<DiskEffectKind>();
 
     private readonly Dictionary<SimServer, Scribe> _scribes = [];
@@ -58,7 +58,7 @@ internal sealed class Site(Simulation simulation)
         }
 
         server.Do(peer => peer.OnStopping());
-        simulation.RunUntil(() => server.Peer is null || !server.Lanes.DelaysStop, Patience);
+        simulation.RunUntil(() => server.Peer is null || !server.Lanes.DelaysStop, Timeout);
         server.Kill();
     }
 
@@ -126,7 +126,7 @@ internal sealed class Site(Simulation simulation)
         simulation.RunUntil(Serve, 3_000);
         if (simulation.Network.CarriesHistory)
         {
-            simulation.RunUntil(() => !simulation.Network.CarriesHistory, Patience);
+            simulation.RunUntil(() => !simulation.Network.CarriesHistory, Timeout);
             simulation.RunUntil(Serve, 3_000);
         }
 
@@ -144,7 +144,7 @@ internal sealed class Site(Simulation simulation)
             Restart(server, List);
         for (var left = 3 * List.Members.Count; left > 0 && !AllServe(); left--)
         {
-            if (!simulation.RunUntil(() => AllServe() || InConflict() is not null, Patience))
+            if (!simulation.RunUntil(() => AllServe() || InConflict() is not null, Timeout))
                 break;
             if (InConflict() is { } server)
                 Rejoin(server, server.Peer!.Introspection.Conflict!.From);
@@ -160,7 +160,7 @@ internal sealed class Site(Simulation simulation)
     {
         for (var left = List.Members.Count; left > 0; left--)
         {
-            simulation.RunUntil(() => Checks.AreEqual() || (WithOtherTree() ?? InConflict()) is not null, Patience / 2);
+            simulation.RunUntil(() => Checks.AreEqual() || (WithOtherTree() ?? InConflict()) is not null, Timeout / 2);
             if ((WithOtherTree() ?? InConflict()) is { } server)
                 Rejoin(server, server.HasOtherTreeThan ?? server.Peer!.Introspection.Conflict!.From);
         }
@@ -211,7 +211,7 @@ internal sealed class Site(Simulation simulation)
         server.RequestRejoin(from);
         if (isStopped)
             Restart(server, List);
-        simulation.RunUntil(() => server.ServesChanges, Patience / 4);
+        simulation.RunUntil(() => server.ServesChanges, Timeout / 4);
         if (!List.Voters.Contains(from) && simulation.Ledger.Leader() is null && List.Voters.Count > 1)
             Rejoin(server, List.Voters.First(voter => voter != server.Id));
     }

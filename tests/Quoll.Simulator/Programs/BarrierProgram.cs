@@ -27,8 +27,8 @@ internal sealed class BarrierProgram(Simulation simulation) : IProgram
                 await process.PauseAsync(simulation.Between(1_000, 1_000_000), stop).ConfigureAwait(false);
                 if (simulation.Chance(0.8))
                 {
-                    using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(simulation.Between(1_000, 20_000)), process);
-                    using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, patience.Token);
+                    using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(simulation.Between(1_000, 20_000)), process);
+                    using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
                     await ticket.LeaveAsync(either.Token).ConfigureAwait(false);
                     _left++;
                 }

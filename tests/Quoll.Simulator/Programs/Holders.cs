@@ -4,7 +4,7 @@ namespace Quoll.Simulator.Programs;
 /// The processes that hold something that only a limited number may hold, such as a lock. A paused process does not count: when it
 /// continues, it learns of a loss before it does anything else.
 /// </summary>
-internal sealed class Holders(Simulation simulation, string what, int most = 1)
+internal sealed class Holders(Simulation simulation, string what, int max = 1)
 {
     private readonly List<(SimProcess Process, object Held, Func<bool> IsLost)> _holders = [];
 
@@ -23,7 +23,7 @@ internal sealed class Holders(Simulation simulation, string what, int most = 1)
     /// <summary>Reports a fault if too many processes hold the same thing.</summary>
     public void Check()
     {
-        if (_holders.Count > most && Counting is { } counting && counting.Count > most)
+        if (_holders.Count > max && Counting is { } counting && counting.Count > max)
             simulation.Complain($"processes {string.Join(", ", counting.Select(each => each.Number))} hold {what} at the same time");
     }
 }

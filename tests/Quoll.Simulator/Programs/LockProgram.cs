@@ -25,8 +25,8 @@ internal sealed class LockProgram(Simulation simulation) : IProgram
             try
             {
                 await client.TryCreateAsync("/data", "0"u8.ToArray(), cancellationToken: stop).ConfigureAwait(false);
-                using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(simulation.Between(50, 20_000)), process);
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, patience.Token);
+                using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(simulation.Between(50, 20_000)), process);
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
                 var handle = await mutex.AcquireAsync(either.Token).ConfigureAwait(false);
                 await using var _ = handle.ConfigureAwait(false);
                 OnAcquired(process, handle);

@@ -10,7 +10,7 @@ namespace Quoll.Simulator.Programs;
 /// </summary>
 public sealed class ProgramRun
 {
-    private const int Patience = 60_000;
+    private const int Timeout = 60_000;
     private const int LookEvery = 10_000;
 
     /// <summary>The number of processes, which are numbered from 0.</summary>
@@ -212,12 +212,12 @@ public sealed class ProgramRun
         _simulation.Network.Heal();
         foreach (var server in _simulation.Servers)
             server.Start();
-        if (!_simulation.RunUntil(() => _simulation.Servers.All(server => server.Peer is { Serves: true }), Patience))
-            _simulation.Complain($"not all servers serve {Patience} ms after the last fault");
+        if (!_simulation.RunUntil(() => _simulation.Servers.All(server => server.Peer is { Serves: true }), Timeout))
+            _simulation.Complain($"not all servers serve {Timeout} ms after the last fault");
         _program.OnQuiet();
         Settle();
         stop.Cancel();
-        if (!_simulation.RunUntil(() => running.TrueForAll(task => task.IsCompleted), Patience))
+        if (!_simulation.RunUntil(() => running.TrueForAll(task => task.IsCompleted), Timeout))
             _simulation.Complain($"{running.Count(task => !task.IsCompleted)} processes do not stop");
 
         // Longer than any session lives without its process, so that only the current sessions are left.
@@ -227,7 +227,7 @@ public sealed class ProgramRun
         if (_simulation.Complaints.Count == 0)
             _program.Verify(new FinalTree(_simulation));
         var closing = _processes.ConvertAll(process => process.Client.DisposeAsync().AsTask());
-        if (!_simulation.RunUntil(() => closing.TrueForAll(task => task.IsCompleted), Patience))
+        if (!_simulation.RunUntil(() => closing.TrueForAll(task => task.IsCompleted), Timeout))
             _simulation.Complain("not all clients can be closed");
         _simulation.Run(1_000);
         if (new FinalTree(_simulation).Ephemerals is { Count: > 0 } left)
@@ -243,8 +243,8 @@ public sealed class ProgramRun
             List<string> unsettled = [.. _program.Unsettled(), .. Orphans()];
             if (unsettled.Count == 0)
                 return;
-            if (passed >= Patience)
-                unsettled.ForEach(what => _simulation.Complain($"{what}, {Patience} ms after the last fault"));
+            if (passed >= Timeout)
+                unsettled.ForEach(what => _simulation.Complain($"{what}, {Timeout} ms after the last fault"));
         }
     }
 

@@ -25,8 +25,8 @@ internal sealed class QueueProgram(Simulation simulation) : IProgram
         var queue = new WorkQueue(process.Client, "/queue", options);
         while (!stop.IsCancellationRequested)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(simulation.Between(50, 20_000)), process);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, patience.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(simulation.Between(50, 20_000)), process);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
             try
             {
                 if (simulation.Chance(0.5))

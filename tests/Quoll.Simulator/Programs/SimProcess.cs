@@ -95,8 +95,8 @@ internal sealed class SimProcess : TimeProvider, IInterruptible
     {
         while (!stop.IsCancellationRequested)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(_simulation.Between(50, 20_000)), this);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, patience.Token);
+            using var waitTimeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(_simulation.Between(50, 20_000)), this);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, waitTimeout.Token);
             try
             {
                 await once(either.Token).ConfigureAwait(false);

@@ -47,28 +47,28 @@ public sealed class BenchLoadTests
     public async Task No_more_requests_are_outstanding_than_planned()
     {
         var plan = new BenchPlan(Sessions: 2, Outstanding: 3, TimeSpan.FromMilliseconds(20), Rate: null);
-        var (most, now) = (0, 0);
+        var (max, now) = (0, 0);
         var load = new BenchLoad(plan, async _ =>
         {
             var under = Interlocked.Increment(ref now);
-            InterlockedMax(ref most, under);
+            InterlockedMax(ref max, under);
             await Task.Yield();
             Interlocked.Decrement(ref now);
         });
 
         // On a busy machine, a whole measurement may pass without an answer.
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var throughput = await load.MeasureThroughputAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var throughput = await load.MeasureThroughputAsync(timeout.Token);
         while (throughput.Answered == 0)
-            throughput = await load.MeasureThroughputAsync(patience.Token);
+            throughput = await load.MeasureThroughputAsync(timeout.Token);
         Assert.Equal(throughput.Answered / throughput.Elapsed.TotalSeconds, throughput.PerSecond);
-        Assert.InRange(most, 1, 6);
+        Assert.InRange(max, 1, 6);
         Assert.Equal(0, now);
     }
 
-    private static void InterlockedMax(ref int most, int value)
+    private static void InterlockedMax(ref int max, int value)
     {
-        for (var seen = Volatile.Read(ref most); value > seen; seen = Volatile.Read(ref most))
-            Interlocked.CompareExchange(ref most, value, seen);
+        for (var seen = Volatile.Read(ref max); value > seen; seen = Volatile.Read(ref max))
+            Interlocked.CompareExchange(ref max, value, seen);
     }
 }

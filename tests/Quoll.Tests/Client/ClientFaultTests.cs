@@ -9,7 +9,7 @@ namespace Quoll.Tests.Client;
 public sealed class ClientFaultTests
 {
     private static readonly TimeSpan OneWay = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly TestClock _clock = new();
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -39,11 +39,11 @@ public sealed class ClientFaultTests
         var asking = client.GetAndWatchAsync("/a", Token).AsTask();
         first.Watch.Dispose();
         _clock.Advance(4 * OneWay);
-        var second = await asking.WaitAsync(Patience, Token);
+        var second = await asking.WaitAsync(Timeout, Token);
         EndDelays(zk);
         await client.SetAsync("/a", "new"u8.ToArray(), cancellationToken: Token);
 
-        Assert.Equal(WatchEventKind.DataChanged, (await second.Watch.Changed.WaitAsync(Patience, Token)).Kind);
+        Assert.Equal(WatchEventKind.DataChanged, (await second.Watch.Changed.WaitAsync(Timeout, Token)).Kind);
     }
 
     [Fact]
@@ -53,10 +53,10 @@ public sealed class ClientFaultTests
         await using var client = zk.CreateClient();
         await client.CreateAsync("/a", cancellationToken: Token);
         zk.Faults.DelayClients(OneWay);
-        using var patience = new CancellationTokenSource();
+        using var waitTimeout = new CancellationTokenSource();
 
-        var asking = client.GetAndWatchAsync("/a", patience.Token).AsTask();
-        await patience.CancelAsync();
+        var asking = client.GetAndWatchAsync("/a", waitTimeout.Token).AsTask();
+        await waitTimeout.CancelAsync();
         await Assert.ThrowsAsync<RequestCanceledException>(() => asking);
         _clock.Advance(4 * OneWay);
         EndDelays(zk);
@@ -134,7 +134,7 @@ public sealed class ClientFaultTests
 
         var closing = client.DisposeAsync().AsTask();
         way.SetResult();
-        await closing.WaitAsync(Patience, Token);
+        await closing.WaitAsync(Timeout, Token);
 
         Assert.Null(await other.ExistsAsync("/mine", Token));
     }

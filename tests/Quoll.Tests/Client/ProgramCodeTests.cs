@@ -9,7 +9,7 @@ namespace Quoll.Tests.Client;
 /// <summary>Callbacks, readers and loggers of the program that are slow, block or throw: they must not disturb anything else.</summary>
 public sealed class ProgramCodeTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -34,9 +34,9 @@ public sealed class ProgramCodeTests
         var session = await client.GetSessionAsync(Token);
         await zk.ExpireSessionAsync(session.Id, Token);
 
-        await Task.WhenAll(told).WaitAsync(Patience, Token);
+        await Task.WhenAll(told).WaitAsync(Timeout, Token);
         release.Set();
-        await FiredAsync(session.Ended).WaitAsync(Patience, Token);
+        await FiredAsync(session.Ended).WaitAsync(Timeout, Token);
         await client.ExistsAsync("/", Token);
     }
 
@@ -67,7 +67,7 @@ public sealed class ProgramCodeTests
                 }
             },
             Token);
-        await blocked.Task.WaitAsync(Patience, Token);
+        await blocked.Task.WaitAsync(Timeout, Token);
 
         await client.SetAsync("/limit", "2"u8.ToArray(), cancellationToken: Token);
 
@@ -78,7 +78,7 @@ public sealed class ProgramCodeTests
         }
 
         end.Set();
-        await Task.WhenAll(program, observer).WaitAsync(Patience, Token);
+        await Task.WhenAll(program, observer).WaitAsync(Timeout, Token);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class ProgramCodeTests
             async () =>
             {
                 await using var held = await files.AcquireReadAsync(Token);
-                Assert.True(all.SignalAndWait(Patience, Token));
+                Assert.True(all.SignalAndWait(Timeout, Token));
             },
             Token));
 
@@ -112,16 +112,16 @@ public sealed class ProgramCodeTests
         log.Fails = true;
         zk.Faults.BreakClients(zk.Servers[0]);
         await client.ExistsAsync("/", Token);
-        await log.UntilAsync(() => log.Failed > 0).WaitAsync(Patience, Token);
+        await log.UntilAsync(() => log.Failed > 0).WaitAsync(Timeout, Token);
         log.Fails = false;
 
         log.IsBlocked.Reset();
         zk.Faults.BreakClients(zk.Servers[0]);
-        await client.ExistsAsync("/", Token).AsTask().WaitAsync(Patience, Token);
+        await client.ExistsAsync("/", Token).AsTask().WaitAsync(Timeout, Token);
         log.IsBlocked.Set();
 
         await log.UntilAsync(() => log.Lines.Any(line => line.EndsWith("log lines were lost", StringComparison.Ordinal)))
-            .WaitAsync(Patience, Token);
+            .WaitAsync(Timeout, Token);
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class ProgramCodeTests
                 : await zk.ConnectAsync(host, port, cancellation),
         });
 
-        await client.ExistsAsync("/", Token).AsTask().WaitAsync(Patience, Token);
+        await client.ExistsAsync("/", Token).AsTask().WaitAsync(Timeout, Token);
 
         Assert.Equal(2, connections);
     }
@@ -232,7 +232,7 @@ public sealed class ProgramCodeTests
         void ILogger.Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            IsBlocked.Wait(Patience);
+            IsBlocked.Wait(Timeout);
 
             // Read once: the test changes it as soon as it hears of the failure.
             var fails = Fails;

@@ -12,7 +12,7 @@ namespace Quoll.Tests.Extensions;
 /// <summary>Clients, health checks and leader services in a program's service collection.</summary>
 public sealed class ServicesTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task A_program_has_one_client_and_may_have_further_named_ones()
@@ -141,10 +141,10 @@ public sealed class ServicesTests
 
     private static async Task UntilAsync(Func<bool> holds)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
         while (!holds())
-            await timer.WaitForNextTickAsync(patience.Token);
+            await timer.WaitForNextTickAsync(timeout.Token);
     }
 
     private sealed record Story(string Name, List<string> Log)

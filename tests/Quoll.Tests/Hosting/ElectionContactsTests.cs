@@ -7,7 +7,7 @@ namespace Quoll.Tests.Hosting;
 /// <summary>Server 2 of three. Its connections are strings.</summary>
 public sealed class ElectionContactsTests
 {
-    private const int LongestPause = 1_000;
+    private const int MaxPause = 1_000;
     private readonly ElectionContacts<string> _contacts = new(self: 2, forgottenAfter: 5_000);
     private Instant _now = new(1_000_000);
 
@@ -44,7 +44,7 @@ public sealed class ElectionContactsTests
             Assert.Equal(["dial 1 at zk1:3888"], Orders());
         }
 
-        Assert.Equal([20, 40, 80, 160, 320, 640, LongestPause, LongestPause], pauses);
+        Assert.Equal([20, 40, 80, 160, 320, 640, MaxPause, MaxPause], pauses);
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class ElectionContactsTests
         for (var attempt = 0; attempt < 8; attempt++)
         {
             _contacts.OnNotReached(1, _now);
-            Pass(LongestPause);
+            Pass(MaxPause);
         }
 
         _contacts.OnNotReached(1, _now);
@@ -149,7 +149,7 @@ public sealed class ElectionContactsTests
         _contacts.OnConnected(1, "c", _now);
         Orders();
 
-        Pass(LongestPause);
+        Pass(MaxPause);
 
         Assert.Equal(["resolve zk1"], Orders());
     }
@@ -163,9 +163,9 @@ public sealed class ElectionContactsTests
         Orders();
 
         // No name server answers at first.
-        Pass(LongestPause);
+        Pass(MaxPause);
         Assert.Equal(["resolve zk3"], Orders());
-        Pass(LongestPause);
+        Pass(MaxPause);
         Assert.Equal(["resolve zk3"], Orders());
 
         _contacts.OnResolved(3, _now);
@@ -182,7 +182,7 @@ public sealed class ElectionContactsTests
     {
         Begin();
         Orders();
-        for (var pause = 20; pause < LongestPause; pause *= 2)
+        for (var pause = 20; pause < MaxPause; pause *= 2)
         {
             _contacts.OnConnected(1, "short", _now);
             _contacts.OnDisconnected(1, "short", _now);
@@ -248,7 +248,7 @@ public sealed class ElectionContactsTests
 
         _contacts.OnKnock(1, [], _now);
         Assert.Empty(Orders());
-        Pass(LongestPause + 1);
+        Pass(MaxPause + 1);
         Orders();
         _contacts.OnKnock(1, [], _now);
 
@@ -259,7 +259,7 @@ public sealed class ElectionContactsTests
     public void Only_so_many_servers_that_are_not_in_the_list_may_connect()
     {
         Begin();
-        for (var number = 100; number < 100 + ElectionContacts<string>.MostStrangers; number++)
+        for (var number = 100; number < 100 + ElectionContacts<string>.MaxStrangers; number++)
             Assert.True(_contacts.OnConnected(number, $"{number}", _now));
 
         Assert.False(_contacts.OnConnected(99, "one too many", _now));
@@ -286,7 +286,7 @@ public sealed class ElectionContactsTests
         // It is not dialed again.
         _contacts.OnDialEnded(3, _now);
         _contacts.OnDisconnected(3, "c", _now);
-        Pass(LongestPause);
+        Pass(MaxPause);
         Assert.Empty(Orders());
     }
 

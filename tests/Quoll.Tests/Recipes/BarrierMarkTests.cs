@@ -13,7 +13,7 @@ namespace Quoll.Tests.Recipes;
 public sealed class BarrierMarkTests : IAsyncLifetime
 {
     private const string Mark = "/double/ready";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private static readonly byte[] DeadGroup = "members\ngone"u8.ToArray();
     private TestEnsemble _zk = null!;
     private ScriptedLine _line = null!;
@@ -59,7 +59,7 @@ public sealed class BarrierMarkTests : IAsyncLifetime
         var entering = await JoinBetweenAsync(members: 1, before, after);
 
         // The member had to complete its group of one itself.
-        await entering.WaitAsync(Patience, Token);
+        await entering.WaitAsync(Timeout, Token);
         Assert.NotNull(await _other.ExistsAsync(Mark, Token));
         await LeaveAsync(entering);
     }
@@ -128,7 +128,7 @@ public sealed class BarrierMarkTests : IAsyncLifetime
         await ChangeMarkAsync("create delete");
         answers.Release();
 
-        var ticket = await entering.WaitAsync(Patience, Token);
+        var ticket = await entering.WaitAsync(Timeout, Token);
         Assert.NotNull(await _other.ExistsAsync(ticket.Path, Token));
     }
 
@@ -184,8 +184,8 @@ public sealed class BarrierMarkTests : IAsyncLifetime
 
     private async Task LeaveAsync(Task<BarrierTicket> entering)
     {
-        var ticket = await entering.WaitAsync(Patience, Token);
-        await ticket.LeaveAsync(Token).AsTask().WaitAsync(Patience, Token);
+        var ticket = await entering.WaitAsync(Timeout, Token);
+        await ticket.LeaveAsync(Token).AsTask().WaitAsync(Timeout, Token);
         Assert.Empty((await _other.GetChildrenAsync("/double", Token)).Names);
     }
 }

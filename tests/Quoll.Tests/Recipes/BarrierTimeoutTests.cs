@@ -11,7 +11,7 @@ public sealed class BarrierTimeoutTests
     private const string Path = "/barrier";
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly TestClock _clock = new();
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class BarrierTimeoutTests
         await WaitInVainAsync(members[0]);
 
         var living = await EnterAsync(members);
-        await Task.WhenAll(living.Select(ticket => ticket.LeaveAsync(Token).AsTask())).WaitAsync(Patience, Token);
+        await Task.WhenAll(living.Select(ticket => ticket.LeaveAsync(Token).AsTask())).WaitAsync(Timeout, Token);
         Assert.Empty((await client.GetChildrenAsync(Path, Token)).Names);
     }
 
@@ -61,7 +61,7 @@ public sealed class BarrierTimeoutTests
     private static Task<BarrierTicket[]> EnterAsync(DoubleBarrier[] members) =>
         Within(Task.WhenAll(members.Select(member => member.EnterAsync(Token).AsTask())));
 
-    private static Task<T> Within<T>(Task<T> task) => task.WaitAsync(Patience, Token);
+    private static Task<T> Within<T>(Task<T> task) => task.WaitAsync(Timeout, Token);
 
     // The member counts until the last moment of its time, and no longer.
     private async Task WaitInVainAsync(DoubleBarrier barrier)

@@ -12,7 +12,7 @@ public sealed class CutOffOwnerTests
 {
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly TestClock _clock = new();
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class CutOffOwnerTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    private static Task<T> Within<T>(Task<T> task) => task.WaitAsync(Patience, Token);
+    private static Task<T> Within<T>(Task<T> task) => task.WaitAsync(Timeout, Token);
 
     private static ZooKeeperClient Connect(TestEnsemble zk, IEnumerable<TestServer> servers) =>
         zk.CreateClient(options => options with

@@ -8,7 +8,7 @@ namespace Quoll.Tests.Recipes;
 public sealed class DoubleBarrierTests
 {
     private const string Mark = "/double/ready";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_mark_that_is_deleted_at_once_still_admits_the_members_that_were_there()
@@ -26,7 +26,7 @@ public sealed class DoubleBarrierTests
 
             // Only a member that has set its watch before can notice the mark.
             await other.CommitAsync(new Transaction().Create(Mark).Delete(Mark), Token);
-            var ticket = await entering.WaitAsync(Patience, Token);
+            var ticket = await entering.WaitAsync(Timeout, Token);
             await ticket.LeaveAsync(Token);
         }
     }

@@ -12,14 +12,14 @@ namespace Quoll.Tests.Recipes;
 /// </summary>
 public sealed class EachMessageTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private static readonly Dictionary<string, Func<ZooKeeperClient, CancellationToken, Task>> All = new()
     {
         ["lock"] = async (client, stop) => await (await new DistributedLock(client, "/a/lock").AcquireAsync(stop)).DisposeAsync(),
         ["lock in time"] = async (client, stop) =>
         {
-            await using var held = await new DistributedLock(client, "/a/lock").TryAcquireAsync(Patience, stop);
+            await using var held = await new DistributedLock(client, "/a/lock").TryAcquireAsync(Timeout, stop);
             Assert.NotNull(held);
         },
         ["readers and writers"] = async (client, stop) =>
@@ -130,7 +130,7 @@ public sealed class EachMessageTests
             await stop.CancelAsync();
             try
             {
-                await using_.WaitAsync(Patience, Token);
+                await using_.WaitAsync(Timeout, Token);
             }
             catch (OperationCanceledException)
             {
@@ -139,7 +139,7 @@ public sealed class EachMessageTests
 
             // The first client keeps running, so its session does not end: the recipe itself must have removed its znodes.
             await using var other = Connect(zk, eventsHaveZxids);
-            await All[recipe](other, Token).WaitAsync(Patience, Token);
+            await All[recipe](other, Token).WaitAsync(Timeout, Token);
         }
     }
 
@@ -149,7 +149,7 @@ public sealed class EachMessageTests
     {
         await using var zk = await Ensembles.StartAsync();
         await using var client = Connect(zk, eventsHaveZxids: true, "/not/there");
-        await All[recipe](client, Token).WaitAsync(Patience, Token);
+        await All[recipe](client, Token).WaitAsync(Timeout, Token);
     }
 
     // Making one of these changes twice does no harm.
@@ -174,13 +174,13 @@ public sealed class EachMessageTests
             await client.GetSessionAsync(Token);
             var before = zk.Faults.Messages;
             disturb(zk);
-            await All[recipe](client, Token).WaitAsync(Patience, Token);
+            await All[recipe](client, Token).WaitAsync(Timeout, Token);
             messages = zk.Faults.Messages - before;
         }
 
         await using var other = Connect(zk, eventsHaveZxids);
         Assert.Empty(await EphemeralsAsync(other, "/"));
-        await All[recipe](other, Token).WaitAsync(Patience, Token);
+        await All[recipe](other, Token).WaitAsync(Timeout, Token);
         return messages;
     }
 

@@ -5,7 +5,7 @@ namespace Quoll.Tests.Recipes;
 
 public sealed class LeaderObservationTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -21,10 +21,10 @@ public sealed class LeaderObservationTests
 
         await using var leaders = new LeaderElection(client, "/election").ObserveLeaderAsync(Token).GetAsyncEnumerator(Token);
         var first = leaders.MoveNextAsync().AsTask();
-        await ended.Task.WaitAsync(Patience, Token);
+        await ended.Task.WaitAsync(Timeout, Token);
         await zk.Servers[0].StartAsync();
 
-        Assert.True(await first.WaitAsync(Patience, Token));
+        Assert.True(await first.WaitAsync(Timeout, Token));
         Assert.Null(leaders.Current);
     }
 }

@@ -9,7 +9,7 @@ namespace Quoll.Tests.Recipes;
 public sealed class LockDelayTests
 {
     private static readonly TimeSpan OneWay = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly TestClock _clock = new();
 
     [Fact]
@@ -23,11 +23,11 @@ public sealed class LockDelayTests
 
         var acquiring = theLock.AcquireAsync(Token).AsTask();
         _clock.Advance(2 * OneWay);
-        var held = await acquiring.WaitAsync(Patience, Token);
+        var held = await acquiring.WaitAsync(Timeout, Token);
 
         var releasing = held.DisposeAsync().AsTask();
         _clock.Advance(2 * OneWay);
-        await releasing.WaitAsync(Patience, Token);
+        await releasing.WaitAsync(Timeout, Token);
         EndDelays(zk);
     }
 
@@ -45,9 +45,9 @@ public sealed class LockDelayTests
         _clock.Advance(OneWay);
         Assert.False(waiting.IsCompleted);
         _clock.Advance(OneWay);
-        var got = await waiting.WaitAsync(Patience, Token);
+        var got = await waiting.WaitAsync(Timeout, Token);
         Assert.False(got.IsLost);
-        await releasing.WaitAsync(Patience, Token);
+        await releasing.WaitAsync(Timeout, Token);
         EndDelays(zk);
         await got.DisposeAsync();
     }
@@ -63,13 +63,13 @@ public sealed class LockDelayTests
         var next = await QueueAsync(second, 2);
         var last = await QueueAsync(third, 3);
         await held.DisposeAsync();
-        held = await next.WaitAsync(Patience, Token);
+        held = await next.WaitAsync(Timeout, Token);
         zk.Faults.DelayClients(OneWay);
 
         var releasing = held.DisposeAsync().AsTask();
         _clock.Advance(4 * OneWay);
-        var got = await last.WaitAsync(Patience, Token);
-        await releasing.WaitAsync(Patience, Token);
+        var got = await last.WaitAsync(Timeout, Token);
+        await releasing.WaitAsync(Timeout, Token);
         EndDelays(zk);
         await got.DisposeAsync();
     }
@@ -88,15 +88,15 @@ public sealed class LockDelayTests
 
         // One transaction deletes both znodes, that of the waiting contender first.
         await first.CommitAsync(new Transaction().Delete(contenders[1].Path).Delete(contenders[0].Path), Token);
-        await using (var got = await last.WaitAsync(Patience, Token))
+        await using (var got = await last.WaitAsync(Timeout, Token))
         {
             Assert.False(next.IsCompleted);
             var lost = new TaskCompletionSource();
             await using var registration = held.Lost.Register(lost.SetResult);
-            await lost.Task.WaitAsync(Patience, Token);
+            await lost.Task.WaitAsync(Timeout, Token);
         }
 
-        await (await next.WaitAsync(Patience, Token)).DisposeAsync();
+        await (await next.WaitAsync(Timeout, Token)).DisposeAsync();
         await held.DisposeAsync();
     }
 

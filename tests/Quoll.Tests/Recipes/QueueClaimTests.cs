@@ -9,7 +9,7 @@ namespace Quoll.Tests.Recipes;
 /// <summary>A consumer of a work queue whose claim fails.</summary>
 public sealed class QueueClaimTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -30,12 +30,12 @@ public sealed class QueueClaimTests
         // Another consumer claims the item first, and gives it back. After the sync, both events have been read.
         await other.CreateAsync($"/queue/taken/{name}", cancellationToken: Token);
         claim.Release();
-        var refusal = await pool.FirstTransaction.WaitAsync(Patience, Token);
+        var refusal = await pool.FirstTransaction.WaitAsync(Timeout, Token);
         await other.DeleteAsync($"/queue/taken/{name}", cancellationToken: Token);
         await client.SyncAsync("/queue", Token);
         refusal.Execute();
 
-        await using var item = await taking.WaitAsync(Patience, Token);
+        await using var item = await taking.WaitAsync(Timeout, Token);
         Assert.Equal("mail"u8.ToArray(), item.Data.ToArray());
     }
 
@@ -54,7 +54,7 @@ public sealed class QueueClaimTests
         await other.DeleteAsync("/queue/taken", cancellationToken: Token);
         claim.Release();
 
-        await using var item = await taking.WaitAsync(Patience, Token);
+        await using var item = await taking.WaitAsync(Timeout, Token);
         Assert.Equal("mail"u8.ToArray(), item.Data.ToArray());
     }
 

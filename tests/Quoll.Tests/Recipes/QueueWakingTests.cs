@@ -9,7 +9,7 @@ public sealed class QueueWakingTests
 {
     private const string Path = "/work/queue";
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly TestClock _clock = new();
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class QueueWakingTests
         Assert.False(taking.IsCompleted);
         _clock.Advance(Moment);
 
-        await using var item = await taking.WaitAsync(Patience, Token);
+        await using var item = await taking.WaitAsync(Timeout, Token);
         Assert.Equal("later"u8.ToArray(), item.Data.ToArray());
     }
 
@@ -49,7 +49,7 @@ public sealed class QueueWakingTests
         var before = (await client.CreateAsync("/before", cancellationToken: Token)).Stat.Czxid;
 
         await source.EnqueueAsync("work"u8.ToArray(), cancellationToken: Token);
-        var item = await await Task.WhenAny(waiting).WaitAsync(Patience, Token);
+        var item = await await Task.WhenAny(waiting).WaitAsync(Timeout, Token);
         Assert.Equal(Consumers - 1, await LinedUpAsync());
 
         // The new item, the receipt for its claim, the claim, and the consumer's place in the line.
@@ -58,7 +58,7 @@ public sealed class QueueWakingTests
         Assert.Equal(1, waiting.Count(task => task.IsCompleted));
         await item.CompleteAsync(Token);
         await end.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting).WaitAsync(Patience, Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting).WaitAsync(Timeout, Token));
         Assert.Equal(0, await LinedUpAsync());
 
         async Task<int> LinedUpAsync()

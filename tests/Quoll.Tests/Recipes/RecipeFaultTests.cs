@@ -9,7 +9,7 @@ namespace Quoll.Tests.Recipes;
 /// <summary>Recipes with servers that refuse requests, with missing servers, and with duplicate registrations.</summary>
 public class RecipeFaultTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private TestEnsemble _zk = null!;
 
     protected virtual bool EventsHaveZxids => true;
@@ -34,7 +34,7 @@ public class RecipeFaultTests : IAsyncLifetime
 
         await Assert.ThrowsAsync<NoAuthException>(async () => await new DistributedLock(stranger, "/report").AcquireAsync(Token));
 
-        await using var held = await new DistributedLock(owner, "/report").AcquireAsync(Token).AsTask().WaitAsync(Patience, Token);
+        await using var held = await new DistributedLock(owner, "/report").AcquireAsync(Token).AsTask().WaitAsync(WaitTimeout, Token);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public class RecipeFaultTests : IAsyncLifetime
             Assert.False(taking.IsCompleted);
         }
 
-        await using var both = await taking.WaitAsync(Patience, Token);
+        await using var both = await taking.WaitAsync(WaitTimeout, Token);
         Assert.False(both.Lost.IsCancellationRequested);
     }
 
@@ -143,7 +143,7 @@ public class RecipeFaultTests : IAsyncLifetime
         var queue = new WorkQueue(client, "/queue");
         await queue.EnqueueAsync("mail"u8.ToArray(), new EnqueueOptions { NotBefore = default(DateTimeOffset) }, Token);
 
-        await using var item = await queue.TakeAsync(Token).AsTask().WaitAsync(Patience, Token);
+        await using var item = await queue.TakeAsync(Token).AsTask().WaitAsync(WaitTimeout, Token);
         await item.CompleteAsync(Token);
     }
 

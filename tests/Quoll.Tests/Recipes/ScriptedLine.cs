@@ -61,13 +61,13 @@ internal sealed class ScriptedLine(TestEnsemble zk)
     /// <summary>A point at which the line waits for the test.</summary>
     internal sealed class Hold
     {
-        private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+        private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
         private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task Released => _released.Task;
 
-        public Task UntilReachedAsync() => _reached.Task.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        public Task UntilReachedAsync() => _reached.Task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
 
         public void OnReached() => _reached.SetResult();
 

@@ -7,7 +7,7 @@ namespace Quoll.Tests.Recipes;
 public sealed class SharedListsTests
 {
     private static readonly TimeSpan OneWay = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Callers_during_a_pending_request_for_a_list_share_the_result_of_the_next_one()
@@ -24,9 +24,9 @@ public sealed class SharedListsTests
         var others = Enumerable.Range(0, 50).Select(_ => SharedLists.ListAsync(client, session, "/queue")).ToArray();
         clock.Advance(4 * OneWay);
 
-        Assert.Empty(await first.WaitAsync(Patience, Token));
+        Assert.Empty(await first.WaitAsync(Timeout, Token));
         await create;
-        var lists = await Task.WhenAll(others).WaitAsync(Patience, Token);
+        var lists = await Task.WhenAll(others).WaitAsync(Timeout, Token);
         Assert.Equal(["a"], lists[0]);
         Assert.All(lists, list => Assert.Same(lists[0], list));
         zk.Faults.DelayClients(TimeSpan.Zero);

@@ -110,12 +110,12 @@ internal sealed class PowerCut
         // A file may grow or shrink in steps that end at a sector.
         private int DrawLength(Random random)
         {
-            var (least, most) = (Math.Min(_now.Length, _synced.Length), Math.Max(_now.Length, _synced.Length));
+            var (least, max) = (Math.Min(_now.Length, _synced.Length), Math.Max(_now.Length, _synced.Length));
             return random.Next(5) switch
             {
                 0 or 1 => _synced.Length,
                 2 or 3 => _now.Length,
-                _ => Math.Clamp(random.Next(least, most + 1) / SectorSize * SectorSize, least, most),
+                _ => Math.Clamp(random.Next(least, max + 1) / SectorSize * SectorSize, least, max),
             };
         }
 

@@ -18,7 +18,7 @@ public class PowerCutTests
 {
     private const string Directory = LogFiles.Directory;
     private const int DisksPerChange = 2;
-    private const int LongestData = 10_000;
+    private const int MaxDataLength = 10_000;
 
     [Fact]
     public void A_start_after_a_power_cut_has_all_confirmed_data_and_nothing_that_was_not_written()
@@ -113,7 +113,7 @@ public class PowerCutTests
         // Data that is easily mistaken for something else: zeros, single bits, copies of the log, and the byte that ends a record.
         private byte[] DrawData()
         {
-            var data = new byte[_random.Next(3) == 0 ? _random.Next(LongestData) : _random.Next(200)];
+            var data = new byte[_random.Next(3) == 0 ? _random.Next(MaxDataLength) : _random.Next(200)];
             switch (_random.Next(6))
             {
                 case 0:
@@ -140,7 +140,7 @@ public class PowerCutTests
         private byte[] CopyOfLog(byte[] end)
         {
             byte[] copy = [.. _txns.TakeLast(_random.Next(4)).SelectMany(RecordOf), .. end];
-            return copy[..Math.Min(copy.Length, LongestData)];
+            return copy[..Math.Min(copy.Length, MaxDataLength)];
         }
 
         private static byte[] RecordOf(byte[] txn)

@@ -20,7 +20,7 @@ internal sealed class RandomClients
     {
         _server = server;
         _random = random;
-        LargestData = largestData;
+        MaxDataSize = largestData;
         for (var i = 0; i < 3; i++)
             _clients.Add(server.Connect());
         server.Sync();
@@ -29,7 +29,7 @@ internal sealed class RandomClients
     }
 
     /// <summary>The largest data of a znode. Some znodes have long data, so that a snapshot takes more than one slice.</summary>
-    public int LargestData { get; }
+    public int MaxDataSize { get; }
 
     public void Send()
     {
@@ -128,7 +128,7 @@ internal sealed class RandomClients
     {
         if (_random.Next(8) == 0)
             return null;
-        var data = new byte[_random.Next(6) == 0 ? _random.Next(LargestData) : _random.Next(40)];
+        var data = new byte[_random.Next(6) == 0 ? _random.Next(MaxDataSize) : _random.Next(40)];
         _random.NextBytes(data);
         return data;
     }

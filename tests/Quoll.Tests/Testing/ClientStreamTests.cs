@@ -38,12 +38,12 @@ public sealed class ClientStreamTests
         using var given = await server.ConnectAsync(TestContext.Current.CancellationToken);
         using var broken = await server.ConnectAsync(TestContext.Current.CancellationToken);
         zk.Faults.Freeze(server);
-        using var patience = new CancellationTokenSource();
-        var waiting = given.WriteAsync(new byte[100_000], patience.Token);
+        using var timeout = new CancellationTokenSource();
+        var waiting = given.WriteAsync(new byte[100_000], timeout.Token);
         var ending = broken.WriteAsync(new byte[100_000], TestContext.Current.CancellationToken);
         Assert.False(waiting.IsCompleted);
         Assert.False(ending.IsCompleted);
-        await patience.CancelAsync();
+        await timeout.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await waiting);
         await server.CrashAsync();
         await ending;

@@ -9,7 +9,7 @@ namespace Quoll.Tests.Testing;
 /// <summary>A client on a stream that sends one request after the other, and fails the test after a long timeout.</summary>
 internal sealed class RawClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private readonly Stream _stream;
     private int _lastXid;
 
@@ -24,8 +24,8 @@ internal sealed class RawClient : IDisposable
     public static async Task<RawClient> ConnectAsync(
         TestServer server, int timeout = 10_000, long sessionId = 0, byte[]? password = null)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        return await GreetAsync(await server.ConnectAsync(patience.Token), timeout, sessionId, password);
+        using var waitTimeout = new CancellationTokenSource(WaitTimeout);
+        return await GreetAsync(await server.ConnectAsync(waitTimeout.Token), timeout, sessionId, password);
     }
 
     /// <summary>Creates a session or resumes one. <see cref="SessionId"/> is 0 if that one has expired.</summary>
@@ -76,9 +76,9 @@ internal sealed class RawClient : IDisposable
     /// <summary>Returns the number of bytes until the end of the connection. Throws an <see cref="IOException"/> if it breaks.</summary>
     public async Task<int> ReadToEndAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var waitTimeout = new CancellationTokenSource(WaitTimeout);
         var rest = new MemoryStream();
-        await _stream.CopyToAsync(rest, patience.Token);
+        await _stream.CopyToAsync(rest, waitTimeout.Token);
         return (int)rest.Length;
     }
 
@@ -86,17 +86,17 @@ internal sealed class RawClient : IDisposable
 
     private async Task WriteAsync(Bytes body)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        await _stream.WriteAsync(new Bytes().Buffer(body.ToArray()).ToArray(), patience.Token);
+        using var waitTimeout = new CancellationTokenSource(WaitTimeout);
+        await _stream.WriteAsync(new Bytes().Buffer(body.ToArray()).ToArray(), waitTimeout.Token);
     }
 
     private async Task<byte[]> ReadFrameAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var waitTimeout = new CancellationTokenSource(WaitTimeout);
         var length = new byte[4];
-        await _stream.ReadExactlyAsync(length, patience.Token);
+        await _stream.ReadExactlyAsync(length, waitTimeout.Token);
         var frame = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
-        await _stream.ReadExactlyAsync(frame, patience.Token);
+        await _stream.ReadExactlyAsync(frame, waitTimeout.Token);
         return frame;
     }
 }

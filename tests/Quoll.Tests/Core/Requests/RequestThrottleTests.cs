@@ -15,7 +15,7 @@ public sealed class RequestThrottleTests
     {
         _driver = new PeerDriver(new PeerOptions
         {
-            Throttle = new ThrottleOptions { MaxRequests = 1, LongestWait = 500 },
+            Throttle = new ThrottleOptions { MaxRequests = 1, MaxWait = 500 },
             OutstandingLimit = 3,
         });
         _first = _driver.Connect();

@@ -89,10 +89,10 @@ public sealed class StepSizeTests
         Assert.True(_client.Sees("/large"));
     }
 
-    private int FeedWithoutCollecting(Func<Ask> ask, int most)
+    private int FeedWithoutCollecting(Func<Ask> ask, int max)
     {
         var fed = 0;
-        for (; fed < most && _driver.Peer.Accepts(_client.Connection); fed++)
+        for (; fed < max && _driver.Peer.Accepts(_client.Connection); fed++)
         {
             var frame = new Bytes().Int(fed + 100).Int((int)ask().Op).Raw(ask().Body).ToArray();
             _driver.Peer.OnFrame(_client.Connection, frame);

@@ -14,7 +14,7 @@ public sealed class DescriptorReserveTests
     [Fact]
     public async Task A_client_is_accepted_if_many_descriptors_are_left()
     {
-        await using var listener = await ListenAsync(port: 0, most: 1 << 20);
+        await using var listener = await ListenAsync(port: 0, max: 1 << 20);
 
         using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await client.ConnectAsync(listener.EndPoint, TestContext.Current.CancellationToken);
@@ -27,7 +27,7 @@ public sealed class DescriptorReserveTests
     [Fact]
     public async Task A_client_is_disconnected_if_few_descriptors_are_left()
     {
-        await using var listener = await ListenAsync(port: 0, most: 1);
+        await using var listener = await ListenAsync(port: 0, max: 1);
         var accepted = listener.AcceptAsync(TestContext.Current.CancellationToken).AsTask();
 
         using var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -49,7 +49,7 @@ public sealed class DescriptorReserveTests
     [Fact]
     public async Task Other_servers_may_use_the_reserved_descriptors()
     {
-        await using var listener = await ListenAsync(port: 2181, most: 1);
+        await using var listener = await ListenAsync(port: 2181, max: 1);
 
         using var server = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await server.ConnectAsync(listener.EndPoint, TestContext.Current.CancellationToken);
@@ -58,10 +58,10 @@ public sealed class DescriptorReserveTests
         Assert.NotNull(connection);
     }
 
-    private ValueTask<IConnectionListener> ListenAsync(int port, long most)
+    private ValueTask<IConnectionListener> ListenAsync(int port, long max)
     {
         var sockets = KestrelSockets.Create(NullLoggerFactory.Instance, _ => { });
-        var reserve = new DescriptorReserve(sockets, [port], most, () => _closed++);
+        var reserve = new DescriptorReserve(sockets, [port], max, () => _closed++);
         return reserve.BindAsync(new IPEndPoint(IPAddress.Loopback, 0), TestContext.Current.CancellationToken);
     }
 }

@@ -10,7 +10,7 @@ namespace Quoll.Tests.Server.Clients;
 /// <summary>The client's ends of a connection to a <see cref="LoopHost"/>.</summary>
 internal sealed class PipeClient(ConnectionContext server, PipeWriter toServer, PipeReader fromServer, Task served)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private int _lastXid;
 
     /// <summary>The server's end.</summary>
@@ -21,7 +21,7 @@ internal sealed class PipeClient(ConnectionContext server, PipeWriter toServer, 
     public PipeReader FromServer => fromServer;
 
     /// <summary>Completes when the server has finished with the connection.</summary>
-    public Task Served => served.WaitAsync(Patience);
+    public Task Served => served.WaitAsync(Timeout);
 
     public async Task ShakeHandsAsync()
     {
@@ -56,10 +56,10 @@ internal sealed class PipeClient(ConnectionContext server, PipeWriter toServer, 
     /// <summary>The next frame; null at the end of the connection.</summary>
     public async Task<byte[]?> ReadFrameAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(Timeout);
         while (true)
         {
-            var result = await fromServer.ReadAsync(patience.Token);
+            var result = await fromServer.ReadAsync(timeout.Token);
             if (TryCut(result.Buffer) is { } frame)
             {
                 fromServer.AdvanceTo(result.Buffer.GetPosition(4 + frame.Length));

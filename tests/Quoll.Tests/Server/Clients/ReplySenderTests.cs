@@ -9,7 +9,7 @@ namespace Quoll.Tests.Server.Clients;
 public sealed class ReplySenderTests
 {
     private const int Turns = 300;
-    private const int LongestReply = 100_000;
+    private const int MaxReplyLength = 100_000;
 
     [Theory]
     [InlineData(1)]
@@ -72,7 +72,7 @@ public sealed class ReplySenderTests
     // Its length, and its number.
     private static byte[] Reply(int number, Random random)
     {
-        var reply = new byte[(2 * sizeof(int)) + (random.Next(4) == 0 ? random.Next(LongestReply) : random.Next(100))];
+        var reply = new byte[(2 * sizeof(int)) + (random.Next(4) == 0 ? random.Next(MaxReplyLength) : random.Next(100))];
         BinaryPrimitives.WriteInt32LittleEndian(reply, reply.Length);
         BinaryPrimitives.WriteInt32LittleEndian(reply.AsSpan(sizeof(int)), number);
         return reply;

@@ -109,7 +109,7 @@ public class CrossCheckTests : ConfigScratch
     {
         Assert.Contains("no request waits", OnlyWarning("throttledOpWaitTime=100").Message, StringComparison.Ordinal);
         var throttle = Good("throttled_op_wait_time=100", "zookeeper.request_throttle_max_requests=7").Peer.Throttle;
-        Assert.Equal((7, 100), (throttle.MaxRequests, throttle.LongestWait));
+        Assert.Equal((7, 100), (throttle.MaxRequests, throttle.MaxWait));
     }
 
     [Fact]

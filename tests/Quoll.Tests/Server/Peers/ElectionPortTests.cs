@@ -14,7 +14,7 @@ namespace Quoll.Tests.Server.Peers;
 /// <summary>The election port of server 1. The test listens at the election address of server 3.</summary>
 public sealed class ElectionPortTests : ILogger, IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
     private readonly LoopHost _host = new();
     private readonly TcpListener _third = new(IPAddress.Loopback, 0);
     private readonly TaskCompletionSource<string> _warning = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -25,7 +25,7 @@ public sealed class ElectionPortTests : ILogger, IAsyncDisposable
     {
         _third.Start();
         var list = ListWith("zk1:2888:3888");
-        var settings = new QuorumSettings { ServerId = 1, Ensemble = list, ConnectTimeout = Patience };
+        var settings = new QuorumSettings { ServerId = 1, Ensemble = list, ConnectTimeout = Timeout };
         var config = new ServerConfig { Quorum = settings };
         _connections = new PeerConnections(config, new MemberList(settings), null, this);
         _port = new ElectionPort(settings, _host.Loop, _connections, this);
@@ -63,12 +63,12 @@ public sealed class ElectionPortTests : ILogger, IAsyncDisposable
     {
         _port.Start();
 
-        var socket = await _third.AcceptSocketAsync(Stop).AsTask().WaitAsync(Patience, Stop);
+        var socket = await _third.AcceptSocketAsync(Stop).AsTask().WaitAsync(Timeout, Stop);
         await using var accepted = new DialedConnection(socket, MemoryPool<byte>.Shared);
         accepted.LocalEndPoint = socket.LocalEndPoint;
         await _port.OnConnectedAsync(accepted);
 
-        var warning = await _warning.Task.WaitAsync(Patience, Stop);
+        var warning = await _warning.Task.WaitAsync(Timeout, Stop);
         Assert.Contains("this server has connected to itself", warning, StringComparison.Ordinal);
         Assert.Contains("myid", warning, StringComparison.Ordinal);
     }
@@ -101,9 +101,9 @@ public sealed class ElectionPortTests : ILogger, IAsyncDisposable
     // The server with the smaller number sends its initial message, and disconnects.
     private async Task<InitialMessage> ReadKnockAsync()
     {
-        using var knock = await _third.AcceptTcpClientAsync(Stop).AsTask().WaitAsync(Patience, Stop);
+        using var knock = await _third.AcceptTcpClientAsync(Stop).AsTask().WaitAsync(Timeout, Stop);
         using var bytes = new MemoryStream();
-        await knock.GetStream().CopyToAsync(bytes, Stop).WaitAsync(Patience, Stop);
+        await knock.GetStream().CopyToAsync(bytes, Stop).WaitAsync(Timeout, Stop);
         Assert.True(InitialMessage.TryRead(bytes.ToArray(), out var message, out _));
         return message;
     }

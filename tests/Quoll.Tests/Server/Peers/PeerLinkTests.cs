@@ -11,7 +11,7 @@ namespace Quoll.Tests.Server.Peers;
 
 public sealed class PeerLinkTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task A_connection_that_breaks_while_the_server_sends_ends_and_the_server_continues()
@@ -38,7 +38,7 @@ public sealed class PeerLinkTests
             link.Flush();
         });
 
-        await run.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await run.WaitAsync(Timeout, TestContext.Current.CancellationToken);
         Assert.Empty(host.Failures);
     }
 
@@ -70,6 +70,6 @@ public sealed class PeerLinkTests
             taken += read;
 
         Assert.Equal(Parts * (long)part.Length, taken);
-        await run.WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await run.WaitAsync(Timeout, TestContext.Current.CancellationToken);
     }
 }
