@@ -15,7 +15,7 @@ internal static class Archive
     public const string AddressPath = "/mail/archive";
     public const string Accepted = "accepted";
     public const string Refused = "refused";
-    private const int MostWorkers = 1000;
+    private const int MaxWorkers = 1000;
 
     // Ctrl+C stops all processes of a terminal at once. The archive serves the workers until they have left.
     private static readonly TimeSpan WorkersLeaveWithin = TimeSpan.FromSeconds(3);
@@ -33,7 +33,7 @@ internal static class Archive
         using var ending = run.Stop.Register(() => closing.CancelAfter(WorkersLeaveWithin));
         await Parallel.ForEachAsync(
             AcceptAsync(listener, run.Stop),
-            new ParallelOptions { MaxDegreeOfParallelism = MostWorkers },
+            new ParallelOptions { MaxDegreeOfParallelism = MaxWorkers },
             async (connection, _) => await ServeAsync(connection, ownerships, closing.Token));
     }
 

@@ -30,10 +30,10 @@ internal static class SelfTest
 
     private static async Task CheckAsync(string what, Func<Task<bool>> works)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (!await works())
         {
-            if (patience.IsCancellationRequested)
+            if (timeout.IsCancellationRequested)
                 throw new TimeoutException($"{what} does not work");
             await Task.Delay(50);
         }

@@ -12,7 +12,7 @@ namespace Quoll.Samples.SearchCluster;
 /// </summary>
 internal sealed class IndexServer(ZooKeeperClient client, string name, int parts)
 {
-    private const int MostHits = 10;
+    private const int MaxHits = 10;
 
     // Reading a few pages takes no time; this simulates a large collection.
     private static readonly TimeSpan BuildTime = TimeSpan.FromSeconds(2);
@@ -28,7 +28,7 @@ internal sealed class IndexServer(ZooKeeperClient client, string name, int parts
 
         // A replaced server continues to answer until it has built another part, because the master may not have seen the change yet.
         await using var web = await Web.StartAsync(app => app.MapGet("/parts/{part}", (int part, string q) =>
-            server._index is { } index && index.Part == part ? Results.Ok(index.Search(q, MostHits)) : Results.NotFound()));
+            server._index is { } index && index.Part == part ? Results.Ok(index.Search(q, MaxHits)) : Results.NotFound()));
         while (true)
         {
             try

@@ -16,7 +16,7 @@ internal sealed record Answer(string Master, IReadOnlyList<int> Missing, IReadOn
 /// </summary>
 internal sealed class Master(string name, int parts, TreeCache indexes)
 {
-    private const int MostHits = 10;
+    private const int MaxHits = 10;
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
     public static async Task RunAsync(SampleRun run)
@@ -65,7 +65,7 @@ internal sealed class Master(string name, int parts, TreeCache indexes)
         return new Answer(
             name,
             [.. answers.Where(answer => answer.Hits is null).Select(answer => answer.Part)],
-            [.. answers.SelectMany(answer => answer.Hits ?? []).OrderByDescending(hit => hit.Score).Take(MostHits)]);
+            [.. answers.SelectMany(answer => answer.Hits ?? []).OrderByDescending(hit => hit.Score).Take(MaxHits)]);
     }
 
     private static async Task<Hit[]?> AskAsync(List<IndexEntry> servers, int part, string q, CancellationToken aborted)

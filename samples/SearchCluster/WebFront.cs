@@ -9,7 +9,7 @@ namespace Quoll.Samples.SearchCluster;
 internal sealed class WebFront(MasterFinder finder)
 {
     // Longer than a session timeout: the standby has taken over by then, or there is no master.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(5) };
 
@@ -33,17 +33,17 @@ internal sealed class WebFront(MasterFinder finder)
 
     private async Task<IResult> SearchAsync(string q, CancellationToken aborted)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        patience.CancelAfter(Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        timeout.CancelAfter(SearchTimeout);
         try
         {
             while (true)
             {
                 var (master, changed) = finder.Look();
-                if (master is not null && await AskAsync(master, q, patience.Token) is { } answer)
+                if (master is not null && await AskAsync(master, q, timeout.Token) is { } answer)
                     return Results.Text(answer, "application/json");
-                await Task.WhenAny(changed, Task.Delay(Pause, patience.Token));
-                patience.Token.ThrowIfCancellationRequested();
+                await Task.WhenAny(changed, Task.Delay(Pause, timeout.Token));
+                timeout.Token.ThrowIfCancellationRequested();
             }
         }
         catch (OperationCanceledException) when (!aborted.IsCancellationRequested)

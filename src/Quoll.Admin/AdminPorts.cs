@@ -25,8 +25,8 @@ internal sealed class AdminPorts : IAsyncDisposable
     private AdminPorts(ServerParts server)
     {
         var (context, peer, network, certificates) = server;
-        var (loggers, logger, strangers) = (context.Loggers, context.Logger, context.Strangers);
-        var gate = new Gate(context.Current, peer.Options, strangers);
+        var (loggers, logger, refusals) = (context.Loggers, context.Logger, context.Refusals);
+        var gate = new Gate(context.Current, peer.Options, refusals);
         var subject = new AdminSubject(context.Current, context.Counters, peer.Directory, () => network.EndPoints, peer.Loop, gate)
         {
             Restart = server.Restart,
@@ -59,12 +59,12 @@ internal sealed class AdminPorts : IAsyncDisposable
         _sender = StartSender(subject, logger);
 
         HttpsDoor? DoorOf(string name, HttpSettings port) => port.Tls is { } tls
-            ? new HttpsDoor(certificates.Add(name, tls), port.AllowsPlain, strangers) { OfClients = certificates.ForClients }
+            ? new HttpsDoor(certificates.Add(name, tls), port.AllowsPlain, refusals) { OfClients = certificates.ForClients }
             : null;
     }
 
     /// <summary>Opens them, now or later.</summary>
-    /// <exception cref="StoreException">A store for HTTPS can't be used.</exception>
+    /// <exception cref="KeyStoreException">A store for HTTPS can't be used.</exception>
     public static async Task<IAsyncDisposable> OpenAsync(ServerParts server)
     {
         var admin = new AdminPorts(server);

@@ -123,10 +123,10 @@ internal static class ServeCommand
         {
             return ExitCode.Clean;
         }
-        catch (Exception e) when (e is StoreException or StorageException)
+        catch (Exception e) when (e is KeyStoreException or StorageException)
         {
             await Console.Error.WriteLineAsync($"quoll: {e.Message}");
-            return e is StoreException ? ExitCode.Usage : ExitCode.DataDirectory;
+            return e is KeyStoreException ? ExitCode.Usage : ExitCode.DataDirectory;
         }
         catch (Exception e) when (e is IOException or SocketException)
         {

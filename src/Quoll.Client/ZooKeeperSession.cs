@@ -120,10 +120,10 @@ public sealed class ZooKeeperSession
     internal void CheckLease()
     {
         if (!_hasLapsed && LeaseRemaining <= TimeSpan.Zero)
-            _ = TellLapseAsync();
+            _ = NotifyLapseAsync();
     }
 
-    private async Task TellLapseAsync()
+    private async Task NotifyLapseAsync()
     {
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task[] fired;
@@ -145,7 +145,7 @@ public sealed class ZooKeeperSession
         told.SetResult();
     }
 
-    /// <summary>Marks the session as ended; <see cref="TellEndedAsync"/> fires the tokens.</summary>
+    /// <summary>Marks the session as ended; <see cref="NotifyEndedAsync"/> fires the tokens.</summary>
     internal void End() => _isOver = true;
 
     /// <summary>Marks the session as ended and fires the lease's token and all holds, before a server is asked to close it.</summary>
@@ -157,7 +157,7 @@ public sealed class ZooKeeperSession
     }
 
     /// <summary>Fires <see cref="Ended"/>, after the lease's token and all holds.</summary>
-    internal async Task TellEndedAsync()
+    internal async Task NotifyEndedAsync()
     {
         CheckLease();
         Task lapseTold;

@@ -51,7 +51,7 @@ public sealed class Introspection
     /// <summary>The connection of a session; null if it has none at this server.</summary>
     internal Client? ClientOf(long session) => _replica.Service?.Sessions.Find(session)?.Client;
 
-    /// <summary>This server's state in its ensemble; null for a stand-alone server.</summary>
+    /// <summary>This server's state in its ensemble; null for a standalone server.</summary>
     public Election.ServerState? State => _peer.State;
 
     /// <summary>True while clients are served.</summary>

@@ -80,7 +80,7 @@ public static class LearnerPackets
     public static void WriteEndOfTree(IBufferWriter<byte> output)
     {
         var writer = new JuteWriter(output);
-        writer.WriteBytes(IncomingTree.Signature);
+        writer.WriteBytes(IncomingSnapshot.Signature);
         writer.Commit();
     }
 

@@ -9,7 +9,7 @@ namespace Quoll.Core;
 
 /// <summary>
 /// A server without its sockets, disk, clock and threads. The host reports events by calls, and carries out the effects in the
-/// <see cref="Outbox"/>. It is not thread-safe and never waits. A stand-alone server leads a quorum of one.
+/// <see cref="Outbox"/>. It is not thread-safe and never waits. A standalone server leads a quorum of one.
 /// </summary>
 public sealed class QuorumPeer
 {
@@ -45,7 +45,7 @@ public sealed class QuorumPeer
 
     public Zxid LastProcessed => _replica.Database.LastProcessed;
 
-    /// <summary>This server's state in its ensemble; null for a stand-alone server.</summary>
+    /// <summary>This server's state in its ensemble; null for a standalone server.</summary>
     public ServerState? State => _member?.Roles.State;
 
     internal LeaderReport? LeaderReport => _member?.Report;
@@ -121,7 +121,7 @@ public sealed class QuorumPeer
     internal void OnClientMoved(Client client) => _replica.Service?.OnMoved(client);
 
     /// <summary>A client that was full accepts data again (<see cref="Client.IsFull"/>).</summary>
-    internal void OnClientRoom(Client client) => _replica.Service?.Pipeline.OnRoom(client);
+    internal void OnClientCapacity(Client client) => _replica.Service?.Pipeline.OnRoom(client);
 
     /// <summary>The connection was closed. Its watches are removed; its session stays.</summary>
     public void OnClosed(Client client) => _replica.OnClosed(client);
@@ -178,7 +178,7 @@ public sealed class QuorumPeer
     }
 
     /// <summary>The host can, or can no longer, take records for the audit log. Until it can, no client with a session is read.</summary>
-    internal void OnAuditRoom(bool hasRoom) => _replica.OnAuditRoom(hasRoom);
+    internal void OnAuditCapacity(bool hasRoom) => _replica.OnAuditCapacity(hasRoom);
 
     /// <inheritdoc cref="Connections.ClientService.OnCrowd"/>
     internal void OnCrowd() => _replica.Service?.OnCrowd();

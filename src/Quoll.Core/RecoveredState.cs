@@ -178,7 +178,7 @@ public sealed class RecoveredState
         _epochChange = null;
     }
 
-    // A stand-alone server may assign zxids that no leader would.
+    // A standalone server may assign zxids that no leader would.
     private void Remember(Zxid zxid)
     {
         if (zxid <= History.Last)

@@ -20,7 +20,7 @@ internal sealed class Replica
     // The shortest time (ms) without a leader after which the server serves reads: an election may take as long.
     private const int LeastTimeAlone = 2000;
     private readonly PeerOptions _options;
-    private readonly ClientDoor _door;
+    private readonly ClientContext _door;
     private readonly Prng _prng;
     private ContainerReaper? _reaper;
     private int _strayWrites;
@@ -33,7 +33,7 @@ internal sealed class Replica
     {
         _options = options;
         _prng = new Prng(options.Seed);
-        _door = new ClientDoor(new ClientRegistry(), new SessionIds(options.ServerId, wallClock), outbox);
+        _door = new ClientContext(new ClientRegistry(), new SessionIds(options.ServerId, wallClock), outbox);
         _lastAdvance = now;
         Now = now;
         WallClock = wallClock;
@@ -42,7 +42,7 @@ internal sealed class Replica
         NewestSnapshot = recovered.Snapshot;
         Snapshots = new SnapshotWriter(Database, outbox.Disk, _prng, recovered.Replayed);
         if (options.Ensemble is { } members)
-            TellMembers(members);
+            NotifyMembers(members);
     }
 
     public Database Database { get; private set; }
@@ -78,9 +78,9 @@ internal sealed class Replica
     public long WallClock { get; private set; }
 
     /// <summary>False while the disk is full.</summary>
-    public bool DiskHasRoom { get; private set; } = true;
+    public bool DiskHasFreeSpace { get; private set; } = true;
 
-    private bool AuditHasRoom { get; set; } = true;
+    private bool AuditHasCapacity { get; set; } = true;
 
     private Outbox Outbox => _door.Outbox;
 
@@ -116,7 +116,7 @@ internal sealed class Replica
     }
 
     /// <summary>There is no leader. After a while, clients that allow it are served reads, if the options permit that.</summary>
-    public void BeAlone() => _aloneSince = Now;
+    public void OnLeaderLost() => _aloneSince = Now;
 
     /// <summary>A leader was elected: this server or another one.</summary>
     public void EndBeingAlone()
@@ -147,7 +147,7 @@ internal sealed class Replica
         _strayWrites += Snapshots.Unwritten;
         Snapshots = new SnapshotWriter(Database, Outbox.Disk, _prng, state.Replayed);
         if (_members is { } members)
-            TellMembers(members);
+            NotifyMembers(members);
     }
 
     /// <summary>Frees the tree before another one is loaded, so that memory never holds both.</summary>
@@ -209,7 +209,7 @@ internal sealed class Replica
             return;
         service.CheckLeases();
         service.ExpireSessions();
-        if (DiskHasRoom)
+        if (DiskHasFreeSpace)
             _reaper?.Advance(Now, wallClock);
         if (_purge is { } oldestKept)
             Purge(oldestKept);
@@ -234,17 +234,17 @@ internal sealed class Replica
 
     public void OnDiskRoom(bool hasRoom)
     {
-        if (DiskHasRoom != hasRoom)
+        if (DiskHasFreeSpace != hasRoom)
             Outbox.Notices.Add(new Notice(hasRoom ? NoticeKind.DiskHasRoom : NoticeKind.DiskFull, 0, 0));
-        DiskHasRoom = hasRoom;
+        DiskHasFreeSpace = hasRoom;
         if (Service is { } service)
-            service.Pipeline.DiskHasRoom = hasRoom;
+            service.Pipeline.DiskHasFreeSpace = hasRoom;
     }
 
-    public void OnAuditRoom(bool hasRoom)
+    public void OnAuditCapacity(bool hasRoom)
     {
-        AuditHasRoom = hasRoom;
-        Service?.AuditHasRoom = hasRoom;
+        AuditHasCapacity = hasRoom;
+        Service?.AuditHasCapacity = hasRoom;
     }
 
     public Client OnConnected(string address, object? host, string? subject = null)
@@ -275,7 +275,7 @@ internal sealed class Replica
     }
 
     /// <summary>Writes the list of servers to <c>/zookeeper/config</c>, for a list that no transaction has written there.</summary>
-    public void TellMembers(EnsembleConfig members)
+    public void NotifyMembers(EnsembleConfig members)
     {
         _members = members;
         Database.TellConfig(System.Text.Encoding.UTF8.GetBytes(members.ToString()), members.Version, WallClock);
@@ -284,10 +284,10 @@ internal sealed class Replica
     private void Begin(Proposals proposals, IChangeRoute? route, SessionTracker sessions)
     {
         sessions.RealTime = _lastAdvance;
-        Service = new ClientService(Database, proposals, route, sessions, _door) { AuditHasRoom = AuditHasRoom };
+        Service = new ClientService(Database, proposals, route, sessions, _door) { AuditHasCapacity = AuditHasCapacity };
         Service.Pipeline.Now = Now;
         Service.Pipeline.WallClock = WallClock;
-        Service.Pipeline.DiskHasRoom = DiskHasRoom;
+        Service.Pipeline.DiskHasFreeSpace = DiskHasFreeSpace;
     }
 
     private void BeginDueSnapshot()

@@ -99,7 +99,7 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
                     if (TryTake(cache.Snapshot, out var isNew) is { } why)
                         _logger.ConfigurationNotRead(_path, why);
                     else if (isNew)
-                        TellListeners();
+                        NotifyListeners();
                 }
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -120,7 +120,7 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         await CloseAsync(client, cache).ConfigureAwait(false);
     }
 
-    private void TellListeners()
+    private void NotifyListeners()
     {
         try
         {

@@ -47,7 +47,7 @@ internal static class DirectoryReader
                 + "is missing. Restore the missing log file from a copy, or set digest.enabled=false to start without it");
         }
 
-        // Apache's follower may apply a change before it has logged it. A stand-alone server never does.
+        // Apache's follower may apply a change before it has logged it. A standalone server never does.
         if (!state.IsOfEnsemble && report.LastZxid < report.SnapshotEnd)
         {
             throw new StorageException(

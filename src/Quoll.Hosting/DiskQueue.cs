@@ -18,8 +18,8 @@ internal sealed class DiskQueue(ServerFiles files, PeerOptions options, IFileEve
     /// <summary>The effects for the snapshot lane, oldest first.</summary>
     public IReadOnlyCollection<DiskEffect> ForSnapshots => _forSnapshots;
 
-    /// <inheritdoc cref="LogLane.HasRoom"/>
-    public bool HasRoom => _log.HasRoom;
+    /// <inheritdoc cref="LogLane.HasFreeSpace"/>
+    public bool HasFreeSpace => _log.HasFreeSpace;
 
     public void Add(in DiskEffect effect)
     {

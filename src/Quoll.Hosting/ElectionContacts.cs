@@ -15,7 +15,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     where TConnection : class
 {
     /// <summary>The limit of servers that are not in the list, or have no number.</summary>
-    public const int MaxStrangers = 64;
+    public const int MaxUnknownPeers = 64;
 
     /// <summary>The time (ms) after which TCP probes an idle connection, so that firewalls do not forget it between elections.</summary>
     public const int ProbedAfter = 60_000;
@@ -56,7 +56,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     }
 
     /// <summary>True if the list has no server with this number.</summary>
-    public bool IsStranger(long server) => !_contacts.TryGetValue(server, out var contact) || contact.Listed is null;
+    public bool IsUnknown(long server) => !_contacts.TryGetValue(server, out var contact) || contact.Listed is null;
 
     /// <summary>The connection with a server; null if there is none.</summary>
     public TConnection? ConnectionWith(long server) => _contacts.GetValueOrDefault(server)?.Connection;
@@ -128,7 +128,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     /// <param name="now">The time.</param>
     public void OnKnock(long server, IReadOnlyList<(string Host, int Port)> announced, Instant now)
     {
-        if (IsStranger(server) && !HasRoomFor(server))
+        if (IsUnknown(server) && !HasRoomFor(server))
             return;
         var contact = Find(server);
         contact.Announced = announced;
@@ -150,7 +150,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     /// </summary>
     public bool OnConnected(long server, TConnection connection, Instant now)
     {
-        if (IsStranger(server) && !HasRoomFor(server))
+        if (IsUnknown(server) && !HasRoomFor(server))
             return false;
         var contact = Find(server);
         if (contact.Connection is { } replaced)
@@ -255,7 +255,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     }
 
     private bool HasRoomFor(long stranger) =>
-        _contacts.ContainsKey(stranger) || _contacts.Values.Count(contact => contact.Listed is null) < MaxStrangers;
+        _contacts.ContainsKey(stranger) || _contacts.Values.Count(contact => contact.Listed is null) < MaxUnknownPeers;
 
     private static Instant Later(Instant one, Instant other) => one > other ? one : other;
 

@@ -15,7 +15,7 @@ internal interface IFileEvents
     /// <summary>The history was to be truncated after a transaction.</summary>
     /// <param name="zxid">The transaction.</param>
     /// <param name="done">False if the files do not allow it: nothing has changed.</param>
-    void OnCut(Zxid zxid, bool done)
+    void OnTruncation(Zxid zxid, bool done)
     {
     }
 

@@ -25,7 +25,7 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
     /// False while the disk is full. The host reports each change to the peer (<see cref="QuorumPeer.OnDiskRoom"/>), and checks again after
     /// it has written something, or after a second.
     /// </summary>
-    public bool HasRoom => _log.HasRoomFor(files.RoomKept);
+    public bool HasFreeSpace => _log.HasRoomFor(files.SpaceKept);
 
     /// <summary>
     /// Carries out the next effect. For <see cref="DiskEffectKind.Truncate"/> and <see cref="DiskEffectKind.Reload"/>, the host must first
@@ -138,7 +138,7 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
             case DiskEffectKind.Truncate:
                 _log.End();
                 NoteFileUpTo(effect.Zxid);
-                Remove(effect, aside => events.OnCut(effect.Zxid, _history.CutAfter(effect.Zxid, aside)));
+                Remove(effect, aside => events.OnTruncation(effect.Zxid, _history.CutAfter(effect.Zxid, aside)));
                 return Read();
             case DiskEffectKind.Reload:
                 _log.End();

@@ -13,7 +13,7 @@ internal sealed record ServerFiles(IDisk Disk, string Snapshots, string Logs)
     public TxnLogOptions Log { get; init; } = new();
 
     /// <summary>Bytes kept free for the log. With less, the host reports a full disk to the peer.</summary>
-    public long RoomKept { get; init; } = 4 * 1024 * 1024;
+    public long SpaceKept { get; init; } = 4 * 1024 * 1024;
 
     public SnapshotCompression Compression { get; init; }
 

@@ -156,7 +156,7 @@ public sealed class TestEnsemble : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The ensemble was disposed.</exception>
     public async Task ExpireSessionAsync(long sessionId, CancellationToken cancellationToken = default)
     {
-        var leader = TellLeader(peer => peer.TryExpire(sessionId) ? null : $"there is no session 0x{sessionId:x}");
+        var leader = NotifyLeader(peer => peer.TryExpire(sessionId) ? null : $"there is no session 0x{sessionId:x}");
         await WaitAsync(() => !IsSame(leader) || !leader.Peer.HasSession(sessionId), cancellationToken).ConfigureAwait(false);
         ThrowIfDeposed(leader);
         if (_clock is not null)
@@ -176,7 +176,7 @@ public sealed class TestEnsemble : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(parent);
         var zxid = default(Zxid);
-        var leader = TellLeader(peer => peer.RaiseSequence(parent, next, out zxid) switch
+        var leader = NotifyLeader(peer => peer.RaiseSequence(parent, next, out zxid) switch
         {
             ErrorCode.Ok => null,
             ErrorCode.NoNode => $"there is no znode {parent}",
@@ -272,7 +272,7 @@ public sealed class TestEnsemble : IAsyncDisposable
     }
 
     /// <summary>Calls a method of the leader, which returns an error message or null.</summary>
-    private LeaderAsked TellLeader(Func<QuorumPeer, string?> what)
+    private LeaderAsked NotifyLeader(Func<QuorumPeer, string?> what)
     {
         var asked = default(LeaderAsked);
         var wrong = "there is no leader";

@@ -20,7 +20,7 @@ internal sealed class Endurance(Simulation simulation, Func<int> answered)
         var committed = simulation.Ledger.LastCommitted;
         if (!simulation.RunUntil(() => IsWhole(committed), Timeout))
         {
-            simulation.Complain($"not all servers serve {Timeout} ms after the last fault, before a single server fails");
+            simulation.Report($"not all servers serve {Timeout} ms after the last fault, before a single server fails");
             return;
         }
 
@@ -34,19 +34,19 @@ internal sealed class Endurance(Simulation simulation, Func<int> answered)
         simulation.Run(Notice);
         var (commits, answers) = (simulation.Ledger.Committed.Count, answered());
         simulation.Run(Watched);
-        if (simulation.Complaints.Count > 0)
+        if (simulation.Violations.Count > 0)
             return;
         if (what == AddressFaults.Moved && !simulation.Traits.HistoryIsSlow && !ailing.ServesChanges)
-            simulation.Complain($"server {ailing.Id} does not serve {Notice + Watched} ms after it moved to an address that it announces");
+            simulation.Report($"server {ailing.Id} does not serve {Notice + Watched} ms after it moved to an address that it announces");
         if (answered() == answers)
-            simulation.Complain($"no client gets a reply for {Watched} ms, though only server {ailing.Id} has trouble: {what}");
+            simulation.Report($"no client gets a reply for {Watched} ms, though only server {ailing.Id} has trouble: {what}");
 
         // If clients tell each other of changes, only two of them write, and both may be silent for a while.
         if (simulation.Traits is { ClientsOnlyRead: false, ClientsTellEachOther: false } && simulation.Ledger.Committed.Count == commits)
-            simulation.Complain($"nothing is committed for {Watched} ms, though only server {ailing.Id} has trouble: {what}");
+            simulation.Report($"nothing is committed for {Watched} ms, though only server {ailing.Id} has trouble: {what}");
         var stuck = ailing.Lanes.StuckSince is { } since && simulation.Now - since > Notice * 1000;
         if (stuck && !simulation.Traits.ClientsOnlyRead && ailing.Peer is { Serves: true, State: not ServerState.Observing })
-            simulation.Complain($"server {ailing.Id} still serves clients, though {what}");
+            simulation.Report($"server {ailing.Id} still serves clients, though {what}");
         end();
     }
 

@@ -35,24 +35,24 @@ var operators = new Command("operator", "Lets an operator edit files, start serv
 SeedLoop.Define(operators, (_, seed) =>
 {
     var run = new OperatorRun(seed);
-    var complaints = run.Run();
-    return new SeedResult($"{run.Confirmed} writes, {run.Commands} commands", complaints, run.Trace);
+    var violations = run.Run();
+    return new SeedResult($"{run.Confirmed} writes, {run.Commands} commands", violations, run.Trace);
 });
 
 var silence = new Command("silence", "Lets servers fall silent without closing a connection, for good or for a moment.") { seconds };
 SeedLoop.Define(silence, (_, seed) =>
 {
     var run = new SilenceRun(seed);
-    var complaints = run.Run();
-    return new SeedResult($"{run.Trace.Count} lines", complaints, run.Trace);
+    var violations = run.Run();
+    return new SeedResult($"{run.Trace.Count} lines", violations, run.Trace);
 });
 
 var sessions = new Command("sessions", "Cuts servers off together with clients that hold sessions.") { seconds };
 SeedLoop.Define(sessions, (_, seed) =>
 {
     var run = new SessionRun(seed);
-    var complaints = run.Run();
-    return new SeedResult($"{run.Checked} expiries", complaints, run.Trace);
+    var violations = run.Run();
+    return new SeedResult($"{run.Checked} expiries", violations, run.Trace);
 });
 
 foreach (var command in (Command[])[programs, operators, silence, sessions, MutantCommand.Create()])
@@ -64,10 +64,10 @@ SeedResult RunEnsemble(ParseResult parsed, int seed)
     var scenario = new Scenario(
         seed, parsed.GetValue(servers), parsed.GetValue(observers), parsed.GetValue(election), parsed.GetValue(reconfig),
         parsed.GetValue(hectic));
-    var complaints = scenario.RunSafely(parsed.GetValue(seconds) * 1000);
+    var violations = scenario.RunSafely(parsed.GetValue(seconds) * 1000);
     totals.Add(scenario, parsed.GetValue(seconds));
     var summary = $"{scenario.Operations} operations, {scenario.Answered} answered, {scenario.Faults.Values.Sum()} faults";
-    return new SeedResult(summary, complaints, scenario.Trace);
+    return new SeedResult(summary, violations, scenario.Trace);
 }
 
 SeedResult RunProgram(ParseResult parsed, int seed)
@@ -76,6 +76,6 @@ SeedResult RunProgram(ParseResult parsed, int seed)
     if (name == EachProgram)
         name = ProgramRun.Names.ElementAt(Math.Abs(seed % ProgramRun.Names.Count()));
     var run = ProgramRun.Of(name, seed, parsed.GetValue(servers));
-    var complaints = run.Run(parsed.GetValue(seconds) * 1000);
-    return new SeedResult($"{name}, {run.Trace.Count} lines, {run.Faults.Values.Sum()} faults", complaints, run.Trace);
+    var violations = run.Run(parsed.GetValue(seconds) * 1000);
+    return new SeedResult($"{name}, {run.Trace.Count} lines, {run.Faults.Values.Sum()} faults", violations, run.Trace);
 }

@@ -46,7 +46,7 @@ public sealed class Scenario
     /// <summary>Faults injected, by kind.</summary>
     public IReadOnlyDictionary<string, int> Faults => _faults.Injected;
 
-    /// <summary>Runs for so many milliseconds of simulated time, and returns the complaints.</summary>
+    /// <summary>Runs for so many milliseconds of simulated time, and returns the violations.</summary>
     public IReadOnlyList<string> Run(int milliseconds)
     {
         foreach (var server in _simulation.Servers)
@@ -60,18 +60,18 @@ public sealed class Scenario
         if (_simulation.Traits.LosesDisk)
             _simulation.After(_simulation.Between(milliseconds * 200, milliseconds * 600), _faults.ReplaceDisk);
         var end = _simulation.Now + (milliseconds * 1000L);
-        while (_simulation.Now < end && _simulation.Complaints.Count == 0)
+        while (_simulation.Now < end && _simulation.Violations.Count == 0)
         {
             _simulation.Run(_isHectic ? _simulation.Random.Next(20, 600) : _simulation.Random.Next(50, 2000));
             _faults.Inject();
         }
 
-        if (_simulation.Complaints.Count == 0)
+        if (_simulation.Violations.Count == 0)
             Finish();
-        return _simulation.Complaints;
+        return _simulation.Violations;
     }
 
-    /// <summary>Does the same as <see cref="Run"/>, and returns an exception as a complaint.</summary>
+    /// <summary>Does the same as <see cref="Run"/>, and returns an exception as a violation.</summary>
     public IReadOnlyList<string> RunSafely(int milliseconds)
     {
         try
@@ -82,7 +82,7 @@ public sealed class Scenario
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            return [.. _simulation.Complaints, e.ToString()];
+            return [.. _simulation.Violations, e.ToString()];
         }
     }
 
@@ -135,16 +135,16 @@ public sealed class Scenario
         }
 
         if (!_simulation.RunUntil(() => _simulation.Servers.All(server => server.ServesChanges), Timeout))
-            _simulation.Complain($"not all servers serve {Timeout} ms after the last fault");
+            _simulation.Report($"not all servers serve {Timeout} ms after the last fault");
 
         // On a slow line, a server may serve long before it has all changes, and its clients wait for these.
         var committed = _simulation.Ledger.LastCommitted;
         if (!_simulation.RunUntil(() => AllHave(committed) && !_simulation.Network.CarriesHistory, Timeout))
-            _simulation.Complain($"not all servers have all changes {Timeout} ms after they serve");
-        if (_simulation.Complaints.Count > 0)
+            _simulation.Report($"not all servers have all changes {Timeout} ms after they serve");
+        if (_simulation.Violations.Count > 0)
             return;
         if (!_simulation.RunUntil(() => _clients.TrueForAll(client => client.IsServed) && _reader is not { IsServed: false }, Timeout))
-            _simulation.Complain($"not all clients are connected {Timeout} ms after all servers serve");
+            _simulation.Report($"not all clients are connected {Timeout} ms after all servers serve");
 
         // A disk may have hung until just now, and the last write of a slow one takes up to three seconds.
         _simulation.Run(3_100);
@@ -154,13 +154,13 @@ public sealed class Scenario
         foreach (var client in _clients)
             client.Stop();
         _simulation.Run(Aftermath);
-        if (_simulation.Complaints.Count > 0)
+        if (_simulation.Violations.Count > 0)
             return;
         foreach (var server in _simulation.Servers.Where(server => !server.ServesChanges))
-            _simulation.Complain($"server {server.Id} no longer serves, though there are no faults");
+            _simulation.Report($"server {server.Id} no longer serves, though there are no faults");
         if (!_simulation.RunUntil(AllEndAlike, Timeout))
-            _simulation.Complain($"servers end at {string.Join(", ", _simulation.Servers.Select(server => server.Peer!.LastProcessed))}");
-        if (_simulation.Complaints.Count == 0)
+            _simulation.Report($"servers end at {string.Join(", ", _simulation.Servers.Select(server => server.Peer!.LastProcessed))}");
+        if (_simulation.Violations.Count == 0)
             EndChecker.Check(_simulation, _clients);
     }
 }

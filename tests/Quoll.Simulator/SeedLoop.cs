@@ -6,9 +6,9 @@ namespace Quoll.Simulator;
 
 /// <summary>The outcome of one seed.</summary>
 /// <param name="Summary">The size of the run, for its line of output.</param>
-/// <param name="Complaints">The violations that the checks have found.</param>
+/// <param name="Violations">The violations that the checks have found.</param>
 /// <param name="Trace">All events of the run.</param>
-internal sealed record SeedResult(string Summary, IReadOnlyList<string> Complaints, IReadOnlyList<string> Trace);
+internal sealed record SeedResult(string Summary, IReadOnlyList<string> Violations, IReadOnlyList<string> Trace);
 
 /// <summary>Runs consecutive seeds and prints their results. All kinds of runs share its options.</summary>
 internal static class SeedLoop
@@ -26,10 +26,10 @@ internal static class SeedLoop
     };
 
     private static readonly Option<bool> Trace = new("--trace") { Description = "print the trace" };
-    private static readonly Option<bool> Brief = new("--brief") { Description = "print no trace, even of a run with complaints" };
-    private static readonly Option<bool> All = new("--all") { Description = "continue after a run with complaints" };
+    private static readonly Option<bool> Brief = new("--brief") { Description = "print no trace, even of a run with violations" };
+    private static readonly Option<bool> All = new("--all") { Description = "continue after a run with violations" };
 
-    /// <summary>Adds the options to a command, and lets it run the seeds. Its exit code is 1 after complaints.</summary>
+    /// <summary>Adds the options to a command, and lets it run the seeds. Its exit code is 1 after violations.</summary>
     /// <param name="command">The command.</param>
     /// <param name="run">Runs one seed.</param>
     /// <param name="totals">Returns the text that follows the results of several seeds.</param>
@@ -45,14 +45,14 @@ internal static class SeedLoop
                 var result = run(parsed, seed);
                 Print(parsed, seed, result);
                 count++;
-                failed += result.Complaints.Count > 0 ? 1 : 0;
+                failed += result.Violations.Count > 0 ? 1 : 0;
                 if (failed > 0 && !parsed.GetValue(All))
                     return 1;
             }
 
             if (count > 1 && totals is not null)
                 Console.Write(totals());
-            Console.WriteLine($"{count} runs from seed {parsed.GetValue(Seed)}, {failed} with complaints");
+            Console.WriteLine($"{count} runs from seed {parsed.GetValue(Seed)}, {failed} with violations");
             return failed > 0 ? 1 : 0;
         });
     }
@@ -68,12 +68,12 @@ internal static class SeedLoop
 
     private static void Print(ParseResult parsed, int seed, SeedResult result)
     {
-        var explains = result.Complaints.Count > 0 && !parsed.GetValue(Brief);
+        var explains = result.Violations.Count > 0 && !parsed.GetValue(Brief);
         if (explains || parsed.GetValue(Trace))
             Console.WriteLine(string.Join(Environment.NewLine, result.Trace));
         Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"seed {seed}: {result.Summary}, {result.Complaints.Count} complaints"));
-        foreach (var complaint in result.Complaints)
-            Console.WriteLine(complaint);
+            CultureInfo.InvariantCulture, $"seed {seed}: {result.Summary}, {result.Violations.Count} violations"));
+        foreach (var violation in result.Violations)
+            Console.WriteLine(violation);
     }
 }

@@ -48,7 +48,7 @@ public sealed class SessionRun
 
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
 
-    /// <summary>Returns the complaints.</summary>
+    /// <summary>Returns the violations.</summary>
     public IReadOnlyList<string> Run()
     {
         _simulation.Say($"tickTime {_tickTime}, syncLimit {_syncLimit}, leaderTimeout {_leaderTimeout}");
@@ -57,7 +57,7 @@ public sealed class SessionRun
             Harm();
         if (Settle())
             CheckThatSessionsEnd();
-        return _simulation.Complaints;
+        return _simulation.Violations;
     }
 
     private int AnyOf(params int[] values) => values[_simulation.Random.Next(values.Length)];
@@ -66,15 +66,15 @@ public sealed class SessionRun
 
     private bool Settle()
     {
-        if (_simulation.Complaints.Count > 0)
+        if (_simulation.Violations.Count > 0)
             return false;
         _simulation.Network.Heal();
         foreach (var server in Servers)
             server.Start();
         if (!_simulation.RunUntil(() => Servers.All(server => server.ServesChanges), Timeout))
-            _simulation.Complain($"not all servers serve {Timeout} ms after the last fault");
+            _simulation.Report($"not all servers serve {Timeout} ms after the last fault");
         _simulation.Run(_simulation.Random.Next(3 * _tickTime));
-        return _simulation.Complaints.Count == 0;
+        return _simulation.Violations.Count == 0;
     }
 
     private void Harm()
@@ -114,11 +114,11 @@ public sealed class SessionRun
     {
         Mute([server], Servers);
         Mute(Servers, [server]);
-        for (var passed = 0; passed < milliseconds && _simulation.Complaints.Count == 0; passed += 50)
+        for (var passed = 0; passed < milliseconds && _simulation.Violations.Count == 0; passed += 50)
         {
             _simulation.Run(50);
             if (_holders.Exists(holder => Math.Min(passed, holder.WaitsAt(server) / 1000) > MaxWait(holder)))
-                _simulation.Complain($"server {server.Id} is cut off, and lets a client wait for too long");
+                _simulation.Report($"server {server.Id} is cut off, and lets a client wait for too long");
         }
     }
 
@@ -146,7 +146,7 @@ public sealed class SessionRun
         }
 
         if (!HaveEnded())
-            _simulation.Complain($"sessions live {timeout} ms after their clients died");
+            _simulation.Report($"sessions live {timeout} ms after their clients died");
 
         bool HaveEnded() => sessions.TrueForAll(_simulation.Ledger.Closed.ContainsKey);
     }

@@ -5,7 +5,7 @@ namespace Quoll.Simulator;
 
 /// <summary>
 /// Servers fall silent, and no connection is closed. If the leader has vanished, the others must soon have another one. If it only stands
-/// still for a moment, or if something else has failed, an election is not needed, and each one is a complaint.
+/// still for a moment, or if something else has failed, an election is not needed, and each one is a violation.
 /// </summary>
 public sealed class SilenceRun
 {
@@ -29,13 +29,13 @@ public sealed class SilenceRun
 
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
 
-    /// <summary>Returns the complaints.</summary>
+    /// <summary>Returns the violations.</summary>
     public IReadOnlyList<string> Run()
     {
         foreach (var server in Servers)
             server.Start();
         _scribes.ForEach(scribe => scribe.Begin());
-        for (var round = 0; round < Rounds && _simulation.Complaints.Count == 0; round++)
+        for (var round = 0; round < Rounds && _simulation.Violations.Count == 0; round++)
         {
             if (Settle() is not { } leader)
                 break;
@@ -46,16 +46,16 @@ public sealed class SilenceRun
             Mend();
         }
 
-        if (_simulation.Complaints.Count == 0 && Settle() is not null)
+        if (_simulation.Violations.Count == 0 && Settle() is not null)
             CheckChanges();
-        return _simulation.Complaints;
+        return _simulation.Violations;
     }
 
     // Returns the leader once all others follow it.
     private SimServer? Settle()
     {
         if (!_simulation.RunUntil(IsWhole, Timeout))
-            _simulation.Complain($"not all servers follow a leader {Timeout} ms after the last fault");
+            _simulation.Report($"not all servers follow a leader {Timeout} ms after the last fault");
         _simulation.Run(_simulation.Random.Next(300, 900));
         return Servers.FirstOrDefault(Leads);
     }
@@ -84,7 +84,7 @@ public sealed class SilenceRun
             Silence(leader, Others(leader), alsoBack: way == 1);
         var written = Written(leader);
         if (!_simulation.RunUntil(() => Written(leader) > written + 1 && Others(leader).Any(Leads), UntilReplaced))
-            _simulation.Complain($"no change is acknowledged {UntilReplaced} ms after the leader {leader.Id} has vanished");
+            _simulation.Report($"no change is acknowledged {UntilReplaced} ms after the leader {leader.Id} has vanished");
         _simulation.Run(_simulation.Random.Next(3_000));
     }
 
@@ -98,9 +98,9 @@ public sealed class SilenceRun
         Mend();
         _simulation.Run(1_000);
         if (leader.Peer?.LeadsInEpoch != epoch)
-            _simulation.Complain($"an election was not needed: {what}");
+            _simulation.Report($"an election was not needed: {what}");
         else if (isShort && Servers.Sum(server => server.Tenure) != roles)
-            _simulation.Complain($"a follower has left its leader too early: {what}");
+            _simulation.Report($"a follower has left its leader too early: {what}");
     }
 
     // Returns what has happened, and whether it is so short that no server should lose its role.
@@ -168,7 +168,7 @@ public sealed class SilenceRun
             var tree = server.Read().Database.Tree;
             if (_scribes.SelectMany(scribe => scribe.Acknowledged).FirstOrDefault(path => tree.Find(Encoding.UTF8.GetBytes(path)) == 0)
                 is { } lost)
-                _simulation.Complain($"server {server.Id} lacks {lost}, which was acknowledged");
+                _simulation.Report($"server {server.Id} lacks {lost}, which was acknowledged");
         }
     }
 }

@@ -88,12 +88,12 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
 
     void IFileEvents.OnRead(RecoveredState state, RecoveryReport report) => server.OnRead(state);
 
-    void IFileEvents.OnCut(Zxid zxid, bool done)
+    void IFileEvents.OnTruncation(Zxid zxid, bool done)
     {
         if (!done)
             return;
         if (server.RecoverSynced().LastZxid is var last && last > zxid)
-            simulation.Complain($"server {server.Id} truncated its history after {zxid}, but reads {last}");
+            simulation.Report($"server {server.Id} truncated its history after {zxid}, but reads {last}");
         simulation.Happens(server, Moment.Cut);
     }
 
@@ -101,7 +101,7 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
     {
         server.Mirror.OnAdopted(snapshot.Value);
         if (server.RecoverSynced().LastZxid is var last && last != snapshot)
-            simulation.Complain($"server {server.Id} adopted the snapshot {snapshot}, but reads {last}");
+            simulation.Report($"server {server.Id} adopted the snapshot {snapshot}, but reads {last}");
         simulation.Happens(server, Moment.Adopted);
         simulation.Ledger.CheckQuorum($"server {server.Id} has set its own history aside");
     }
@@ -152,7 +152,7 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
             if (effect.Kind is DiskEffectKind.AdoptSnapshot or DiskEffectKind.Truncate)
             {
                 Sync();
-                server.Mirror.OnCut(effect.Zxid.Value);
+                server.Mirror.OnTruncation(effect.Zxid.Value);
             }
 
             var done = false;
@@ -173,8 +173,8 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
 
     private void CheckRoom()
     {
-        // HasRoom reserves space, which is slow. So it is asked only if the disk may be full.
-        if (server.Peer is null || (!_isFull && server.Disk.Capacity == long.MaxValue) || _queue.HasRoom != _isFull)
+        // HasCapacity reserves space, which is slow. So it is asked only if the disk may be full.
+        if (server.Peer is null || (!_isFull && server.Disk.Capacity == long.MaxValue) || _queue.HasFreeSpace != _isFull)
             return;
         _isFull = !_isFull;
         StuckSince = _isFull ? simulation.Now : null;

@@ -22,7 +22,7 @@ internal sealed class SimReaders(Simulation simulation, SimServer server, Quorum
         if (!peer.TryRead(reads, client, frame, server.Clock))
             return null;
         if (State() != before)
-            simulation.ComplainOfStep($"server {server.Id}: a read has changed something before the next step");
+            simulation.ReportStep($"server {server.Id}: a read has changed something before the next step");
         var answer = reads.Lane.Bytes.Written.ToArray();
         reads.Lane.Clear();
         return answer;

@@ -237,13 +237,13 @@ internal sealed class SimServer
     private ServerFiles FilesOn(MemoryDisk disk) => new(disk, Directory, LogDirectory)
     {
         Log = new TxnLogOptions(PreallocatedLog),
-        RoomKept = PreallocatedLog / 4,
+        SpaceKept = PreallocatedLog / 4,
     };
 
     private RecoveredState Check(RecoveredState state)
     {
         if (state.DigestMismatches > 0)
-            _simulation.ComplainOfStep($"server {Id} reads {state.LastZxid}, but {state.DigestMismatches} digests in its log do not match");
+            _simulation.ReportStep($"server {Id} reads {state.LastZxid}, but {state.DigestMismatches} digests in its log do not match");
         return state;
     }
 
@@ -317,9 +317,9 @@ internal sealed class SimServer
             else if (notice.Kind == NoticeKind.RoleEnded)
                 Tenure++;
             else if (notice.Kind == NoticeKind.DigestMismatch)
-                _simulation.ComplainOfStep($"server {Id}: the digest after 0x{notice.Id:x} differs from the leader's");
+                _simulation.ReportStep($"server {Id}: the digest after 0x{notice.Id:x} differs from the leader's");
             else if (notice.Kind == NoticeKind.HistoryConflict)
-                _simulation.ComplainOfStep($"server {Id} names a command, although no operator has made a mistake");
+                _simulation.ReportStep($"server {Id} names a command, although no operator has made a mistake");
             if (Moments.Of(notice.Kind) is { } moment)
                 _simulation.Happens(this, moment);
         }

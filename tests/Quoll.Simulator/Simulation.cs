@@ -10,9 +10,9 @@ namespace Quoll.Simulator;
 /// </summary>
 internal sealed class Simulation
 {
-    private const int MaxComplaints = 20;
+    private const int MaxViolations = 20;
     private readonly PriorityQueue<Event, (long Time, long Sequence)> _events = new();
-    private readonly List<string> _complaints = [];
+    private readonly List<string> _violations = [];
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private long _sequence;
 
@@ -88,8 +88,8 @@ internal sealed class Simulation
     /// <summary>Microseconds since the beginning.</summary>
     public long Now { get; private set; }
 
-    /// <summary>The complaints of the run.</summary>
-    public IReadOnlyList<string> Complaints => _complaints;
+    /// <summary>The violations of the run.</summary>
+    public IReadOnlyList<string> Violations => _violations;
 
     /// <summary>The trace of the run, to find the cause of a failure.</summary>
     public List<string> Trace { get; } = [];
@@ -113,20 +113,20 @@ internal sealed class Simulation
     }
 
     /// <summary>Reports a broken invariant. The run ends soon after.</summary>
-    public void Complain(string what)
+    public void Report(string what)
     {
         Say($"!! {what}");
-        if (_complaints.Count < MaxComplaints)
-            _complaints.Add(what);
+        if (_violations.Count < MaxViolations)
+            _violations.Add(what);
     }
 
     /// <summary>
     /// A broken rule of Zab for a single history. Runs with an operator have rules for several histories instead.
     /// </summary>
-    public void ComplainOfStep(string what)
+    public void ReportStep(string what)
     {
         if (!HasOperator)
-            Complain(what);
+            Report(what);
     }
 
     public void Say(string what) => Trace.Add($"{Now / 1000.0,12:F3} {what}");
@@ -143,11 +143,11 @@ internal sealed class Simulation
 
     public bool Chance(double chance) => Random.NextDouble() < chance;
 
-    /// <summary>Runs for so many milliseconds, or until there is a complaint.</summary>
+    /// <summary>Runs for so many milliseconds, or until there is a violation.</summary>
     public void Run(int milliseconds)
     {
         var end = Now + (milliseconds * 1000L);
-        while (_complaints.Count == 0 && _events.TryPeek(out _, out var next) && next.Time <= end)
+        while (_violations.Count == 0 && _events.TryPeek(out _, out var next) && next.Time <= end)
         {
             Now = next.Time;
             _events.Dequeue().Happen();
@@ -159,7 +159,7 @@ internal sealed class Simulation
     /// <summary>Runs until a condition holds; false if it does not within so many milliseconds.</summary>
     public bool RunUntil(Func<bool> isSo, int milliseconds)
     {
-        for (var passed = 0; passed < milliseconds && !isSo() && _complaints.Count == 0; passed += 10)
+        for (var passed = 0; passed < milliseconds && !isSo() && _violations.Count == 0; passed += 10)
             Run(10);
         return isSo();
     }

@@ -84,7 +84,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
             if (from > 0)
                 await Task.Delay(Rest);
             var slice = sessions.GetRange(from, Math.Min(Slice, sessions.Count - from));
-            await loop.TellAsync(peer =>
+            await loop.PostAsync(peer =>
             {
                 foreach (var each in slice)
                 {

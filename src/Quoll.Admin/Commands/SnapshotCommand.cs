@@ -119,7 +119,7 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
             var now = await loop.AskAsync(peer => peer.LastProcessed);
             if (snapshots.NewestFirst(name => name >= last && name <= now).FirstOrDefault() is var (zxid, path, _))
                 return ($"{zxid}", path);
-            loop.Tell(peer => peer.BeginSnapshot());
+            loop.Post(peer => peer.BeginSnapshot());
             await Task.Delay(Pause, stop);
         }
 

@@ -25,9 +25,9 @@ internal sealed class SnapshotUpload(DataDirectory directory)
         {
             await using (var file = PrivateFiles.Create(path))
                 await upload.CopyToAsync(file, stop);
-            var (state, _, doubt) = DirectoryPast.LoadSnapshot(path);
-            if (doubt is not null)
-                throw new InvalidDataException($"{doubt}. quoll restore --ignore-digests accepts such a file.");
+            var (state, _, mismatch) = DirectoryPast.LoadSnapshot(path);
+            if (mismatch is not null)
+                throw new InvalidDataException($"{mismatch}. quoll restore --ignore-digests accepts such a file.");
             var (last, now) = (state.LastZxid, DateTimeOffset.UtcNow);
             var promised = new EpochFiles(directory.Disk, directory.Snapshots).Read(own).Accepted;
             RestoredDirectory.Renew(state, Zxid.OfEpoch(promised), now);

@@ -14,7 +14,7 @@ namespace Quoll.Admin.Http;
 /// Finds out who sends an HTTP request, and lets in only those whom the ports for clients would. Each answer that has a
 /// znode's name or data passes <see cref="Admit"/>. The rules for logins are those of <see cref="AccessControl"/>.
 /// </summary>
-internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options, StrangerLog strangers)
+internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options, RefusalLog refusals)
 {
     private readonly AccessControl _access = new(options);
 
@@ -89,7 +89,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
 
     /// <summary>Writes a failed login to the server's log and to the audit log.</summary>
     public void OnFailed(Caller caller, string scheme, string? user, string why) =>
-        strangers.Take([AuditTrail.FailedLogin(0, caller.Address, caller.Identities, new LoginFault(scheme, user, $"by HTTP: {why}"))]);
+        refusals.Take([AuditTrail.FailedLogin(0, caller.Address, caller.Identities, new LoginFault(scheme, user, $"by HTTP: {why}"))]);
 
     private Caller OfConnection(HttpContext context)
     {

@@ -13,8 +13,8 @@ internal sealed record HttpsConnection(string? Subject);
 /// <summary>Secures the connections of a port for HTTP, as those of clients are secured.</summary>
 /// <param name="security">The port's certificates.</param>
 /// <param name="allowsPlain">The port also answers without TLS.</param>
-/// <param name="strangers">Logs refused connections.</param>
-internal sealed class HttpsDoor(ConnectionSecurity security, bool allowsPlain, StrangerLog strangers)
+/// <param name="refusals">Logs refused connections.</param>
+internal sealed class HttpsDoor(ConnectionSecurity security, bool allowsPlain, RefusalLog refusals)
 {
     private static readonly byte[] NoPlainText =
         "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 29\r\n\r\nThis port speaks only HTTPS.\n"u8.ToArray();
@@ -39,7 +39,7 @@ internal sealed class HttpsDoor(ConnectionSecurity security, bool allowsPlain, S
         }
         catch (Exception e) when (e is AuthenticationException or TimeoutException)
         {
-            strangers.OnRefused(address, $"HTTPS: {e.Message}");
+            refusals.OnRefused(address, $"HTTPS: {e.Message}");
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or SocketException)
         {

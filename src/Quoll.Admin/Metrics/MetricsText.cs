@@ -42,15 +42,15 @@ internal static class MetricsText
 
     private static void Append(StringBuilder text, Series series)
     {
-        var (key, figures) = (series.Key, series.Figures);
-        for (var i = 0; i < Figures.Shares.Length && figures.Quantiles is { } quantiles; i++)
+        var (key, values) = (series.Key, series.SummaryValues);
+        for (var i = 0; i < SummaryValues.Shares.Length && values.Quantiles is { } quantiles; i++)
         {
             var value = quantiles.Length == 0 ? "NaN" : $"{quantiles[i]}";
-            text.Append(CultureInfo.InvariantCulture, $"{key}{LabelsOf(series.Label, Figures.Shares[i])} {value}\n");
+            text.Append(CultureInfo.InvariantCulture, $"{key}{LabelsOf(series.Label, SummaryValues.Shares[i])} {value}\n");
         }
 
         var labels = LabelsOf(series.Label);
-        text.Append(CultureInfo.InvariantCulture, $"{key}_count{labels} {figures.Count}\n{key}_sum{labels} {figures.Sum}\n");
+        text.Append(CultureInfo.InvariantCulture, $"{key}_count{labels} {values.Count}\n{key}_sum{labels} {values.Sum}\n");
     }
 
     private static string LabelsOf(string? label, double? share = null)

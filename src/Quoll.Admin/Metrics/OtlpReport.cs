@@ -75,13 +75,13 @@ internal sealed class OtlpReport(string service, string instance, DateTimeOffset
         json.WriteString("name", key);
         json.WriteStartObject("summary");
         json.WriteStartArray("dataPoints");
-        foreach (var (_, figures, label) in summaries)
+        foreach (var (_, values, label) in summaries)
         {
             BeginPoint(json, label, now);
-            json.WriteString("count", $"{figures.Count}");
-            json.WriteNumber("sum", figures.Sum);
+            json.WriteString("count", $"{values.Count}");
+            json.WriteNumber("sum", values.Sum);
             json.WriteStartArray("quantileValues");
-            foreach (var (value, share) in (figures.Quantiles ?? []).Zip(Figures.Shares))
+            foreach (var (value, share) in (values.Quantiles ?? []).Zip(SummaryValues.Shares))
             {
                 json.WriteStartObject();
                 json.WriteNumber("quantile", share);

@@ -85,8 +85,8 @@ internal static class BackupCommand
             var faults = await reader.CheckAsync(invocation.Console.Progress, invocation.Stop);
             faults.ForEach(invocation.Console.Error);
             var restored = await reader.LoadAsync(invocation.Get(at), invocation.Stop);
-            if (restored.Doubt is { } doubt)
-                throw new InvalidDataException($"{invocation.Get(target)}: {doubt}.");
+            if (restored.DigestMismatch is { } mismatch)
+                throw new InvalidDataException($"{invocation.Get(target)}: {mismatch}.");
             var state = restored.State;
             if (faults.Count > 0)
                 throw new InvalidDataException($"The state of {Sources.MomentOf(restored)} can still be restored.");

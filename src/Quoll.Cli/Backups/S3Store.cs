@@ -11,7 +11,7 @@ using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Backups;
 
-/// <summary>Backups in a bucket of S3, or of a compatible store. Amazon's SDK finds credentials, region and endpoint.</summary>
+/// <summary>Backups in an S3 bucket, or one of a compatible store. Amazon's SDK finds credentials, region and endpoint.</summary>
 internal sealed class S3Store : IBackupStore
 {
     public const string Scheme = "s3://";

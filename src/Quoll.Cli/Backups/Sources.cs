@@ -67,10 +67,10 @@ internal static partial class Sources
             : await LoadFromFilesAsync(invocation, source, logs, point);
 
         // Apache's server changes znodes while it writes a snapshot, and its own restore accepts that.
-        if (restored.Doubt is { } doubt && !ignoresDigests && !isSnapshot)
-            throw new InvalidDataException($"{source}: {doubt}. Choose an earlier moment, or accept this state with --ignore-digests.");
-        if (restored.Doubt is not null)
-            invocation.Console.Error($"No server may have had exactly this state: {restored.Doubt}.");
+        if (restored.DigestMismatch is { } mismatch && !ignoresDigests && !isSnapshot)
+            throw new InvalidDataException($"{source}: {mismatch}. Choose an earlier moment, or accept this state with --ignore-digests.");
+        if (restored.DigestMismatch is not null)
+            invocation.Console.Error($"No server may have had exactly this state: {restored.DigestMismatch}.");
         return restored;
     }
 

@@ -45,7 +45,7 @@ internal static class MachineChecks
             }
 
             var drive = new DriveInfo(directory);
-            if (NumberRules.JudgeRoom($"The disk of {directory}", drive.AvailableFreeSpace, drive.TotalSize) is { } room)
+            if (NumberRules.JudgeFreeSpace($"The disk of {directory}", drive.AvailableFreeSpace, drive.TotalSize) is { } room)
                 yield return room;
             yield return CheckWrites(directory, isLog: directory == storage.LogDir);
         }

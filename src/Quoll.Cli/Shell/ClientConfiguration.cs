@@ -88,7 +88,7 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
                 return security.ToServer();
             };
         }
-        catch (StoreException e)
+        catch (KeyStoreException e)
         {
             throw new UsageException($"{settings["client.secure"].File}: {e.Message}");
         }

@@ -209,7 +209,7 @@ internal sealed class LineEditor(LineHistory history, Func<string, IEnumerable<s
         }
         else if (found.Count > 1)
         {
-            Console.Write($"\n{string.Join("  ", found.Take(MaxShown))}{(found.Count > MostShown ? $"  … {found.Count} in all" : "")}\n");
+            Console.Write($"\n{string.Join("  ", found.Take(MaxShown))}{(found.Count > MaxShown ? $"  … {found.Count} in all" : "")}\n");
         }
     }
 }

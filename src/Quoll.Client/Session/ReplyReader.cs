@@ -21,7 +21,7 @@ internal sealed class ReplyReader(
     {
         end = null;
         var header = ReplyHeader.Read(ref reader);
-        life.OnHeard(now);
+        life.OnReceived(now);
         switch (header.Xid)
         {
             case ReservedXid.Notification:

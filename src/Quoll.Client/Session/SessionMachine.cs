@@ -285,7 +285,7 @@ internal sealed class SessionMachine
 
     private void OnLoginAnswer(ref JuteReader reader)
     {
-        _life.OnHeard(Now);
+        _life.OnReceived(Now);
         if (_credentials.Login.OnAnswer(ref reader, Effects) is { } why)
             OnLoginFailed(why);
         else if (!_credentials.Login.IsUnderWay)
@@ -322,7 +322,7 @@ internal sealed class SessionMachine
     {
         if (Now >= _life.SilentUntil)
         {
-            Lose($"it sent nothing for {(Now - _life.HeardAt).TotalSeconds:0.0} s");
+            Lose($"it sent nothing for {(Now - _life.ActiveAt).TotalSeconds:0.0} s");
             return;
         }
 

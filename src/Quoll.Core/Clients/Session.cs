@@ -29,7 +29,7 @@ internal sealed class Session(long id, int timeout)
     public ForwardedIdentities? Identities { get; set; }
 
     /// <summary>On a learner: when the session was last active, by the clock that counts pauses of this process.</summary>
-    public Instant HeardAt { get; set; }
+    public Instant ActiveAt { get; set; }
 
     /// <summary>On a learner: whether the session was active since the leader's last ping.</summary>
     public bool Touched { get; set; }

@@ -12,7 +12,7 @@ using Quoll.Protocol.Records;
 namespace Quoll.Core.Connections;
 
 /// <summary>The state of clients that outlives a role.</summary>
-internal sealed record ClientDoor(ClientRegistry Clients, SessionIds Ids, Outbox Outbox);
+internal sealed record ClientContext(ClientRegistry Clients, SessionIds Ids, Outbox Outbox);
 
 /// <summary>
 /// Serves clients during one role of this server: their connections, sessions and requests. Connections do not outlive the role.
@@ -31,7 +31,7 @@ internal sealed class ClientService : ISessionEvents
     private readonly Handshake _handshake;
     private readonly Authentication _authentication;
     private readonly RequestThrottle _throttle;
-    private readonly ClientDoor _door;
+    private readonly ClientContext _door;
     private LeaseGuard? _guard;
     private Instant? _began;
     private Instant _crowdEnds;
@@ -41,7 +41,7 @@ internal sealed class ClientService : ISessionEvents
     /// <param name="route">The route of changes to the leader; null if there is none.</param>
     /// <param name="sessions">The sessions of this server's clients or, on a leader, of all servers' clients.</param>
     /// <param name="door">The state that outlives a role: connections, session ids, and where replies go.</param>
-    public ClientService(Database database, Proposals proposals, IChangeRoute? route, SessionTracker sessions, ClientDoor door)
+    public ClientService(Database database, Proposals proposals, IChangeRoute? route, SessionTracker sessions, ClientContext door)
     {
         _options = database.Options;
         _database = database;
@@ -67,7 +67,7 @@ internal sealed class ClientService : ISessionEvents
     public Zxid EpochStart { get; set; }
 
     /// <summary>False while the audit log takes no more records: then the server reads no requests.</summary>
-    public bool AuditHasRoom { get; set; } = true;
+    public bool AuditHasCapacity { get; set; } = true;
 
     /// <summary>
     /// False while the server must not read from the connection: its session is being created, too much is under way,
@@ -96,11 +96,11 @@ internal sealed class ClientService : ISessionEvents
     public bool IsHeld(Client client) => client.State switch
     {
         ClientState.CreatingSession => true,
-        ClientState.Open => client.Tickets == TicketState.Checking || (IsOverLimit && (client.Outstanding > 0 || !AuditHasRoom)),
+        ClientState.Open => client.Tickets == TicketState.Checking || (IsOverLimit && (client.Outstanding > 0 || !AuditHasCapacity)),
         _ => false,
     };
 
-    private bool IsOverLimit => !AuditHasRoom
+    private bool IsOverLimit => !AuditHasCapacity
         || Pipeline.ChangesUnderWay + _throttle.Count > _options.OutstandingLimit
         || Pipeline.OutstandingBytes + _throttle.Bytes > _options.OutstandingBytesLimit;
 
@@ -129,13 +129,13 @@ internal sealed class ClientService : ISessionEvents
     {
         var reader = new JuteReader(frame);
         var header = RequestHeader.Read(ref reader);
-        if (reader.Malformed || !SharedReads.MayAnswer((OpCode)header.Type) || !MayRead(client) || !reads.HasRoom)
+        if (reader.Malformed || !SharedReads.MayAnswer((OpCode)header.Type) || !MayRead(client) || !reads.HasCapacity)
             return false;
         if (!HasLease(now) || IsOverdue(client.Session!, now))
             return false;
         client.Stats.OnReceived();
         reads.Lane.Stats.OnReceived(frame.Length + 4);
-        var read = new Read(client, header.Xid, (OpCode)header.Type, client.Identities, reader.Rest);
+        var read = new ClientRequest(client, header.Xid, (OpCode)header.Type, client.Identities, reader.Rest);
         reads.Answer(read, _database, Pipeline.Watches, Pipeline.Now);
         return true;
     }
@@ -146,7 +146,7 @@ internal sealed class ClientService : ISessionEvents
     // The session has nothing under way for which a read has to wait.
     private bool MayRead(Client client) =>
         client is { State: ClientState.Open, IsFull: false, Session: { Closing: false, Requests: { IsBusy: false, Throttled: 0 } } session }
-        && session.Client == client && client.Tickets != TicketState.Checking && AuditHasRoom
+        && session.Client == client && client.Tickets != TicketState.Checking && AuditHasCapacity
         && _authentication.HasEnforcedIdentity(client);
 
     /// <summary>The leader has answered whether the session of a reconnecting client is alive.</summary>
@@ -239,7 +239,7 @@ internal sealed class ClientService : ISessionEvents
         }
 
         var reported = Pipeline.Now + -(_guard?.Lease.UnreportedTime(RealTime) ?? 0);
-        while (Pipeline.DiskHasRoom && Pipeline.Now >= _crowdEnds && Sessions.Shared.TakeExpired(reported) is { } session)
+        while (Pipeline.DiskHasFreeSpace && Pipeline.Now >= _crowdEnds && Sessions.Shared.TakeExpired(reported) is { } session)
         {
             if (IsExpired(session))
                 Pipeline.SubmitCloseSession(null, session, 0);
@@ -321,7 +321,7 @@ internal sealed class ClientService : ISessionEvents
 
     // The leader may be expiring a session that was silent for its timeout. The hundredth is for clocks that differ.
     private bool IsOverdue(Session session, Instant now) => _guard is not null && Sessions.Shared is TouchedSessions
-        && !session.IsLocal && now - session.HeardAt >= session.Timeout - (session.Timeout / 100);
+        && !session.IsLocal && now - session.ActiveAt >= session.Timeout - (session.Timeout / 100);
 
     private void EndSilentConnections()
     {

@@ -120,7 +120,7 @@ internal sealed class Handshake
             return;
         }
 
-        if (!_service.Pipeline.DiskHasRoom)
+        if (!_service.Pipeline.DiskHasFreeSpace)
         {
             _service.Disconnect(client);
             return;

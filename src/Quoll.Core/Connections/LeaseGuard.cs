@@ -10,7 +10,7 @@ namespace Quoll.Core.Connections;
 /// <param name="lease">The server's lease.</param>
 /// <param name="door">The clients, and the notices.</param>
 /// <param name="disconnect">Closes a connection.</param>
-internal sealed class LeaseGuard(Lease lease, ClientDoor door, Action<Client> disconnect)
+internal sealed class LeaseGuard(Lease lease, ClientContext door, Action<Client> disconnect)
 {
     /// <summary>A shorter hold closes no connection, and is not logged: it ends with the next answer to a ping.</summary>
     private const int MinHoldMs = 200;

@@ -64,7 +64,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         Elected = null;
         _now = now;
         _own = new Vote(ensemble.Self, lastZxid, peerEpoch);
-        _initial = _vote = ensemble.HasSay && mayLead ? _own : Nobody;
+        _initial = _vote = ensemble.VoteCounts && mayLead ? _own : Nobody;
         _pause = FirstPause;
         _paused = false;
         Ask();
@@ -122,7 +122,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     // No answer between two roles, when this server's history is not known, and none from an observer or a server that lost its disk.
     private void OnQuestion(int xid, object sender)
     {
-        if (_paused || !ensemble.HasSay || _vote == Nobody)
+        if (_paused || !ensemble.VoteCounts || _vote == Nobody)
             return;
 
         // With the current last zxid: if the leader restarts with less, a follower that has not noticed must not count as its voter.
@@ -189,7 +189,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         if (best != _vote)
             _pause = FirstPause;
         _vote = best;
-        if (best.Leader != long.MinValue && HasQuorum(best, leads: false, ensemble.HasSay))
+        if (best.Leader != long.MinValue && HasQuorum(best, leads: false, ensemble.VoteCounts))
         {
             Elected = best;
             return;
@@ -231,7 +231,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
             if (answer.State != ServerState.Leading || IsAvoided(leader.Leader) || (best is { } other && !leader.Beats(other)))
                 continue;
             var isAhead = (_initial.PeerEpoch, _initial.Zxid.Value).CompareTo((leader.PeerEpoch, leader.Zxid.Value)) > 0;
-            if (HasQuorum(leader, leads: true, withSelf: ensemble.HasSay && !isAhead))
+            if (HasQuorum(leader, leads: true, withSelf: ensemble.VoteCounts && !isAhead))
                 best = leader;
         }
 
@@ -261,7 +261,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private bool MayLead(long server) => ensemble.Members.WeightOf(server) != 0;
 
     // A server that must not lead has no vote of its own, and must not vote for a server without the changes that it has acknowledged.
-    private bool IsBehind(Vote vote) => _initial != _own && ensemble.HasSay && _own.Beats(vote with { Leader = ensemble.Self });
+    private bool IsBehind(Vote vote) => _initial != _own && ensemble.VoteCounts && _own.Beats(vote with { Leader = ensemble.Self });
 
     private bool IsAvoided(long server) => _avoided.TryGetValue(server, out var until) && _now < until
         && ensemble.Members.IsQuorum([ensemble.Self, .. _heard.Keys.Where(other => other != server)]);

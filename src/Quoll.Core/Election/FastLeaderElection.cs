@@ -155,8 +155,8 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     public void OnNotification(long from, in Notification heard)
     {
-        _reachable.OnHeard(from);
-        Sponsorship.OnHeard(from, heard);
+        _reachable.OnReceived(from);
+        Sponsorship.OnReceived(from, heard);
         if (heard.MissesLeader)
         {
             if (!MissesLeader && _phase != ElectionPhase.Paused)

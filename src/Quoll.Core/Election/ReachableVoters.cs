@@ -18,7 +18,7 @@ internal sealed class ReachableVoters(long self, Membership members)
     public void OnVanished(long? leader) => _vanished = leader;
 
     /// <summary>A server has sent something.</summary>
-    public void OnHeard(long server) => _vanished = server == _vanished ? null : _vanished;
+    public void OnReceived(long server) => _vanished = server == _vanished ? null : _vanished;
 
     public bool Expects(long voter) => voter != _vanished && _connected.Contains(voter);
 

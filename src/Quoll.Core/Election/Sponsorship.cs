@@ -11,7 +11,7 @@ internal sealed class Sponsorship
     /// <summary>A new election begins.</summary>
     public void Forget() => _leader = null;
 
-    public void OnHeard(long from, in Notification heard)
+    public void OnReceived(long from, in Notification heard)
     {
         if (from == Sponsor)
             _leader = heard.State == ServerState.Looking ? null : heard.Vote.Leader;

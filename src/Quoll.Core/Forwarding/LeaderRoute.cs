@@ -39,7 +39,7 @@ internal sealed class LeaderRoute : IChangeRoute
 
     public long Bytes => _leader.Proposals.Bytes;
 
-    public long Change(in Read change, long wallClock) =>
+    public long Change(in ClientRequest change, long wallClock) =>
         Change(change.Op, change.Body, change.Client.SessionId, change.Identities, change.Xid, wallClock);
 
     public long Change(OpCode op, ReadOnlySpan<byte> body, long session, ProvedIdentity[] identities, int xid, long wallClock) =>

@@ -33,7 +33,7 @@ internal sealed class LearnerRoute(Learner learner, PeerLane peers, Membership m
     /// <summary>The newest transaction that the leader has reported as committed.</summary>
     public Zxid Committed => learner.Proposals.Committed;
 
-    public long Change(in Read change, long wallClock)
+    public long Change(in ClientRequest change, long wallClock)
     {
         Forward(change.Client.SessionId, change.Xid, change.Op, change.Body, change.Identities);
         return 0;

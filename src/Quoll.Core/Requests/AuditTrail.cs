@@ -13,7 +13,7 @@ internal sealed class AuditTrail(List<AuditRecord> records)
     /// Copies what the record needs, because the request's bytes are gone when it is answered. Returns null for operations that are not
     /// recorded, and for malformed requests.
     /// </summary>
-    public static AuditedRequest? Describe(in Read request)
+    public static AuditedRequest? Describe(in ClientRequest request)
     {
         var reader = new JuteReader(request.Body);
         var record = new AuditRecord(request.Op, request.Client.SessionId)
@@ -89,7 +89,7 @@ internal sealed class AuditTrail(List<AuditRecord> records)
     }
 
     /// <summary>This server has refused a change that the leader never received.</summary>
-    public void OnRefused(in Read request, ErrorCode error)
+    public void OnRefused(in ClientRequest request, ErrorCode error)
     {
         if (Describe(request) is { } described)
             records.Add(described.Record with { Error = error });

@@ -15,7 +15,7 @@ internal interface IChangeRoute
     ReconfigPrep Reconfig { get; }
 
     /// <summary>Returns the transaction's zxid, or 0 if it is not known yet.</summary>
-    long Change(in Read change, long wallClock);
+    long Change(in ClientRequest change, long wallClock);
 
     long CreateSession(Session session, long wallClock);
 

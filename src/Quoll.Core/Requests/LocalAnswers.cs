@@ -13,7 +13,7 @@ internal sealed class LocalAnswers(Database database, Reads reads, Refusals refu
     /// <summary>There is no leader, so that syncs are refused, too.</summary>
     public bool IsReadOnly { get; init; }
 
-    public void Answer(in Read read, Instant arrival, Instant now)
+    public void Answer(in ClientRequest read, Instant arrival, Instant now)
     {
         var session = read.Client.Session!;
         if (read.Op == OpCode.CloseSession && session.IsLocal)

@@ -7,8 +7,8 @@ using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Requests;
 
-/// <summary>A request, mostly one that changes nothing, with the identities that its connection had when it arrived.</summary>
-internal readonly ref struct Read(Client client, int xid, OpCode op, ProvedIdentity[] identities, ReadOnlySpan<byte> body)
+/// <summary>A request, with the identities that its connection had when it arrived.</summary>
+internal readonly ref struct ClientRequest(Client client, int xid, OpCode op, ProvedIdentity[] identities, ReadOnlySpan<byte> body)
 {
     public Client Client { get; } = client;
 
@@ -43,7 +43,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     private long Zxid => database.LastProcessed.Value;
 
-    public ErrorCode Answer(in Read read)
+    public ErrorCode Answer(in ClientRequest read)
     {
         var mark = lane.Bytes.Length;
         var reader = new JuteReader(read.Body);
@@ -86,7 +86,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return node == 0 ? 0 : op == OpCode.GetData ? _tree.DataOf(node).Length : _tree.ChildCountOf(node) * Name;
     }
 
-    private ErrorCode Find(in Read read, JuteBytes path, bool malformed, Permissions wanted, out int node)
+    private ErrorCode Find(in ClientRequest read, JuteBytes path, bool malformed, Permissions wanted, out int node)
     {
         node = 0;
         if (malformed || path.IsNull)
@@ -100,7 +100,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     private bool Allows(int node, Permissions wanted, ProvedIdentity[] identities) =>
         access.Allows(_tree.Acls[_tree[node].Acl], wanted, identities);
 
-    private ErrorCode GetData(in Read read, ref JuteReader reader)
+    private ErrorCode GetData(in ClientRequest read, ref JuteReader reader)
     {
         var request = ReadRequest.Read(ref reader);
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read, out var node);
@@ -114,7 +114,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private ErrorCode Exists(in Read read, ref JuteReader reader)
+    private ErrorCode Exists(in ClientRequest read, ref JuteReader reader)
     {
         var request = ReadRequest.Read(ref reader);
         if (!reader.Malformed && request.Path.Span.Contains((byte)0))
@@ -130,7 +130,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private ErrorCode GetChildren(in Read read, ref JuteReader reader)
+    private ErrorCode GetChildren(in ClientRequest read, ref JuteReader reader)
     {
         var request = ReadRequest.Read(ref reader);
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read, out var node);
@@ -148,7 +148,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private ErrorCode GetAcl(in Read read, ref JuteReader reader)
+    private ErrorCode GetAcl(in ClientRequest read, ref JuteReader reader)
     {
         var request = PathRequest.Read(ref reader);
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read | Permissions.Admin, out var node);
@@ -163,7 +163,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private ErrorCode GetAllChildrenNumber(in Read read, ref JuteReader reader)
+    private ErrorCode GetAllChildrenNumber(in ClientRequest read, ref JuteReader reader)
     {
         var request = PathRequest.Read(ref reader);
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read, out var node);
@@ -177,7 +177,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private ErrorCode GetEphemerals(in Read read, ref JuteReader reader)
+    private ErrorCode GetEphemerals(in ClientRequest read, ref JuteReader reader)
     {
         var prefix = PathRequest.Read(ref reader).Path;
         if (reader.Malformed)
@@ -213,7 +213,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return first < 0 ? default : text[first..(text.LastIndexOfAnyExceptInRange((byte)0, (byte)' ') + 1)];
     }
 
-    private ErrorCode WhoAmI(in Read read)
+    private ErrorCode WhoAmI(in ClientRequest read)
     {
         var writer = Begin(read);
         writer.WriteInt(read.Identities.Length);
@@ -227,7 +227,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private ErrorCode Sync(in Read read, ref JuteReader reader)
+    private ErrorCode Sync(in ClientRequest read, ref JuteReader reader)
     {
         var path = PathRequest.Read(ref reader).Path;
         if (reader.Malformed)
@@ -238,7 +238,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private ErrorCode MultiRead(in Read read)
+    private ErrorCode MultiRead(in ClientRequest read)
     {
         if (!MultiRequest.IsWhole(read.Body))
             return ErrorCode.MarshallingError;
@@ -264,7 +264,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private bool TryReadPart(in Read read, OpCode op, ref JuteReader reader, ref JuteWriter writer)
+    private bool TryReadPart(in ClientRequest read, OpCode op, ref JuteReader reader, ref JuteWriter writer)
     {
         var path = op is OpCode.GetData or OpCode.GetChildren ? ReadRequest.Read(ref reader).Path : default;
         if (path.IsNull)
@@ -280,7 +280,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return true;
     }
 
-    private ErrorCode AddWatch(in Read read, ref JuteReader reader)
+    private ErrorCode AddWatch(in ClientRequest read, ref JuteReader reader)
     {
         var error = _watchRequests.Add(read, ref reader);
         if (error != ErrorCode.Ok)
@@ -291,7 +291,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private ErrorCode WithoutBody(in Read read, ref JuteReader reader)
+    private ErrorCode WithoutBody(in ClientRequest read, ref JuteReader reader)
     {
         var error = read.Op switch
         {
@@ -303,7 +303,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return error;
     }
 
-    private ErrorCode Ping(in Read read)
+    private ErrorCode Ping(in ClientRequest read)
     {
         lane.Reply(read.Client, ReservedXid.Ping, Zxid, ErrorCode.Ok);
         return ErrorCode.Ok;
@@ -316,7 +316,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.MarshallingError;
     }
 
-    private JuteWriter Begin(scoped in Read read) => lane.BeginReply(read.Xid, Zxid, ErrorCode.Ok);
+    private JuteWriter Begin(scoped in ClientRequest read) => lane.BeginReply(read.Xid, Zxid, ErrorCode.Ok);
 
     private JuteBytes DataOf(int node) => _tree[node].DataLength < 0 ? default : new JuteBytes(_tree.DataOf(node));
 

@@ -12,7 +12,7 @@ namespace Quoll.Core.Requests;
 /// <summary>
 /// Makes the list of servers that a <c>reconfig</c> requests, and checks it in Apache's order.
 /// </summary>
-/// <param name="members">The members of the ensemble; null for a stand-alone server.</param>
+/// <param name="members">The members of the ensemble; null for a standalone server.</param>
 /// <param name="options">The options of the peer.</param>
 /// <param name="hasQuorum">Returns true if the servers that are in sync are a quorum of a new list. Only a leader knows.</param>
 internal sealed class ReconfigPrep(Membership? members, PeerOptions options, Func<EnsembleConfig, bool> hasQuorum)

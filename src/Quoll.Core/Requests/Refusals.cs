@@ -12,7 +12,7 @@ namespace Quoll.Core.Requests;
 internal sealed class Refusals(Database database, AccessControl access, ReconfigPrep? reconfig)
 {
     /// <summary>False while the disk is full: the server refuses changes and still answers reads.</summary>
-    public bool DiskHasRoom { get; set; } = true;
+    public bool DiskHasFreeSpace { get; set; } = true;
 
     /// <summary>
     /// False for requests that this server answers itself, in order with reads: refused changes, and closing a local session.
@@ -21,7 +21,7 @@ internal sealed class Refusals(Database database, AccessControl access, Reconfig
         && !(op == OpCode.CloseSession && session.IsLocal) && ErrorFor(session, op, body) == ErrorCode.Ok;
 
     /// <summary>The error for a change that was refused when it arrived. If no check fails any more, the disk was full.</summary>
-    public ErrorCode Why(Session session, in Read read) =>
+    public ErrorCode Why(Session session, in ClientRequest read) =>
         ErrorFor(session, read.Op, read.Body) is var error and not ErrorCode.Ok ? error
         : read.Op == OpCode.Reconfig ? ErrorCode.NoAuth
         : ErrorCode.SystemError;
@@ -29,7 +29,7 @@ internal sealed class Refusals(Database database, AccessControl access, Reconfig
     private ErrorCode ErrorFor(Session session, OpCode op, ReadOnlySpan<byte> body) =>
         reconfig is null ? ErrorCode.NotReadOnly
         : session.IsLocal && !database.Options.UpgradesLocalSessions && EphemeralChange.IsOne(op, body) ? ErrorCode.EphemeralOnLocalSession
-        : !DiskHasRoom && op != OpCode.CloseSession ? ErrorCode.SystemError
+        : !DiskHasFreeSpace && op != OpCode.CloseSession ? ErrorCode.SystemError
         : op == OpCode.Reconfig ? reconfig.RefusalOf(body, database, access, session.Client?.Identities ?? [])
         : ErrorCode.Ok;
 }

@@ -73,11 +73,11 @@ internal sealed class RequestPipeline
 
     public long WallClock { get; set; }
 
-    /// <inheritdoc cref="Refusals.DiskHasRoom"/>
-    public bool DiskHasRoom
+    /// <inheritdoc cref="Refusals.DiskHasFreeSpace"/>
+    public bool DiskHasFreeSpace
     {
-        get => _refusals.DiskHasRoom;
-        set => _refusals.DiskHasRoom = value;
+        get => _refusals.DiskHasFreeSpace;
+        set => _refusals.DiskHasFreeSpace = value;
     }
 
     /// <summary>The role has ended: the server applies what is committed, but submits no more changes.</summary>
@@ -100,7 +100,7 @@ internal sealed class RequestPipeline
     public RequestStats Stats => _outbox.Clients.Stats;
 
     /// <summary>Processes a request from an open connection. The caller has touched its session.</summary>
-    public void Submit(in Read request)
+    public void Submit(in ClientRequest request)
     {
         var (client, op) = (request.Client, request.Op);
         var requests = client.Session!.Requests;
@@ -176,7 +176,7 @@ internal sealed class RequestPipeline
             if (request.Held != 0)
                 SendOn(request);
             else if (request.Op == OpCode.CloseSession && client.Session.IsLocal)
-                _answers.Answer(new Read(client, request.Xid, request.Op, request.Identities, default), request.Arrival, Now);
+                _answers.Answer(new ClientRequest(client, request.Xid, request.Op, request.Identities, default), request.Arrival, Now);
             _backlog.Release(request);
         }
     }
@@ -197,7 +197,7 @@ internal sealed class RequestPipeline
             AnswerWaiting(requests);
     }
 
-    private void SubmitWrite(in Read change)
+    private void SubmitWrite(in ClientRequest change)
     {
         var (client, session, op, xid) = (change.Client, change.Client.Session!, change.Op, change.Xid);
         var body = change.Body;
@@ -270,13 +270,13 @@ internal sealed class RequestPipeline
             Events.OnSessionClosed(header.ClientId, askedFor);
     }
 
-    private void AwaitSync(in Read sync)
+    private void AwaitSync(in ClientRequest sync)
     {
         sync.Client.Session!.Requests.OnSyncBegun();
         Wait(sync);
     }
 
-    private void Wait(in Read request, bool isHeld = false)
+    private void Wait(in ClientRequest request, bool isHeld = false)
     {
         var requests = request.Client.Session!.Requests;
         var after = isHeld ? requests.Hold(request.Op == OpCode.Sync) : requests.Begun;
@@ -309,7 +309,7 @@ internal sealed class RequestPipeline
             if (next.Held == 0)
             {
                 var body = next.Body.AsSpan(0, next.BodyLength);
-                _answers.Answer(new Read(next.Client, next.Xid, next.Op, next.Identities, body), next.Arrival, Now);
+                _answers.Answer(new ClientRequest(next.Client, next.Xid, next.Op, next.Identities, body), next.Arrival, Now);
             }
 
             _backlog.Release(next);
@@ -341,7 +341,7 @@ internal sealed class RequestPipeline
     private void SendOn(in WaitingRequest held)
     {
         var (client, session) = (held.Client, held.Client.Session!);
-        var request = new Read(client, held.Xid, held.Op, held.Identities, held.Body.AsSpan(0, held.BodyLength));
+        var request = new ClientRequest(client, held.Xid, held.Op, held.Identities, held.Body.AsSpan(0, held.BodyLength));
         session.Requests.Release(isSync: false);
         if (!HasEnded && !session.Closing && _refusals.GoesToLeader(session, held.Op, request.Body))
         {

@@ -32,16 +32,16 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
     /// <summary>
     /// True if a waiting request may be processed now. After <see cref="Release"/>, it waits only because the client lane is full.
     /// </summary>
-    public bool HasMore => _waiting.Count > 0 && HasRoom;
+    public bool HasMore => _waiting.Count > 0 && HasCapacity;
 
-    private bool HasRoom => pipeline.ChangesUnderWay < options.MaxRequests || pipeline.HasEnded;
+    private bool HasCapacity => pipeline.ChangesUnderWay < options.MaxRequests || pipeline.HasEnded;
 
     /// <summary>Processes a request from an open connection, or lets it wait.</summary>
     public void Submit(Client client, in RequestHeader header, ReadOnlySpan<byte> body)
     {
         if (options.MaxRequests == 0 || !MustWait(client.Session!.Requests, (OpCode)header.Type))
         {
-            pipeline.Submit(new Read(client, header.Xid, (OpCode)header.Type, client.Identities, body));
+            pipeline.Submit(new ClientRequest(client, header.Xid, (OpCode)header.Type, client.Identities, body));
             return;
         }
 
@@ -70,7 +70,7 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
     }
 
     private bool MustWait(SessionRequests requests, OpCode op) =>
-        requests.Throttled > 0 || (Operations.IsChange(op) && (_waiting.Count > 0 || !HasRoom));
+        requests.Throttled > 0 || (Operations.IsChange(op) && (_waiting.Count > 0 || !HasCapacity));
 
     // Close a session even if its client has disconnected since.
     private bool MayGoOn(in ThrottledRequest request) =>
@@ -91,7 +91,7 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
         }
 
         var body = request.Body.AsSpan(0, request.Length);
-        pipeline.Submit(new Read(request.Client, request.Header.Xid, op, request.Identities, body));
+        pipeline.Submit(new ClientRequest(request.Client, request.Header.Xid, op, request.Identities, body));
     }
 
     // Clients do not look at the answer to SetWatches: if it failed, they would wait for events that never come.

@@ -26,9 +26,9 @@ internal sealed class SharedReads
         is OpCode.GetData or OpCode.Exists or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAcl or OpCode.Ping;
 
     /// <summary>True if there is room for what another read may leave behind.</summary>
-    public bool HasRoom => !Lane.IsFull && _watches.Count < MaxKept && _heard.Count < MaxKept;
+    public bool HasCapacity => !Lane.IsFull && _watches.Count < MaxKept && _heard.Count < MaxKept;
 
-    public void Answer(in Read read, Database database, WatchManager watches, Instant now)
+    public void Answer(in ClientRequest read, Database database, WatchManager watches, Instant now)
     {
         var session = read.Client.Session!;
         if (_watched != watches)

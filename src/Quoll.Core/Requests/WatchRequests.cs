@@ -15,7 +15,7 @@ internal sealed class WatchRequests(Database database, WatchManager watches)
     private const int ModePersistent = 0;
     private const int ModePersistentRecursive = 1;
 
-    public ErrorCode Add(in Read read, ref JuteReader reader)
+    public ErrorCode Add(in ClientRequest read, ref JuteReader reader)
     {
         var request = AddWatchRequest.Read(ref reader);
         if (reader.Malformed || request.Mode is not (ModePersistent or ModePersistentRecursive))
@@ -25,7 +25,7 @@ internal sealed class WatchRequests(Database database, WatchManager watches)
     }
 
     /// <summary>Restores a client's watches after a reconnect, and sends the events that they missed.</summary>
-    public ErrorCode Set(in Read read, ref JuteReader reader)
+    public ErrorCode Set(in ClientRequest read, ref JuteReader reader)
     {
         var request = read.Op == OpCode.SetWatches2 ? SetWatches2Request.Read(ref reader) : WithoutPersistent(ref reader);
         if (reader.Malformed)
@@ -38,7 +38,7 @@ internal sealed class WatchRequests(Database database, WatchManager watches)
         return whole ? ErrorCode.Ok : ErrorCode.MarshallingError;
     }
 
-    public ErrorCode CheckOrRemove(in Read read, ref JuteReader reader)
+    public ErrorCode CheckOrRemove(in ClientRequest read, ref JuteReader reader)
     {
         var request = WatchesRequest.Read(ref reader);
         if (reader.Malformed || request.Type is < (int)WatcherType.Children or > (int)WatcherType.PersistentRecursive)

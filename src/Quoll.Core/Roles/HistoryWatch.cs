@@ -45,7 +45,7 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
         if (learner is not { Ended: null, MemoryIsUnknown: false, Phase: >= LearnerPhase.Syncing })
             return false;
         ensemble.Digests.OnCompared(replica.Database.IsNewestDigestRight);
-        if (!ensemble.Digests.WantsTree(now) || learner.History is not { OffersTree: true, AsksForTree: false })
+        if (!ensemble.Digests.WantsSnapshot(now) || learner.History is not { OffersSnapshot: true, AsksForSnapshot: false })
         {
             ReportOtherTree(learner);
             return false;

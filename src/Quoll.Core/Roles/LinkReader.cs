@@ -11,10 +11,10 @@ namespace Quoll.Core.Roles;
 /// </summary>
 internal sealed class LinkReader(RoleChanges roles, Replica replica, LearnerRequests remote, Outbox outbox, PeerOptions options)
 {
-    private IncomingTree? _incoming;
+    private IncomingSnapshot? _incoming;
 
     /// <summary>The leader is about to send a whole tree.</summary>
-    public void ExpectTree(Zxid zxid) => _incoming = new IncomingTree(new RecoveredState(options), zxid);
+    public void ExpectSnapshot(Zxid zxid) => _incoming = new IncomingSnapshot(new RecoveredState(options), zxid);
 
     /// <summary>The role that the tree was for has ended.</summary>
     public void ForgetTree() => _incoming = null;
@@ -24,14 +24,14 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, LearnerRequ
     {
         var taken = 0;
         if (link.Left != bytes.Length && roles.Learner?.Link == link)
-            roles.Learner.OnHeard();
+            roles.Learner.OnReceived();
         while (!link.Closed && Accepts(link) && taken < bytes.Length)
         {
             var step = Take(link, bytes[taken..]);
             if (step == 0)
                 break;
             taken += step;
-            roles.Turn();
+            roles.UpdateRole();
         }
 
         link.Left = bytes.Length - taken;

@@ -26,7 +26,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         if (Notification.TryRead(bytes, out var notification))
         {
             var ensemble = roles.Ensemble;
-            ensemble.Pauses.OnHeard(from, ensemble.Awake, LeaderWatch.TimesAlone * ensemble.LeaderTimeout);
+            ensemble.Pauses.OnReceived(from, ensemble.Awake, LeaderWatch.TimesAlone * ensemble.LeaderTimeout);
             ensemble.CompareConfig(from, Notification.ConfigIn(bytes));
             roles.OnTold(from);
             ((FastLeaderElection)roles.Election).OnNotification(from, notification);
@@ -38,13 +38,13 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
             roles.Ensemble.Notice(NoticeKind.NotificationDropped, from, $"an invalid message of {bytes.Length} bytes");
         }
 
-        roles.Turn();
+        roles.UpdateRole();
     }
 
     public void OnDatagram(ReadOnlySpan<byte> bytes, object sender)
     {
         ((BasicLeaderElection)roles.Election).OnDatagram(bytes, sender);
-        roles.Turn();
+        roles.UpdateRole();
     }
 
     public void OnReachable(long server, bool reachable)
@@ -52,7 +52,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         if (!reachable)
             roles.Ensemble.Pauses.OnDisconnected(server);
         ((FastLeaderElection)roles.Election).OnReachable(server, reachable);
-        roles.Turn();
+        roles.UpdateRole();
     }
 
     /// <summary>A server has connected to the quorum port, and waits until a leader is elected; or to the port for observers.</summary>
@@ -90,13 +90,13 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
 
         roles.Learner?.OnSynced(zxid);
         replica.ApplyCommitted();
-        roles.Turn();
+        roles.UpdateRole();
     }
 
     public void OnDiskRoom(bool hasRoom)
     {
-        roles.Leader?.DiskHasRoom = hasRoom;
-        roles.Turn();
+        roles.Leader?.DiskHasFreeSpace = hasRoom;
+        roles.UpdateRole();
     }
 
     /// <summary>A learner has received more of a part of the history.</summary>
@@ -107,7 +107,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         roles.Ensemble.Epochs.OnSaved();
         roles.Leader?.OnEpochSaved();
         roles.Learner?.OnEpochSaved();
-        roles.Turn();
+        roles.UpdateRole();
     }
 
     public void OnHistoryMissing(in PeerEffect part)
@@ -122,14 +122,14 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
             roles.Master?.OnSnapshotMissing(part.From);
         }
 
-        roles.Turn();
+        roles.UpdateRole();
     }
 
     public void OnHistoryAdopted()
     {
         if (roles.Learner is { Phase: LearnerPhase.SavingHistory, Ended: null })
             roles.Learner.OnHistoryAdopted();
-        roles.Turn();
+        roles.UpdateRole();
     }
 
     public void OnSnapshotSaved(Zxid zxid) => roles.OnSnapshotSaved(zxid);

@@ -104,7 +104,7 @@ internal sealed class RoleChanges : ILearnerHost
             Reload();
         }
 
-        Turn();
+        UpdateRole();
     }
 
     /// <summary>A server has connected before a leader is elected: the link waits for that.</summary>
@@ -123,7 +123,7 @@ internal sealed class RoleChanges : ILearnerHost
         Ensemble.Keeper.Advance(now);
         if (Watch.Conflicts.Advance(now) && IsLooking)
             Look();
-        Turn();
+        UpdateRole();
     }
 
     // If the leader is silent, asks the other voters whether they receive anything from it.
@@ -152,7 +152,7 @@ internal sealed class RoleChanges : ILearnerHost
         if (Learner?.Link == link)
             Learner.OnLinkDown();
         Master?.OnLinkDown(link);
-        Turn();
+        UpdateRole();
     }
 
     public void OnSnapshotSaved(Zxid zxid)
@@ -162,7 +162,7 @@ internal sealed class RoleChanges : ILearnerHost
         Master?.OnSnapshotSaved(zxid);
         if (Learner is { Phase: LearnerPhase.SavingHistory, MemoryIsUnknown: true, Ended: null } && zxid == _adopted)
             _outbox.Disk.Add(DiskEffectKind.AdoptSnapshot, zxid, _folderForCopy);
-        Turn();
+        UpdateRole();
     }
 
     public void OnReloaded(RecoveredState state)
@@ -187,15 +187,15 @@ internal sealed class RoleChanges : ILearnerHost
             Look();
         }
 
-        Turn();
+        UpdateRole();
     }
 
-    public void OnCut() => _replica.Release();
+    public void OnTruncation() => _replica.Release();
 
     public void OnSnapshotBegins(Zxid zxid)
     {
         _replica.Release();
-        Reader.ExpectTree(zxid);
+        Reader.ExpectSnapshot(zxid);
     }
 
     public void SaveSnapshot()
@@ -213,7 +213,7 @@ internal sealed class RoleChanges : ILearnerHost
     {
         _replica.ApplyCommitted();
         Election.RaiseEpoch(Learner!.Epoch);
-        _replica.TellMembers(Ensemble.Config);
+        _replica.NotifyMembers(Ensemble.Config);
         _replica.Serve(Learner.Epoch, Learner.Lease);
         _outbox.Peers.Stats.OnFollowing(_now, Ensemble.Votes);
         OnServing();
@@ -222,7 +222,7 @@ internal sealed class RoleChanges : ILearnerHost
     }
 
     // Ends and begins roles, as the last input requires.
-    public void Turn()
+    public void UpdateRole()
     {
         if (Leader is { Phase: < LeaderPhase.Broadcasting, Ended: null } && Election.IsDeserted)
             Leader.End("a quorum has elected another leader");
@@ -273,7 +273,7 @@ internal sealed class RoleChanges : ILearnerHost
         if (vote.Leader == _options.ServerId)
         {
             Election.Settle(ServerState.Leading, vote);
-            Leader = new Leader(Ensemble, Requests, _replica.NewestSnapshot, _now) { DiskHasRoom = _replica.DiskHasRoom };
+            Leader = new Leader(Ensemble, Requests, _replica.NewestSnapshot, _now) { DiskHasFreeSpace = _replica.DiskHasFreeSpace };
             Requests.Syncs = new LeaderSyncs(Leader);
             foreach (var link in _early)
                 Leader.OnLink(link);
@@ -304,7 +304,7 @@ internal sealed class RoleChanges : ILearnerHost
 
     private void Lead(Leader leader)
     {
-        _replica.TellMembers(Ensemble.Config);
+        _replica.NotifyMembers(Ensemble.Config);
         Requests.Route = _replica.Lead(leader);
         _outbox.Peers.Stats.OnLeading(_now);
         Requests.Route.Syncs = Requests.Syncs;
@@ -343,7 +343,7 @@ internal sealed class RoleChanges : ILearnerHost
         if (proposals.Count > 0)
             return;
         var isResting = _now < Learner?.RestsUntil;
-        var waitsForDisk = Leader is { EndedByDisk: true } && !_replica.DiskHasRoom;
+        var waitsForDisk = Leader is { EndedByDisk: true } && !_replica.DiskHasFreeSpace;
         if (!isResting && !waitsForDisk)
             Look();
     }
@@ -373,7 +373,7 @@ internal sealed class RoleChanges : ILearnerHost
         Leader = null;
         Learner = null;
         Ensemble.Epochs.OnLogged(Ensemble.History.Last.Epoch);
-        _replica.BeAlone();
+        _replica.OnLeaderLost();
         _outbox.Peers.Stats.OnLooking(_now);
         if (Ensemble.RejoinsFrom is null && successor is { } next && (next != Ensemble.Self || Ensemble.MayLead))
         {

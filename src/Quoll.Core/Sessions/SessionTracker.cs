@@ -133,7 +133,7 @@ internal sealed class TouchedSessions(int tickTime) : ExpiringSessions(tickTime)
     public override void Touch(Session session, Instant now)
     {
         base.Touch(session, now);
-        session.HeardAt = RealTime;
+        session.ActiveAt = RealTime;
         if (session.Touched)
             return;
         session.Touched = true;

@@ -16,9 +16,9 @@ internal sealed class DigestRepair
     /// <summary>Takes the result of the newest comparison; null if there was none.</summary>
     public void OnCompared(bool? isRight) => IsTreeWrong = !isRight ?? IsTreeWrong;
 
-    public bool WantsTree(Instant now) => IsTreeWrong && (_repairedAt is not { } last || now - last >= PauseMs);
+    public bool WantsSnapshot(Instant now) => IsTreeWrong && (_repairedAt is not { } last || now - last >= PauseMs);
 
-    public void OnTreeAdopted(Instant now)
+    public void OnSnapshotAdopted(Instant now)
     {
         if (IsTreeWrong)
             _repairedAt = now;

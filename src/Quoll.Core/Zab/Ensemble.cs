@@ -49,7 +49,7 @@ internal sealed record Ensemble(
     public Instant Awake { get; private set; }
 
     /// <summary>True if this server can truncate its log exactly. Below its oldest snapshot it cannot, and needs a whole tree.</summary>
-    public bool CutsExactly { get; set; } = true;
+    public bool TruncatesExactly { get; set; } = true;
 
     /// <summary>The newest epoch that another server is known to have promised. That server follows no leader of an older epoch.</summary>
     public long NewestPromise { get; set; }
@@ -85,10 +85,10 @@ internal sealed record Ensemble(
     public bool Votes => Members.Votes;
 
     /// <summary>True if this server takes part in elections.</summary>
-    public bool HasSay => Votes && !IsLost && !StaysOut;
+    public bool VoteCounts => Votes && !IsLost && !StaysOut;
 
     /// <summary>True if this server may be elected.</summary>
-    public bool MayLead => HasSay && RejoinsFrom is null;
+    public bool MayLead => VoteCounts && RejoinsFrom is null;
 
     /// <summary>Time has passed. The host reports that often, and a long step means that the process stood still.</summary>
     public void Pass(long milliseconds) => Awake += Math.Min(milliseconds, LeaderTimeout / 4);
@@ -136,7 +136,7 @@ internal sealed record Ensemble(
     }
 
     /// <summary>True for a transaction that changes the members of the ensemble (<c>reconfig</c>).</summary>
-    public static bool IsChange(ReadOnlySpan<byte> txn) =>
+    public static bool IsReconfig(ReadOnlySpan<byte> txn) =>
         txn.Length > TypeOffset + 4 && BinaryPrimitives.ReadInt32BigEndian(txn[TypeOffset..]) == (int)OpCode.Reconfig;
 
     /// <summary>
@@ -145,7 +145,7 @@ internal sealed record Ensemble(
     public void OnLogging(ReadOnlySpan<byte> txn)
     {
         Keeper.Table.OnLogged(txn);
-        if (!IsChange(txn))
+        if (!IsReconfig(txn))
             return;
         var reader = new JuteReader(txn);
         _ = TxnHeader.Read(ref reader);

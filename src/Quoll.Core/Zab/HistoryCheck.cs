@@ -25,7 +25,7 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     public bool HasTrueDigests => info is not null;
 
     /// <summary>The master would send a snapshot to repair a tree whose digest differs.</summary>
-    public bool OffersTree => info is { TrustsItsTree: true };
+    public bool OffersSnapshot => info is { TrustsItsTree: true };
 
     /// <summary>
     /// True if the learner has promised a newer epoch to another leader. That does not bind an observer once the master
@@ -34,7 +34,7 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     public bool IsOutdated => epoch < ensemble.Epochs.Accepted && !(ensemble.Members.Observes && info is { IsEstablished: true });
 
     /// <summary>The learner asks for a snapshot, because zxids cannot tell what it lacks.</summary>
-    public bool AsksForTree { get; private set; }
+    public bool AsksForSnapshot { get; private set; }
 
     private EpochTable Own => ensemble.Keeper.Table;
 
@@ -47,7 +47,7 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
             return Lacks(info.Table.Last);
         if (epoch < ensemble.Epochs.Current)
             return Refuse($"its epoch {epoch} is older than this server's history, which has epoch {ensemble.Epochs.Current}");
-        AsksForTree = _isContradicted || (OffersTree && ensemble.Digests.WantsTree(now));
+        AsksForSnapshot = _isContradicted || (OffersSnapshot && ensemble.Digests.WantsSnapshot(now));
         return null;
     }
 
@@ -55,7 +55,7 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     public Refusal? BeforeReplacing(Zxid zxid) => info is null && zxid < Mark ? Lacks(zxid) : null;
 
     /// <summary>The table of the history after the master's tree has replaced it.</summary>
-    public EpochTable TableOfTree(Zxid zxid)
+    public EpochTable TableOfSnapshot(Zxid zxid)
     {
         var table = info?.Table ?? EpochTable.OfSnapshot(zxid);
         table.EndAt(zxid);

@@ -7,7 +7,7 @@ namespace Quoll.Core.Zab;
 internal interface ILearnerHost
 {
     /// <summary>The disk will truncate the history; after that, the rest is loaded again.</summary>
-    void OnCut();
+    void OnTruncation();
 
     /// <summary>A whole tree begins to arrive. It includes all transactions up to this one.</summary>
     void OnSnapshotBegins(Zxid zxid);

@@ -21,16 +21,16 @@ internal static class Introduction
         BinaryPrimitives.WriteInt32BigEndian(info.AsSpan(8), Ensemble.ProtocolVersion);
         BinaryPrimitives.WriteInt64BigEndian(info.AsSpan(12), ensemble.Config.Version);
         Ensemble.QuollMark.CopyTo(info.AsSpan(20));
-        return ensemble.CutsExactly ? info : info[..20];
+        return ensemble.TruncatesExactly ? info : info[..20];
     }
 
     /// <summary>Promises an epoch to the leader, and tells it how far this server's history reaches.</summary>
-    public static void Promise(Ensemble ensemble, Link leader, int currentEpoch, bool asksForTree)
+    public static void Promise(Ensemble ensemble, Link leader, int currentEpoch, bool asksForSnapshot)
     {
         Span<byte> data = stackalloc byte[8];
         BinaryPrimitives.WriteInt32BigEndian(data, currentEpoch);
         Ensemble.QuollMark.CopyTo(data[4..]);
-        ensemble.Peers.Send(leader, PacketType.AckEpoch, ensemble.KnownLast, asksForTree ? data : data[..4]);
+        ensemble.Peers.Send(leader, PacketType.AckEpoch, ensemble.KnownLast, asksForSnapshot ? data : data[..4]);
     }
 
     /// <summary>The reason why these first bytes cannot become a packet; null if they can.</summary>

@@ -6,7 +6,7 @@ namespace Quoll.Core.Zab;
 
 /// <summary>
 /// Zab's leader: establishes an epoch, copies its history to a quorum, and then orders all transactions. It does not interpret them. A
-/// stand-alone server is its own quorum.
+/// standalone server is its own quorum.
 /// </summary>
 internal sealed class Leader : LearnerMaster
 {
@@ -25,7 +25,7 @@ internal sealed class Leader : LearnerMaster
     private EnsembleConfig? _announced;
     private Zxid _change;
 
-    /// <summary>The leader of a stand-alone server. It continues the epoch of its log, unless that is an ensemble's.</summary>
+    /// <summary>The leader of a standalone server. It continues the epoch of its log, unless that is an ensemble's.</summary>
     public Leader(RecoveredState recovered, DiskLane disk)
     {
         _disk = disk;
@@ -68,14 +68,14 @@ internal sealed class Leader : LearnerMaster
     /// <summary>Confirms that this server still leads.</summary>
     public QuorumCheck Check => _check!;
 
-    /// <summary>The members of the ensemble; null for a stand-alone server.</summary>
+    /// <summary>The members of the ensemble; null for a standalone server.</summary>
     public Membership? Members => IsAlone ? null : Ensemble.Members;
 
     /// <summary>Called with each transaction before its commit is sent, so that syncs that wait for less are answered first.</summary>
     public Action<Zxid>? Committing { get; set; }
 
     /// <summary>False while this server's disk is full.</summary>
-    public bool DiskHasRoom { get; set; } = true;
+    public bool DiskHasFreeSpace { get; set; } = true;
 
     /// <summary>The role ended because this server's disk made no progress. It must not lead again before the disk does.</summary>
     public bool EndedByDisk { get; private set; }
@@ -248,7 +248,7 @@ internal sealed class Leader : LearnerMaster
 
         // A follower that reconnects after its promise to this leader sends -1, and still counts.
         learner.State = HandlerState.Promised;
-        learner.WantsTree = reader.Rest.SequenceEqual(Ensemble.QuollMark);
+        learner.WantsSnapshot = reader.Rest.SequenceEqual(Ensemble.QuollMark);
         learner.HasPromised = packet.Zxid != -1 && (epoch != -1 || _promised.Contains(learner.Server));
         if (learner.HasPromised)
             _promised.Add(learner.Server);
@@ -296,14 +296,14 @@ internal sealed class Leader : LearnerMaster
     // memory grows. A voter that is still synchronizing counts as one of the others, because it may be waiting for this disk.
     private void CheckOwnDisk()
     {
-        if (DiskHasRoom && (Proposals.Synced != _synced || Proposals.Synced == Proposals.Last))
+        if (DiskHasFreeSpace && (Proposals.Synced != _synced || Proposals.Synced == Proposals.Last))
             _diskMoved = Now;
         _synced = Proposals.Synced;
         if (Ended is not null || Now - _diskMoved < Ensemble.SyncTime
             || !Set.HasQuorumOfOthers(learner => learner.State != HandlerState.Unknown))
             return;
         EndedByDisk = true;
-        Ended = $"its disk {(DiskHasRoom ? "hangs" : "is full")}, and the others can go on without it";
+        Ended = $"its disk {(DiskHasFreeSpace ? "hangs" : "is full")}, and the others can go on without it";
     }
 
     /// <summary>True if this server and the followers that are in sync are a quorum of a new list.</summary>

@@ -36,7 +36,7 @@ internal sealed class LeaderPauses
     }
 
     /// <summary>A server has sent a vote. A pause that nobody would wait for is not remembered.</summary>
-    public void OnHeard(long server, Instant now, int longestWait)
+    public void OnReceived(long server, Instant now, int longestWait)
     {
         if (_givenUp is not var (leader, since) || leader != server)
             return;

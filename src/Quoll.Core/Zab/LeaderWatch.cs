@@ -33,7 +33,7 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
         Math.Max(TimesAlone * ensemble.LeaderTimeout, 4 * _interval));
 
     /// <summary>The leader has sent something.</summary>
-    public void OnHeard(Instant at, LearnerPhase phase)
+    public void OnReceived(Instant at, LearnerPhase phase)
     {
         _deadline = at + (phase >= LearnerPhase.Synced ? ensemble.SyncTime : ensemble.InitTime);
         if (phase == LearnerPhase.Active && _interval > 0)

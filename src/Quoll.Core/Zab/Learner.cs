@@ -83,7 +83,7 @@ internal sealed class Learner
     /// <summary>The server that leads next, because the members of the ensemble were changed; null if an election decides that.</summary>
     public long? Successor => _changes.Successor;
 
-    private bool NeedsTree => _ensemble.IsLost || History!.AsksForTree;
+    private bool NeedsSnapshot => _ensemble.IsLost || History!.AsksForSnapshot;
 
     public void OnLinkUp()
     {
@@ -103,7 +103,7 @@ internal sealed class Learner
     }
 
     /// <summary>The leader has sent something.</summary>
-    public void OnHeard() => Watch.OnHeard(_now, Phase);
+    public void OnReceived() => Watch.OnReceived(_now, Phase);
 
     public void Advance(Instant now)
     {
@@ -124,8 +124,8 @@ internal sealed class Learner
         var fits = Ended is not null || ((PacketType)packet.Type, Phase) switch
         {
             (PacketType.LeaderInfo, LearnerPhase.Introduced) => OnLeaderInfo(zxid, packet.Data.Span),
-            (PacketType.Diff, LearnerPhase.Syncing) => !NeedsTree,
-            (PacketType.Truncate, LearnerPhase.Syncing) => !NeedsTree && OnTruncate(zxid),
+            (PacketType.Diff, LearnerPhase.Syncing) => !NeedsSnapshot,
+            (PacketType.Truncate, LearnerPhase.Syncing) => !NeedsSnapshot && OnTruncate(zxid),
             (PacketType.Snapshot, LearnerPhase.Syncing) => OnSnapshot(zxid),
             (PacketType.Proposal, >= LearnerPhase.Syncing) => OnProposal(zxid, packet.Data.Span),
             (PacketType.Commit, >= LearnerPhase.Syncing) => OnCommit(zxid, null),
@@ -155,9 +155,9 @@ internal sealed class Learner
     public void OnHistoryAdopted()
     {
         Invariant.Holds(Phase == LearnerPhase.SavingHistory);
-        _received.OnTreeAdopted(History!.TableOfTree(Proposals.Committed));
-        _ensemble.Digests.OnTreeAdopted(_now);
-        _ensemble.CutsExactly = true;
+        _received.OnSnapshotAdopted(History!.TableOfSnapshot(Proposals.Committed));
+        _ensemble.Digests.OnSnapshotAdopted(_now);
+        _ensemble.TruncatesExactly = true;
         SaveCurrentEpoch();
     }
 
@@ -168,7 +168,7 @@ internal sealed class Learner
 
         if (!_received.TryContinueAfter(last))
         {
-            _ensemble.CutsExactly = false;
+            _ensemble.TruncatesExactly = false;
             End($"the history could not be cut at {_received.Last}: it now ends at {last}");
             return;
         }
@@ -260,7 +260,7 @@ internal sealed class Learner
 
     private void Promise(int currentEpoch)
     {
-        Introduction.Promise(_ensemble, Link, currentEpoch, History!.AsksForTree);
+        Introduction.Promise(_ensemble, Link, currentEpoch, History!.AsksForSnapshot);
         Phase = LearnerPhase.Syncing;
     }
 
@@ -272,7 +272,7 @@ internal sealed class Learner
             return true;
         Phase = LearnerPhase.Truncating;
         _received.Truncate(zxid, History.FolderForCopy());
-        _host.OnCut();
+        _host.OnTruncation();
         return true;
     }
 
@@ -282,7 +282,7 @@ internal sealed class Learner
             return false;
         if (Refuses(History!.BeforeReplacing(zxid)))
             return true;
-        _received.BeginTree(zxid);
+        _received.BeginReceivedSnapshot(zxid);
         Phase = LearnerPhase.ReceivingSnapshot;
         _host.OnSnapshotBegins(zxid);
         return true;
@@ -345,7 +345,7 @@ internal sealed class Learner
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
         _received.OnEpochAcknowledged();
         Phase = LearnerPhase.Synced;
-        OnHeard();
+        OnReceived();
         Acknowledge();
     }
 

@@ -47,10 +47,10 @@ internal sealed class LearnerHandler(Link link)
     public bool IsObserver { get; set; }
 
     /// <summary>True if the learner truncates its log exactly at the requested transaction, as Quoll servers do.</summary>
-    public bool CutsExactly { get; set; }
+    public bool TruncatesExactly { get; set; }
 
     /// <summary>True if the learner doubts its own tree, and requests a whole one.</summary>
-    public bool WantsTree { get; set; }
+    public bool WantsSnapshot { get; set; }
 
     /// <summary>The last transaction that the learner had when it connected.</summary>
     public Zxid LastZxid { get; set; }
@@ -131,7 +131,7 @@ internal sealed class LearnerHandler(Link link)
             ensemble.Notice(NoticeKind.LearnerNotListed, info.ServerId, $"{Link.Host}");
         Server = info.ServerId;
         IsObserver = (PacketType)packet.Type == PacketType.ObserverInfo;
-        CutsExactly = reader.Rest.SequenceEqual(Ensemble.QuollMark);
+        TruncatesExactly = reader.Rest.SequenceEqual(Ensemble.QuollMark);
         State = HandlerState.Introduced;
         return null;
     }

@@ -212,7 +212,7 @@ internal abstract class LearnerMaster
             if (proposal.Zxid <= after)
                 continue;
             OnCommitting(proposal);
-            if (Ensemble.Members.MayChange && Ensemble.IsChange(proposal.Txn.Span))
+            if (Ensemble.Members.MayChange && Ensemble.IsReconfig(proposal.Txn.Span))
                 SendActivation(proposal);
             else
                 SendCommit(proposal);

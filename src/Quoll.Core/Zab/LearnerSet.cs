@@ -51,7 +51,7 @@ internal sealed class LearnerSet(long self, Membership members)
     {
         foreach (var learner in _learners)
         {
-            if (learner is { State: HandlerState.Active, CutsExactly: true } && awake - learner.Heard >= timeout)
+            if (learner is { State: HandlerState.Active, TruncatesExactly: true } && awake - learner.Heard >= timeout)
                 return HasQuorumSince(awake + (-timeout / 2)) ? learner : null;
         }
 

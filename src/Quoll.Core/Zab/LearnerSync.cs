@@ -27,13 +27,13 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
     public void Start(LearnerHandler learner)
     {
         // For an empty learner, a snapshot is smaller than the log of all changes.
-        var plan = learner.WantsTree ? new SyncPlan(SyncKind.SnapshotOfEpoch)
+        var plan = learner.WantsSnapshot ? new SyncPlan(SyncKind.SnapshotOfEpoch)
             : learner.LastZxid == default && _snapshot > default(Zxid)
             ? new SyncPlan(SyncKind.Snapshot)
-            : Committed(SyncPlan.For(learner.LastZxid, ensemble.History, learner.CutsExactly), learner.CutsExactly);
+            : Committed(SyncPlan.For(learner.LastZxid, ensemble.History, learner.TruncatesExactly), learner.TruncatesExactly);
         switch (plan.Kind)
         {
-            case SyncKind.Snapshot or SyncKind.SnapshotOfEpoch when WouldTakeWhatCounts(learner):
+            case SyncKind.Snapshot or SyncKind.SnapshotOfEpoch when SnapshotWouldLoseCommits(learner):
                 break;
             case SyncKind.Diff:
                 ensemble.Peers.Send(learner.Link, PacketType.Diff, master.Proposals.Committed);
@@ -69,7 +69,7 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
 
     // A whole tree replaces the learner's history. Some of that may be committed only because the learner has it, while this disk does not
     // have it yet. A learner that sends -1 does not know its own history, which may have had any transaction.
-    private bool WouldTakeWhatCounts(LearnerHandler learner) => !learner.IsObserver && Sendable < master.Proposals.Committed
+    private bool SnapshotWouldLoseCommits(LearnerHandler learner) => !learner.IsObserver && Sendable < master.Proposals.Committed
         && (Sendable < learner.LastZxid || learner.LastZxid < default(Zxid));
 
     /// <summary>A snapshot is on disk. It is one of this epoch if it has all that the epoch began with.</summary>

@@ -91,7 +91,7 @@ internal sealed class MemberChanges(Ensemble ensemble, MasterPort master)
 
     // This server must not acknowledge a reconfig that it does not carry out. NEWLEADER has the result of earlier ones.
     private string? Objection(Zxid zxid, ReadOnlySpan<byte> txn, LearnerPhase phase) =>
-        phase >= LearnerPhase.Synced && !Members.MayChange && Ensemble.IsChange(txn)
+        phase >= LearnerPhase.Synced && !Members.MayChange && Ensemble.IsReconfig(txn)
             ? $"the ensemble is changed at {zxid}: update this server's configuration and restart it"
             : null;
 

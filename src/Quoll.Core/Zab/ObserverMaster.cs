@@ -80,7 +80,7 @@ internal sealed class ObserverMaster : LearnerMaster
         if (reader.Malformed)
             return false;
         learner.State = HandlerState.Promised;
-        learner.WantsTree = reader.Rest.SequenceEqual(Ensemble.QuollMark);
+        learner.WantsSnapshot = reader.Rest.SequenceEqual(Ensemble.QuollMark);
         if (epoch > Epoch || learner.LastZxid.Epoch > Epoch)
             Refuse(learner, $"its history (epoch {epoch}, {learner.LastZxid}) is ahead of this follower's");
         else

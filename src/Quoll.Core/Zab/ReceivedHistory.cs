@@ -22,7 +22,7 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
     /// <summary>The leader's tree is not on disk yet.</summary>
     public bool IsInMemory { get; private set; }
 
-    public void BeginTree(Zxid zxid)
+    public void BeginReceivedSnapshot(Zxid zxid)
     {
         IsInMemory = true;
         Last = _tree = zxid;
@@ -30,7 +30,7 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
     }
 
     /// <summary>The tree is on disk, and no file of another history is beside it.</summary>
-    public void OnTreeAdopted(EpochTable table)
+    public void OnSnapshotAdopted(EpochTable table)
     {
         Invariant.Holds(IsInMemory);
         IsInMemory = false;

@@ -30,7 +30,7 @@ public sealed class DistributedBarrier
 
     /// <summary>Sets the barrier, if it is not set.</summary>
     public ValueTask SetAsync(CancellationToken cancellationToken = default) =>
-        Persistently.CreateAsync(_client, _path, default, cancellationToken);
+        Retry.CreateAsync(_client, _path, default, cancellationToken);
 
     /// <summary>Removes the barrier, if it is set, so that all waiting callers continue.</summary>
     /// <exception cref="SessionExpiredException">The session ended before the answer arrived.</exception>

@@ -43,7 +43,7 @@ internal sealed class GatheringMember
 
     /// <summary>Removes the znode. Completes when the znode or its session is gone. Never fails.</summary>
     public Task LeaveAsync() =>
-        Interlocked.Exchange(ref _left, 1) == 0 ? Persistently.RemoveAsync(Client, _made) : Task.CompletedTask;
+        Interlocked.Exchange(ref _left, 1) == 0 ? Retry.RemoveAsync(Client, _made) : Task.CompletedTask;
 
     private async Task<CreateResult> MakeAsync(string parent, ReadOnlyMemory<byte> data)
     {

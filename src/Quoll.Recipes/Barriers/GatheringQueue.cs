@@ -55,7 +55,7 @@ public sealed class GatheringQueue
     private async ValueTask AgreeOnSizeAsync(CancellationToken cancellation)
     {
         var path = $"{_plan.Path}/{GatheringPlan.SizeName}";
-        var others = await Persistently.AgreeAsync(_client, path, _plan.Size, cancellation).ConfigureAwait(false);
+        var others = await Retry.AgreeAsync(_client, path, _plan.Size, cancellation).ConfigureAwait(false);
         if (others != _plan.Size.ToString(CultureInfo.InvariantCulture))
         {
             throw new InvalidOperationException(

@@ -133,7 +133,7 @@ public sealed class LeaderElection
                 return await CampaignAsync(cancellation).ConfigureAwait(false);
             }
             catch (ZooKeeperException e)
-                when (Persistently.Passes(e) || e.Error is ErrorCode.NotReadOnly or ErrorCode.SystemError)
+                when (Retry.Passes(e) || e.Error is ErrorCode.NotReadOnly or ErrorCode.SystemError)
             {
                 cancellation.ThrowIfCancellationRequested();
             }
@@ -150,7 +150,7 @@ public sealed class LeaderElection
     {
         while (true)
         {
-            var queue = await Sessions.ReadAndWatchAsync(_client, Path, Persistently.TryGetChildrenAndWatchAsync, cancellation)
+            var queue = await Sessions.ReadAndWatchAsync(_client, Path, Retry.TryGetChildrenAndWatchAsync, cancellation)
                 .ConfigureAwait(false);
             if (QueueOrder.Sorted(queue.Value?.Names ?? [], Kinds) is not [var first, ..])
                 return (null, queue.Watch);

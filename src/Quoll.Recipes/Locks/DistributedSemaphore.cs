@@ -97,7 +97,7 @@ public sealed class DistributedSemaphore
     {
         if (Volatile.Read(ref _isAgreed))
             return;
-        var text = await Persistently.AgreeAsync(_client, Path, Leases, cancellation).ConfigureAwait(false);
+        var text = await Retry.AgreeAsync(_client, Path, Leases, cancellation).ConfigureAwait(false);
         if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var others) && others != Leases)
         {
             throw new InvalidOperationException(

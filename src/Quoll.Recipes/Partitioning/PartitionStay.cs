@@ -41,7 +41,7 @@ internal sealed class PartitionStay : IAsyncDisposable
         _node = ZnodePaths.Join(paths.Members, _name);
         _members = new(client, token => client.GetChildrenAndWatchAsync(paths.Members, token), pulse);
         _assignment = new(
-            client, token => Sessions.ReadAndWatchAsync(client, paths.Assignment, Persistently.TryGetAndWatchAsync, token), pulse);
+            client, token => Sessions.ReadAndWatchAsync(client, paths.Assignment, Retry.TryGetAndWatchAsync, token), pulse);
     }
 
     public ZooKeeperSession Session { get; }
@@ -82,7 +82,7 @@ internal sealed class PartitionStay : IAsyncDisposable
         _members.Dispose();
         _assignment.Dispose();
         DropOthers();
-        await Background.ReleaseAsync(() => Persistently.DeleteAsync(_client, _node)).ConfigureAwait(false);
+        await Background.ReleaseAsync(() => Retry.DeleteAsync(_client, _node)).ConfigureAwait(false);
     }
 
     public void OnGivenBack(PartitionLease lease)

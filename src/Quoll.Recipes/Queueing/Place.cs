@@ -95,7 +95,7 @@ internal sealed class Place
 
     /// <summary>Gives the place up. Completes when the znode or its session is gone. Never fails.</summary>
     public Task LeaveAsync() =>
-        Interlocked.Exchange(ref _left, 1) == 0 ? Persistently.RemoveAsync(Client, _made) : Task.CompletedTask;
+        Interlocked.Exchange(ref _left, 1) == 0 ? Retry.RemoveAsync(Client, _made) : Task.CompletedTask;
 
     // The time to wait is for other holders. A connected server gets two more seconds to answer.
     private async ValueTask UntilMadeAsync(CancellationToken either, CancellationToken cancellation)
@@ -220,7 +220,7 @@ internal sealed class Place
             {
                 await Client.CreateParentsAsync(_plan.Path).ConfigureAwait(false);
             }
-            catch (ZooKeeperException e) when (Persistently.Passes(e))
+            catch (ZooKeeperException e) when (Retry.Passes(e))
             {
                 isUncertain |= e.Error != ErrorCode.ThrottledOp;
             }

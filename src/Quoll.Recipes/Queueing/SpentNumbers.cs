@@ -26,7 +26,7 @@ internal static class SpentNumbers
     /// <exception cref="NoAuthException">This client may not replace the parent.</exception>
     public static async ValueTask RestartAsync(ZooKeeperClient client, string path)
     {
-        await Persistently.DeleteAsync(client, path).ConfigureAwait(false);
+        await Retry.DeleteAsync(client, path).ConfigureAwait(false);
         var parent = ZnodePaths.ParentOf(path);
         try
         {

@@ -50,7 +50,7 @@ internal sealed class ReceiptBook(ZooKeeperClient client, string parent, Func<Ca
     }
 
     /// <summary>Makes a change that others wait for. Retries while the server refuses changes.</summary>
-    public ValueTask GiveUpAsync(Transaction change, ZooKeeperSession session) => Persistently.GiveUpAsync(
+    public ValueTask GiveUpAsync(Transaction change, ZooKeeperSession session) => Retry.GiveUpAsync(
         client, async () => await CommitAsync(change, session, CancellationToken.None).ConfigureAwait(false));
 
     private async ValueTask<Receipt> TakeAsync(ZooKeeperSession session, CancellationToken cancellation)
@@ -139,7 +139,7 @@ internal sealed class ReceiptBook(ZooKeeperClient client, string parent, Func<Ca
                 _ = KeepAsync(SettleAsync(receipt));
                 throw;
             }
-            catch (ZooKeeperException e) when (Persistently.Passes(e))
+            catch (ZooKeeperException e) when (Retry.Passes(e))
             {
                 isUncertain |= e.Outcome == RequestOutcome.Unknown;
                 hasFailed = true;

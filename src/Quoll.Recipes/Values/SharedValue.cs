@@ -138,5 +138,5 @@ public sealed class SharedValue
         }
     }
 
-    private ValueTask CreateAsync(CancellationToken cancellation) => Persistently.CreateAsync(_client, _path, _initial, cancellation);
+    private ValueTask CreateAsync(CancellationToken cancellation) => Retry.CreateAsync(_client, _path, _initial, cancellation);
 }

@@ -32,15 +32,15 @@ internal sealed class AuditLog : IDisposable
     /// <param name="settings">The operator's choices.</param>
     /// <param name="dataDirectory">The directory of the file if the settings name none.</param>
     /// <param name="logger">The server's own log.</param>
-    /// <param name="onRoomChanged">Called on any thread after <see cref="HasRoom"/> has changed.</param>
+    /// <param name="onCapacityChanged">Called on any thread after <see cref="HasCapacity"/> has changed.</param>
     /// <exception cref="StorageException">The file can't be written.</exception>
-    public AuditLog(AuditSettings settings, string dataDirectory, ILogger logger, Action onRoomChanged)
+    public AuditLog(AuditSettings settings, string dataDirectory, ILogger logger, Action onCapacityChanged)
     {
         _settings = settings;
         _file = new AuditFile(settings.File ?? Path.Combine(dataDirectory, "audit.log"));
         _format = new AuditFormat(settings.IsJson);
         _logger = logger;
-        _queue = new AuditQueue(QueueBytes, settings.WaitsWhenFull) { OnRoomChanged = onRoomChanged };
+        _queue = new AuditQueue(QueueBytes, settings.WaitsWhenFull) { OnCapacityChanged = onCapacityChanged };
         if (!TryAppend([]))
             throw new StorageException($"the audit log {_file.Path} (audit.file) can't be written: {_failure}");
         _thread = new Thread(Run) { Name = "quoll audit", IsBackground = true };
@@ -48,7 +48,7 @@ internal sealed class AuditLog : IDisposable
     }
 
     /// <summary>False while clients must wait, because the log can't be written.</summary>
-    public bool HasRoom => _queue.HasRoom;
+    public bool HasCapacity => _queue.HasCapacity;
 
     /// <summary>Queues what the peer has finished. Never waits for the disk.</summary>
     public void Take(List<AuditRecord> records)
@@ -84,7 +84,7 @@ internal sealed class AuditLog : IDisposable
             return;
         _reported = Stopwatch.GetTimestamp();
         if (failure is not null)
-            _logger.AuditNotWritten(_file.Path, failure, HasRoom ? "Its entries wait in memory" : "Clients wait (audit.whenFull=wait)");
+            _logger.AuditNotWritten(_file.Path, failure, HasCapacity ? "Its entries wait in memory" : "Clients wait (audit.whenFull=wait)");
         if (dropped > 0)
             _logger.AuditDropped(_file.Path, dropped);
     }

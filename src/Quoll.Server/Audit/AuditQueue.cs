@@ -32,14 +32,14 @@ internal sealed class AuditQueue(long capacity, bool waits)
     private readonly Queue<AuditEntry> _entries = new();
     private long _bytes;
     private long _dropped;
-    private bool _hasRoom = true;
+    private bool _hasCapacity = true;
     private bool _hasEnded;
 
-    /// <summary>Called on any thread after <see cref="HasRoom"/> has changed.</summary>
-    public Action OnRoomChanged { get; init; } = () => { };
+    /// <summary>Called on any thread after <see cref="HasCapacity"/> has changed.</summary>
+    public Action OnCapacityChanged { get; init; } = () => { };
 
     /// <summary>False while clients must wait. It becomes true again when the queue is half empty.</summary>
-    public bool HasRoom => Volatile.Read(ref _hasRoom);
+    public bool HasCapacity => Volatile.Read(ref _hasCapacity);
 
     public int Count
     {
@@ -153,12 +153,12 @@ internal sealed class AuditQueue(long capacity, bool waits)
             return;
         lock (_gate)
         {
-            var hasRoom = _bytes < (_hasRoom ? capacity : capacity / 2);
-            if (hasRoom == _hasRoom)
+            var hasRoom = _bytes < (_hasCapacity ? capacity : capacity / 2);
+            if (hasRoom == _hasCapacity)
                 return;
-            Volatile.Write(ref _hasRoom, hasRoom);
+            Volatile.Write(ref _hasCapacity, hasRoom);
         }
 
-        OnRoomChanged();
+        OnCapacityChanged();
     }
 }

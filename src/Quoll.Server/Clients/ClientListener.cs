@@ -18,7 +18,7 @@ namespace Quoll.Server.Clients;
 /// Accepts connections on the ports for clients, within the limits, secures them, and distinguishes clients from four-letter words.
 /// </summary>
 internal sealed class ClientListener(
-    ServerConfig config, PeerLoop loop, FourLetterWords words, StrangerLog strangers, ConnectionSecurity? security)
+    ServerConfig config, PeerLoop loop, FourLetterWords words, RefusalLog refusals, ConnectionSecurity? security)
 {
     /// <summary>The number of connections of each address, and of each owner of a certificate.</summary>
     private readonly ConcurrentDictionary<string, int> _bySource = new();
@@ -76,7 +76,7 @@ internal sealed class ClientListener(
     /// Kestrel keeps a closed connection's socket until the client has read the last bytes, which may never happen. Aborts such connections
     /// after the timeout of those without a session.
     /// </summary>
-    public void EndThoseWhoLinger()
+    public void AbortLingeringConnections()
     {
         foreach (var (connection, since) in _ending)
         {
@@ -123,7 +123,7 @@ internal sealed class ClientListener(
     private void Refuse(string address, string reason)
     {
         words.Counters.ConnectionsRejected++;
-        strangers.OnRefused(address, reason);
+        refusals.OnRefused(address, reason);
     }
 
     private async Task ServeAdmittedAsync(ConnectionContext connection, string address, Protection protection)
@@ -231,7 +231,7 @@ internal sealed class ClientListener(
     {
         if (FourLetterWords.NameOf(CodeOf(first)) is { } word)
         {
-            // Do not wait for the flush. If the client does not read a long answer, EndThoseWhoLinger aborts the connection.
+            // Do not wait for the flush. If the client does not read a long answer, AbortLingeringConnections aborts the connection.
             var answer = await words.AnswerAsync(word, first.Slice(4), loop, connection.RemoteEndPoint);
             connection.Transport.Output.Write(answer.Span);
             return;

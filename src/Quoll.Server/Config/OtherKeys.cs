@@ -30,7 +30,7 @@ internal static class OtherKeys
         .. Ignored("a waiting request goes on as soon as another is done", "request_throttle_stall_time"),
         .. Ignored("the log is synced as soon as the disk is free, all that waits at once; waiting longer gains nothing",
             "flushDelay", "maxWriteQueuePollTime", "maxBatchSize"),
-        .. Ignored("it belongs to the Java machine", "jvm.pause.*", "jmx.*", "com.sun.*", "sun.*", "java.net.*"),
+        .. Ignored("it belongs to the JVM", "jvm.pause.*", "jmx.*", "com.sun.*", "sun.*", "java.net.*"),
         .. Ignored("it configures Java's logging; Quoll writes its log to the standard output",
             "log.*", "root.logger", "console.threshold", "tracelog.*", "auditlog.*"),
         .. Ignored("it is a client's setting",

@@ -29,12 +29,12 @@ internal sealed class FileEventLog(ILogger logger, ServerCounters counters) : IF
             logger.ReplayDigestMismatches(state.DigestMismatches);
     }
 
-    public void OnCut(Zxid zxid, bool done)
+    public void OnTruncation(Zxid zxid, bool done)
     {
         if (done)
-            logger.HistoryCut(zxid.ToString());
+            logger.HistoryTruncated(zxid.ToString());
         else
-            logger.HistoryNotCut(zxid.ToString());
+            logger.HistoryNotTruncated(zxid.ToString());
     }
 
     public void OnAdopted(Zxid snapshot) => logger.HistoryAdopted(snapshot.ToString());

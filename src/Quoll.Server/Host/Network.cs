@@ -39,9 +39,9 @@ internal sealed class Network : IDisposable
         }
 
         var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints);
-        Clients = new ClientListener(config, _loop, words, context.Strangers, certificates.ForClients);
+        Clients = new ClientListener(config, _loop, words, context.Refusals, certificates.ForClients);
         _open = new ServerPorts(Sockets(), context.Loggers);
-        context.Counters.Security = () => certificates.Figures().Concat(_ensemble?.Ports.Figures ?? []);
+        context.Counters.Security = () => certificates.Metrics().Concat(_ensemble?.Ports.Metrics ?? []);
     }
 
     public ClientListener Clients { get; }
@@ -59,7 +59,7 @@ internal sealed class Network : IDisposable
 
     public void Tick()
     {
-        Clients.EndThoseWhoLinger();
+        Clients.AbortLingeringConnections();
         _ensemble?.Rejoin.Look();
     }
 
@@ -124,7 +124,7 @@ internal sealed class Network : IDisposable
         return maxFiles < 0 ? sockets : new DescriptorReserve(sockets, forClients, maxFiles, () =>
         {
             _context.Counters.ConnectionsRejected++;
-            _context.Strangers.OnDescriptorsShort(maxFiles);
+            _context.Refusals.OnDescriptorsShort(maxFiles);
         });
     }
 }

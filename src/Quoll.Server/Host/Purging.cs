@@ -15,7 +15,7 @@ internal sealed class Purging(DataDirectory directory, int keep, PeerLoop loop, 
             var last = await loop.AskAsync(peer => peer.LastProcessed);
             var oldest = await Task.Run(() => Retention.OldestToKeep(directory.Disk, directory.Snapshots, directory.Logs, keep, last));
             if (oldest is { } kept)
-                loop.Tell(peer => peer.Purge(kept));
+                loop.Post(peer => peer.Purge(kept));
         }
         catch (OperationCanceledException)
         {

@@ -21,7 +21,7 @@ internal sealed class RejoinWatch(string directory, PeerLoop loop)
         if (file.Exists && file.LastWriteTimeUtc != _told)
         {
             _told = file.LastWriteTimeUtc;
-            loop.Tell(peer => peer.OnRejoinRequested());
+            loop.Post(peer => peer.OnRejoinRequested());
         }
 
         Volatile.Write(ref _isLooking, 0);

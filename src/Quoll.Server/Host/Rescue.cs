@@ -46,7 +46,7 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
         var snapshots = directory.ReadSnapshotsAgain();
         for (var until = PeerLoop.Now + Timeout; PeerLoop.Now < until; Thread.Sleep(Pause))
         {
-            loop.Tell(peer => peer.BeginSnapshot());
+            loop.Post(peer => peer.BeginSnapshot());
             var now = loop.AskAsync(peer => peer.LastProcessed).GetAwaiter().GetResult();
             if (snapshots.NewestFirst(name => name >= last && name <= now).FirstOrDefault() is { } snapshot)
                 return snapshot.Path;

@@ -82,7 +82,7 @@ internal sealed class RunningPeer
             return;
 
         // The second input is answered only after the effects of the first have reached the thread of the snapshots.
-        await Loop.TellAsync(peer => peer.OnStopping());
+        await Loop.PostAsync(peer => peer.OnStopping());
         var zxid = await Loop.AskAsync(peer => peer.LastProcessed.ToString());
         _snapshots.Dispose();
         _context.Logger.Stopped(zxid);
@@ -115,7 +115,7 @@ internal sealed class RunningPeer
 
     private PeerLoop CreateLoop()
     {
-        var (config, logger, strangers) = (_context.Config, _context.Logger, _context.Strangers);
+        var (config, logger, refusals) = (_context.Config, _context.Logger, _context.Refusals);
         return new PeerLoop(_peer, _log, _snapshots, _context.OnNotice, Fail)
         {
             SlowClients = new SlowClients(config.Listen.SessionlessTimeout)
@@ -123,9 +123,9 @@ internal sealed class RunningPeer
                 OnExpired = () => _context.Counters.SessionlessExpired++,
             },
             OnCutOff = connection => logger.CutOff(connection.Client!.SessionId, connection.Address),
-            OnTooLong = (connection, length) => strangers.OnTooLong(connection.Address, length, config.Limits.MaxFrame),
-            OnAudited = strangers.Take,
-            Tickets = TicketDesk.Open(config.Sasl, config.Storage.DataDir, logger),
+            OnTooLong = (connection, length) => refusals.OnTooLong(connection.Address, length, config.Limits.MaxFrame),
+            OnAudited = refusals.Take,
+            Tickets = KerberosAcceptor.Open(config.Sasl, config.Storage.DataDir, logger),
         };
     }
 

@@ -21,7 +21,7 @@ internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
 
     public ILogger Logger { get; } = new RepeatLimit(loggers.CreateLogger("Quoll.Server"), () => PeerLoop.Now);
 
-    public StrangerLog Strangers { get; } = new(loggers.CreateLogger("Quoll.Server.Clients"));
+    public RefusalLog Refusals { get; } = new(loggers.CreateLogger("Quoll.Server.Clients"));
 
     public ServerCounters Counters { get; } = new();
 

@@ -70,9 +70,9 @@ internal sealed class ServerHost : IAsyncDisposable
     private void Tick()
     {
         if (_parts.Certificates.LetIn())
-            _parts.Peer.Loop.Tell(peer => peer.OnCrowd());
+            _parts.Peer.Loop.Post(peer => peer.OnCrowd());
         _parts.Peer.Tick();
-        _parts.Context.Strangers.Audit?.Look();
+        _parts.Context.Refusals.Audit?.Look();
         _parts.Network.Tick();
     }
 

@@ -33,12 +33,12 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) :
             var admin = await openAdmin(parts);
             _context.Logger.Serving(string.Join(" and ", parts.Network.EndPoints), clock.ElapsedMilliseconds);
             var host = new ServerHost(parts, admin);
-            _context.Strangers.Audit?.OnStart(succeeded: true);
+            _context.Refusals.Audit?.OnStart(succeeded: true);
             return host;
         }
         catch
         {
-            _context.Strangers.Audit?.OnStart(succeeded: false);
+            _context.Refusals.Audit?.OnStart(succeeded: false);
             throw;
         }
     }
@@ -69,11 +69,11 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) :
 
     private void OpenAudit(PeerLoop loop)
     {
-        var strangers = _context.Strangers;
-        strangers.Audit = Own(new AuditLog(config.Audit, config.Storage.DataDir, _context.Logger, OnRoomChanged));
+        var refusals = _context.Refusals;
+        refusals.Audit = Own(new AuditLog(config.Audit, config.Storage.DataDir, _context.Logger, OnCapacityChanged));
 
         // The peer reads the newest state, because two changes may reach it in the wrong order.
-        void OnRoomChanged() => loop.Tell(peer => peer.OnAuditRoom(strangers.Audit!.HasRoom));
+        void OnCapacityChanged() => loop.Post(peer => peer.OnAuditCapacity(refusals.Audit!.HasCapacity));
     }
 
     private T Own<T>(T part)

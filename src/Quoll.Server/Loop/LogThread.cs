@@ -24,7 +24,7 @@ internal sealed class LogThread : IDisposable
     private List<DiskEffect> _incoming = [];
     private List<DiskEffect> _working = [];
     private bool _stopping;
-    private bool _hasRoom = true;
+    private bool _hasFreeSpace = true;
     private long _checked;
     private long _asked;   // when the current work on the disk began; 0 if there is none
 
@@ -155,7 +155,7 @@ internal sealed class LogThread : IDisposable
         while (!TryOnDisk(effect))
         {
             Sync();
-            TellRoom(false);
+            NotifyCapacity(false);
             if (_stopping)
                 return false;
             _arrived.WaitOne(CheckInterval);
@@ -211,16 +211,16 @@ internal sealed class LogThread : IDisposable
     private void CheckRoom()
     {
         Volatile.Write(ref _asked, Stopwatch.GetTimestamp());
-        var hasRoom = _lane.HasRoom;
+        var hasRoom = _lane.HasFreeSpace;
         Volatile.Write(ref _asked, 0);
-        TellRoom(hasRoom);
+        NotifyCapacity(hasRoom);
     }
 
-    private void TellRoom(bool hasRoom)
+    private void NotifyCapacity(bool hasRoom)
     {
-        if (hasRoom == _hasRoom)
+        if (hasRoom == _hasFreeSpace)
             return;
-        _hasRoom = hasRoom;
+        _hasFreeSpace = hasRoom;
         Loop!.Post(new Input(InputKind.DiskRoom, null, hasRoom ? 1 : 0));
     }
 }

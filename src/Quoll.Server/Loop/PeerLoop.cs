@@ -61,7 +61,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     public Action<ClientConnection> OnCutOff { get; init; } = _ => { };
 
     /// <summary>Null if clients cannot log in by Kerberos.</summary>
-    public TicketDesk? Tickets { get; init; }
+    public KerberosAcceptor? Tickets { get; init; }
 
     /// <summary>
     /// How much of a core was used in the last seconds by what only one thread at a time can do: changes, sessions and watches.
@@ -134,7 +134,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     }
 
     /// <summary>Runs an action on the peer between two of its steps.</summary>
-    public void Tell(Action<QuorumPeer> what) => Post(new Input(InputKind.Ask, new Question(() => what(_peer), () => { })));
+    public void Post(Action<QuorumPeer> what) => Post(new Input(InputKind.Ask, new Question(() => what(_peer), () => { })));
 
     /// <summary>Reports a completed disk effect to the peer.</summary>
     public void Report(DiskCompletion completion)
@@ -143,11 +143,11 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         if (completion.Kind == DiskCompletionKind.Synced)
             Post(new Input(InputKind.Synced, null, completion.Zxid.Value));
         else
-            Tell(completion.ReportTo);
+            Post(completion.ReportTo);
     }
 
     /// <summary>Runs an action on the peer; completes when the action has run.</summary>
-    public Task TellAsync(Action<QuorumPeer> what)
+    public Task PostAsync(Action<QuorumPeer> what)
     {
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(new Input(InputKind.Ask, new Question(
@@ -361,13 +361,13 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         foreach (var connection in _touched)
         {
             connection.Complete(replies);
-            TellRoom(connection);
+            NotifyCapacity(connection);
         }
 
         _touched.Clear();
     }
 
-    private void TellRoom(ClientConnection connection)
+    private void NotifyCapacity(ClientConnection connection)
     {
         var client = connection.Client!;
         if (client.IsFull == connection.IsFull)
@@ -375,7 +375,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         client.IsFull = connection.IsFull;
         if (client.IsFull)
             return;
-        _peer.OnClientRoom(client);
+        _peer.OnClientCapacity(client);
         _hasMore = true;
     }
 

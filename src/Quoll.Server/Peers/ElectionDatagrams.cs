@@ -121,7 +121,7 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
                 _wake!.Change(Timeout.Infinite, Timeout.Infinite);
         }
 
-        loop.Tell(_ => { });
+        loop.Post(_ => { });
     }
 
     private async Task ReceiveAsync(Socket socket)
@@ -134,7 +134,7 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
             {
                 var received = await socket.ReceiveFromAsync(buffer, SocketFlags.None, any, _stop.Token);
                 var sender = new Sender(socket, received.RemoteEndPoint);
-                await loop.TellAsync(peer => peer.OnDatagram(buffer.AsSpan(0, received.ReceivedBytes), sender));
+                await loop.PostAsync(peer => peer.OnDatagram(buffer.AsSpan(0, received.ReceivedBytes), sender));
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {

@@ -21,7 +21,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
     /// <summary>The limit of connections without an initial message; no ensemble has as many.</summary>
     private const int MaxNewcomers = 512;
 
-    private const int MaxStrangers = ElectionContacts<ElectionConnection>.MaxStrangers;
+    private const int MaxUnknownPeers = ElectionContacts<ElectionConnection>.MaxUnknownPeers;
     private readonly QuorumSettings _settings;
     private readonly PeerLoop _loop;
     private readonly PeerConnections _links;
@@ -273,26 +273,26 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         var (isKept, isStranger, replaced) = Tell((contacts, now) =>
         {
             var before = contacts.ConnectionWith(server);
-            return (contacts.OnConnected(server, connection, now), contacts.IsStranger(server), before);
+            return (contacts.OnConnected(server, connection, now), contacts.IsUnknown(server), before);
         });
         if (!isKept)
         {
             if (isStranger)
-                _logger.PeerRefused(RemoteOf(context), $"server {server} and {MaxStrangers} others are not in the configuration");
+                _logger.PeerRefused(RemoteOf(context), $"server {server} and {MaxUnknownPeers} others are not in the configuration");
             return;
         }
 
         if (server >= 0 && isStranger)
-            _logger.ElectionStranger(server, connection.Remote);
+            _logger.ElectionPeerUnknown(server, connection.Remote);
         if (replaced is not null)
             _logger.ElectionReplaced(server, connection.Remote, replaced.Remote);
         _logger.ElectionConnected(server, RemoteOf(context));
-        _loop.Tell(peer => peer.OnReachable(server, true));
-        if (await connection.RunAsync(message => _loop.TellAsync(peer => peer.OnNotification(server, message))) is { } fault)
+        _loop.Post(peer => peer.OnReachable(server, true));
+        if (await connection.RunAsync(message => _loop.PostAsync(peer => peer.OnNotification(server, message))) is { } fault)
             _logger.PeerRefused(connection.Remote, $"server {server} sent {fault}");
         if (!Tell((contacts, now) => contacts.OnDisconnected(server, connection, now)))
             return;
         _logger.ElectionDisconnected(server);
-        _loop.Tell(peer => peer.OnReachable(server, false));
+        _loop.Post(peer => peer.OnReachable(server, false));
     }
 }

@@ -27,7 +27,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     private int _newcomers;
 
     /// <summary>The numbers of connections that other servers have made to this one, for <c>mntr</c>.</summary>
-    public IEnumerable<(string Key, long Value)> Figures =>
+    public IEnumerable<(string Key, long Value)> Metrics =>
         security is null ? [] : [("peer_connections_with_tls", _open[WithTls]), ("peer_connections_without_tls", _open[WithoutTls])];
 
     /// <inheritdoc cref="PeerLogin.TryOut"/>

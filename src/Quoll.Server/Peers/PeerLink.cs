@@ -71,7 +71,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     {
         _context = context;
         Remote = context.RemoteEndPoint?.ToString() ?? "";
-        loop.Tell(begin);
+        loop.Post(begin);
         try
         {
             var input = context.Transport.Input;
@@ -319,7 +319,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
                 loop.Post(new Input(InputKind.LinkSending, this));
             });
             if (reading.Missing is not null)
-                loop.Tell(peer => peer.OnHistoryMissing(part));
+                loop.Post(peer => peer.OnHistoryMissing(part));
             loop.Post(new Input(InputKind.LinkSent, this, reading.IsComplete ? 1 : 0));
         }
     }

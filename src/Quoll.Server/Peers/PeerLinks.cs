@@ -128,7 +128,7 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
     }
 
     /// <summary>Ends all connections: the server stops.</summary>
-    public void AbortAll() => _loop.Tell(_ =>
+    public void AbortAll() => _loop.Post(_ =>
     {
         foreach (var link in _links)
             link.Abort();
@@ -210,7 +210,7 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
         if (connection is null)
         {
             _logger.PeerNotReached(server, why);
-            _loop.Tell(peer =>
+            _loop.Post(peer =>
             {
                 if (!link.ClosedByPeer)
                     peer.OnLinkDown(known);

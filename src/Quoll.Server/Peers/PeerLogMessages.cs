@@ -56,7 +56,7 @@ internal static partial class PeerLogMessages
     public static partial void LostServer(this ILogger logger, string directory, string marker);
 
     [LoggerMessage(56, LogLevel.Warning, "cut the history after {Zxid}: the leader does not have the rest")]
-    public static partial void HistoryCut(this ILogger logger, string zxid);
+    public static partial void HistoryTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(57, LogLevel.Information, "the leader's snapshot of {Zxid} is on disk and replaces all that was there")]
     public static partial void HistoryAdopted(this ILogger logger, string zxid);
@@ -73,7 +73,7 @@ internal static partial class PeerLogMessages
 
     [LoggerMessage(58, LogLevel.Warning,
         "cannot cut the history after {Zxid}, as the leader requires: all snapshots here are newer. The server requests a whole tree")]
-    public static partial void HistoryNotCut(this ILogger logger, string zxid);
+    public static partial void HistoryNotTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(61, LogLevel.Information,
         "server {Server} has connected for elections again, from {Remote}; this server closed its connection from {Before}. "
@@ -82,7 +82,7 @@ internal static partial class PeerLogMessages
 
     [LoggerMessage(62, LogLevel.Warning,
         "server {Server} has connected for elections from {Remote}, but is not in the configuration: its vote does not count")]
-    public static partial void ElectionStranger(this ILogger logger, long server, string remote);
+    public static partial void ElectionPeerUnknown(this ILogger logger, long server, string remote);
 
     [LoggerMessage(65, LogLevel.Debug, "a datagram could not be received: {Why}")]
     public static partial void DatagramNotReceived(this ILogger logger, string why);

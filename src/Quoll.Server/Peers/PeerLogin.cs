@@ -18,7 +18,7 @@ namespace Quoll.Server.Peers;
 /// <param name="members">The servers that may log in.</param>
 /// <param name="timeout">The longest time that a login may take.</param>
 /// <param name="dataDir">The directory for the replay cache of Kerberos.</param>
-/// <exception cref="StoreException">The keys for Kerberos can't be used.</exception>
+/// <exception cref="KeyStoreException">The keys for Kerberos can't be used.</exception>
 internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, TimeSpan timeout, string dataDir)
 {
     private const long Magic = 0x5f24_3501_3501_edcc;
@@ -103,13 +103,13 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     /// </summary>
     /// <param name="host">The host in this server's line.</param>
     /// <param name="logger">The log.</param>
-    /// <exception cref="StoreException">No server can accept the login.</exception>
+    /// <exception cref="KeyStoreException">No server can accept the login.</exception>
     public void TryOut(string host, ILogger logger)
     {
         if (!settings.IsOn || (settings.Self is null ? TryPassword() : TryTickets(settings.Self, host)) is not var (reason, isCertain))
             return;
         if (isCertain && settings.LogsIn)
-            throw new StoreException($"{SaslKeys.LoginFile}: section {settings.OwnSection}: no server could log in: {reason}");
+            throw new KeyStoreException($"{SaslKeys.LoginFile}: section {settings.OwnSection}: no server could log in: {reason}");
         logger.TrialLoginFailed(settings.OwnSection, reason);
     }
 
@@ -133,7 +133,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
         }
         catch (KerberosException e)
         {
-            throw new StoreException($"{SaslKeys.LoginFile}: section {settings.UsersSection}: {e.Message}");
+            throw new KeyStoreException($"{SaslKeys.LoginFile}: section {settings.UsersSection}: {e.Message}");
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class PeerPorts : IAsyncDisposable
         _election = _settings.ElectionAlg == ElectionAlgorithm.Basic
             ? new ElectionDatagrams(_settings, loop, _connections.Names, _logger)
             : new ElectionPort(_settings, loop, _connections, _logger);
-        _beat = new Timer(_ => loop.Tell(_ => { }));
+        _beat = new Timer(_ => loop.Post(_ => { }));
         _beatInterval = config.Peer.LeaderTimeout / BeatsInTimeout;
         Links = new PeerLinks(config, loop, _election, _connections, new HistorySender(files, config.Limits.MaxTxn, _logger), _logger);
     }
@@ -75,7 +75,7 @@ internal sealed class PeerPorts : IAsyncDisposable
     public void Move(Member self) => _self = self;
 
     /// <summary>The values for <c>mntr</c>.</summary>
-    public IEnumerable<(string Key, long Value)> Figures => _connections.Figures;
+    public IEnumerable<(string Key, long Value)> Metrics => _connections.Metrics;
 
     /// <summary>Starts to connect to the other servers.</summary>
     public void Start()

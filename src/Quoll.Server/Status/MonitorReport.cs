@@ -30,10 +30,10 @@ internal static class MonitorReport
     /// <summary>The single numbers for Prometheus: those of <c>mntr</c>, and Quoll's own.</summary>
     public static IEnumerable<Reading> ReadNumbers(
         ServerStatus status, ServerCounters counters, QuorumSettings config, OpenFiles files) =>
-        [.. Numbers(status, counters, config, files), .. OwnFigures.Of(status, counters, config), .. ProcessFigures.Of(files)];
+        [.. Numbers(status, counters, config, files), .. OwnMetrics.Of(status, counters, config), .. ProcessMetrics.Of(files)];
 
     public static IEnumerable<Series> SummariesOf(ServerStatus status, ServerCounters counters) =>
-        [.. status.Summaries, .. counters.Summaries.Select(each => new Series(each.Key, Figures.Of(each.Summary)))];
+        [.. status.Summaries, .. counters.Summaries.Select(each => new Series(each.Key, SummaryValues.Of(each.Summary)))];
 
     private static IEnumerable<Reading> Numbers(ServerStatus status, ServerCounters counters, QuorumSettings config, OpenFiles files) =>
     [
@@ -53,21 +53,21 @@ internal static class MonitorReport
     // Telegraf reads nothing if one line has another character in its key.
     private static bool FitsKey(char c, int place) => char.IsAsciiLetterOrDigit(c) || (place > 0 && c is '-' or '.');
 
-    private static Reading Average(string key, Figures figures) => new(key, StatusReport.Average(figures), ReadingKind.Gauge);
+    private static Reading Average(string key, SummaryValues values) => new(key, StatusReport.Average(values), ReadingKind.Gauge);
 
     private static IEnumerable<Reading> OfSummary(Series series)
     {
         var key = KeyOf(series.Key, series.Label);
-        var figures = series.Figures;
-        yield return Average("avg_" + key, figures);
-        yield return Reading.Gauge("min_" + key, figures.Min);
-        yield return Reading.Gauge("max_" + key, figures.Max);
-        yield return Reading.Gauge("cnt_" + key, figures.Count);
-        yield return Reading.Gauge("sum_" + key, figures.Sum);
-        if (!series.IsDetailed || figures.Quantiles is not { } values)
+        var values = series.SummaryValues;
+        yield return Average("avg_" + key, values);
+        yield return Reading.Gauge("min_" + key, values.Min);
+        yield return Reading.Gauge("max_" + key, values.Max);
+        yield return Reading.Gauge("cnt_" + key, values.Count);
+        yield return Reading.Gauge("sum_" + key, values.Sum);
+        if (!series.IsDetailed || values.Quantiles is not { } quantiles)
             yield break;
         foreach (var (prefix, share) in Quantiles)
-            yield return Reading.Gauge(prefix + key, values is [] ? 0 : values[Array.IndexOf(Figures.Shares, share)]);
+            yield return Reading.Gauge(prefix + key, quantiles is [] ? 0 : quantiles[Array.IndexOf(SummaryValues.Shares, share)]);
     }
 
     private static IEnumerable<(string Key, long Value)> GaugesOf(ServerStatus status, ServerCounters counters, OpenFiles files) =>
@@ -91,7 +91,7 @@ internal static class MonitorReport
     {
         if (counters.DiskWaits > TimeSpan.Zero)
             return [];
-        var rooms = counters.Directories.Select(directory => OwnFigures.RoomOf(directory.Path)).OfType<(long Free, long Size)>().ToList();
+        var rooms = counters.Directories.Select(directory => OwnMetrics.SpaceOf(directory.Path)).OfType<(long Free, long Size)>().ToList();
         if (rooms.Count == 0)
             return [];
         var (free, size) = rooms.MinBy(room => room.Free);

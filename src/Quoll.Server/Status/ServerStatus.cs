@@ -7,7 +7,7 @@ using Quoll.Server.Loop;
 namespace Quoll.Server.Status;
 
 /// <summary>The values of a <see cref="Summary"/> at one moment.</summary>
-internal readonly record struct Figures(long Count, long Sum, long Min, long Max)
+internal readonly record struct SummaryValues(long Count, long Sum, long Min, long Max)
 {
     /// <summary>The shares of <see cref="Quantiles"/>.</summary>
     public static double[] Shares { get; } = [0.5, 0.9, 0.95, 0.99, 0.999];
@@ -15,7 +15,7 @@ internal readonly record struct Figures(long Count, long Sum, long Min, long Max
     /// <summary>The values below which these shares of the newest values lie; empty without any, null if they are not counted.</summary>
     public long[]? Quantiles { get; private init; }
 
-    public static Figures Of(Summary summary) => new(summary.Count, summary.Sum, summary.Min, summary.Max)
+    public static SummaryValues Of(Summary summary) => new(summary.Count, summary.Sum, summary.Min, summary.Max)
     {
         Quantiles = summary.Quantiles?.At(Shares, PeerLoop.Now),
     };
@@ -55,17 +55,17 @@ internal sealed class ServerStatus(Introspection about, ServerCounters counters,
 
     public Zxid LastProcessed { get; } = about.LastProcessed;
 
-    public Figures Latency { get; } = Figures.Of(about.Requests.Latency);
+    public SummaryValues Latency { get; } = SummaryValues.Of(about.Requests.Latency);
 
     /// <summary>Bytes of the frames that were sent to clients.</summary>
-    public Figures ResponseSizes { get; } = Figures.Of(about.Requests.ResponseSizes);
+    public SummaryValues ResponseSizes { get; } = SummaryValues.Of(about.Requests.ResponseSizes);
 
     /// <inheritdoc cref="RequestStats.LastResponseSize"/>
     public int LastResponseSize { get; } = about.Requests.LastResponseSize;
 
-    public IReadOnlyList<(string Key, long Value)> Counters { get; } = PeerFigures.CountersOf(about);
+    public IReadOnlyList<(string Key, long Value)> Counters { get; } = PeerMetrics.CountersOf(about);
 
-    public IReadOnlyList<Series> Summaries { get; } = PeerFigures.SummariesOf(about);
+    public IReadOnlyList<Series> Summaries { get; } = PeerMetrics.SummariesOf(about);
 
     /// <summary>Frames received. As in Apache's server, each four-letter word counts.</summary>
     public long Received { get; } = about.Received + counters.Words;
@@ -98,7 +98,7 @@ internal sealed class ServerStatus(Introspection about, ServerCounters counters,
     public LeaderReport? Leader { get; } = about.Leader;
 
     /// <summary>Bytes of this leader's proposals.</summary>
-    public Figures ProposalSizes { get; } = about.Leader is { } leader ? Figures.Of(leader.ProposalSizes) : default;
+    public SummaryValues ProposalSizes { get; } = about.Leader is { } leader ? SummaryValues.Of(leader.ProposalSizes) : default;
 
     /// <inheritdoc cref="ServerCounters.QuotaRefusals"/>
     public IReadOnlyList<KeyValuePair<string, long>> QuotaRefusals { get; } = [.. counters.QuotaRefusals];

@@ -29,5 +29,5 @@ internal static class StatusReport
     }
 
     /// <summary>An average with at most four decimals and at least one, as Java prints it.</summary>
-    public static string Average(Figures figures) => figures.Average.ToString("0.0###", CultureInfo.InvariantCulture);
+    public static string Average(SummaryValues values) => values.Average.ToString("0.0###", CultureInfo.InvariantCulture);
 }

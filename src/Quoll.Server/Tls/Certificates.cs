@@ -18,7 +18,7 @@ internal sealed class Certificates : IDisposable
     private readonly ConcurrentDictionary<string, ConnectionSecurity> _forHttp = [];
     private DateTimeOffset _warned;
 
-    /// <exception cref="StoreException">A store can't be used, or no handshake is possible.</exception>
+    /// <exception cref="KeyStoreException">A store can't be used, or no handshake is possible.</exception>
     public Certificates(TlsSettings settings, ILogger logger, TimeProvider clock)
     {
         (_logger, _clock) = (logger, clock);
@@ -37,7 +37,7 @@ internal sealed class Certificates : IDisposable
     private IEnumerable<ConnectionSecurity> All => new[] { ForClients, ForPeers }.OfType<ConnectionSecurity>().Concat(_forHttp.Values);
 
     /// <summary>Loads the stores of a port for HTTPS, and watches them like the others.</summary>
-    /// <exception cref="StoreException">A store can't be used.</exception>
+    /// <exception cref="KeyStoreException">A store can't be used.</exception>
     public ConnectionSecurity Add(string name, TlsOptions options) => _forHttp[name] = Load(options);
 
     /// <summary>Lets in handshakes that wait on any port. Returns true if clients wait.</summary>
@@ -50,7 +50,7 @@ internal sealed class Certificates : IDisposable
     }
 
     /// <summary>The values for <c>mntr</c>.</summary>
-    public IEnumerable<(string Key, long Value)> Figures()
+    public IEnumerable<(string Key, long Value)> Metrics()
     {
         foreach (var (name, security) in _forHttp.Select(each => (each.Key, (ConnectionSecurity?)each.Value))
             .Prepend(("quorum", ForPeers)).Prepend(("client", ForClients)))
@@ -70,7 +70,7 @@ internal sealed class Certificates : IDisposable
         var stores = new TlsStores(options.Stores, _clock);
         var security = new ConnectionSecurity(options, stores) { OnAuthorityFault = _logger.AuthorityNotAsked };
         if (security.WhyNoHandshake(stores.Current) is { } fault)
-            throw new StoreException(fault);
+            throw new KeyStoreException(fault);
         foreach (var warning in stores.Current.Warnings)
             _logger.CertificateWarning(warning);
         if (options is { ChecksRevocation: true, Stores.IsBetweenServers: true }
@@ -87,7 +87,7 @@ internal sealed class Certificates : IDisposable
     {
         var check = new RenewalCheck(security, material);
         if ((security.WhyNoHandshake(material) ?? check.Fault()) is { } fault)
-            throw new StoreException(fault);
+            throw new KeyStoreException(fault);
         foreach (var warning in material.Warnings.Concat(check.Warnings()))
             _logger.CertificateWarning(warning);
     }

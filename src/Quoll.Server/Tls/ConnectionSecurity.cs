@@ -9,7 +9,7 @@ namespace Quoll.Server.Tls;
 /// <summary>Secures connections with TLS, with the certificates that are current when each begins.</summary>
 internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 {
-    private readonly HandshakeTurns _turns = new(2 * Environment.ProcessorCount);
+    private readonly HandshakeLimiter _turns = new(2 * Environment.ProcessorCount);
     private readonly Lock _gate = new();
     private TlsMaterial? _material;
     private SslServerAuthenticationOptions? _asServer;
@@ -24,7 +24,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
     /// <summary>Null if revocation is not checked.</summary>
     public Revocations? Revocations => options.ChecksRevocation ? LazyInitializer.EnsureInitialized(ref field, NewRevocations) : null;
 
-    /// <inheritdoc cref="HandshakeTurns.Look"/>
+    /// <inheritdoc cref="HandshakeLimiter.Look"/>
     public bool LetIn() => _turns.Look();
 
     /// <summary>True if a connection begins like one that uses TLS.</summary>
@@ -137,7 +137,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 
     private async Task<TlsStream> ShakeHandsAsync(ConnectionContext plain, Func<TlsStream, Task> authenticate)
     {
-        using var handshake = new HandshakeTurn(_turns, options.HandshakeTimeout, plain.ConnectionClosed);
+        using var handshake = new HandshakePermit(_turns, options.HandshakeTimeout, plain.ConnectionClosed);
         var transport = new TransportStream(plain.Transport) { Handshake = handshake };
         var stream = new TlsStream(transport);
         try

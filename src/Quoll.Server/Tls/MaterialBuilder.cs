@@ -20,7 +20,7 @@ internal sealed class MaterialBuilder
         _now = now;
     }
 
-    /// <exception cref="StoreException">The content can't be used.</exception>
+    /// <exception cref="KeyStoreException">The content can't be used.</exception>
     public static TlsMaterial Build(StoreSettings settings, StoreFiles files, DateTimeOffset now) =>
         new MaterialBuilder(settings, now).Build(files);
 

@@ -14,7 +14,7 @@ internal sealed class StoreFile(string name, string path, byte[] content, string
     /// <summary>The keys of the configuration that set the password, for messages.</summary>
     public string PasswordKeys => $"{name}.password or {name}.passwordPath";
 
-    public StoreException Fault(string reason) => new(Describe(reason));
+    public KeyStoreException Fault(string reason) => new(Describe(reason));
 
     /// <summary>Returns a message that begins with the key of the configuration, and the file.</summary>
     public string Describe(string what) => $"{name}.location: {path}: {what}";

@@ -38,13 +38,13 @@ internal sealed class StoreFiles
     /// <summary>The time at which the newest file was written.</summary>
     public DateTimeOffset Written { get; private set; }
 
-    /// <exception cref="StoreException">A file can't be read.</exception>
+    /// <exception cref="KeyStoreException">A file can't be read.</exception>
     public static StoreFiles Read(StoreSettings settings) => new(settings);
 
     private static void CheckType(string key, string? type)
     {
         if (type is not null && !Types.Contains(type, StringComparer.OrdinalIgnoreCase))
-            throw new StoreException($"{key}: '{type}' is not a type of store: expected JKS, PEM or PKCS12");
+            throw new KeyStoreException($"{key}: '{type}' is not a type of store: expected JKS, PEM or PKCS12");
     }
 
     private StoreFile ReadKeyStore(StoreSettings settings, string path)
@@ -99,7 +99,7 @@ internal sealed class StoreFiles
             {
                 content.Write(buffer, 0, count);
                 if (content.Length > MaxFileSize)
-                    throw new StoreException($"{key}: {path}: larger than {MaxFileSize >> 20} MB, which is no key or certificate");
+                    throw new KeyStoreException($"{key}: {path}: larger than {MaxFileSize >> 20} MB, which is no key or certificate");
             }
 
             var bytes = content.ToArray();
@@ -108,11 +108,11 @@ internal sealed class StoreFiles
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw new StoreException($"{key}: {path}: file not found");
+            throw new KeyStoreException($"{key}: {path}: file not found");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new StoreException($"{key}: {path}: can't be read: {e.Message}");
+            throw new KeyStoreException($"{key}: {path}: can't be read: {e.Message}");
         }
     }
 }

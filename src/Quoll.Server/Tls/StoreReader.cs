@@ -16,7 +16,7 @@ internal static class StoreReader
     }
 
     /// <summary>Returns at least one key.</summary>
-    /// <exception cref="StoreException">The file can't be used.</exception>
+    /// <exception cref="KeyStoreException">The file can't be used.</exception>
     public static IReadOnlyList<StoredKey> Keys(StoreFile file, bool fipsMode)
     {
         var keys = FormatOf(file, fipsMode) switch
@@ -29,7 +29,7 @@ internal static class StoreReader
     }
 
     /// <summary>Returns at least one certificate.</summary>
-    /// <exception cref="StoreException">The file can't be used.</exception>
+    /// <exception cref="KeyStoreException">The file can't be used.</exception>
     public static X509Certificate2Collection Trusted(StoreFile file, bool fipsMode)
     {
         var trusted = FormatOf(file, fipsMode) switch

@@ -14,7 +14,7 @@ internal sealed class TlsStores
     private volatile TlsMaterial _current;
     private volatile string? _fault;
 
-    /// <exception cref="StoreException">A store can't be used.</exception>
+    /// <exception cref="KeyStoreException">A store can't be used.</exception>
     public TlsStores(StoreSettings settings, TimeProvider clock)
     {
         _settings = settings;
@@ -32,7 +32,7 @@ internal sealed class TlsStores
     /// <summary>The hosts in this server's line. They change if the server moves.</summary>
     public IReadOnlyList<string> HostNames { get; set; }
 
-    /// <summary>Has the last word on new content. It throws a <see cref="StoreException"/> to refuse it.</summary>
+    /// <summary>Has the last word on new content. It throws a <see cref="KeyStoreException"/> to refuse it.</summary>
     public Action<TlsMaterial>? Approve { get; set; }
 
     /// <summary>The reason why the newest content is not used; null if it is.</summary>
@@ -53,7 +53,7 @@ internal sealed class TlsStores
             else if (IsSettled(files))
                 Use(files);
         }
-        catch (StoreException e)
+        catch (KeyStoreException e)
         {
             _fault = e.Message;
         }

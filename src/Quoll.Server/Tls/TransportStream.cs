@@ -7,7 +7,7 @@ namespace Quoll.Server.Tls;
 internal class TransportStream(IDuplexPipe transport) : Stream
 {
     /// <summary>The handshake that is in progress; null once the connection is secure.</summary>
-    public HandshakeTurn? Handshake { get; set; }
+    public HandshakePermit? Handshake { get; set; }
 
     /// <summary>While this is true, written bytes wait for a later write.</summary>
     public bool DefersFlush { get; set; }

@@ -130,7 +130,7 @@ internal sealed class EventLoop : IDisposable
         {
             CatchUp();
             DoReady();
-            TellWhoWaits();
+            NotifyWaiters();
         }
 #pragma warning disable CA1031 // After any failure in the middle of a step, servers must not send anything.
         catch (Exception e)
@@ -186,7 +186,7 @@ internal sealed class EventLoop : IDisposable
             next();
     }
 
-    private void TellWhoWaits()
+    private void NotifyWaiters()
     {
         foreach (var (condition, met) in _waiting)
         {

@@ -82,15 +82,15 @@ internal sealed class MemoryConnection(
     {
         _unread -= count;
         if (_client is { IsFull: true } && _unread <= MaxUnread)
-            server.Do(TellRoom);
+            server.Do(NotifyCapacity);
     }
 
-    private void TellRoom(QuorumPeer peer)
+    private void NotifyCapacity(QuorumPeer peer)
     {
         if (_client is not { } client || _unread > MaxUnread)
             return;
         client.IsFull = false;
-        peer.OnClientRoom(client);
+        peer.OnClientCapacity(client);
         Feed();
     }
 

@@ -101,8 +101,8 @@ internal static class DirectoryPast
         return replay.Result with { Newest = logs is [.., var (newest, _)] && newest > last ? newest : last, Server = source.Server };
 
         // Only the digest of the next transaction shows whether an epoch had more changes than the log has.
-        bool EndsTooEarly(Zxid? next) => next is not null && next != last.Next && replay.Result.Doubt is null
-            && TryLoad(source, snapshot, new BackupPoint(null, next), stop) is not { Doubt: null };
+        bool EndsTooEarly(Zxid? next) => next is not null && next != last.Next && replay.Result.DigestMismatch is null
+            && TryLoad(source, snapshot, new BackupPoint(null, next), stop) is not { DigestMismatch: null };
     }
 
     private static bool IsNextKnown(BackupSource source, Zxid last, Zxid? next) =>

@@ -99,8 +99,8 @@ internal sealed class LogProof(BackupSource source, TimeProvider clock)
             throw Lacks(replay.State.LastZxid, end);
         }
 
-        if (replay.Result.Doubt is { } doubt)
-            throw new StorageException($"{source.Logs}: {doubt}.");
+        if (replay.Result.DigestMismatch is { } mismatch)
+            throw new StorageException($"{source.Logs}: {mismatch}.");
         if (replay.State.AwaitsDigest)
             Unproved = jumps[^1].Last;
     }

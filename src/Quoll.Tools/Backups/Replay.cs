@@ -9,8 +9,8 @@ namespace Quoll.Tools.Backups;
 /// <summary>The state of a server at an earlier time.</summary>
 /// <param name="State">The znodes and sessions.</param>
 /// <param name="Time">The time of its last change. If no log has that change, the time at which its snapshot was written.</param>
-/// <param name="Doubt">Why the digests say that no server had this state; null if they agree.</param>
-internal sealed record RestoredState(RecoveredState State, DateTimeOffset Time, string? Doubt)
+/// <param name="DigestMismatch">Why the digests say that no server had this state; null if they agree.</param>
+internal sealed record RestoredState(RecoveredState State, DateTimeOffset Time, string? DigestMismatch)
 {
     /// <summary>The newest transaction that the source knows of.</summary>
     public Zxid Newest { get; init; }
@@ -61,10 +61,10 @@ internal sealed class Replay
         }
     }
 
-    public RestoredState Result => new(State, _included?.Time ?? _written, Doubt) { Newest = State.LastZxid };
+    public RestoredState Result => new(State, _included?.Time ?? _written, DigestMismatch) { Newest = State.LastZxid };
 
     // Apache's leader sometimes logs a single wrong digest. A later one that agrees proves the state, but not the moments in a hole.
-    private string? Doubt
+    private string? DigestMismatch
     {
         get
         {

@@ -5,7 +5,7 @@ namespace Quoll.Tools.Findings;
 /// <summary>Finds what is unusual in the numbers of a server, Quoll's or Apache's.</summary>
 internal static class NumberRules
 {
-    private const long LeastRoom = 1L << 30;
+    private const long MinFreeSpace = 1L << 30;
     private const long FewZxids = 100_000_000;
 
     /// <summary>Names and limits of <c>mntr</c>, each with what it means.</summary>
@@ -41,7 +41,7 @@ internal static class NumberRules
         }
 
         if (known.TryGetValue("zk_disk_free_bytes", out var free)
-            && JudgeRoom($"The disk of {server}", (long)free, (long)known.GetValueOrDefault("zk_disk_size_bytes")) is { } room)
+            && JudgeFreeSpace($"The disk of {server}", (long)free, (long)known.GetValueOrDefault("zk_disk_size_bytes")) is { } room)
         {
             yield return room;
         }
@@ -57,7 +57,7 @@ internal static class NumberRules
     }
 
     /// <summary>Warns of a disk that will soon be full.</summary>
-    public static Finding? JudgeRoom(string disk, long free, long size) => free >= Math.Min(LeastRoom, size / 10)
+    public static Finding? JudgeFreeSpace(string disk, long free, long size) => free >= Math.Min(MinFreeSpace, size / 10)
         ? null
         : Finding.Warn(
             $"{disk} has only {free >> 20} MB left of {size >> 20} MB.",

@@ -25,7 +25,7 @@ internal sealed class ControlSession(Side side, DifferentialOptions options)
     public async Task OpenAsync()
     {
         var lines = new List<Line>();
-        await new Handshake(side, options.WaitTimeout).RunAsync(new ConnectOp(Slot, Attach.New, 0, KeepOld: false, Timeout: 40000), lines);
+        await new Handshake(side, options.Timeout).RunAsync(new ConnectOp(Slot, Attach.New, 0, KeepOld: false, Timeout: 40000), lines);
         if (side.Control.Connection is null)
         {
             var seen = string.Join("; ", lines.Select(line => line.Text));
@@ -99,16 +99,16 @@ internal sealed class ControlSession(Side side, DifferentialOptions options)
             var slot = new SlotState { SessionId = id, Password = password };
             side.Slots[0] = slot;
             var lines = new List<Line>();
-            await new Handshake(side, options.WaitTimeout).RunAsync(new ConnectOp(0, Attach.Own, 0, KeepOld: false, Timeout: 30000), lines);
+            await new Handshake(side, options.Timeout).RunAsync(new ConnectOp(0, Attach.Own, 0, KeepOld: false, Timeout: 30000), lines);
             if (slot.Connection is not null)
-                await new SideRunner(side, options.WaitTimeout, options.Ensemble).RunAsync([RequestOp.Bare(0, 1, Opcode.CloseSession)]);
+                await new SideRunner(side, options.Timeout, options.Ensemble).RunAsync([RequestOp.Bare(0, 1, Opcode.CloseSession)]);
         }
     }
 
     public async Task CloseAsync()
     {
         if (side.Control.Connection is not null)
-            await new SideRunner(side, options.WaitTimeout, ensemble: false).RunAsync([RequestOp.Bare(Slot, 1, Opcode.CloseSession)]);
+            await new SideRunner(side, options.Timeout, ensemble: false).RunAsync([RequestOp.Bare(Slot, 1, Opcode.CloseSession)]);
     }
 
     public static string[] Names(byte[] reply)
@@ -132,7 +132,7 @@ internal sealed class ControlSession(Side side, DifferentialOptions options)
         await connection.SendAsync(new RequestOp(Slot, 0, type == Opcode.Ping ? Opcode.PingXid : 1, type, body).Encode(side));
         while (true)
         {
-            var (arrival, payload) = await connection.ReadAsync(options.WaitTimeout);
+            var (arrival, payload) = await connection.ReadAsync(options.Timeout);
             if (arrival != Arrival.Frame || payload.Length < 16)
                 throw new ServerUnusableException($"{side.Name} ({side.Endpoint}) did not answer {Opcode.Name(type)}: {arrival}");
 

@@ -8,7 +8,7 @@ namespace Quoll.Interop.Admin;
 [Trait("server", "Quoll")]
 public sealed class OpenTelemetryTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_collector_of_OpenTelemetry_receives_the_metrics_that_the_environment_asks_for()
@@ -42,7 +42,7 @@ public sealed class OpenTelemetryTests
         Assert.Equal("0", PointOf("unrecoverable_error_count", "sum").GetProperty("asInt").GetString());
         Assert.Equal("1", PointOf("dbinittime", "summary").GetProperty("count").GetString());
 
-        Task<HttpListenerContext> NextAsync() => collector.GetContextAsync().WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        Task<HttpListenerContext> NextAsync() => collector.GetContextAsync().WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
 
         JsonElement PointOf(string name, string kind) => metrics[name].GetProperty(kind).GetProperty("dataPoints")[0];
     }

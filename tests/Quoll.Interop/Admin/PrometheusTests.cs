@@ -11,7 +11,7 @@ namespace Quoll.Interop.Admin;
 [Trait("server", "Quoll")]
 public sealed partial class PrometheusTests : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly TempDirectory _files = new();
     private readonly HttpClient _http = new();
     private readonly int _port = LoopbackPorts.Free();
@@ -71,7 +71,7 @@ public sealed partial class PrometheusTests : IDisposable
         ];
     }
 
-    private Task UntilAsync(string query, Func<int, bool> isWanted) => Deadline.UntilAsync(Timeout, query, async () =>
+    private Task UntilAsync(string query, Func<int, bool> isWanted) => Deadline.UntilAsync(WaitTimeout, query, async () =>
     {
         try
         {

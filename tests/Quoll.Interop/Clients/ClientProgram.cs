@@ -30,16 +30,16 @@ internal sealed class ClientProgram : IDisposable
     public IReadOnlyList<string> Said => _said;
 
     /// <summary>The longest time without a line.</summary>
-    private TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(90);
+    private TimeSpan WaitTimeout { get; init; } = TimeSpan.FromSeconds(90);
 
-    private TimeSpan EndsWithin => 3 * Timeout;
+    private TimeSpan EndsWithin => 3 * WaitTimeout;
 
     public static ClientProgram Start(string program, params string[] arguments) => new(new ProcessStartInfo(program, arguments));
 
     public static ClientProgram Start(ProcessStartInfo command) => new(command);
 
     /// <summary>Starts a build, which prints nothing while it downloads or compiles. That takes minutes on a slow machine.</summary>
-    public static ClientProgram StartBuild(ProcessStartInfo command) => new(command) { Timeout = TimeSpan.FromMinutes(15) };
+    public static ClientProgram StartBuild(ProcessStartInfo command) => new(command) { WaitTimeout = TimeSpan.FromMinutes(15) };
 
     /// <summary>Runs a script of this repository with Debian's Python, which has kazoo.</summary>
     public static ClientProgram Python(string script, params string[] arguments)
@@ -112,7 +112,7 @@ internal sealed class ClientProgram : IDisposable
         while (await NextLineAsync("its end") is not null)
             Assert.True(Stopwatch.GetElapsedTime(start) < EndsWithin, $"the program did not end within {EndsWithin}\n{_everything}");
 
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
         await _process.WaitForExitAsync(timeout.Token);
         return _process.ExitCode;
     }
@@ -128,7 +128,7 @@ internal sealed class ClientProgram : IDisposable
     public async Task<string?> NextLineAsync(string awaited)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        timeout.CancelAfter(Timeout);
+        timeout.CancelAfter(WaitTimeout);
         try
         {
             while (await _lines.Reader.WaitToReadAsync(timeout.Token))
@@ -144,7 +144,7 @@ internal sealed class ClientProgram : IDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"did not see {awaited} within {Timeout.TotalSeconds} s\n{_everything}");
+            throw new TimeoutException($"did not see {awaited} within {WaitTimeout.TotalSeconds} s\n{_everything}");
         }
     }
 

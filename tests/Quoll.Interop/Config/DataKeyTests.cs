@@ -133,7 +133,7 @@ public sealed class DataKeyTests
     private static async Task WriteUntilAsync(ServerProcess server, string what, Func<bool> holds)
     {
         using var client = await WireClient.OpenAsync(server.Port);
-        await Deadline.UntilAsync(Timeout, what, async () =>
+        await Deadline.UntilAsync(WaitTimeout, what, async () =>
         {
             for (var i = 0; i < 5; i++)
                 Assert.Equal(0, (await client.CallAsync(5, body => body.String("/").Buffer(new byte[2000]).Int(-1))).Error);

@@ -107,7 +107,7 @@ public sealed partial class LimitKeyTests : IDisposable
 
         await CreateAtOnceAsync(client, 50);
 
-        await Deadline.UntilAsync(Timeout, "the limit is reached", async () => await OutstandingAsync(server) >= 5);
+        await Deadline.UntilAsync(WaitTimeout, "the limit is reached", async () => await OutstandingAsync(server) >= 5);
         Assert.InRange(await OutstandingAsync(server), 5, 6);
         File.Delete(Fault);
         for (var i = 0; i < 50; i++)
@@ -155,7 +155,7 @@ public sealed partial class LimitKeyTests : IDisposable
         ServerKind.Quoll, await DiskFailureTests.FaultsAsync(_files, Fault), [.. LastingSessions, .. settings]);
 
     private Task UntilAdmittedAsync(ServerProcess server, int sessions) => Deadline.UntilAsync(
-        Timeout, $"{sessions} sessions", async () => await AdmitsAsync(server, resumes: null) && _clients.Count == sessions);
+        WaitTimeout, $"{sessions} sessions", async () => await AdmitsAsync(server, resumes: null) && _clients.Count == sessions);
 
     private async Task<int> CountAdmittedAsync(ServerProcess server, WireClient? resumes)
     {

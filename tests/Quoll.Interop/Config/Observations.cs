@@ -12,7 +12,7 @@ internal static class Observations
 {
     public const string Prometheus = "metricsProvider.className=PrometheusMetricsProvider";
 
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>The settings with which no session expires during a test.</summary>
     public static readonly string[] LastingSessions = ["minSessionTimeout=600000", "maxSessionTimeout=600000"];
@@ -57,7 +57,7 @@ internal static class Observations
 
     /// <summary>Waits until a socket that fits this filter has the timer of TCP's keep-alive.</summary>
     public static Task UntilKeptAliveAsync(string filter) => Deadline.UntilAsync(
-        Timeout, $"keep-alive for {filter}",
+        WaitTimeout, $"keep-alive for {filter}",
         async () => (await SocketsAsync($"-o {filter}")).Any(line => line.Contains("timer:(keepalive", StringComparison.Ordinal)));
 
     /// <summary>Checks that something lasts for a time, or longer. By this process's clock, a server's timer may fire early.</summary>

@@ -5,7 +5,7 @@ namespace Quoll.Interop.Crash;
 /// <summary>Runs several loaders at once, on servers that the test kills.</summary>
 internal sealed class CrashLoad : IAsyncDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     private readonly IReadOnlyList<ServerProcess> _servers;
     private readonly Ledger _ledger;
@@ -54,7 +54,7 @@ internal sealed class CrashLoad : IAsyncDisposable
         // A loader that ends while its server is alive has found an error, which EndAsync throws.
         var enough = _ledger.Await(count);
         return Deadline.UntilAsync(
-            Timeout, "enough acknowledged writes",
+            WaitTimeout, "enough acknowledged writes",
             () => Task.FromResult(_ledger.Acknowledged >= enough || _loads.Exists(load => load.IsCompleted)), Explain);
     }
 
@@ -63,7 +63,7 @@ internal sealed class CrashLoad : IAsyncDisposable
     {
         var enough = _ledger.Await(count);
         return Deadline.UntilAsync(
-            Timeout, "enough acknowledged writes of the survivors",
+            WaitTimeout, "enough acknowledged writes of the survivors",
             () => Task.FromResult(_ledger.Acknowledged >= enough || _loads.TrueForAll(load => load.IsCompleted)), Explain);
     }
 
@@ -75,7 +75,7 @@ internal sealed class CrashLoad : IAsyncDisposable
     }
 
     /// <summary>Waits for the loaders after their server has died. Throws the error that one of them has found.</summary>
-    public Task EndAsync() => Task.WhenAll(_loads).WaitAsync(Timeout, TestContext.Current.CancellationToken);
+    public Task EndAsync() => Task.WhenAll(_loads).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
 
     public ValueTask DisposeAsync()
     {

@@ -11,7 +11,7 @@ public sealed class DiskFailureTests
     private const int DiskFailed = 5;
     private const int Loaders = 4;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData("sync")]
@@ -107,7 +107,7 @@ public sealed class DiskFailureTests
         fail();
         Assert.Equal(DiskFailed, await server.EndAsync());
         Assert.Contains("the server must stop: its disk failed", server.Output, StringComparison.Ordinal);
-        await load.EndAsync().WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        await load.EndAsync().WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
     }
 
     private static async Task AuditAsync(ServerProcess server, Ledger ledger)

@@ -13,7 +13,7 @@ public sealed class DiskFullTests
     private const int ShortTimeoutMs = 2000;
     private const int DataLength = 25_000;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Theory]
     [InlineData("tmpfs")]
@@ -41,7 +41,7 @@ public sealed class DiskFullTests
         // Sessions do not expire while the disk is full. As soon as there is space, silent ones do.
         Assert.NotNull(await brief.GetAsync("/brief"));
         disk.GiveRoom();
-        await Deadline.UntilAsync(Timeout, "the server accepts changes again", IsTakenAsync, () => server.Output);
+        await Deadline.UntilAsync(WaitTimeout, "the server accepts changes again", IsTakenAsync, () => server.Output);
         await CreateAsync(session, "/full/after", 0);
         there.Add("after");
         Assert.NotNull(await session.GetAsync("/brief"));
@@ -72,13 +72,14 @@ public sealed class DiskFullTests
         using var back = await RawSession.ResumeAsync(server.Port, session);
         Assert.NotNull(await back.GetAsync("/kept"));
         await Deadline.UntilAsync(
-            Timeout, "changes are refused", async () => (await back.SetAsync("/kept", "no", -1)).Error == SystemError,
+            WaitTimeout, "changes are refused", async () => (await back.SetAsync("/kept", "no", -1)).Error == SystemError,
             () => server.Output);
         await Assert.ThrowsAnyAsync<IOException>(() => RawSession.OpenAsync(server.Port));
 
         disk.GiveRoom();
         await Deadline.UntilAsync(
-            Timeout, "the server accepts changes", async () => (await back.SetAsync("/kept", "yes", -1)).Error == 0, () => server.Output);
+            WaitTimeout, "the server accepts changes", async () => (await back.SetAsync("/kept", "yes", -1)).Error == 0,
+            () => server.Output);
         using var another = await RawSession.OpenAsync(server.Port);
         Assert.Equal("yes", (await another.GetAsync("/kept"))!.Data);
     }
@@ -106,7 +107,7 @@ public sealed class DiskFullTests
 
             disk.GiveRoom();
             var all = Task.WhenAll(writes.Select(write => write.Reply));
-            var replies = await all.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+            var replies = await all.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
             Assert.All(replies, reply => Assert.True(reply.Error is 0 or SystemError));
             await UntilSaidAsync(server, "has space again");
             server.Kill();
@@ -128,7 +129,7 @@ public sealed class DiskFullTests
         var clock = Stopwatch.StartNew();
         for (var count = 0; ; count++)
         {
-            Assert.True(clock.Elapsed < Timeout, $"the server still accepts changes after {count}\n{server.Output}");
+            Assert.True(clock.Elapsed < WaitTimeout, $"the server still accepts changes after {count}\n{server.Output}");
             var reply = await session.CreateAsync($"/full/{count}", data);
             Assert.NotNull(await brief.GetAsync("/brief"));
             if (reply.Error == SystemError)
@@ -163,7 +164,7 @@ public sealed class DiskFullTests
     {
         // A snapshot that is due at the start may use the last space until the server gives up writing it.
         RawSession? opened = null;
-        await Deadline.UntilAsync(Timeout, "a session can be opened", TryOpenAsync, () => server.Output);
+        await Deadline.UntilAsync(WaitTimeout, "a session can be opened", TryOpenAsync, () => server.Output);
         using var session = opened!;
         Assert.Equal(there.Order(), (await session.ChildrenAsync("/full")).Order());
         Assert.Equal("again", (await session.GetAsync("/full"))!.Data);
@@ -184,7 +185,7 @@ public sealed class DiskFullTests
     }
 
     private static Task UntilSaidAsync(ServerProcess server, string line) => Deadline.UntilAsync(
-        Timeout, $"it logs '{line}'", () => Task.FromResult(server.Output.Contains(line, StringComparison.Ordinal)), () => server.Output);
+        WaitTimeout, $"it logs '{line}'", () => Task.FromResult(server.Output.Contains(line, StringComparison.Ordinal)), () => server.Output);
 
     private static async Task CreateAsync(RawSession session, string path, int flags) =>
         Assert.Equal(0, (await session.CreateAsync(path, "x", flags)).Error);

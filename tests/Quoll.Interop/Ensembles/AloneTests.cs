@@ -10,7 +10,7 @@ public sealed class AloneTests
     private const ServerKind Apache = ServerKind.Apache;
     private const ServerKind Quoll = ServerKind.Quoll;
     private const int Ephemeral = 1;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     // Apache's server reads this setting only from a system property, and accepts read-only clients only if local sessions are enabled.
     private static readonly Dictionary<string, string> ReadOnlyMode =
@@ -35,7 +35,7 @@ public sealed class AloneTests
                 Assert.Equal(0, (await session.CreateAsync("/kept", "kept")).Error);
             ensemble.Servers[1].Kill();
             ensemble.Servers[2].Kill();
-            await Deadline.UntilAsync(Timeout, "it is read-only", async () => await AskAsync(left, "isro") == "ro", () => left.Output);
+            await Deadline.UntilAsync(WaitTimeout, "it is read-only", async () => await AskAsync(left, "isro") == "ro", () => left.Output);
             Assert.Contains("Mode: read-only", await left.AskAsync("srvr"), StringComparison.Ordinal);
             Assert.Contains("zk_server_state\tread-only", await left.AskAsync("mntr"), StringComparison.Ordinal);
             using (var client = ClientProgram.Python("kazoo_read_only.py", left.Address))

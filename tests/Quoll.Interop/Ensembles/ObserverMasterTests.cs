@@ -10,7 +10,7 @@ public sealed class ObserverMasterTests
     private const ServerKind Quoll = ServerKind.Quoll;
     private const int Clients = 5;
     private const int Writes = 150;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(40);
 
     /// <summary>The voters and the observers. If the voters are of different kinds, the last one leads.</summary>
     public static TheoryData<ServerKind[], ServerKind[]> Mixtures => new()
@@ -48,7 +48,7 @@ public sealed class ObserverMasterTests
             lost.Kill();
             await load.UntilAcknowledgedAsync(Writes);
             await Deadline.UntilAsync(
-                Timeout, "the other follower serves the observer", () => OtherServesAsync(ensemble, observer, [lost, leader]),
+                WaitTimeout, "the other follower serves the observer", () => OtherServesAsync(ensemble, observer, [lost, leader]),
                 () => ensemble.Output);
             await load.UntilAcknowledgedAsync(Writes);
             lost.Begin();
@@ -67,7 +67,7 @@ public sealed class ObserverMasterTests
 
     // A server that lags behind the session's last zxid refuses the session, and the client retries.
     private static Task<RawSession> MoveAsync(RawSession session, ServerProcess to) =>
-        Deadline.PollAsync(Timeout, $"the session continues at {to.Address}", async () =>
+        Deadline.PollAsync(WaitTimeout, $"the session continues at {to.Address}", async () =>
         {
             try
             {

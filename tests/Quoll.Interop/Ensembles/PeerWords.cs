@@ -11,7 +11,7 @@ internal static class PeerWords
     public const int FollowerInfo = 11;
     public const int LeaderInfo = 17;
     public const int AckEpoch = 18;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     public static byte[] Packet(int type, long zxid, byte[] data) =>
         new JuteBuilder().Int(type).Long(zxid).Buffer(data).Int(-1).ToPayload();
@@ -52,7 +52,7 @@ internal static class PeerWords
     /// <summary>Reads the leader's epoch.</summary>
     public static async Task<long> ReadEpochAsync(WireClient leader)
     {
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
         var packet = new byte[4 + 8 + 4 + 4 + 4];
         await using var stream = new NetworkStream(leader.Socket);
         await stream.ReadExactlyAsync(packet, timeout.Token);

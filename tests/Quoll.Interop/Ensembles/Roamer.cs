@@ -9,7 +9,7 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
 {
     private const int NodeExists = -110;
     private const int Attempts = 200;
-    private static readonly SessionWaitTimeout Timeout = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2.5));
+    private static readonly SessionWaitTimeout WaitTimeout = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2.5));
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly string _counter = Loader.CounterPath(number);
@@ -74,7 +74,7 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
         _at = (_at + 1 + random.Next(servers.Count - 1)) % servers.Count;
         if (_session is not { } before)
         {
-            _session = await RawSession.OpenAsync(server.EndPoint, Timeout);
+            _session = await RawSession.OpenAsync(server.EndPoint, WaitTimeout);
             _ephemeral = string.Create(CultureInfo.InvariantCulture, $"{Loader.Ephemerals}/stays-{number}-{_session.Id:x}");
             return true;
         }
@@ -82,7 +82,7 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
         before.Dispose();
         try
         {
-            _session = await RawSession.ResumeAsync(server.EndPoint, before, Timeout);
+            _session = await RawSession.ResumeAsync(server.EndPoint, before, WaitTimeout);
             Moves++;
             await _session.WatchAgainAsync();
             return true;
@@ -106,7 +106,7 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
         ledger.NoteRead(_counter, state);
         var name = $"{number}-{++_connections}";
         var task = new LoaderTask(name, _counter, state.Version, Loader.Shared);
-        await new Loader(_session.At, _session, ledger, task, Timeout).RunAsync(stop);
+        await new Loader(_session.At, _session, ledger, task, WaitTimeout).RunAsync(stop);
         if (!stop.IsCancellationRequested)
             throw new IOException("the connection broke");
     }

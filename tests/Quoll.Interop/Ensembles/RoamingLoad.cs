@@ -6,7 +6,7 @@ namespace Quoll.Interop.Ensembles;
 /// <summary>Clients that write, count, watch and move between the servers of an ensemble, and check all that they receive.</summary>
 internal sealed class RoamingLoad : IAsyncDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly EnsembleRun _ensemble;
     private readonly List<Roamer> _roamers;
     private readonly List<Task> _tasks;
@@ -39,7 +39,7 @@ internal sealed class RoamingLoad : IAsyncDisposable
     {
         var enough = Ledger.Await(count);
         await Deadline.UntilAsync(
-            Timeout, "enough acknowledged writes",
+            WaitTimeout, "enough acknowledged writes",
             () => Task.FromResult(Ledger.Acknowledged >= enough || _tasks.Exists(task => task.IsCompleted)), () => _ensemble.Output);
         foreach (var ended in _tasks.Where(task => task.IsCompleted))
             await ended;
@@ -49,7 +49,7 @@ internal sealed class RoamingLoad : IAsyncDisposable
     public async Task FinishAsync()
     {
         await _stop.CancelAsync();
-        await Task.WhenAll(_tasks).WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        await Task.WhenAll(_tasks).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         await _ensemble.AgreeAsync();
         await Task.WhenAll(_roamers.Select(roamer => roamer.FinishAsync()));
         foreach (var server in _ensemble.Servers)
@@ -59,7 +59,7 @@ internal sealed class RoamingLoad : IAsyncDisposable
 
             // Includes the ephemerals of sessions that expired while no client used them.
             await Deadline.UntilAsync(
-                Timeout, "all ephemerals are gone with their sessions",
+                WaitTimeout, "all ephemerals are gone with their sessions",
                 async () => (await session.ChildrenAsync(Loader.Ephemerals)).Length == 0, () => _ensemble.Output);
             await CrashAudit.RunAsync(server.EndPoint, session, Ledger);
         }

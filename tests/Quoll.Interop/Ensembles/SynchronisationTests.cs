@@ -10,7 +10,7 @@ public sealed class SynchronisationTests
     private const ServerKind Quoll = ServerKind.Quoll;
     private const int Clients = 5;
     private const int Writes = 300;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     public static TheoryData<ServerKind, ServerKind> Pairs => new() { { Quoll, Quoll }, { Quoll, Apache }, { Apache, Quoll } };
 
@@ -56,7 +56,7 @@ public sealed class SynchronisationTests
             {
                 Suspend(ensemble);
                 var unheard = session.CreateAsync("/never-said-yes-to", "");
-                await Deadline.UntilAsync(Timeout, "the log has it", () => Task.FromResult(LogHas(lost, "/never-said-yes-to"u8)));
+                await Deadline.UntilAsync(WaitTimeout, "the log has it", () => Task.FromResult(LogHas(lost, "/never-said-yes-to"u8)));
                 lost.Kill();
                 await Assert.ThrowsAsync<IOException>(() => unheard);
             }
@@ -155,7 +155,7 @@ public sealed class SynchronisationTests
                 Assert.Equal(0, (await one.CreateAsync(path, "")).Error);
                 var asked = Enumerable.Range(0, Writes)
                     .SelectMany(i => (Task<Reply>[])[one.SyncAsync(), other.SetAsync(path, $"{i}", -1)]).ToList();
-                Assert.All(await Task.WhenAll(asked).WaitAsync(Timeout), reply => Assert.Equal(0, reply.Error));
+                Assert.All(await Task.WhenAll(asked).WaitAsync(WaitTimeout), reply => Assert.Equal(0, reply.Error));
                 using var third = await RawSession.OpenAsync(server.EndPoint);
                 Assert.Equal($"{Writes - 1}", (await third.GetAsync(path))!.Data);
             }
@@ -172,7 +172,7 @@ public sealed class SynchronisationTests
 
     // A server that lags behind the session's last zxid refuses the session, and the client retries.
     private static Task<RawSession> MoveAsync(RawSession session, ServerProcess to) =>
-        Deadline.PollAsync(Timeout, $"the session continues at {to.Address}", async () =>
+        Deadline.PollAsync(WaitTimeout, $"the session continues at {to.Address}", async () =>
         {
             try
             {

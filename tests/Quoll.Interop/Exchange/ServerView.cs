@@ -7,7 +7,7 @@ namespace Quoll.Interop.Exchange;
 /// <summary>A server's state as clients see it: the znodes with data, ACLs and stats, and the sessions.</summary>
 internal sealed partial record ServerView(IReadOnlyList<string> Znodes, IReadOnlyList<string> Sessions, int DigestMismatches)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     public static async Task<ServerView> OfAsync(ServerProcess server)
     {
@@ -15,7 +15,7 @@ internal sealed partial record ServerView(IReadOnlyList<string> Znodes, IReadOnl
 
         // A server does not report this while it has no leader.
         var mismatches = await Deadline.PollAsync(
-            Timeout, "the server reports its digests",
+            WaitTimeout, "the server reports its digests",
             async () => Mismatches().Match(await server.AskAsync("mntr")) is { Success: true } match ? match.Groups["count"].Value : null,
             () => server.Output);
         var sessions = SessionIds().Matches(await server.AskAsync("dump")).Select(match => match.Value).Distinct();

@@ -11,14 +11,14 @@ internal static class TreeDump
     private const int AtOnce = 200;
     private const int GetAcl = 6;
     private const int NoNode = -101;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Returns all znodes except some. Reads again if a znode is deleted meanwhile because its session ends, or if the server closes its
     /// connections, for example for an election.
     /// </summary>
     public static Task<string[]> OfAsync(ServerProcess server, params string[] leftOut) => Deadline.PollAsync(
-        Timeout, "all znodes can be read",
+        WaitTimeout, "all znodes can be read",
         async () =>
         {
             try

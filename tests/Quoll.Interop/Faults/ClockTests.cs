@@ -10,7 +10,7 @@ public sealed class ClockTests
     private const int Ephemeral = 1;
     private const int TimeoutMs = 1000;
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly string[] Settings =
         ["tickTime=250", "minSessionTimeout=500", "forceSync=no", "znode.container.checkIntervalMs=100"];
 
@@ -83,7 +83,7 @@ public sealed class ClockTests
         0, (await client.CallAsync(21, body => body.String(path).Buffer([]).OpenAcl().Int(5).Long((long)ttl.TotalMilliseconds))).Error);
 
     private static Task UntilGoneAsync(WireClient client, string path, ServerProcess server) => Deadline.UntilAsync(
-        Timeout, $"{path} is gone", async () => !await client.ExistsAsync(path), () => server.Output);
+        WaitTimeout, $"{path} is gone", async () => !await client.ExistsAsync(path), () => server.Output);
 
     private static async Task<(long Mzxid, long Created, long Modified)> StateAsync(WireClient client, string path)
     {

@@ -10,7 +10,7 @@ public sealed class SlowReaderTests
 {
     private const int TinyWindow = 4096;
     private const int Large = 900_000;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly string[] Settings =
         ["tickTime=200", "minSessionTimeout=400", "maxSessionTimeout=30000", "nio.sessionlessCnxnTimeout=1000", "forceSync=no"];
 
@@ -113,7 +113,7 @@ public sealed class SlowReaderTests
     }
 
     private static Task UntilClosedAsync(ServerProcess server, Witness witness, int sockets) => Deadline.UntilAsync(
-        Timeout,
+        WaitTimeout,
         "their sockets are closed",
         async () =>
         {

@@ -14,7 +14,7 @@ public sealed class StoppedServerTests
     private const int Writers = 4;
     private const int Idlers = 20;
     private static readonly TimeSpan Stop = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task A_server_that_is_suspended_for_ten_seconds_loses_no_session_and_neither_loses_nor_reorders_writes()
@@ -59,8 +59,8 @@ public sealed class StoppedServerTests
         await UntilWrittenAsync(witness, 1 + (await witness.Session.GetAsync(Ephemeral(0)))!.Version, server);
         await done.CancelAsync();
 
-        await Task.WhenAll(idlers).WaitAsync(Timeout, TestContext.Current.CancellationToken);
-        var written = await Task.WhenAll(writers).WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        await Task.WhenAll(idlers).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
+        var written = await Task.WhenAll(writers).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         for (var number = 0; number < sessions.Count; number++)
         {
             var state = await witness.Session.GetAsync(Ephemeral(number));
@@ -76,7 +76,7 @@ public sealed class StoppedServerTests
     private static string Ephemeral(int number) => $"/session-{number}";
 
     private static Task UntilWrittenAsync(Witness witness, int version, ServerProcess server) => Deadline.UntilAsync(
-        Timeout,
+        WaitTimeout,
         "the writers have written",
         async () => (await witness.Session.GetAsync(Ephemeral(0)))!.Version >= version,
         () => server.Output);

@@ -8,7 +8,7 @@ namespace Quoll.Interop.Members;
 /// <summary>A client for each server, which writes whenever that server serves. So two leaders would both confirm writes.</summary>
 internal sealed class Scribes : IAsyncDisposable
 {
-    public static readonly SessionWaitTimeout Timeout = new(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(20));
+    public static readonly SessionWaitTimeout WaitTimeout = new(TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(20));
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(40);
 
     private readonly Site _site;
@@ -90,7 +90,7 @@ internal sealed class Scribes : IAsyncDisposable
             {
                 if (ArePaused)
                     continue;
-                session ??= await RawSession.OpenAsync(at, Timeout);
+                session ??= await RawSession.OpenAsync(at, WaitTimeout);
                 var name = $"write-{Interlocked.Increment(ref _attempts)}";
                 var reply = await session.CreateAsync($"/{name}", "");
                 RawSession.ThrowIfGone(reply);

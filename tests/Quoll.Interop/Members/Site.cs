@@ -26,7 +26,7 @@ internal sealed record ServerList(params int[] Voters)
 /// <summary>Servers that an operator starts, stops and configures one by one. Each has its own list of servers.</summary>
 internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly Dictionary<int, ServerProcess> _servers = [];
     private readonly Dictionary<int, string> _ports = [];
 
@@ -101,7 +101,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
     }
 
     public Task UntilServingAsync(params int[] numbers) => Deadline.UntilAsync(
-        Timeout, $"servers {string.Join(", ", numbers)} serve",
+        WaitTimeout, $"servers {string.Join(", ", numbers)} serve",
         async () => !(await Task.WhenAll(numbers.Select(ModeAsync).ToList())).Contains(""));
 
     /// <summary>The mode that <c>srvr</c> shows; empty if the server does not serve.</summary>
@@ -120,7 +120,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
     }
 
     /// <summary>These servers, with their one leader at the end.</summary>
-    public Task<int[]> LeaderLastAsync(params int[] numbers) => Deadline.PollAsync<int[]>(Timeout, "one leader", async () =>
+    public Task<int[]> LeaderLastAsync(params int[] numbers) => Deadline.PollAsync<int[]>(WaitTimeout, "one leader", async () =>
     {
         var modes = numbers.Zip(await Task.WhenAll(numbers.Select(ModeAsync).ToList())).ToList();
         var leaders = modes.FindAll(each => each.Second == "leader").ConvertAll(each => each.First);
@@ -223,11 +223,11 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
 
     // A server closes its connections at each election.
     private Task InSessionAsync(int number, Func<RawSession, Task> work) =>
-        Deadline.UntilAsync(Timeout, $"server {number} answers", async () =>
+        Deadline.UntilAsync(WaitTimeout, $"server {number} answers", async () =>
         {
             try
             {
-                using var session = await RawSession.OpenAsync(this[number].EndPoint, Scribes.Timeout);
+                using var session = await RawSession.OpenAsync(this[number].EndPoint, Scribes.WaitTimeout);
                 await work(session);
                 RawSession.ThrowIfGone(await session.CloseAsync());
                 return true;

@@ -23,7 +23,7 @@ public sealed class CuratorTests(RecipeServers servers)
         Assert.Equal((ServiceType.Dynamic, "{scheme}://{address}:{port}", true), (theirs.Type, theirs.UriSpec, theirs.IsEnabled));
         var group = new GroupMembership(client, "/group");
         await Deadline.UntilAsync(
-            Timeout, "Curator's member is there",
+            WaitTimeout, "Curator's member is there",
             async () => await group.GetMembersAsync() is [{ Id: "curator" } member] && Text(member.Payload) == "from curator");
 
         await using var ours = await registry.RegisterAsync(new ServiceInstance

@@ -8,17 +8,17 @@ namespace Quoll.Interop.Recipes;
 /// <summary>Faults and functions that several tests of recipes share.</summary>
 internal static class Faults
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     public static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
     public static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
-    public static Task UntilAsync(string what, Func<bool> holds) => Deadline.UntilAsync(Timeout, what, () => Task.FromResult(holds()));
+    public static Task UntilAsync(string what, Func<bool> holds) => Deadline.UntilAsync(WaitTimeout, what, () => Task.FromResult(holds()));
 
     /// <summary>Waits until a client sees this many contenders for a lock.</summary>
     public static Task UntilQueuedAsync(ZooKeeperClient client, string path, int count) => Deadline.UntilAsync(
-        Timeout, $"{count} contend for {path}",
+        WaitTimeout, $"{count} contend for {path}",
         async () => (await client.TryGetChildrenAsync(path))?.Names.Length == count);
 
     /// <summary>Ends a client's session without notifying the client: another connection resumes the session and closes it. Tries again if
@@ -27,7 +27,7 @@ internal static class Faults
     {
         var session = await client.GetSessionAsync();
         var options = client.Options with { ResumeSession = (session.Id, session.Password), Connect = null };
-        await Deadline.UntilAsync(Timeout, "the session has ended for its client", async () =>
+        await Deadline.UntilAsync(WaitTimeout, "the session has ended for its client", async () =>
         {
             if (!session.Ended.IsCancellationRequested)
                 await (await ZooKeeperClient.ConnectAsync(options)).DisposeAsync();
@@ -46,7 +46,7 @@ internal static class Faults
     /// <summary>Returns the next element of a stream.</summary>
     public static async Task<T> NextAsync<T>(this IAsyncEnumerator<T> stream)
     {
-        Assert.True(await stream.MoveNextAsync().AsTask().WaitAsync(Timeout, TestContext.Current.CancellationToken));
+        Assert.True(await stream.MoveNextAsync().AsTask().WaitAsync(WaitTimeout, TestContext.Current.CancellationToken));
         return stream.Current;
     }
 

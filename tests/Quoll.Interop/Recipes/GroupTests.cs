@@ -53,7 +53,7 @@ public sealed class GroupTests(RecipeServers servers)
         Assert.False(waiting.IsCompleted);
         await before.DisposeAsync();
 
-        await using var joined = await waiting.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        await using var joined = await waiting.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(second.Session!.Id, Assert.Single(await group.GetMembersAsync()).SessionId);
     }
 

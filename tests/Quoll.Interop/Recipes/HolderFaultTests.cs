@@ -31,7 +31,7 @@ public sealed class HolderFaultTests(RecipeServers servers)
         await UntilQueuedAsync(other, "/lock", 2);
 
         wire.Cut();
-        await using var next = await waiting.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        await using var next = await waiting.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
 
         Assert.True(held.Lost.IsCancellationRequested);
         Assert.True(next.FencingToken > held.FencingToken);
@@ -61,7 +61,7 @@ public sealed class HolderFaultTests(RecipeServers servers)
         await UntilWrittenAsync(other, 10);
 
         holder.Suspend();
-        await using var next = await waiting.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        await using var next = await waiting.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         var last = (await next.Fenced.SetAsync("/data", Bytes("the next"))).Version;
         holder.Resume();
 
@@ -71,5 +71,5 @@ public sealed class HolderFaultTests(RecipeServers servers)
     }
 
     private static Task UntilWrittenAsync(ZooKeeperClient client, int version) => Deadline.UntilAsync(
-        Timeout, "the holder writes", async () => (await client.GetAsync("/data")).Stat.Version >= version);
+        WaitTimeout, "the holder writes", async () => (await client.GetAsync("/data")).Stat.Version >= version);
 }

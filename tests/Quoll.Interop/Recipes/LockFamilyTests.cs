@@ -6,7 +6,7 @@ namespace Quoll.Interop.Recipes;
 /// <summary>The recipes that are built on the lock: read-write locks, semaphores, and several locks at once.</summary>
 public sealed class LockFamilyTests(RecipeServers servers)
 {
-    private static readonly TimeSpan Timeout = Faults.Timeout;
+    private static readonly TimeSpan WaitTimeout = Faults.WaitTimeout;
 
     [Theory]
     [EachServer]
@@ -20,10 +20,10 @@ public sealed class LockFamilyTests(RecipeServers servers)
         Assert.Null(await book.TryAcquireWriteAsync());
 
         var writer = book.AcquireWriteAsync().AsTask();
-        await Deadline.UntilAsync(Timeout, "the writer queues", async () => (await book.GetContendersAsync()).Count == 3);
+        await Deadline.UntilAsync(WaitTimeout, "the writer queues", async () => (await book.GetContendersAsync()).Count == 3);
         Assert.Null(await book.TryAcquireReadAsync());
         var reader = book.AcquireReadAsync().AsTask();
-        await Deadline.UntilAsync(Timeout, "the reader queues", async () => (await book.GetContendersAsync()).Count == 4);
+        await Deadline.UntilAsync(WaitTimeout, "the reader queues", async () => (await book.GetContendersAsync()).Count == 4);
 
         await second.DisposeAsync();
         await first.DisposeAsync();
@@ -48,7 +48,7 @@ public sealed class LockFamilyTests(RecipeServers servers)
         var third = semaphore.AcquireAsync().AsTask();
         var fourth = semaphore.AcquireAsync().AsTask();
         await Deadline.UntilAsync(
-            Timeout, "one waits for a lease", async () => (await semaphore.GetContendersAsync()) is [_, _, { IsHolder: false }]);
+            WaitTimeout, "one waits for a lease", async () => (await semaphore.GetContendersAsync()) is [_, _, { IsHolder: false }]);
         Assert.False(third.IsCompleted || fourth.IsCompleted);
 
         await first.DisposeAsync();
@@ -56,7 +56,7 @@ public sealed class LockFamilyTests(RecipeServers servers)
         await second.DisposeAsync();
         await (await third).DisposeAsync();
         await (await fourth).DisposeAsync();
-        await Deadline.UntilAsync(Timeout, "nobody has a lease", async () => (await semaphore.GetContendersAsync()).Count == 0);
+        await Deadline.UntilAsync(WaitTimeout, "nobody has a lease", async () => (await semaphore.GetContendersAsync()).Count == 0);
     }
 
     [Theory]
@@ -89,6 +89,6 @@ public sealed class LockFamilyTests(RecipeServers servers)
         await using var held = await both.AcquireAsync();
         Assert.Equal(["/a", "/b"], held.Handles.Select(handle => handle.Path[..2]));
         await client.DeleteAsync(held.Handles[1].Path);
-        await Deadline.UntilAsync(Timeout, "one lost, all lost", () => Task.FromResult(held.Lost.IsCancellationRequested));
+        await Deadline.UntilAsync(WaitTimeout, "one lost, all lost", () => Task.FromResult(held.Lost.IsCancellationRequested));
     }
 }

@@ -57,7 +57,7 @@ public sealed class ManyWaitersTests(RecipeServers servers)
         for (var release = 0; release < Releases; release++)
         {
             await held.DisposeAsync();
-            var next = await Task.WhenAny(waiters).WaitAsync(Timeout, TestContext.Current.CancellationToken);
+            var next = await Task.WhenAny(waiters).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
             waiters.Remove(next);
             var token = held.FencingToken;
             held = await next;

@@ -139,7 +139,7 @@ public sealed class NeighbourLockTests(RecipeServers servers)
     }
 
     private static Task UntilAsync(string what, Contenders list, int count) =>
-        Deadline.UntilAsync(Timeout, what, async () => (await list()).Count == count);
+        Deadline.UntilAsync(WaitTimeout, what, async () => (await list()).Count == count);
 
-    private static Task<T> Within<T>(Task<T> task) => task.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+    private static Task<T> Within<T>(Task<T> task) => task.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
 }

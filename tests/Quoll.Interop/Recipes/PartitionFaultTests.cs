@@ -39,7 +39,7 @@ public sealed class PartitionFaultTests(RecipeServers servers)
         if (_members.Count == 0)
             await JoinAsync(addresses, "last");
         await Deadline.UntilAsync(
-            Timeout, "all partitions are owned and worked on",
+            WaitTimeout, "all partitions are owned and worked on",
             async () => _workers.Count == Partitions
                 && (await group.GetOwnersAsync()) is var owners && owners.Count == _members.Count
                 && owners.Sum(owner => owner.Partitions.Count) == Partitions

@@ -12,7 +12,7 @@ internal static class PartitionOwners
 
     /// <summary>Waits until the members have these numbers of partitions. Fails if two claim the same one.</summary>
     public static Task SharedAsync(ZooKeeperClient client, PartitionGroup group, params int[] counts) =>
-        Deadline.UntilAsync(Faults.Timeout, $"they have {string.Join(", ", counts)}", async () =>
+        Deadline.UntilAsync(Faults.WaitTimeout, $"they have {string.Join(", ", counts)}", async () =>
         {
             Assert.Distinct(await ClaimedAsync(client));
             var owners = await group.GetOwnersAsync();

@@ -68,7 +68,7 @@ public sealed class PartitionTests(RecipeServers servers)
 
         await revoked.DisposeAsync();
 
-        Assert.True(await next.WaitAsync(Timeout, TestContext.Current.CancellationToken));
+        Assert.True(await next.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken));
         Assert.Equal(revoked.Partition, ofSecond.Current.Partition);
         Assert.True(ofSecond.Current.FencingToken > revoked.FencingToken);
         Assert.False(ofSecond.Current.IsLost);

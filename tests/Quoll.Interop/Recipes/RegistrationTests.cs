@@ -41,10 +41,10 @@ public sealed class RegistrationTests(RecipeServers servers)
         await registration.WhenRegisteredAsync();
 
         await other.SetAsync("/a", Bytes("changed"));
-        await Deadline.UntilAsync(Timeout, "the data is mine", async () => Text((await other.GetAsync("/a")).Data) == "mine");
+        await Deadline.UntilAsync(WaitTimeout, "the data is mine", async () => Text((await other.GetAsync("/a")).Data) == "mine");
         var before = (await other.GetAsync("/a")).Stat.Czxid;
         await other.DeleteAsync("/a");
-        await Deadline.UntilAsync(Timeout, "it is there again", async () => (await other.ExistsAsync("/a"))?.Czxid > before);
+        await Deadline.UntilAsync(WaitTimeout, "it is there again", async () => (await other.ExistsAsync("/a"))?.Czxid > before);
     }
 
     [Theory]
@@ -75,7 +75,7 @@ public sealed class RegistrationTests(RecipeServers servers)
         Assert.Null(await other.ExistsAsync("/a"));
         wire.Mend();
 
-        await updated.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        await updated.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         await other.SyncAsync();
         var there = await other.GetAsync("/a");
         Assert.Equal("new", Text(there.Data));
@@ -122,7 +122,7 @@ public sealed class RegistrationTests(RecipeServers servers)
         }
 
         await client.SyncAsync();
-        await Deadline.UntilAsync(Timeout, "nothing is left", async () => (await client.GetChildrenAsync("/")).Names.Length == 0);
+        await Deadline.UntilAsync(WaitTimeout, "nothing is left", async () => (await client.GetChildrenAsync("/")).Names.Length == 0);
     }
 
     [Theory]

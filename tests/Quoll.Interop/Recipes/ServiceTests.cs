@@ -62,7 +62,7 @@ public sealed class ServiceTests(RecipeServers servers)
 
         var znode = $"/services/orders/{registration.Instance.Id}";
         await Deadline.UntilAsync(
-            Timeout, "it is listed in the next session",
+            WaitTimeout, "it is listed in the next session",
             async () => await other.TryGetAsync(znode) is { } found && found.Stat.EphemeralOwner == client.Session?.Id);
         await seen.UpToAsync(instances => instances is [{ Port: 2 }]);
         await UntilAsync("it knows that it is listed", () => registration.State == RegistrationState.Registered);

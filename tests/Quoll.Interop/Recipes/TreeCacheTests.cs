@@ -67,10 +67,10 @@ public sealed class TreeCacheTests(RecipeServers servers)
                     Assert.Equal(["Removed /a/b", "Removed /a"], [Words(await changes.NextAsync()), Words(await changes.NextAsync())]);
                 }
 
-                await Deadline.UntilAsync(Timeout, "one watch is left", async () => await WatchesAsync(addresses, $"{root}/a") == 1);
+                await Deadline.UntilAsync(WaitTimeout, "one watch is left", async () => await WatchesAsync(addresses, $"{root}/a") == 1);
             }
 
-            await Deadline.UntilAsync(Timeout, "no watch is left", async () => await WatchesAsync(addresses, $"{root}/a") == 0);
+            await Deadline.UntilAsync(WaitTimeout, "no watch is left", async () => await WatchesAsync(addresses, $"{root}/a") == 0);
         }
     }
 
@@ -218,7 +218,7 @@ public sealed class TreeCacheTests(RecipeServers servers)
         await cache.Ready;
 
         await client.CreateAsync("/a/b");
-        var changed = await single.Watch.Changed.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        var changed = await single.Watch.Changed.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(WatchEventKind.ChildrenChanged, changed.Kind);
         await UntilAsync("the cache has it", () => cache.Snapshot.Find("/a/b") is not null);
         Assert.Equal((WatchEventKind.Created, "/a/b"), await KindAndPathAsync());

@@ -15,7 +15,7 @@ public sealed class ZnodeCacheTests(RecipeServers servers)
         var root = await servers.CreateRootAsync(kind);
         await using var client = await servers.ConnectAsync(kind, root);
         await using var cache = new ZnodeCache(client, "/a");
-        await cache.Ready.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        await cache.Ready.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         Assert.Null(cache.Current);
         Assert.True(cache.IsFresh);
         await using var seen = cache.ObserveAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator();
@@ -75,10 +75,10 @@ public sealed class ZnodeCacheTests(RecipeServers servers)
                 await UntilAsync("it is gone", () => cache.Current is null);
             }
 
-            await Deadline.UntilAsync(Timeout, "one watch is left", async () => await WatchesAsync(addresses, $"{root}/a") == 1);
+            await Deadline.UntilAsync(WaitTimeout, "one watch is left", async () => await WatchesAsync(addresses, $"{root}/a") == 1);
         }
 
-        await Deadline.UntilAsync(Timeout, "no watch is left", async () => await WatchesAsync(addresses, $"{root}/a") == 0);
+        await Deadline.UntilAsync(WaitTimeout, "no watch is left", async () => await WatchesAsync(addresses, $"{root}/a") == 0);
     }
 
     [Theory]
@@ -95,9 +95,9 @@ public sealed class ZnodeCacheTests(RecipeServers servers)
 
         await client.DisposeAsync();
 
-        Assert.False(await next.AsTask().WaitAsync(Timeout, TestContext.Current.CancellationToken));
+        Assert.False(await next.AsTask().WaitAsync(WaitTimeout, TestContext.Current.CancellationToken));
         await using var late = new ZnodeCache(client, "/a");
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => late.Ready.WaitAsync(Timeout, TestContext.Current.CancellationToken));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => late.Ready.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken));
         Assert.Throws<ArgumentException>(() => new ZnodeCache(client, "a"));
     }
 }

@@ -21,7 +21,7 @@ public sealed class AdvisoryTests : IDisposable
     /// <summary>The name that a reverse lookup of 127.0.0.1 finds.</summary>
     private const string ReverseName = "localhost";
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
     private static readonly Credential Super = Credential.Digest("super", ServerProcess.SuperPassword);
 
     private readonly TestAuthority _authority = new();
@@ -176,7 +176,7 @@ public sealed class AdvisoryTests : IDisposable
         await ann.DeleteAsync("/closed");
         await ann.CreateAsync("/open");
 
-        var first = await watch.FirstAsync(seen => seen.Kind != WatchEventKind.Resync, End).AsTask().WaitAsync(Timeout, End);
+        var first = await watch.FirstAsync(seen => seen.Kind != WatchEventKind.Resync, End).AsTask().WaitAsync(WaitTimeout, End);
         Assert.Equal("/open", first.Path);
     }
 
@@ -250,7 +250,7 @@ public sealed class AdvisoryTests : IDisposable
     private ZooKeeperClientOptions Options(string address, string file) => new()
     {
         ConnectionString = address,
-        RequestTimeout = 2 * Timeout,
+        RequestTimeout = 2 * WaitTimeout,
         Tls = ClientConfiguration.Read(file).Tls,
         LoggerFactory = _log,
     };

@@ -7,7 +7,7 @@ namespace Quoll.Interop.Servers;
 /// <summary>Two requests over a plain socket that show whether a server is serving.</summary>
 internal static class Handshake
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     // Short, because Apache 3.8 never replies on a connection that was opened a moment too early. The next connection gets a reply.
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(500);
@@ -35,7 +35,7 @@ internal static class Handshake
     /// <summary>Sends a four-letter word and returns the whole reply.</summary>
     public static async Task<string> AskAsync(IPEndPoint at, string word)
     {
-        using var timeout = new CancellationTokenSource(Timeout);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
         using var client = new TcpClient();
         await client.ConnectAsync(at, timeout.Token);
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token);

@@ -60,14 +60,14 @@ public sealed class KilledServerTests
                 : await KillUnreadAsync(servers, wire, client);
             var places = _places;
             await servers.RestartAsync(server);
-            var first = await await Task.WhenAny(places[0], places[^1]).WaitAsync(Timeout);
+            var first = await await Task.WhenAny(places[0], places[^1]).WaitAsync(WaitTimeout);
             var second = places[0].IsCompleted ? places[^1] : places[0];
-            var others = await Task.WhenAll(places[1..^1]).WaitAsync(Timeout);
+            var others = await Task.WhenAll(places[1..^1]).WaitAsync(WaitTimeout);
             Assert.Equal(places.Length, await CountAsync(witness, client.Session!.Id));
             Assert.All(others.Append(first), held => Assert.False(held.IsLost));
             Assert.False(second.IsCompleted);
             await first.DisposeAsync();
-            await using var next = await second.WaitAsync(Timeout);
+            await using var next = await second.WaitAsync(WaitTimeout);
             await client.DisposeAsync();
             Assert.Equal(0, await CountAsync(witness, client.Session?.Id));
         }
@@ -102,7 +102,7 @@ public sealed class KilledServerTests
         };
         Queue(client);
         await Deadline.UntilAsync(
-            Timeout, "all places are there", async () => await CountAsync(witness, client.Session!.Id) == Locks + 1);
+            WaitTimeout, "all places are there", async () => await CountAsync(witness, client.Session!.Id) == Locks + 1);
         server.Kill();
         wire.Deliver = static (_, frame) => frame;
         isKilled.Set();

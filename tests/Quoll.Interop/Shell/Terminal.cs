@@ -6,7 +6,7 @@ namespace Quoll.Interop.Shell;
 /// <summary>A program in a terminal (tmux): a test types keys and reads the screen.</summary>
 internal sealed class Terminal : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly string _socket = $"quoll-{Guid.NewGuid():N}";
     private readonly TempDirectory _home;
 
@@ -30,17 +30,17 @@ internal sealed class Terminal : IDisposable
 
     /// <summary>Waits until the screen ends with this text.</summary>
     public Task UntilEndsWithAsync(string end) => Deadline.UntilAsync(
-        Timeout, $"a screen that ends with '{end}', instead of\n{Screen()}",
+        WaitTimeout, $"a screen that ends with '{end}', instead of\n{Screen()}",
         () => Task.FromResult(Screen().EndsWith(end, StringComparison.Ordinal)));
 
     /// <summary>Waits until the screen contains this text.</summary>
     public Task UntilContainsAsync(string text) => Deadline.UntilAsync(
-        Timeout, $"a screen with '{text}', instead of\n{Screen()}",
+        WaitTimeout, $"a screen with '{text}', instead of\n{Screen()}",
         () => Task.FromResult(Screen().Contains(text, StringComparison.Ordinal)));
 
     /// <summary>Waits until the program has ended, and the terminal with it.</summary>
     public Task UntilGoneAsync() => Deadline.UntilAsync(
-        Timeout, "the program's end", () => Task.FromResult(Run(["list-sessions"], mayFail: true).Length == 0));
+        WaitTimeout, "the program's end", () => Task.FromResult(Run(["list-sessions"], mayFail: true).Length == 0));
 
     public void Dispose()
     {

@@ -48,7 +48,7 @@ public class StoreFormTests(MadeStores stores) : IClassFixture<MadeStores>
     [InlineData("pbes2.pem", "wrong password in ssl.keyStore.password or ssl.keyStore.passwordPath")]
     public void A_wrong_password_is_refused(string file, string reason)
     {
-        var error = Assert.Throws<StoreException>(() => stores.LoadKey(file, "swordfish"));
+        var error = Assert.Throws<KeyStoreException>(() => stores.LoadKey(file, "swordfish"));
 
         Assert.Contains($"ssl.keyStore.location: {stores.File(file)}: ", error.Message, StringComparison.Ordinal);
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
@@ -67,7 +67,7 @@ public class StoreFormTests(MadeStores stores) : IClassFixture<MadeStores>
     [InlineData("trust.p12", "contains no private key")]
     public void A_store_without_a_usable_key_is_refused(string file, string reason)
     {
-        var error = Assert.Throws<StoreException>(() => stores.LoadKey(file));
+        var error = Assert.Throws<KeyStoreException>(() => stores.LoadKey(file));
 
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }

@@ -66,7 +66,7 @@ internal sealed class DiskMirror(Simulation simulation, long server)
     public void OnAcceptedEpoch(long epoch)
     {
         if (epoch <= AcceptedEpoch)
-            simulation.ComplainOfStep($"server {server} promises epoch {epoch} after {AcceptedEpoch}");
+            simulation.ReportStep($"server {server} promises epoch {epoch} after {AcceptedEpoch}");
         AcceptedEpoch = epoch;
     }
 
@@ -74,12 +74,12 @@ internal sealed class DiskMirror(Simulation simulation, long server)
     public void OnCurrentEpoch(long epoch)
     {
         if (epoch > AcceptedEpoch)
-            simulation.ComplainOfStep($"server {server} saves current epoch {epoch}, but has accepted only {AcceptedEpoch}");
+            simulation.ReportStep($"server {server} saves current epoch {epoch}, but has accepted only {AcceptedEpoch}");
         CurrentEpoch = _savedEpoch = epoch;
         simulation.Servers[(int)server - 1].Rules.CheckInitialHistory(epoch, "saves");
     }
 
-    public void OnCut(long zxid)
+    public void OnTruncation(long zxid)
     {
         _log.RemoveAll(each => each > zxid);
 
@@ -106,15 +106,15 @@ internal sealed class DiskMirror(Simulation simulation, long server)
     public void OnRead(SimServer host, (Zxid Start, Zxid Last, long Accepted, long Current) found)
     {
         if (found.Last.Value < LastSynced)
-            simulation.ComplainOfStep($"server {server} had 0x{LastSynced:x} on disk, but reads only up to {found.Last}");
+            simulation.ReportStep($"server {server} had 0x{LastSynced:x} on disk, but reads only up to {found.Last}");
         if (found.Accepted < AcceptedEpoch || found.Current < CurrentEpoch)
         {
-            simulation.ComplainOfStep(
+            simulation.ReportStep(
                 $"server {server} had the epochs {AcceptedEpoch} and {CurrentEpoch} on disk, now {found.Accepted} and {found.Current}");
         }
 
         if (found.Last.Epoch > found.Current || found.Current > found.Accepted)
-            simulation.ComplainOfStep(
+            simulation.ReportStep(
                 $"server {server} reads {found.Last}, epochs {found.Current} and {found.Accepted}, which are out of order");
         (AcceptedEpoch, CurrentEpoch) = (found.Accepted, found.Current);
         Start = found.Start.Value;
@@ -123,7 +123,7 @@ internal sealed class DiskMirror(Simulation simulation, long server)
         _log.Clear();
         var files = new HistoryFiles(host.Disk, SimServer.Directory, host.LogDirectory, SimServer.MaxTxn);
         if (!files.Read(found.Start, found.Last, Take))
-            simulation.ComplainOfStep($"the log of server {server} lacks transactions between {found.Start} and {found.Last}");
+            simulation.ReportStep($"the log of server {server} lacks transactions between {found.Start} and {found.Last}");
         _synced = _log.Count;
     }
 
@@ -132,7 +132,7 @@ internal sealed class DiskMirror(Simulation simulation, long server)
         if (!simulation.Ledger.Entries.TryGetValue(zxid.Value, out var entry) || !txn.SequenceEqual(entry.Txn))
         {
             var reader = new JuteReader(txn);
-            simulation.ComplainOfStep($"server {server} reads {zxid} with other contents than were written: {TxnHeader.Read(ref reader)}");
+            simulation.ReportStep($"server {server} reads {zxid} with other contents than were written: {TxnHeader.Read(ref reader)}");
             return false;
         }
 

@@ -23,7 +23,7 @@ internal static class EndChecker
         foreach (var znode in Linearizability.StepsOf(placed))
         {
             if (new Linearizability(znode, Place).Check() is { } where)
-                simulation.Complain($"no linear order of the operations on {znode.Key} fits the replies: {where}");
+                simulation.Report($"no linear order of the operations on {znode.Key} fits the replies: {where}");
         }
 
         CheckTrees(simulation, replies.Model);
@@ -46,7 +46,7 @@ internal static class EndChecker
                 if (operation.IsChange)
                     newest = Math.Max(newest, places.GetValueOrDefault((operation.Session, operation.Xid)));
                 else if (operation.Returned is not null && simulation.Ledger.LastOf(operation.Zxid) < newest)
-                    simulation.Complain($"{operation} reads as of 0x{operation.Zxid:x}, before its session's change 0x{newest:x}");
+                    simulation.Report($"{operation} reads as of 0x{operation.Zxid:x}, before its session's change 0x{newest:x}");
             }
         }
     }
@@ -85,23 +85,23 @@ internal static class EndChecker
         {
             var state = server.Read();
             if (simulation.Ledger.LastOf(state.LastZxid.Value) != simulation.Ledger.LastCommitted)
-                simulation.Complain($"server {server.Id} ends at {state.LastZxid}, not at 0x{simulation.Ledger.LastCommitted:x}");
+                simulation.Report($"server {server.Id} ends at {state.LastZxid}, not at 0x{simulation.Ledger.LastCommitted:x}");
             if (state.Digest != server.Peer!.Introspection.Digest)
-                simulation.Complain($"server {server.Id} has a different tree in memory than on disk at the end");
+                simulation.Report($"server {server.Id} has a different tree in memory than on disk at the end");
             if (simulation.Reconfigured is { } list && state.Members?.ToString() != list.ToString())
-                simulation.Complain($"server {server.Id} ends with the list\n{state.Members}\ninstead of\n{list}");
+                simulation.Report($"server {server.Id} ends with the list\n{state.Members}\ninstead of\n{list}");
             var whole = StateDump.Of(state);
             if (first.Length > 0 && whole != first)
-                simulation.Complain($"the trees of servers {simulation.Servers[0].Id} and {server.Id} differ at {state.LastZxid}");
+                simulation.Report($"the trees of servers {simulation.Servers[0].Id} and {server.Id} differ at {state.LastZxid}");
             first = whole;
             if (Dump(state) is var dump && dump != expected)
-                simulation.Complain($"server {server.Id} ends with\n{dump}\ninstead of\n{expected}");
+                simulation.Report($"server {server.Id} ends with\n{dump}\ninstead of\n{expected}");
         }
 
         if (model.Sessions.Count > 0)
-            simulation.Complain($"{model.Sessions.Count} sessions did not end, long after their clients left");
+            simulation.Report($"{model.Sessions.Count} sessions did not end, long after their clients left");
         if (model.Znodes.Values.Count(znode => znode.Owner != 0) is > 0 and var left)
-            simulation.Complain($"{left} ephemerals remain of sessions that have ended");
+            simulation.Report($"{left} ephemerals remain of sessions that have ended");
     }
 
     private static string Dump(Model model) => Join(

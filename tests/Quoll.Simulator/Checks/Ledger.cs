@@ -66,7 +66,7 @@ internal sealed class Ledger(Simulation simulation)
     public Dictionary<long, long> Closed { get; } = [];
 
     /// <summary>A serving server has received a request or a ping of a session.</summary>
-    public void OnHeard(long session, int timeout)
+    public void OnReceived(long session, int timeout)
     {
         var now = simulation.Now;
         var isLate = !_heard.TryGetValue(session, out var before) || now - before.Time >= LeastSilence(timeout);
@@ -79,7 +79,7 @@ internal sealed class Ledger(Simulation simulation)
         if (_entries.TryGetValue(zxid, out var known))
         {
             if (!txn.SequenceEqual(known.Txn))
-                simulation.ComplainOfStep($"0x{zxid:x} is a different transaction on server {server} than before");
+                simulation.ReportStep($"0x{zxid:x} is a different transaction on server {server} than before");
             return;
         }
 
@@ -95,11 +95,11 @@ internal sealed class Ledger(Simulation simulation)
     {
         var (next, last) = (new Zxid(zxid), new Zxid(previous));
         if (next.Epoch == last.Epoch ? next != last.Next : next.Epoch < last.Epoch || next.Counter != 1)
-            simulation.ComplainOfStep($"server {server} logs {next} after {last}");
+            simulation.ReportStep($"server {server} logs {next} after {last}");
         if (!_entries.TryGetValue(zxid, out var entry))
-            simulation.ComplainOfStep($"server {server} has {next} on disk, which no server wrote");
+            simulation.ReportStep($"server {server} has {next} on disk, which no server wrote");
         else if (entry.Previous is { } other && other != LastOf(previous))
-            simulation.ComplainOfStep($"{next} follows 0x{other:x} in one log, but {last} in that of server {server}");
+            simulation.ReportStep($"{next} follows 0x{other:x} in one log, but {last} in that of server {server}");
         else
             entry.Previous = LastOf(previous);
     }
@@ -123,7 +123,7 @@ internal sealed class Ledger(Simulation simulation)
             return;
         if (zxid < LastCommitted || !Includes(zxid, LastCommitted))
         {
-            simulation.ComplainOfStep($"server {server} {how} 0x{zxid:x}, whose history lacks 0x{LastCommitted:x}, which was committed");
+            simulation.ReportStep($"server {server} {how} 0x{zxid:x}, whose history lacks 0x{LastCommitted:x}, which was committed");
             return;
         }
 
@@ -146,7 +146,7 @@ internal sealed class Ledger(Simulation simulation)
         if (!simulation.IsQuorum(holders.Select(server => server.Id)))
         {
             var names = string.Join(", ", holders.Select(server => server.Id));
-            simulation.ComplainOfStep($"0x{LastCommitted:x} is committed, but only on the disks of servers [{names}] ({when})");
+            simulation.ReportStep($"0x{LastCommitted:x} is committed, but only on the disks of servers [{names}] ({when})");
         }
     }
 
@@ -183,6 +183,6 @@ internal sealed class Ledger(Simulation simulation)
             return;
         var silent = simulation.Now - heard.Time;
         if (silent < LeastSilence(heard.Timeout))
-            simulation.ComplainOfStep($"session 0x{header.ClientId:x} expires after {silent / 1000} ms of silence, not {heard.Timeout}");
+            simulation.ReportStep($"session 0x{header.ClientId:x} expires after {silent / 1000} ms of silence, not {heard.Timeout}");
     }
 }

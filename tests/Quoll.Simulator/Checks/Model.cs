@@ -41,7 +41,7 @@ internal sealed class Model
     private long _zxid;
 
     /// <summary>Reports a transaction that must not occur.</summary>
-    public required Action<string> Complain { get; init; }
+    public required Action<string> Report { get; init; }
 
     /// <summary>A session may be local to one server until it creates an ephemeral znode.</summary>
     public bool HasLocalSessions { get; init; }
@@ -88,11 +88,11 @@ internal sealed class Model
         var header = TxnHeader.Read(ref reader);
         _zxid = zxid;
         if (header.Zxid != zxid)
-            Complain($"0x{zxid:x} has the zxid 0x{header.Zxid:x} in its header");
+            Report($"0x{zxid:x} has the zxid 0x{header.Zxid:x} in its header");
         if (header.Cxid > 0 && header.Type != (int)OpCode.Error)
             CheckOrder(header);
         if ((OpCode)header.Type is not (OpCode.CreateSession or OpCode.Error) && !IsAlive(header.ClientId))
-            Complain($"0x{zxid:x} belongs to session 0x{header.ClientId:x}, which is not alive");
+            Report($"0x{zxid:x} belongs to session 0x{header.ClientId:x}, which is not alive");
         if (header.Type == (int)OpCode.Multi)
             ApplyMulti(header, MultiTxn.Read(ref reader).Txns);
         else
@@ -104,7 +104,7 @@ internal sealed class Model
     private void CheckOrder(in TxnHeader header)
     {
         if (_requests.TryGetValue(header.ClientId, out var last) && last >= header.Cxid)
-            Complain($"request {header.Cxid} of session 0x{header.ClientId:x} is applied after request {last}, at 0x{_zxid:x}");
+            Report($"request {header.Cxid} of session 0x{header.ClientId:x} is applied after request {last}, at 0x{_zxid:x}");
         _requests[header.ClientId] = header.Cxid;
     }
 
@@ -163,7 +163,7 @@ internal sealed class Model
                 break;
             case OpCode.CreateSession:
                 if (!_sessions.Add(session))
-                    Complain($"session 0x{session:x} is created twice, at 0x{_zxid:x}");
+                    Report($"session 0x{session:x} is created twice, at 0x{_zxid:x}");
                 break;
             case OpCode.CloseSession:
                 _sessions.Remove(session);
@@ -174,7 +174,7 @@ internal sealed class Model
             case OpCode.Check or OpCode.Error or OpCode.Reconfig:
                 break;
             default:
-                Complain($"0x{_zxid:x} is a {type}, which no client sent");
+                Report($"0x{_zxid:x} is a {type}, which no client sent");
                 break;
         }
     }
@@ -184,7 +184,7 @@ internal sealed class Model
         var parent = Find(ParentOf(path));
         if (parent is null || !_znodes.TryAdd(path, new ModelZnode(_zxid, value, owner)))
         {
-            Complain($"0x{_zxid:x} creates {path}, which exists or has no parent");
+            Report($"0x{_zxid:x} creates {path}, which exists or has no parent");
             return;
         }
 
@@ -199,7 +199,7 @@ internal sealed class Model
     {
         if (Find(path) is not { Children.Count: 0 })
         {
-            Complain($"0x{_zxid:x} deletes {path}, which does not exist or has children");
+            Report($"0x{_zxid:x} deletes {path}, which does not exist or has children");
             return;
         }
 
@@ -215,7 +215,7 @@ internal sealed class Model
     {
         if (Find(path) is not { } znode)
         {
-            Complain($"0x{_zxid:x} sets {path}, which does not exist");
+            Report($"0x{_zxid:x} sets {path}, which does not exist");
             return;
         }
 

@@ -40,7 +40,7 @@ internal sealed class OrderChecker(Simulation simulation, Model model, int clien
         var key = (fired.Path, fired.Type == EventType.NodeChildrenChanged);
         if (!_watches.Remove(key, out var watch))
         {
-            simulation.Complain($"client {client} receives {fired.Type} for {fired.Path}, which it does not watch");
+            simulation.Report($"client {client} receives {fired.Type} for {fired.Path}, which it does not watch");
             return;
         }
 
@@ -49,20 +49,20 @@ internal sealed class OrderChecker(Simulation simulation, Model model, int clien
             return;
         if (model.FirstChange(fired.Path, key.Item2, watch.Since) is not { } change || change != (fired.Zxid, fired.Type))
         {
-            simulation.Complain(
+            simulation.Report(
                 $"client {client} watches {fired.Path} since 0x{watch.Since:x}, and receives {fired.Type} of 0x{fired.Zxid:x}");
         }
 
 
         if (fired.Zxid < _last)
-            simulation.Complain($"client {client} receives {fired.Type} for {fired.Path} of 0x{fired.Zxid:x} after 0x{_last:x}");
+            simulation.Report($"client {client} receives {fired.Type} for {fired.Path} of 0x{fired.Zxid:x} after 0x{_last:x}");
     }
 
     private void OnReply(Operation reply)
     {
         var last = simulation.Ledger.LastOf(reply.Zxid);
         if (last < _last)
-            simulation.Complain($"client {client} receives a reply of 0x{reply.Zxid:x} after 0x{_last:x}: {reply}");
+            simulation.Report($"client {client} receives a reply of 0x{reply.Zxid:x} after 0x{_last:x}: {reply}");
         _last = Math.Max(_last, last);
         if (reply.Op == OpCode.SetWatches)
         {
@@ -74,7 +74,7 @@ internal sealed class OrderChecker(Simulation simulation, Model model, int clien
         {
             if (model.FirstChange(path, ofChildren, since) is { } change && change.Zxid <= reply.Zxid)
             {
-                simulation.Complain(
+                simulation.Report(
                     $"client {client} watches {path} since 0x{since:x}, and receives 0x{reply.Zxid:x} before the {change.Type} of "
                     + $"0x{change.Zxid:x}");
                 return;

@@ -16,14 +16,14 @@ internal sealed class ReplyChecker
     public ReplyChecker(Simulation simulation, IReadOnlyList<SimClient> clients)
     {
         _simulation = simulation;
-        Model = new Model { Complain = simulation.Complain, HasLocalSessions = simulation.Traits.LocalSessions };
+        Model = new Model { Report = simulation.Report, HasLocalSessions = simulation.Traits.LocalSessions };
         var answered = clients.SelectMany(client => client.History)
             .Where(operation => operation is { Returned: not null, FoundNoRoom: false })
             .ToList();
         foreach (var change in answered.Where(operation => operation.IsChange))
         {
             if (!_changes.TryAdd(change.Zxid, change))
-                simulation.Complain($"{change} and {_changes[change.Zxid]} are both answered with 0x{change.Zxid:x}");
+                simulation.Report($"{change} and {_changes[change.Zxid]} are both answered with 0x{change.Zxid:x}");
         }
 
         _reads = [.. answered.Where(operation => !operation.IsChange).OrderBy(operation => simulation.Ledger.LastOf(operation.Zxid))];
@@ -43,15 +43,15 @@ internal sealed class ReplyChecker
                 CheckRead(_reads[read]);
             if (read < _reads.Count && ledger.LastOf(_reads[read].Zxid) < zxid)
             {
-                _simulation.Complain($"{_reads[read]} is answered as of 0x{_reads[read].Zxid:x}, which was never committed");
+                _simulation.Report($"{_reads[read]} is answered as of 0x{_reads[read].Zxid:x}, which was never committed");
                 return;
             }
         }
 
         if (read < _reads.Count)
-            _simulation.Complain($"{_reads[read]} is answered as of 0x{_reads[read].Zxid:x}, which was never committed");
+            _simulation.Report($"{_reads[read]} is answered as of 0x{_reads[read].Zxid:x}, which was never committed");
         foreach (var lost in _changes.Values)
-            _simulation.Complain($"{lost} was answered with 0x{lost.Zxid:x}, which was never committed");
+            _simulation.Report($"{lost} was answered with 0x{lost.Zxid:x}, which was never committed");
     }
 
     private void CheckChange(long zxid, byte[] txn)
@@ -66,13 +66,13 @@ internal sealed class ReplyChecker
         var path = change.Op == OpCode.Create && expected == ErrorCode.Ok ? Model.PathOf(change) : null;
         var header = Model.Apply(zxid, txn);
         if (header.ClientId != change.Session || header.Cxid != change.Xid)
-            Complain(change, $"with 0x{zxid:x}, which is request {header.Cxid} of session 0x{header.ClientId:x}");
+            Report(change, $"with 0x{zxid:x}, which is request {header.Cxid} of session 0x{header.ClientId:x}");
         if (change.Error == ErrorCode.SessionMoved)
             return;
         if (change.Error != expected)
-            Complain(change, $"with {change.Error} at 0x{zxid:x} instead of {expected}");
+            Report(change, $"with {change.Error} at 0x{zxid:x} instead of {expected}");
         else if (path != change.CreatedPath)
-            Complain(change, $"with {change.CreatedPath} at 0x{zxid:x} instead of {path}");
+            Report(change, $"with {change.CreatedPath} at 0x{zxid:x} instead of {path}");
         if (change.Error == ErrorCode.Ok)
             CheckResults(change);
     }
@@ -82,7 +82,7 @@ internal sealed class ReplyChecker
         foreach (var part in change.Parts.Append(change).Where(part => part.Op == OpCode.SetData))
         {
             if (part.Stat is not { } stat || Model.Find(part.Path)?.Version != stat.Version || stat.Mzxid != change.Zxid)
-                Complain(change, $"with {part.Stat} for {part.Path}");
+                Report(change, $"with {part.Stat} for {part.Path}");
         }
     }
 
@@ -93,26 +93,26 @@ internal sealed class ReplyChecker
         var znode = Model.Find(read.Path);
         if (read.Error != (znode is null ? ErrorCode.NoNode : ErrorCode.Ok))
         {
-            Complain(read, $"with {read.Error} as of 0x{read.Zxid:x}, when the znode {(znode is null ? "did not exist" : "existed")}");
+            Report(read, $"with {read.Error} as of 0x{read.Zxid:x}, when the znode {(znode is null ? "did not exist" : "existed")}");
             return;
         }
 
         if (znode is null)
             return;
         if (read.Op == OpCode.GetData && read.Value != znode.Value)
-            Complain(read, $"as of 0x{read.Zxid:x}, when the value was {znode.Value}");
+            Report(read, $"as of 0x{read.Zxid:x}, when the value was {znode.Value}");
         if (read.Op == OpCode.GetChildren2 && !read.Children.Order(StringComparer.Ordinal).SequenceEqual(znode.Children))
         {
             var (told, there) = (string.Join(' ', read.Children), string.Join(' ', znode.Children));
-            Complain(read, $"with {told} as of 0x{read.Zxid:x}, when the children were {there}");
+            Report(read, $"with {told} as of 0x{read.Zxid:x}, when the children were {there}");
         }
 
         var stat = read.Stat!.Value;
         var same = stat.Version == znode.Version && stat.Czxid == znode.Czxid && stat.Mzxid == znode.Mzxid && stat.Pzxid == znode.Pzxid
             && stat.EphemeralOwner == znode.Owner && stat.NumChildren == znode.Children.Count;
         if (!same)
-            Complain(read, $"with {stat} as of 0x{read.Zxid:x}");
+            Report(read, $"with {stat} as of 0x{read.Zxid:x}");
     }
 
-    private void Complain(Operation operation, string how) => _simulation.Complain($"{operation} is answered {how}");
+    private void Report(Operation operation, string how) => _simulation.Report($"{operation} is answered {how}");
 }

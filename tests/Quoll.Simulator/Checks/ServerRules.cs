@@ -45,7 +45,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         _claims.Add((Mirror.LastSynced, Mirror.Epoch));
         if (Mirror.Last != Mirror.LastSynced || server.Peer!.LastProcessed.Value != Mirror.Last)
         {
-            simulation.ComplainOfStep(
+            simulation.ReportStep(
                 $"server {server.Id} begins an election at {server.Peer!.LastProcessed}, with 0x{Mirror.LastSynced:x} synced and 0x"
                 + $"{Mirror.Last:x} written on disk");
         }
@@ -60,9 +60,9 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     {
         var state = server.RecoverSynced();
         if (state.LastZxid != peer.LastProcessed || state.Digest != peer.Introspection.Digest)
-            simulation.Complain($"server {server.Id} has {peer.LastProcessed} in memory, but {state.LastZxid} or another tree on disk");
+            simulation.Report($"server {server.Id} has {peer.LastProcessed} in memory, but {state.LastZxid} or another tree on disk");
         if (state.AcceptedEpoch != Mirror.AcceptedEpoch || state.CurrentEpoch != Mirror.Epoch)
-            simulation.Complain($"server {server.Id} reads epochs {state.AcceptedEpoch} and {state.CurrentEpoch}, which it never saved");
+            simulation.Report($"server {server.Id} reads epochs {state.AcceptedEpoch} and {state.CurrentEpoch}, which it never saved");
     }
 
     /// <summary>Called after every step of the server.</summary>
@@ -83,7 +83,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         if (_served ? applied < _applied : applied < _mustHave)
         {
             var least = _served ? _applied : _mustHave;
-            simulation.ComplainOfStep($"server {server.Id} serves at 0x{applied:x}, but should be at 0x{least:x} or later");
+            simulation.ReportStep($"server {server.Id} serves at 0x{applied:x}, but should be at 0x{least:x} or later");
         }
 
         (_served, _applied) = (true, applied);
@@ -125,7 +125,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     public void OnAnswered(ReadOnlySpan<byte> datagram)
     {
         if (!ElectionAnswer.TryRead(datagram, out var said))
-            simulation.ComplainOfStep($"server {server.Id} answers with {datagram.Length} bytes that are not a valid answer");
+            simulation.ReportStep($"server {server.Id} answers with {datagram.Length} bytes that are not a valid answer");
         else if (said.State == ServerState.Looking)
             CheckVote(said.Vote);
     }
@@ -135,7 +135,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     {
         if (simulation.Ledger.Epochs.TryGetValue(epoch, out var led) && !Mirror.Has(led.Initial))
         {
-            simulation.ComplainOfStep(
+            simulation.ReportStep(
                 $"server {server.Id} {when} epoch {epoch}, but 0x{led.Initial:x} of its initial history is not on disk");
         }
     }
@@ -146,7 +146,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         var claimsNothing = vote.Zxid.Value == -1 && (Mirror.WasLost || vote.PeerEpoch <= 0);
         if (vote.Leader != server.Id || claimsNothing || _claims.Contains((vote.Zxid.Value, vote.PeerEpoch)))
             return;
-        simulation.ComplainOfStep(
+        simulation.ReportStep(
             $"server {server.Id} votes for {vote.Zxid} in epoch {vote.PeerEpoch}, but its disk has 0x{Mirror.LastSynced:x} in "
             + $"{Mirror.CurrentEpoch}");
     }
@@ -163,7 +163,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
                 OnPromise(to, zxid, packet.Data.Span);
                 break;
             case PacketType.LeaderInfo when Mirror.AcceptedEpoch < zxid.Epoch:
-                simulation.ComplainOfStep($"server {server.Id} proposes epoch {zxid.Epoch}, but has accepted only {Mirror.AcceptedEpoch}");
+                simulation.ReportStep($"server {server.Id} proposes epoch {zxid.Epoch}, but has accepted only {Mirror.AcceptedEpoch}");
                 break;
             case PacketType.NewLeader:
                 OnNewLeader(to, zxid.Epoch);
@@ -180,12 +180,12 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         if (zxid.Counter == 0)
         {
             if (Mirror.CurrentEpoch != zxid.Epoch)
-                simulation.ComplainOfStep($"server {server.Id} acknowledges epoch {zxid.Epoch}, but has {Mirror.CurrentEpoch} on disk");
+                simulation.ReportStep($"server {server.Id} acknowledges epoch {zxid.Epoch}, but has {Mirror.CurrentEpoch} on disk");
             CheckInitialHistory(zxid.Epoch, "acknowledges");
         }
         else if (!Mirror.Has(zxid.Value))
         {
-            simulation.ComplainOfStep($"server {server.Id} acknowledges {zxid}, but has 0x{Mirror.LastSynced:x} on disk");
+            simulation.ReportStep($"server {server.Id} acknowledges {zxid}, but has 0x{Mirror.LastSynced:x} on disk");
         }
     }
 
@@ -197,7 +197,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
 
         if (zxid.Value != Mirror.LastSynced || Mirror.Last != Mirror.LastSynced)
         {
-            simulation.ComplainOfStep(
+            simulation.ReportStep(
                 $"server {server.Id} reports {zxid} as its last transaction, but its disk has 0x{Mirror.LastSynced:x}");
         }
 
@@ -206,12 +206,12 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         if (current == -1)
             return;
         if (current != Mirror.Epoch)
-            simulation.ComplainOfStep($"server {server.Id} reports epoch {current}, but its disk has {Mirror.Epoch}");
+            simulation.ReportStep($"server {server.Id} reports epoch {current}, but its disk has {Mirror.Epoch}");
         var leader = to.Rules.Role;
         if (!_promises.TryAdd(Mirror.AcceptedEpoch, leader) && _promises[Mirror.AcceptedEpoch] != leader)
         {
             var other = _promises[Mirror.AcceptedEpoch];
-            simulation.ComplainOfStep($"server {server.Id} promises epoch {Mirror.AcceptedEpoch} to {leader}, and before to {other}");
+            simulation.ReportStep($"server {server.Id} promises epoch {Mirror.AcceptedEpoch} to {leader}, and before to {other}");
         }
     }
 
@@ -224,9 +224,9 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
         if (!epochs.TryGetValue(epoch, out var led) && !follows)
             epochs.Add(epoch, led = (Role, simulation.Ledger.LastOf(Mirror.LastSynced)));
         if (led.Role != Role && !follows)
-            simulation.ComplainOfStep($"epoch {epoch} is led by {Role}, and was led by {led.Role}");
+            simulation.ReportStep($"epoch {epoch} is led by {Role}, and was led by {led.Role}");
         if (Mirror.CurrentEpoch != epoch)
-            simulation.ComplainOfStep($"server {server.Id} sends NEWLEADER for epoch {epoch}, but has {Mirror.CurrentEpoch} on disk");
+            simulation.ReportStep($"server {server.Id} sends NEWLEADER for epoch {epoch}, but has {Mirror.CurrentEpoch} on disk");
         to.Rules._mustHave = Math.Max(led.Initial, simulation.Ledger.LastOf((follows ? _beforeStep : _afterStep).Applied));
         simulation.Happens(server, Moment.HistorySent);
     }

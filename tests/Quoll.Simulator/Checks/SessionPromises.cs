@@ -47,7 +47,7 @@ internal sealed class SessionPromises(Simulation simulation)
         var early = promise.Until - at;
         if (early > Rounding)
         {
-            simulation.ComplainOfStep(
+            simulation.ReportStep(
                 $"session 0x{session:x} expires {early / 1000} ms before the promise of server {promise.Server} ends");
         }
     }

@@ -146,7 +146,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
             return;
         if (!_outstanding.TryDequeue(out var operation) || operation.Xid != header.Xid)
         {
-            _simulation.Complain($"client {_number} receives the reply to {header.Xid}, but waits for [{operation}]");
+            _simulation.Report($"client {_number} receives the reply to {header.Xid}, but waits for [{operation}]");
             return;
         }
 
@@ -171,11 +171,11 @@ internal sealed class SimClient : ISimClient, IInterruptible
         }
 
         if (_askedAfterEnd)
-            _simulation.Complain($"client {_number} resumes session 0x{session:x}, which it had closed");
+            _simulation.Report($"client {_number} resumes session 0x{session:x}, which it had closed");
         else if (!_offered.AsSpan().SequenceEqual(_password))
-            _simulation.Complain($"client {_number} resumes session 0x{session:x} with a wrong password");
+            _simulation.Report($"client {_number} resumes session 0x{session:x} with a wrong password");
         else if (_asked != 0 && session != _asked)
-            _simulation.Complain($"client {_number} asks for session 0x{_asked:x}, but gets 0x{session:x}");
+            _simulation.Report($"client {_number} asks for session 0x{_asked:x}, but gets 0x{session:x}");
         else if (_asked != 0)
             CheckLives(session);
         (_session, _password, _open) = (session, password, true);
@@ -191,7 +191,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
     {
         const long Slack = 3_000_000;
         if (_simulation.Ledger.Closed.TryGetValue(session, out var at) && at < _askedAt - Slack)
-            _simulation.Complain($"client {_number} resumes session 0x{session:x}, which ended {(_askedAt - at) / 1000} ms before");
+            _simulation.Report($"client {_number} resumes session 0x{session:x}, which ended {(_askedAt - at) / 1000} ms before");
     }
 
     private void OnReply(Operation operation)
@@ -276,7 +276,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
             return;
         var waitsTooLong = _outstanding.TryPeek(out var oldest) && _simulation.Now - Math.Max(oldest.Invoked, _repliedAt) > Timeout;
         if (waitsTooLong && MustBeAnswered && _connection is { IsAlive: true, IsIdle: true })
-            _simulation.Complain($"client {_number} waits for [{oldest}], though nothing is on its way and there are no faults");
+            _simulation.Report($"client {_number} waits for [{oldest}], though nothing is on its way and there are no faults");
         if (_connection is { IsAlive: false } || waitsTooLong)
             Interrupt();
         _simulation.After(100_000, Look);
@@ -384,7 +384,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
             {
                 // A server that was paused a moment ago may have lost its leader without knowing it.
                 if (server.Peer!.Serves && server.PausedUntil + HeardAgain < _simulation.Now)
-                    _simulation.Ledger.OnHeard(session, _timeout);
+                    _simulation.Ledger.OnReceived(session, _timeout);
             },
             onTaken);
     }

@@ -72,7 +72,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
             if (_peer is null)
                 return;
             _left = true;
-            TellRoom();
+            NotifyCapacity();
             Feed();
         });
         _closed = true;
@@ -132,19 +132,19 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
             server.Do(peer =>
             {
                 peer.OnClientMoved(_peer!);
-                TellRoom();
+                NotifyCapacity();
             });
         });
         _peer!.IsFull = IsFull;
     }
 
-    private void TellRoom()
+    private void NotifyCapacity()
     {
         if (_peer!.IsFull == IsFull)
             return;
         _peer.IsFull = IsFull;
         if (!IsFull)
-            server.Peer!.OnClientRoom(_peer);
+            server.Peer!.OnClientCapacity(_peer);
     }
 
     private void Take(byte[] bytes, long least)

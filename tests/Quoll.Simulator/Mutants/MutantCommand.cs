@@ -70,7 +70,7 @@ internal static class MutantCommand
         try
         {
             var trial = await MutantTrial.PrepareAsync(copy, mutants, seeds, stop);
-            Console.WriteLine("| mutant | caught by | complaint |");
+            Console.WriteLine("| mutant | caught by | violation |");
             Console.WriteLine("|---|---|---|");
             foreach (var mutant in mutants)
             {

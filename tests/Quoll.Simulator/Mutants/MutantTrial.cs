@@ -4,7 +4,7 @@ namespace Quoll.Simulator.Mutants;
 
 /// <summary>The result of one mutant.</summary>
 /// <param name="Catcher">The seed or the test that notices the mutant; null if there is none.</param>
-/// <param name="Text">The complaint, or the reason why the mutant counts as missed.</param>
+/// <param name="Text">The violation, or the reason why the mutant counts as missed.</param>
 internal sealed record Verdict(string? Catcher, string Text);
 
 /// <summary>
@@ -57,7 +57,7 @@ internal sealed partial class MutantTrial(SourceCopy copy, int seeds)
     [GeneratedRegex(@"^\s*(?<method>Quoll\.Tests\.[\w.]+).* \[FAIL\]$")]
     private static partial Regex FailedTest();
 
-    [GeneratedRegex(@"^seed (?<seed>\d+): .*, [1-9]\d* complaints$")]
+    [GeneratedRegex(@"^seed (?<seed>\d+): .*, [1-9]\d* violations$")]
     private static partial Regex FailedSeed();
 
     private async Task<Failure?> FailingTestAsync(Mutant mutant, CancellationToken stop)

@@ -31,12 +31,12 @@ public sealed class OperatorRun
     /// <summary>The number of commands that the operator ran because a log named them.</summary>
     public int Commands => _site.Commands;
 
-    /// <summary>Returns the complaints.</summary>
+    /// <summary>Returns the violations.</summary>
     public IReadOnlyList<string> Run()
     {
         _site.Begin(AnyList(keeps: null));
         Action[] steps = _isCareful ? [EditCarefully] : [Edit, Edit, StartAlone, EmptyDisks, PutBackCopies, ForceShrink];
-        for (var left = _simulation.Random.Next(1, 4); left > 0 && _simulation.Complaints.Count == 0; left--)
+        for (var left = _simulation.Random.Next(1, 4); left > 0 && _simulation.Violations.Count == 0; left--)
         {
             steps[_simulation.Random.Next(steps.Length)]();
             if (_simulation.Chance(0.6))
@@ -52,8 +52,8 @@ public sealed class OperatorRun
         _site.AlignTrees();
         _site.Checks.CheckEnd(mustServeAll: _isCareful);
         if (_isCareful && Commands > 0)
-            _simulation.Complain("a careful edit needed a command");
-        return _simulation.Complaints;
+            _simulation.Report("a careful edit needed a command");
+        return _simulation.Violations;
     }
 
     private static EnsembleConfig ListOf(IEnumerable<long> voters, IEnumerable<long> observers, string host = "host") =>

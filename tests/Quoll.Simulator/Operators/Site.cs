@@ -150,8 +150,8 @@ internal sealed class Site(Simulation simulation)
                 Rejoin(server, server.Peer!.Introspection.Conflict!.From);
         }
 
-        if (!AllServe() && simulation.Complaints.Count == 0)
-            simulation.Complain("the files agree, but not all servers serve, and no log names a command");
+        if (!AllServe() && simulation.Violations.Count == 0)
+            simulation.Report("the files agree, but not all servers serve, and no log names a command");
         Run(simulation.Random.Next(200, 1_500));
     }
 
@@ -178,7 +178,7 @@ internal sealed class Site(Simulation simulation)
         {
             simulation.Say($"{server.Id} refuses to start: {e.Message}");
             if (server.Options.Ensemble is not null || !server.HasSeenWrongDigest)
-                simulation.Complain($"server {server.Id} refuses to start: {e.Message}");
+                simulation.Report($"server {server.Id} refuses to start: {e.Message}");
             return false;
         }
     }

@@ -40,7 +40,7 @@ internal sealed partial class WriteChecks(Simulation simulation)
     public void CheckDisks()
     {
         if (_confirmed.Except(InFiles((_, _) => true)).FirstOrDefault() is { } lost)
-            simulation.Complain($"{lost} was confirmed, and is in no file");
+            simulation.Report($"{lost} was confirmed, and is in no file");
     }
 
     /// <summary>
@@ -55,13 +55,13 @@ internal sealed partial class WriteChecks(Simulation simulation)
         foreach (var group in serving.GroupBy(server => (server.Peer!.Follows ?? server.Id, server.Peer.LastProcessed)))
         {
             if (group.DistinctBy(server => server.Peer!.Introspection.Digest).Count() > 1)
-                simulation.Complain($"servers with the leader and zxid {group.Key} have different trees");
+                simulation.Report($"servers with the leader and zxid {group.Key} have different trees");
         }
 
         foreach (var server in serving)
         {
             if (_marked[server].FirstOrDefault(path => !Has(server, path)) is { } lost)
-                simulation.Complain($"server {server.Id} has given up {lost} without a command");
+                simulation.Report($"server {server.Id} has given up {lost} without a command");
         }
     }
 
@@ -69,13 +69,13 @@ internal sealed partial class WriteChecks(Simulation simulation)
     /// <param name="mustServeAll">No write may be only in a folder.</param>
     public void CheckEnd(bool mustServeAll)
     {
-        if (simulation.Complaints.Count > 0)
+        if (simulation.Violations.Count > 0)
             return;
         if (!simulation.RunUntil(AreEqual, 20_000))
-            simulation.Complain("the servers have different trees for good");
+            simulation.Report("the servers have different trees for good");
         var kept = mustServeAll ? [] : InFiles((server, path) => server.Lanes.NamedFolders.Exists(path.StartsWith));
         if (_confirmed.Except(kept).FirstOrDefault(path => !Has(simulation.Servers[0], path)) is { } lost)
-            simulation.Complain($"{lost} was confirmed, and is neither served nor in a folder that a log has named");
+            simulation.Report($"{lost} was confirmed, and is neither served nor in a folder that a log has named");
     }
 
     public bool AreEqual() => simulation.Servers.All(server => server.ServesChanges)

@@ -48,8 +48,8 @@ internal sealed class BarrierProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"entered {_turns.Count} times, left {_left} times");
         if (_turns.Count < 3)
-            simulation.Complain($"entered {_turns.Count} times: the run proves nothing");
+            simulation.Report($"entered {_turns.Count} times: the run proves nothing");
         foreach (var member in tree.Children("/barrier").Where(name => name != "ready"))
-            simulation.Complain($"{member} is left in the barrier after all processes stopped");
+            simulation.Report($"{member} is left in the barrier after all processes stopped");
     }
 }

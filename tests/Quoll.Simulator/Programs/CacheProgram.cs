@@ -45,7 +45,7 @@ internal sealed class CacheProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"{_told} changes reported, stale {_stale} times");
         if (_told < 100 || _stale == 0)
-            simulation.Complain($"{_told} changes were reported, and stale {_stale} times: the run proves nothing");
+            simulation.Report($"{_told} changes were reported, and stale {_stale} times: the run proves nothing");
     }
 
     private static string[] Below(string path) => [path, .. from name in "xyz" select $"{path}/{name}"];
@@ -129,7 +129,7 @@ internal sealed class CacheProgram(Simulation simulation) : IProgram
         await foreach (var znode in leaf.ObserveAsync().ConfigureAwait(false))
         {
             if (znode?.Stat.Mzxid < last)
-                simulation.Complain($"process {process.Number} reads {znode.Value.Stat.Mzxid:x} of {Leaf} after {last:x}");
+                simulation.Report($"process {process.Number} reads {znode.Value.Stat.Mzxid:x} of {Leaf} after {last:x}");
             last = znode?.Stat.Mzxid ?? last;
         }
     }

@@ -45,8 +45,8 @@ internal sealed class CounterProgram(Simulation simulation) : IProgram
         var sets = tree.History("/counter").Count;
         simulation.Say($"counted {_turns.Count} times, unknown {_unknown}, set {sets} times");
         if (_turns.Count < 20)
-            simulation.Complain($"counted {_turns.Count} times: the run proves nothing");
+            simulation.Report($"counted {_turns.Count} times: the run proves nothing");
         if (sets < _turns.Count || sets > _turns.Count + _unknown)
-            simulation.Complain($"{_turns.Count} were acknowledged and {_unknown} are unknown, but the counter was set {sets} times");
+            simulation.Report($"{_turns.Count} were acknowledged and {_unknown} are unknown, but the counter was set {sets} times");
     }
 }

@@ -41,9 +41,9 @@ internal sealed class DiscoveryProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"registered {_registered} times, observed {_told} lists");
         if (_registered < 5 || _told < 20)
-            simulation.Complain($"instances were registered {_registered} times, and {_told} lists observed: the run proves nothing");
+            simulation.Report($"instances were registered {_registered} times, and {_told} lists observed: the run proves nothing");
         foreach (var left in tree.Children("/services/one"))
-            simulation.Complain($"{left} is left after all processes stopped");
+            simulation.Report($"{left} is left after all processes stopped");
     }
 
     private static string Describe(IEnumerable<ServiceInstance> instances) => string.Join(
@@ -83,7 +83,7 @@ internal sealed class DiscoveryProgram(Simulation simulation) : IProgram
             _told++;
             _seen[process.Number] = instances;
             if (instances.Any(instance => !instance.IsEnabled))
-                simulation.Complain($"process {process.Number} receives an instance that is not enabled");
+                simulation.Report($"process {process.Number} receives an instance that is not enabled");
             await process.PauseAsync(simulation.Between(1, 50_000), stop).ConfigureAwait(false);
         }
     }

@@ -36,9 +36,9 @@ internal sealed class ElectionProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"{_turns.Count} terms, of {_led.Count} processes");
         if (_led.Count < 2)
-            simulation.Complain($"{_led.Count} processes ever led: the run proves nothing");
+            simulation.Report($"{_led.Count} processes ever led: the run proves nothing");
         foreach (var left in tree.Children("/election"))
-            simulation.Complain($"{left} is left after all candidates stopped");
+            simulation.Report($"{left} is left after all candidates stopped");
     }
 
     private async Task StandAsync(LeaderLatch latch, SimProcess process, CancellationToken stop)
@@ -53,7 +53,7 @@ internal sealed class ElectionProgram(Simulation simulation) : IProgram
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
             if (latch.Leadership == leadership)
-                simulation.Complain($"the latch of process {process.Number} still shows a leadership that was lost");
+                simulation.Report($"the latch of process {process.Number} still shows a leadership that was lost");
         }
     }
 

@@ -30,9 +30,9 @@ internal sealed class GatheringProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"admitted {_turns.Count} times");
         if (_turns.Count < Size)
-            simulation.Complain($"members were admitted {_turns.Count} times: the run proves nothing");
+            simulation.Report($"members were admitted {_turns.Count} times: the run proves nothing");
         foreach (var member in tree.Children("/gathering").Where(name => name is not ("num" or "started")))
-            simulation.Complain($"{member} is left in the queue after all processes stopped");
+            simulation.Report($"{member} is left in the queue after all processes stopped");
     }
 
     private async Task OnceAsync(SimProcess process, GatheringQueue queue, CancellationToken token)
@@ -43,7 +43,7 @@ internal sealed class GatheringProgram(Simulation simulation) : IProgram
         _turns.Add(process);
         simulation.Say($"process {process.Number} is admitted as {name}, {ticket.Position} of {ticket.Count}");
         if (ticket.Count != Size || ticket.Position is < 0 or >= Size)
-            simulation.Complain($"{name} is admitted as {ticket.Position} of {ticket.Count}");
+            simulation.Report($"{name} is admitted as {ticket.Position} of {ticket.Count}");
         var members = await ticket.GetMembersAsync(token).ConfigureAwait(false);
         if (ticket.Lost.IsCancellationRequested)
             return;
@@ -64,18 +64,18 @@ internal sealed class GatheringProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"{name} is in the group {string.Join(", ", group.Select(member => member ?? "-"))}");
         if (group[ticket.Position] != name)
-            simulation.Complain($"{name} is member {ticket.Position}, but reads {group[ticket.Position]} there");
+            simulation.Report($"{name} is member {ticket.Position}, but reads {group[ticket.Position]} there");
         foreach (var (other, (process, members)) in _active)
         {
             if (!process.IsPaused && !other.Lost.IsCancellationRequested && !Agree(group, members))
-                simulation.Complain($"{name} is admitted while the group {string.Join(", ", members)} is active");
+                simulation.Report($"{name} is admitted while the group {string.Join(", ", members)} is active");
         }
 
         // Only admitted members are compared: a waiting one may lose its session and join again.
         foreach (var member in group.OfType<string>())
         {
             if (_letIn.TryGetValue(member, out var said) && !Agree(group, said))
-                simulation.Complain($"{name} sees {string.Join(", ", group)}, but {member} saw {string.Join(", ", said)}");
+                simulation.Report($"{name} sees {string.Join(", ", group)}, but {member} saw {string.Join(", ", said)}");
         }
 
         _letIn[name] = group;

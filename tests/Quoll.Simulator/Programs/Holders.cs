@@ -24,6 +24,6 @@ internal sealed class Holders(Simulation simulation, string what, int max = 1)
     public void Check()
     {
         if (_holders.Count > max && Counting is { } counting && counting.Count > max)
-            simulation.Complain($"processes {string.Join(", ", counting.Select(each => each.Number))} hold {what} at the same time");
+            simulation.Report($"processes {string.Join(", ", counting.Select(each => each.Number))} hold {what} at the same time");
     }
 }

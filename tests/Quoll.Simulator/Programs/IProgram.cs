@@ -3,7 +3,7 @@ namespace Quoll.Simulator.Programs;
 /// <summary>A program that several processes run at the same time with the client and its recipes, and its checks.</summary>
 internal interface IProgram
 {
-    /// <summary>Runs the program in one process until it is stopped. An exception is a complaint, unless it is this cancellation.</summary>
+    /// <summary>Runs the program in one process until it is stopped. An exception is a violation, unless it is this cancellation.</summary>
     Task RunAsync(SimProcess process, CancellationToken stop);
 
     /// <summary>Called again and again during the run. Complains if something is wrong at that moment.</summary>

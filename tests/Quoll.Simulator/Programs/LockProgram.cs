@@ -67,15 +67,15 @@ internal sealed class LockProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"acquired {_turns.Count} times, written {_written} times");
         if (_turns.Count == 0 || _written == 0)
-            simulation.Complain($"the lock was acquired {_turns.Count} times, and written {_written} times: the run proves nothing");
+            simulation.Report($"the lock was acquired {_turns.Count} times, and written {_written} times: the run proves nothing");
         foreach (var left in tree.Children("/locks/one"))
-            simulation.Complain($"{left} is left in the queue after all processes stopped");
+            simulation.Report($"{left} is left in the queue after all processes stopped");
         var last = 0L;
         foreach (var value in tree.History("/data"))
         {
             var token = long.Parse(value.AsSpan(0, value.IndexOf(':', StringComparison.Ordinal)), CultureInfo.InvariantCulture);
             if (token < last)
-                simulation.Complain($"the holder with token {token} writes after the one with {last}");
+                simulation.Report($"the holder with token {token} writes after the one with {last}");
             last = token;
         }
     }
@@ -96,7 +96,7 @@ internal sealed class LockProgram(Simulation simulation) : IProgram
 
         // After a pause, a process may receive a lock that it has already lost. Then the token is old.
         if (handle.FencingToken <= _token && !handle.IsLost)
-            simulation.Complain($"process {process.Number} has token {handle.FencingToken} after {_token}");
+            simulation.Report($"process {process.Number} has token {handle.FencingToken} after {_token}");
         _token = Math.Max(_token, handle.FencingToken);
     }
 }

@@ -48,9 +48,9 @@ internal sealed class MembershipProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"joined {_joined} times, observed {_told} lists");
         if (_joined < 5 || _told < 20)
-            simulation.Complain($"processes joined {_joined} times, and observed {_told} lists: the run proves nothing");
+            simulation.Report($"processes joined {_joined} times, and observed {_told} lists: the run proves nothing");
         foreach (var left in tree.Children("/group"))
-            simulation.Complain($"{left} is left after all processes stopped");
+            simulation.Report($"{left} is left after all processes stopped");
     }
 
     private static string Describe(string id, string said, long session) => $"{id} of 0x{session:x} with {said}";
@@ -87,7 +87,7 @@ internal sealed class MembershipProgram(Simulation simulation) : IProgram
             _told++;
             _seen[process.Number] = members;
             if (members.Select(member => member.Id).Distinct().Count() < members.Count)
-                simulation.Complain($"process {process.Number} lists a member twice");
+                simulation.Report($"process {process.Number} lists a member twice");
             await process.PauseAsync(simulation.Between(1, 50_000), stop).ConfigureAwait(false);
         }
     }

@@ -29,11 +29,11 @@ internal sealed class MultiLockProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"acquired {_turns.Count} times");
         if (_turns.Count < 10)
-            simulation.Complain($"locks were acquired {_turns.Count} times: the run proves nothing");
+            simulation.Report($"locks were acquired {_turns.Count} times: the run proves nothing");
         foreach (var path in Paths)
         {
             foreach (var left in tree.Children(path))
-                simulation.Complain($"{path}/{left} is left in the queue after all processes stopped");
+                simulation.Report($"{path}/{left} is left in the queue after all processes stopped");
         }
     }
 

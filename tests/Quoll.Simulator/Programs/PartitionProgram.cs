@@ -42,9 +42,9 @@ internal sealed class PartitionProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"taken {_taken} times");
         if (_taken < 2 * Partitions)
-            simulation.Complain($"partitions were taken {_taken} times: the run proves nothing");
+            simulation.Report($"partitions were taken {_taken} times: the run proves nothing");
         foreach (var left in tree.Children("/parts/members"))
-            simulation.Complain($"{left} is left after all processes stopped");
+            simulation.Report($"{left} is left after all processes stopped");
     }
 
     private async Task StayAsync(SimProcess process, PartitionGroup group, CancellationToken token)
@@ -78,7 +78,7 @@ internal sealed class PartitionProgram(Simulation simulation) : IProgram
 
         // After a pause, a process may receive a lease that it has already lost. Then the token is old.
         if (!lease.IsLost && lease.FencingToken <= _tokens[partition])
-            simulation.Complain($"partition {partition} has the token {lease.FencingToken:x} after {_tokens[partition]:x}");
+            simulation.Report($"partition {partition} has the token {lease.FencingToken:x} after {_tokens[partition]:x}");
         _tokens[partition] = Math.Max(_tokens[partition], lease.FencingToken);
         holders.Add(process, lease, () => lease.IsLost);
         try

@@ -80,7 +80,7 @@ public sealed class ProgramRun
         }
     }
 
-    /// <summary>Runs for so many milliseconds of simulated time, and returns the complaints. An exception is a complaint, too.</summary>
+    /// <summary>Runs for so many milliseconds of simulated time, and returns the violations. An exception is a violation, too.</summary>
     public IReadOnlyList<string> Run(int milliseconds)
     {
         var context = SynchronizationContext.Current;
@@ -89,13 +89,13 @@ public sealed class ProgramRun
         try
         {
             RunInside(milliseconds);
-            return _simulation.Complaints;
+            return _simulation.Violations;
         }
 #pragma warning disable CA1031 // Every exception is a result of the run.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            return [.. _simulation.Complaints, e.ToString()];
+            return [.. _simulation.Violations, e.ToString()];
         }
         finally
         {
@@ -113,7 +113,7 @@ public sealed class ProgramRun
         using var stop = new CancellationTokenSource();
         var running = _processes.ConvertAll(process => ObserveAsync(process, stop.Token));
         var end = _simulation.Now + (milliseconds * 1000L);
-        while (_simulation.Now < end && _simulation.Complaints.Count == 0)
+        while (_simulation.Now < end && _simulation.Violations.Count == 0)
         {
             _simulation.Run(_simulation.Random.Next(200, 4000));
             if (_simulation.Chance(0.3))
@@ -122,7 +122,7 @@ public sealed class ProgramRun
                 _faults.Inject();
         }
 
-        if (_simulation.Complaints.Count == 0)
+        if (_simulation.Violations.Count == 0)
             Finish(stop, running);
     }
 
@@ -201,7 +201,7 @@ public sealed class ProgramRun
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _simulation.Complain($"process {process.Number}: {e}");
+            _simulation.Report($"process {process.Number}: {e}");
         }
     }
 
@@ -213,38 +213,38 @@ public sealed class ProgramRun
         foreach (var server in _simulation.Servers)
             server.Start();
         if (!_simulation.RunUntil(() => _simulation.Servers.All(server => server.Peer is { Serves: true }), Timeout))
-            _simulation.Complain($"not all servers serve {Timeout} ms after the last fault");
+            _simulation.Report($"not all servers serve {Timeout} ms after the last fault");
         _program.OnQuiet();
         Settle();
         stop.Cancel();
         if (!_simulation.RunUntil(() => running.TrueForAll(task => task.IsCompleted), Timeout))
-            _simulation.Complain($"{running.Count(task => !task.IsCompleted)} processes do not stop");
+            _simulation.Report($"{running.Count(task => !task.IsCompleted)} processes do not stop");
 
         // Longer than any session lives without its process, so that only the current sessions are left.
         _simulation.Run(15_000);
         foreach (var process in _processes.Where(process => process.Client.State.State != ConnectionState.Connected))
-            _simulation.Complain($"process {process.Number} is not connected, though there are no faults: {process.Client.State}");
-        if (_simulation.Complaints.Count == 0)
+            _simulation.Report($"process {process.Number} is not connected, though there are no faults: {process.Client.State}");
+        if (_simulation.Violations.Count == 0)
             _program.Verify(new FinalTree(_simulation));
         var closing = _processes.ConvertAll(process => process.Client.DisposeAsync().AsTask());
         if (!_simulation.RunUntil(() => closing.TrueForAll(task => task.IsCompleted), Timeout))
-            _simulation.Complain("not all clients can be closed");
+            _simulation.Report("not all clients can be closed");
         _simulation.Run(1_000);
         if (new FinalTree(_simulation).Ephemerals is { Count: > 0 } left)
-            _simulation.Complain($"ephemerals are left of closed clients: {string.Join(", ", left.Select(znode => znode.Path))}");
+            _simulation.Report($"ephemerals are left of closed clients: {string.Join(", ", left.Select(znode => znode.Path))}");
     }
 
     // The programs continue without faults until all conditions hold.
     private void Settle()
     {
-        for (var passed = 0; _simulation.Complaints.Count == 0; passed += 500)
+        for (var passed = 0; _simulation.Violations.Count == 0; passed += 500)
         {
             _simulation.Run(500);
             List<string> unsettled = [.. _program.Unsettled(), .. Orphans()];
             if (unsettled.Count == 0)
                 return;
             if (passed >= Timeout)
-                unsettled.ForEach(what => _simulation.Complain($"{what}, {Timeout} ms after the last fault"));
+                unsettled.ForEach(what => _simulation.Report($"{what}, {Timeout} ms after the last fault"));
         }
     }
 

@@ -49,20 +49,20 @@ internal sealed class QueueProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"put in {_put.Count}, perhaps {_perhapsPut.Count}, done {_done.Count}, perhaps {_perhapsDone.Count}");
         if (_put.Count < 5 || _done.Count < 5)
-            simulation.Complain($"{_put.Count} items were put in and {_done.Count} done: the run proves nothing");
+            simulation.Report($"{_put.Count} items were put in and {_done.Count} done: the run proves nothing");
         foreach (var waiting in ((string[])["taken", "takers", "senders"]).SelectMany(name => tree.Children($"/queue/{name}")))
-            simulation.Complain($"{waiting} is left after all processes stopped");
+            simulation.Report($"{waiting} is left after all processes stopped");
         var created = tree.Creations.Count(path => path.StartsWith("/queue/entries/", StringComparison.Ordinal));
         if (created < _put.Count || created > _put.Count + _perhapsPut.Count)
-            simulation.Complain($"{_put.Count} items were put in, perhaps {_perhapsPut.Count} more, but {created} were created");
+            simulation.Report($"{_put.Count} items were put in, perhaps {_perhapsPut.Count} more, but {created} were created");
 
         string[] left = [.. tree.Children("/queue/entries").Select(name => tree.Value($"/queue/entries/{name}")!)];
         if (left.Distinct().Count() != left.Length)
-            simulation.Complain($"an item is there twice: {string.Join(", ", left)}");
+            simulation.Report($"an item is there twice: {string.Join(", ", left)}");
         foreach (var item in left.Where(item => _done.Contains(item) || !(_put.Contains(item) || _perhapsPut.Contains(item))))
-            simulation.Complain($"{item} is left, though it was done or never put in");
+            simulation.Report($"{item} is left, though it was done or never put in");
         foreach (var item in _put.Where(item => !_done.Contains(item) && !_perhapsDone.Contains(item) && !left.Contains(item)))
-            simulation.Complain($"{item} was put in, and is neither done nor left");
+            simulation.Report($"{item} was put in, and is neither done nor left");
     }
 
     private async Task PutAsync(WorkQueue queue, SimProcess process, CancellationToken cancellation)
@@ -89,7 +89,7 @@ internal sealed class QueueProgram(Simulation simulation) : IProgram
         var name = Encoding.UTF8.GetString(item.Data.Span);
         _turns.Add(process);
         if (_held.TryGetValue(name, out var other) && !other.Process.IsPaused && !other.Item.Lost.IsCancellationRequested)
-            simulation.Complain($"process {process.Number} has {name} while process {other.Process.Number} holds it");
+            simulation.Report($"process {process.Number} has {name} while process {other.Process.Number} holds it");
         _held[name] = (process, item);
         try
         {
@@ -110,7 +110,7 @@ internal sealed class QueueProgram(Simulation simulation) : IProgram
         try
         {
             if (await item.CompleteAsync(stop).ConfigureAwait(false) && !_done.Add(name))
-                simulation.Complain($"{name} was completed twice");
+                simulation.Report($"{name} was completed twice");
         }
         catch (Exception e) when (e is OperationCanceledException or ZooKeeperException { Outcome: RequestOutcome.Unknown })
         {

@@ -27,7 +27,7 @@ internal sealed class ReadWriteProgram(Simulation simulation) : IProgram
     {
         _writers.Check();
         if (_writers.Counting is [var writer, ..] && _readers.Counting is [var reader, ..])
-            simulation.Complain($"process {reader.Number} reads while process {writer.Number} writes");
+            simulation.Report($"process {reader.Number} reads while process {writer.Number} writes");
     }
 
     public void OnQuiet() => _turns.OnQuiet();
@@ -38,12 +38,12 @@ internal sealed class ReadWriteProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"acquired {_turns.Count} times, shared {_shared} times, written {_written} times");
         if (_written == 0 || _shared == 0)
-            simulation.Complain($"the lock was shared {_shared} times, and {_written} times written under it: the run proves nothing");
+            simulation.Report($"the lock was shared {_shared} times, and {_written} times written under it: the run proves nothing");
         foreach (var left in tree.Children("/both"))
-            simulation.Complain($"{left} is left in the queue after all processes stopped");
+            simulation.Report($"{left} is left in the queue after all processes stopped");
         long[] tokens = [.. tree.History("/text").Select(value => long.Parse(value, CultureInfo.InvariantCulture))];
         if (!tokens.SequenceEqual(tokens.Order()))
-            simulation.Complain($"writes are not in the order of the lock's holders: {string.Join(", ", tokens)}");
+            simulation.Report($"writes are not in the order of the lock's holders: {string.Join(", ", tokens)}");
     }
 
     private async Task OnceAsync(SimProcess process, ReadWriteLock both, bool writes, CancellationToken token)
@@ -109,6 +109,6 @@ internal sealed class ReadWriteProgram(Simulation simulation) : IProgram
         await process.PauseAsync(simulation.Between(1_000, 1_000_000), token).ConfigureAwait(false);
         var after = await process.Client.GetAsync("/text", token).ConfigureAwait(false);
         if (before.Stat.Mzxid != after.Stat.Mzxid && !handle.IsLost)
-            simulation.Complain($"process {process.Number} reads 0x{before.Stat.Mzxid:x} and 0x{after.Stat.Mzxid:x} under one lock");
+            simulation.Report($"process {process.Number} reads 0x{before.Stat.Mzxid:x} and 0x{after.Stat.Mzxid:x} under one lock");
     }
 }

@@ -46,9 +46,9 @@ internal sealed class RegistrationProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"updated {_updated} times, harmed {_harmed} times");
         if (_updated < 10 || _harmed < 10)
-            simulation.Complain($"data was updated {_updated} times, and harmed {_harmed} times: the run proves nothing");
+            simulation.Report($"data was updated {_updated} times, and harmed {_harmed} times: the run proves nothing");
         foreach (var left in tree.Children("/kept"))
-            simulation.Complain($"{left} is left after all processes stopped");
+            simulation.Report($"{left} is left after all processes stopped");
     }
 
     private static string PathOf(SimProcess process) => $"/kept/{process.Number}";

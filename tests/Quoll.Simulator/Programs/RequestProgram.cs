@@ -51,22 +51,22 @@ internal sealed class RequestProgram(Simulation simulation) : IProgram
         var made = tree.Creations.Where(path => path.StartsWith("/ops/", StringComparison.Ordinal)).ToList();
         simulation.Say($"{_creates.Count} creates, {made.Count} made, {_unknown} with an unknown outcome, {_read} reads");
         if (_unknown == 0 || made.Count < 100)
-            simulation.Complain($"{made.Count} were made, {_unknown} unknown: the run proves nothing");
+            simulation.Report($"{made.Count} were made, {_unknown} unknown: the run proves nothing");
         var set = made.ToHashSet(StringComparer.Ordinal);
         if (set.Count != made.Count)
-            simulation.Complain("a znode was created twice");
+            simulation.Report("a znode was created twice");
         foreach (var (path, failure) in _creates)
         {
             if (failure is null && !set.Contains(path))
-                simulation.Complain($"{path} was acknowledged, but never created");
+                simulation.Report($"{path} was acknowledged, but never created");
             if (failure is RequestOutcome.NotSent or RequestOutcome.Refused && set.Contains(path))
-                simulation.Complain($"{path} was created, though the client reports {failure}");
+                simulation.Report($"{path} was created, though the client reports {failure}");
         }
 
         foreach (var own in made.GroupBy(path => path[5]))
         {
             if (!own.SequenceEqual(own.Order(StringComparer.Ordinal)))
-                simulation.Complain($"process {own.Key}'s changes were not made in the order of its calls");
+                simulation.Report($"process {own.Key}'s changes were not made in the order of its calls");
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed class RequestProgram(Simulation simulation) : IProgram
         if (next.Session is null)
             return last;
         if (next.Session == last.Session && next.Zxid < last.Zxid)
-            simulation.Complain($"process {process.Number} reads 0x{next.Zxid:x} after 0x{last.Zxid:x}");
+            simulation.Report($"process {process.Number} reads 0x{next.Zxid:x} after 0x{last.Zxid:x}");
         return next;
     }
 }

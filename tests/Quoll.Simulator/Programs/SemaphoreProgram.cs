@@ -30,9 +30,9 @@ internal sealed class SemaphoreProgram(Simulation simulation) : IProgram
     {
         simulation.Say($"acquired {_turns.Count} times, {_most} at a time");
         if (_most < Leases)
-            simulation.Complain($"{_most} leases were held at a time: the run proves nothing");
+            simulation.Report($"{_most} leases were held at a time: the run proves nothing");
         foreach (var left in tree.Children("/semaphore/leases").Concat(tree.Children("/semaphore/locks")))
-            simulation.Complain($"{left} is left after all processes stopped");
+            simulation.Report($"{left} is left after all processes stopped");
     }
 
     private async Task OnceAsync(SimProcess process, DistributedSemaphore semaphore, CancellationToken token)

@@ -61,6 +61,6 @@ internal sealed class ToldTree(Simulation simulation, string reader)
     private void Expect(bool isSo, TreeChange change, string otherwise)
     {
         if (!isSo)
-            simulation.Complain($"{reader} receives {change.Kind} of {change.Path}, {otherwise}");
+            simulation.Report($"{reader} receives {change.Kind} of {change.Path}, {otherwise}");
     }
 }

@@ -20,7 +20,7 @@ internal sealed class Turns
     /// <summary>True if any process succeeded after the last fault.</summary>
     public bool IsAnybodys => _since.Count > 0;
 
-    /// <param name="what">The complaint about a process that did not succeed.</param>
+    /// <param name="what">The violation about a process that did not succeed.</param>
     public IEnumerable<string> Missing(string what) =>
         Enumerable.Range(0, ProgramRun.Processes).Where(number => !_since.Contains(number)).Select(number => $"process {number} {what}");
 }

@@ -40,22 +40,22 @@ internal sealed class ValueProgram(Simulation simulation) : IProgram
         var history = tree.History("/value");
         simulation.Say($"made {_made.Count}, perhaps {_perhapsMade.Count}, set {history.Count} times");
         if (_made.Count < 20)
-            simulation.Complain($"{_made.Count} changes were made: the run proves nothing");
+            simulation.Report($"{_made.Count} changes were made: the run proves nothing");
         var last = "first";
         foreach (var value in history)
         {
             if (value[(value.IndexOf('<', StringComparison.Ordinal) + 1)..] != last)
-                simulation.Complain($"the value becomes {value} while it is {last}: a change is lost");
+                simulation.Report($"the value becomes {value} while it is {last}: a change is lost");
             last = Head(value);
         }
 
         string[] heads = [.. history.Select(Head)];
         if (heads.Distinct().Count() != heads.Length)
-            simulation.Complain("a change was made twice");
+            simulation.Report("a change was made twice");
         foreach (var change in _made.Except(heads))
-            simulation.Complain($"{change} was acknowledged, but not made");
+            simulation.Report($"{change} was acknowledged, but not made");
         foreach (var change in heads.Where(head => !_made.Contains(head) && !_perhapsMade.Contains(head)))
-            simulation.Complain($"{change} was made, though the client reported a failure");
+            simulation.Report($"{change} was made, though the client reported a failure");
     }
 
     private static string Head(string value) =>
@@ -99,7 +99,7 @@ internal sealed class ValueProgram(Simulation simulation) : IProgram
         await foreach (var znode in value.ObserveAsync(stop).ConfigureAwait(false))
         {
             if (_seen.TryGetValue(process.Number, out var before) && before.Stat.Mzxid >= znode.Stat.Mzxid)
-                simulation.Complain($"process {process.Number} sees 0x{znode.Stat.Mzxid:x} after 0x{before.Stat.Mzxid:x}");
+                simulation.Report($"process {process.Number} sees 0x{znode.Stat.Mzxid:x} after 0x{before.Stat.Mzxid:x}");
             _seen[process.Number] = znode;
             await process.PauseAsync(simulation.Between(1, 50_000), stop).ConfigureAwait(false);
         }

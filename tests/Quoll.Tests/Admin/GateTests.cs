@@ -59,7 +59,7 @@ public sealed class GateTests
         Assert.Equal(isAdmitted, Record.Exception(() => gate.Admit(caller)) is not ApiException);
     }
 
-    private static Gate GateOf(ServerConfig config) => new(() => config, config.Peer, new StrangerLog(NullLogger.Instance));
+    private static Gate GateOf(ServerConfig config) => new(() => config, config.Peer, new RefusalLog(NullLogger.Instance));
 
     private static HttpRequest Request(string from, HttpsConnection? tls, string? authorization)
     {

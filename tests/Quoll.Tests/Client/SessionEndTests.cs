@@ -21,7 +21,7 @@ public sealed class SessionEndTests
         var telling = Task.Run(session.CheckLease, TestContext.Current.CancellationToken);
         isTelling.Wait(TestContext.Current.CancellationToken);
 
-        _ = session.TellEndedAsync();
+        _ = session.NotifyEndedAsync();
 
         Assert.False(session.Ended.IsCancellationRequested);
         var ended = new TaskCompletionSource();

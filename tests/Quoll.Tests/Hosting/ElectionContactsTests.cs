@@ -235,7 +235,7 @@ public sealed class ElectionContactsTests
         Assert.Equal("dial 4 at new:3888", Text(Assert.Single(contacts.Orders)));
         contacts.OnNotReached(4, _now);
 
-        Assert.True(contacts.IsStranger(4));
+        Assert.True(contacts.IsUnknown(4));
         Assert.Null(contacts.Next);
     }
 
@@ -259,7 +259,7 @@ public sealed class ElectionContactsTests
     public void Only_so_many_servers_that_are_not_in_the_list_may_connect()
     {
         Begin();
-        for (var number = 100; number < 100 + ElectionContacts<string>.MaxStrangers; number++)
+        for (var number = 100; number < 100 + ElectionContacts<string>.MaxUnknownPeers; number++)
             Assert.True(_contacts.OnConnected(number, $"{number}", _now));
 
         Assert.False(_contacts.OnConnected(99, "one too many", _now));
@@ -280,7 +280,7 @@ public sealed class ElectionContactsTests
         _contacts.TakeMembers([Server(1, "moved"), Server(2), Server(4), Server(5)], _now);
 
         Assert.Equal(["dial 1 at moved:3888", "dial 4 at zk4:3888", "dial 5 at zk5:3888"], Orders());
-        Assert.True(_contacts.IsStranger(3));
+        Assert.True(_contacts.IsUnknown(3));
         Assert.Equal("c", _contacts.ConnectionWith(3));
 
         // It is not dialed again.

@@ -20,10 +20,10 @@ public sealed class ProgramTests
     {
         var run = ProgramRun.Of(program, seed);
 
-        var complaints = run.Run(Milliseconds);
+        var violations = run.Run(Milliseconds);
 
         var again = $"replay: dotnet run -c Release --project tests/Quoll.Simulator -- program {program} --seed {seed}";
-        Assert.True(complaints.Count == 0, string.Join('\n', complaints.Prepend(again).Concat(run.Trace.TakeLast(200))));
+        Assert.True(violations.Count == 0, string.Join('\n', violations.Prepend(again).Concat(run.Trace.TakeLast(200))));
     }
 
     [Theory]

@@ -74,8 +74,8 @@ public sealed class SimulationTests
         foreach (var seed in Enumerable.Range(1, 30))
         {
             var run = new OperatorRun(seed);
-            var complaints = run.Run();
-            Assert.True(complaints.Count == 0, string.Join('\n', complaints.Prepend($"seed {seed}").Concat(run.Trace.TakeLast(200))));
+            var violations = run.Run();
+            Assert.True(violations.Count == 0, string.Join('\n', violations.Prepend($"seed {seed}").Concat(run.Trace.TakeLast(200))));
         }
     }
 
@@ -85,8 +85,8 @@ public sealed class SimulationTests
         foreach (var seed in Enumerable.Range(1, 12))
         {
             var run = new SilenceRun(seed);
-            var complaints = run.Run();
-            Assert.True(complaints.Count == 0, string.Join('\n', complaints.Prepend($"seed {seed}").Concat(run.Trace.TakeLast(200))));
+            var violations = run.Run();
+            Assert.True(violations.Count == 0, string.Join('\n', violations.Prepend($"seed {seed}").Concat(run.Trace.TakeLast(200))));
         }
     }
 
@@ -97,8 +97,8 @@ public sealed class SimulationTests
         foreach (var seed in Enumerable.Range(1, 8))
         {
             var run = new SessionRun(seed);
-            var complaints = run.Run();
-            Assert.True(complaints.Count == 0, string.Join('\n', complaints.Prepend($"seed {seed}")));
+            var violations = run.Run();
+            Assert.True(violations.Count == 0, string.Join('\n', violations.Prepend($"seed {seed}")));
             expiries += run.Checked;
         }
 
@@ -109,11 +109,11 @@ public sealed class SimulationTests
     {
         var scenario = new Scenario(seed, servers, observers, election);
 
-        var complaints = scenario.RunSafely(Milliseconds);
+        var violations = scenario.RunSafely(Milliseconds);
 
         var again = $"replay: dotnet run -c Release --project tests/Quoll.Simulator -- --seed {seed} --servers {servers} "
             + $"--observers {observers} --election {election} --seconds {Milliseconds / 1000}";
-        Assert.True(complaints.Count == 0, string.Join('\n', complaints.Prepend(again).Concat(scenario.Trace.TakeLast(200))));
+        Assert.True(violations.Count == 0, string.Join('\n', violations.Prepend(again).Concat(scenario.Trace.TakeLast(200))));
         Assert.InRange(scenario.Answered, 1000, int.MaxValue);
     }
 }

@@ -135,7 +135,7 @@ internal sealed class BackupRuns : IDisposable
         var point = _random.Next(2) == 0 ? new BackupPoint(time, null) : new BackupPoint(null, zxid);
         try
         {
-            if (await load(point) is not { Doubt: null } restored)
+            if (await load(point) is not { DigestMismatch: null } restored)
                 return;
             var server = _servers.Single(server => server.Folder == restored.Server);
             Assert.Equal((point, server.DigestAt(point)), (point, restored.State.Digest));

@@ -6,7 +6,7 @@ namespace Quoll.Tests.Core.Access;
 
 /// <summary>
 /// The leader decides whether a client may make a change, by the identities that the client's own server sends. Every way to the leader is
-/// here; servers without a leader refuse all changes (<see cref="ReadOnlyTests"/>), and stand-alone servers have <see cref="AccessTests"/>.
+/// here; servers without a leader refuse all changes (<see cref="ReadOnlyTests"/>), and standalone servers have <see cref="AccessTests"/>.
 /// </summary>
 public sealed class ForwardedAccessTests
 {

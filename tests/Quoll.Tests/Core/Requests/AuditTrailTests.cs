@@ -154,13 +154,13 @@ public sealed class AuditTrailTests
     [Fact]
     public void While_the_audit_log_is_full_clients_are_not_read_and_their_sessions_live()
     {
-        _driver.Peer.OnAuditRoom(false);
+        _driver.Peer.OnAuditCapacity(false);
         Assert.False(_driver.Peer.Accepts(_client.Connection));
 
         _driver.Pass(60_000);
         Assert.False(_client.IsClosed);
 
-        _driver.Peer.OnAuditRoom(true);
+        _driver.Peer.OnAuditCapacity(true);
         Assert.True(_driver.Peer.Accepts(_client.Connection));
     }
 

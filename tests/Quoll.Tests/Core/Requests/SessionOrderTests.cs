@@ -126,7 +126,7 @@ public sealed class SessionOrderTests
         Assert.Equal([ErrorCode.Ok, ErrorCode.NoNode, ErrorCode.Ok], client.Replies.Select(reply => reply.Error));
 
         client.Connection.IsFull = false;
-        _driver.Peer.OnClientRoom(client.Connection);
+        _driver.Peer.OnClientCapacity(client.Connection);
         _driver.Collect();
         Assert.Equal([1, 2, 3, 4], client.Replies.Select(reply => reply.Xid));
         Assert.Equal(ErrorCode.Ok, client.Replies[^1].Error);

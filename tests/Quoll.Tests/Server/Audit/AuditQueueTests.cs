@@ -17,7 +17,7 @@ public sealed class AuditQueueTests
 
         queue.Add([Record, Record, Record, Record, Record, Record]);
 
-        Assert.Equal((4, 2L, true), (queue.Count, queue.TakeDropped(), queue.HasRoom));
+        Assert.Equal((4, 2L, true), (queue.Count, queue.TakeDropped(), queue.HasCapacity));
         Assert.Equal(0, queue.TakeDropped());
     }
 
@@ -26,7 +26,7 @@ public sealed class AuditQueueTests
     {
         var changes = new List<bool>();
         AuditQueue queue = null!;
-        queue = new AuditQueue(capacity: 1024, waits: true) { OnRoomChanged = () => changes.Add(queue.HasRoom) };
+        queue = new AuditQueue(capacity: 1024, waits: true) { OnCapacityChanged = () => changes.Add(queue.HasCapacity) };
 
         queue.Add([Record, Record, Record, Record]);
         Assert.Equal([false], changes);

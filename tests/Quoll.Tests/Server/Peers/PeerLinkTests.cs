@@ -32,7 +32,7 @@ public sealed class PeerLinkTests
         var run = link.RunAsync(context, _ => { });
         there.LingerState = new LingerOption(true, 0);
         there.Close();
-        host.Loop.Tell(_ =>
+        host.Loop.Post(_ =>
         {
             link.Send("words for nobody"u8);
             link.Flush();
@@ -53,7 +53,7 @@ public sealed class PeerLinkTests
         var link = new PeerLink(host.Loop, host.Links);
         var run = link.RunAsync(context, _ => { });
         var part = new byte[1024 * 1024];
-        host.Loop.Tell(_ =>
+        host.Loop.Post(_ =>
         {
             for (var i = 0; i < Parts; i++)
             {

@@ -31,7 +31,7 @@ public sealed class CertificatesTests : SecurityScratch
     [InlineData("", "TLS_KRB5_WITH_RC4_128_MD5", "and the suites in ssl.ciphersuites")]
     public void Suites_that_allow_no_handshake_are_refused_at_the_start(string versions, string suites, string reason)
     {
-        var error = Assert.Throws<StoreException>(() => Start(versions, $"ssl.ciphersuites={suites}"));
+        var error = Assert.Throws<KeyStoreException>(() => Start(versions, $"ssl.ciphersuites={suites}"));
 
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
@@ -48,7 +48,7 @@ public sealed class CertificatesTests : SecurityScratch
 
         const string Reason = "completes no handshake with this certificate (RSA key of 512 bits)";
         AssertKept(Reason);
-        Assert.Contains(Reason, Assert.Throws<StoreException>(() => Start()).Message, StringComparison.Ordinal);
+        Assert.Contains(Reason, Assert.Throws<KeyStoreException>(() => Start()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class CertificatesTests : SecurityScratch
     {
         WriteKey(Maker.Issue(Authority, "a", use: CertificateFacts.ServerUse));
 
-        Assert.EndsWith("without clientAuth", Assert.Throws<StoreException>(() => Start(Quorum)).Message, StringComparison.Ordinal);
+        Assert.EndsWith("without clientAuth", Assert.Throws<KeyStoreException>(() => Start(Quorum)).Message, StringComparison.Ordinal);
         Start(Quorum, "ssl.quorum.clientAuth=none");
     }
 

@@ -20,7 +20,7 @@ public class StoreRefusalTests : StoreScratch
         Assert.Equal("file not found", RefusalOfTrust("empty/ca.crt"));
 
         var settings = new StoreSettings("ssl.quorum.") { KeyPath = Write("a.pem", "-"), KeyPasswordPath = PathOf("password") };
-        var error = Assert.Throws<StoreException>(() => Open(settings));
+        var error = Assert.Throws<KeyStoreException>(() => Open(settings));
         Assert.Equal($"ssl.quorum.keyStore.passwordPath: {PathOf("password")}: file not found", error.Message);
     }
 
@@ -43,7 +43,7 @@ public class StoreRefusalTests : StoreScratch
     [Fact]
     public void An_unknown_type_is_refused()
     {
-        var error = Assert.Throws<StoreException>(() => Open(new StoreSettings("ssl.") { TrustType = "PFX" }));
+        var error = Assert.Throws<KeyStoreException>(() => Open(new StoreSettings("ssl.") { TrustType = "PFX" }));
 
         Assert.Equal("ssl.trustStore.type: 'PFX' is not a type of store: expected JKS, PEM or PKCS12", error.Message);
     }
@@ -103,7 +103,7 @@ public class StoreRefusalTests : StoreScratch
         var path = Write("trust.jks", JksWriter.Trust("", Maker.Authority("CA")));
         Assert.Single(Open(new StoreSettings("ssl.") { TrustPath = path }).Current.Trusted);
 
-        var error = Assert.Throws<StoreException>(() => Open(new StoreSettings("ssl.") { TrustPath = path, FipsMode = true }));
+        var error = Assert.Throws<KeyStoreException>(() => Open(new StoreSettings("ssl.") { TrustPath = path, FipsMode = true }));
         Assert.Contains("fips-mode=true excludes JKS files: convert it", error.Message, StringComparison.Ordinal);
     }
 
@@ -147,7 +147,7 @@ public class StoreRefusalTests : StoreScratch
             Open(new StoreSettings("ssl.") { TrustPath = Write("store", content), TrustPassword = password });
             return false;
         }
-        catch (StoreException)
+        catch (KeyStoreException)
         {
             return true;
         }

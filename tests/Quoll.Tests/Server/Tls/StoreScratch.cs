@@ -44,7 +44,7 @@ public abstract class StoreScratch : IDisposable
 
     private string Refusal(string key, string name, StoreSettings settings)
     {
-        var message = Assert.Throws<StoreException>(() => Open(settings)).Message;
+        var message = Assert.Throws<KeyStoreException>(() => Open(settings)).Message;
         var start = $"{key}: {PathOf(name)}";
         Assert.StartsWith(start, message, StringComparison.Ordinal);
         return message[start.Length..].TrimStart(':', ' ');

@@ -1,4 +1,4 @@
 namespace Quoll.Server.Tls;
 
 /// <summary>A store can't be used. The message names the file, the key of the configuration, and the reason.</summary>
-internal sealed class StoreException(string message) : Exception(message);
+internal sealed class KeyStoreException(string message) : Exception(message);

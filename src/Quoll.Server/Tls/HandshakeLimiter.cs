@@ -7,7 +7,7 @@ namespace Quoll.Server.Tls;
 /// begun before it begins others, and begins with the newest: the oldest will give up before their turn.
 /// </summary>
 /// <param name="free">As many may compute at a time.</param>
-internal sealed class HandshakeTurns(int free)
+internal sealed class HandshakeLimiter(int free)
 {
     /// <summary>As many clients may owe an answer before another handshake begins.</summary>
     private const int MaxAwaited = 64;

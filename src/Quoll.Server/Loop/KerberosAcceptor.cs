@@ -14,7 +14,7 @@ namespace Quoll.Server.Loop;
 /// own. Only a few checks run at a time, and the others wait for their turn.
 /// </summary>
 #pragma warning disable CA1001 // Checks may still wait for their turn when the server stops, and the semaphore has no handle.
-internal sealed class TicketDesk
+internal sealed class KerberosAcceptor
 #pragma warning restore CA1001
 {
     /// <summary>The keys may be on a file system that hangs. The client is not read until its token is checked.</summary>
@@ -25,7 +25,7 @@ internal sealed class TicketDesk
     private readonly PrincipalNames _names;
     private readonly SemaphoreSlim _turns = new(Environment.ProcessorCount);
 
-    private TicketDesk(KerberosIdentity service, PrincipalNames names, string dataDir)
+    private KerberosAcceptor(KerberosIdentity service, PrincipalNames names, string dataDir)
     {
         _keys = ReplayCache.KeysOf(service, dataDir);
         _defaultRealm = KerberosLibrary.DefaultRealm();
@@ -33,14 +33,14 @@ internal sealed class TicketDesk
     }
 
     /// <summary>Returns null if clients cannot log in by Kerberos.</summary>
-    /// <exception cref="StoreException">The server's keys can't be used.</exception>
-    public static TicketDesk? Open(SaslSettings sasl, string dataDir, ILogger logger)
+    /// <exception cref="KeyStoreException">The server's keys can't be used.</exception>
+    public static KerberosAcceptor? Open(SaslSettings sasl, string dataDir, ILogger logger)
     {
         if (sasl.Service is not { } service)
             return null;
         try
         {
-            var desk = new TicketDesk(service, sasl.Names, dataDir);
+            var desk = new KerberosAcceptor(service, sasl.Names, dataDir);
             if (KerberosTrial.Run(service, desk._keys) is not { } failed)
                 return desk;
             if (failed.Cause != TrialCause.Undecided && sasl.Passwords is not { Count: > 0 })
@@ -50,7 +50,7 @@ internal sealed class TicketDesk
         }
         catch (KerberosException e)
         {
-            throw new StoreException($"{SaslKeys.LoginFile}: {sasl.LoginFile}: section {sasl.Section}: {e.Message}");
+            throw new KeyStoreException($"{SaslKeys.LoginFile}: {sasl.LoginFile}: section {sasl.Section}: {e.Message}");
         }
     }
 
@@ -73,7 +73,7 @@ internal sealed class TicketDesk
             // Without a result, the peer closes the connection.
         }
 
-        loop.Tell(peer => peer.OnTicketChecked(check, answer));
+        loop.Post(peer => peer.OnTicketChecked(check, answer));
     }
 
     private async Task<TicketAnswer?> CheckInTurnAsync(TicketCheck check)

@@ -5,12 +5,12 @@ using Quoll.Protocol.Jute;
 namespace Quoll.Core.Roles;
 
 /// <summary>A whole tree that a leader sends: the body of a snapshot, followed by a signature.</summary>
-internal sealed class IncomingTree
+internal sealed class IncomingSnapshot
 {
     private readonly SnapshotLoader _loader;
     private readonly SnapshotParser _parser;
 
-    public IncomingTree(RecoveredState state, Zxid zxid)
+    public IncomingSnapshot(RecoveredState state, Zxid zxid)
     {
         State = state;
 

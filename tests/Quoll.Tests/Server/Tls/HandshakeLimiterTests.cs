@@ -2,12 +2,12 @@ using Quoll.Server.Tls;
 
 namespace Quoll.Tests.Server.Tls;
 
-public sealed class HandshakeTurnsTests
+public sealed class HandshakeLimiterTests
 {
     [Fact]
     public async Task Handshakes_that_have_begun_go_on_first_and_then_the_newest_newcomer_begins()
     {
-        var turns = new HandshakeTurns(free: 1);
+        var turns = new HandshakeLimiter(free: 1);
         await Newcomer(turns);
         var awaited = turns.Await();
         await Newcomer(turns);
@@ -28,7 +28,7 @@ public sealed class HandshakeTurnsTests
     [Fact]
     public async Task A_newcomer_that_has_given_up_gets_no_turn()
     {
-        var turns = new HandshakeTurns(free: 1);
+        var turns = new HandshakeLimiter(free: 1);
         await Newcomer(turns);
         using var gone = new CancellationTokenSource();
         var older = Newcomer(turns);
@@ -44,7 +44,7 @@ public sealed class HandshakeTurnsTests
     [Fact]
     public async Task Clients_that_do_not_answer_keep_nobody_out()
     {
-        var turns = new HandshakeTurns(free: 1);
+        var turns = new HandshakeLimiter(free: 1);
         Task next;
         do
         {
@@ -59,5 +59,5 @@ public sealed class HandshakeTurnsTests
         await next;
     }
 
-    private static Task Newcomer(HandshakeTurns turns) => turns.TakeAsync(null, CancellationToken.None);
+    private static Task Newcomer(HandshakeLimiter turns) => turns.TakeAsync(null, CancellationToken.None);
 }

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Quoll.Server.Status;
 
 /// <summary>Numbers about this process for Prometheus, with the names of its client libraries and of .NET.</summary>
-internal static class ProcessFigures
+internal static class ProcessMetrics
 {
     public static IEnumerable<Reading> Of(OpenFiles files)
     {

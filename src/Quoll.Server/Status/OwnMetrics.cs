@@ -4,7 +4,7 @@ using Quoll.Server.Files;
 namespace Quoll.Server.Status;
 
 /// <summary>Numbers for Prometheus that Apache's servers do not have.</summary>
-internal static class OwnFigures
+internal static class OwnMetrics
 {
     public static IEnumerable<Reading> Of(ServerStatus status, ServerCounters counters, QuorumSettings config)
     {
@@ -23,13 +23,13 @@ internal static class OwnFigures
             yield return Reading.Gauge("quoll_backup_age_seconds", (long)age.TotalSeconds);
         foreach (var (name, directory) in counters.Directories)
         {
-            if (RoomOf(directory) is var (free, _))
+            if (SpaceOf(directory) is var (free, _))
                 yield return Reading.Gauge("quoll_disk_free_bytes", free, name);
         }
     }
 
     /// <summary>The free bytes and the size of a directory's disk; null if the disk is gone.</summary>
-    public static (long Free, long Size)? RoomOf(string directory)
+    public static (long Free, long Size)? SpaceOf(string directory)
     {
         try
         {

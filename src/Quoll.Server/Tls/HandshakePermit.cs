@@ -10,7 +10,7 @@ namespace Quoll.Server.Tls;
 /// <param name="turns">Gives out the turns. Handshakes between servers do not wait for those of clients.</param>
 /// <param name="timeout">The longest time for which the other side may be silent, in total.</param>
 /// <param name="gone">Fires when the other side has closed the connection.</param>
-internal sealed class HandshakeTurn(HandshakeTurns turns, TimeSpan timeout, CancellationToken gone) : IDisposable
+internal sealed class HandshakePermit(HandshakeLimiter turns, TimeSpan timeout, CancellationToken gone) : IDisposable
 {
     private TimeSpan _timeout = timeout;
     private bool _hasTurn;
@@ -49,7 +49,7 @@ internal sealed class HandshakeTurn(HandshakeTurns turns, TimeSpan timeout, Canc
         _hasTurn = false;
     }
 
-    private async Task TakeTurnAsync(HandshakeTurns.Awaited? answered)
+    private async Task TakeTurnAsync(HandshakeLimiter.Awaited? answered)
     {
         await turns.TakeAsync(answered, gone);
         _hasTurn = true;

@@ -10,7 +10,7 @@ using Quoll.Server.Ports;
 namespace Quoll.Server.Clients;
 
 /// <summary>Logs refused and closed connections with the reason, at most once a minute for each address and reason.</summary>
-internal sealed class StrangerLog(ILogger logger)
+internal sealed class RefusalLog(ILogger logger)
 {
     private const int Interval = 60_000;
     private const int MaxKept = 1_000;

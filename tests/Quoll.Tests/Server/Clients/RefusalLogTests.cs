@@ -4,7 +4,7 @@ using Quoll.Server.Clients;
 namespace Quoll.Tests.Server.Clients;
 
 /// <summary>Log lines for refused connections, and their limit.</summary>
-public sealed class StrangerLogTests : ILogger
+public sealed class RefusalLogTests : ILogger
 {
     private readonly List<string> _lines = [];
 
@@ -14,7 +14,7 @@ public sealed class StrangerLogTests : ILogger
     [InlineData(3_000_000, "its request has 3000000 bytes, and jute.maxbuffer allows 1048575")]
     public void Invalid_requests_from_an_address_are_reported_once(int length, string expected)
     {
-        var log = new StrangerLog(this);
+        var log = new RefusalLog(this);
 
         log.OnTooLong("10.0.0.1", length, 1_048_575);
         log.OnTooLong("10.0.0.1", length, 1_048_575);

@@ -5,16 +5,16 @@ namespace Quoll.Server.Status;
 
 /// <summary>The values of one summary for monitoring, by its key in Apache's servers.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Figures">The values.</param>
+/// <param name="SummaryValues">The values.</param>
 /// <param name="Label">For one of several summaries with this key: the server that it is about.</param>
-internal readonly record struct Series(string Key, Figures Figures, string? Label = null)
+internal readonly record struct Series(string Key, SummaryValues SummaryValues, string? Label = null)
 {
     /// <summary>True if <c>mntr</c> has its quantiles, too.</summary>
     public bool IsDetailed { get; init; }
 }
 
 /// <summary>The peer's counters and summaries for monitoring. They are copied on its turn.</summary>
-internal static class PeerFigures
+internal static class PeerMetrics
 {
     private static readonly (string Key, EventType Type)[] WatchEvents =
     [
@@ -54,7 +54,7 @@ internal static class PeerFigures
         ];
     }
 
-    private static Series Simple(string key, Summary summary) => new(key, Figures.Of(summary));
+    private static Series Simple(string key, Summary summary) => new(key, SummaryValues.Of(summary));
 
     private static Series Detailed(string key, Summary summary) => Simple(key, summary) with { IsDetailed = true };
 }

@@ -10,7 +10,7 @@ namespace Quoll.Recipes.Queueing;
 /// Repeats requests until they are answered or their session ends. Use this only for requests that do no harm if they are made twice. The
 /// client waits for connections, so there is no need to wait here.
 /// </summary>
-internal static class Persistently
+internal static class Retry
 {
     public static async ValueTask<T> RepeatAsync<T>(
         this ZooKeeperClient client, Func<CancellationToken, ValueTask<T>> request, CancellationToken cancellation = default)
