@@ -12,8 +12,9 @@ public class FolderTests
     private const string Top = ".";
 
     private const string ImplicitUsings =
-        "global using System; global using System.Collections.Generic; global using System.IO; global using System.Linq;"
-        + "global using System.Net.Http; global using System.Threading; global using System.Threading.Tasks;";
+        "global using System; global using System.Collections.Generic; global using System.IO;"
+        + "global using System.Linq; global using System.Threading; global using System.Threading.Tasks;"
+        + "global using System.Net.Http;";
 
     /// <summary>The compiler's errors for a name or a type that it cannot find.</summary>
     private static readonly string[] Unresolved = ["CS0103", "CS0234", "CS0246"];
@@ -22,7 +23,8 @@ public class FolderTests
 
     // The top of the core has both the outbox, which all folders fill, and the peer, which uses all folders.
     [Theory]
-    [InlineData("Core", "Quorum Tree Access Zab Election Clients Sessions Watches Requests Connections Forwarding Roles")]
+    [InlineData(
+        "Core", "Quorum Tree Access Zab Election Clients Sessions Watches Requests Connections Forwarding Roles")]
     [InlineData("Server", ". Config Files Ports Tls Kerberos Audit Loop Status Clients Peers Host")]
     [InlineData("Tools", "Transactions Subtrees Backups StatusClient Findings")]
     [InlineData("Admin", "Shapes Http Metrics Commands Api .")]
@@ -32,7 +34,7 @@ public class FolderTests
         var uses = UsesIn(project).Where(use => project != "Core" || (use.From != Top && use.To != Top)).ToList();
 
         Assert.Equal(order.Order(), uses.Select(use => use.From).Distinct().Order());
-        Repository.AssertNone(uses.Where(use => order.IndexOf(use.To) > order.IndexOf(use.From)).Select(use => use.Text));
+        Repository.AssertNone(from use in uses where order.IndexOf(use.To) > order.IndexOf(use.From) select use.Text);
     }
 
     [Fact]
@@ -40,7 +42,8 @@ public class FolderTests
     {
         string[] ofZab = ["Zab", "Election"], ofTree = ["Tree", "Access"];
 
-        Repository.AssertNone(UsesIn("Core").Where(use => ofZab.Contains(use.From) && ofTree.Contains(use.To)).Select(use => use.Text));
+        Repository.AssertNone(
+            from use in UsesIn("Core") where ofZab.Contains(use.From) && ofTree.Contains(use.To) select use.Text);
     }
 
     private static List<(string From, string To, string Text)> UsesIn(string project) => Uses.GetOrAdd(project, Find);
@@ -79,7 +82,7 @@ public class FolderTests
     }
 
     /// <summary>The type that a name refers to, the variable's type, or the type that has the member.</summary>
-    private static ITypeSymbol? TypeOf(SemanticModel model, SimpleNameSyntax name) => model.GetSymbolInfo(name).Symbol switch
+    private static ITypeSymbol? TypeOf(SemanticModel model, SyntaxNode name) => model.GetSymbolInfo(name).Symbol switch
     {
         INamedTypeSymbol named => named,
         ILocalSymbol local => local.Type,

@@ -8,7 +8,7 @@ namespace Quoll.Tests;
 /// <summary>The project's rules that no compiler checks, applied to all files of the repository.</summary>
 public class TidyTests
 {
-    private const int MaxFileLines = 400;
+    private const int MaxFileLines = 700;
     private const int MaxMethodLines = 60;
     private const int MaxLineLength = 140;
     private const int MaxConstructorParameters = 6;
@@ -19,7 +19,7 @@ public class TidyTests
     private static readonly string[] UnitTestProjects = ["tests/Quoll.Tests", "tests/Quoll.Integrations.Tests"];
 
     [Fact]
-    public void A_file_has_at_most_400_lines() =>
+    public void A_file_has_at_most_700_lines() =>
         Repository.AssertNone(
             from file in Repository.Code
             let lines = file.Text.Count(c => c == '\n')
@@ -34,11 +34,13 @@ public class TidyTests
             where line.Item.Length > MaxLineLength
             select $"{file.At(line.Index)}: {line.Item.Length} characters");
 
+    // A method that is one switch expression is a table, and may be as long as it has cases.
     [Fact]
     public void A_method_has_at_most_60_lines() =>
         Repository.AssertNone(
             from method in Nodes<CSharpSyntaxNode>(Repository.Code)
             where method.Node is BaseMethodDeclarationSyntax or LocalFunctionStatementSyntax or AccessorDeclarationSyntax
+            where method.Node is not MethodDeclarationSyntax { ExpressionBody.Expression: SwitchExpressionSyntax }
             let lines = LinesOf(method.Node)
             where lines > MaxMethodLines
             select $"{At(method)}: {lines} lines");

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Quoll.Admin.Api;
 using Quoll.Server.Status;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;

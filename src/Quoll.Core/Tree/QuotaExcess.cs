@@ -8,5 +8,6 @@ namespace Quoll.Core.Tree;
 /// <param name="IsHard">The server refuses the change.</param>
 internal sealed record QuotaExcess(string Path, string Unit, long Usage, long Limit, bool IsHard)
 {
-    public override string ToString() => $"{Path}: {Unit} {Usage} exceeds the {(IsHard ? "hard" : "soft")} limit {Limit}";
+    public override string ToString() =>
+        $"{Path}: {Unit} {Usage} exceeds the {(IsHard ? "hard" : "soft")} limit {Limit}";
 }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Quoll.Server.Host;
 
-/// <summary>A line for the log. Its first value is its subject, by which <see cref="RepeatLimit"/> counts repetitions.</summary>
+/// <summary>A line for the log. <see cref="RepeatLimit"/> counts repetitions by its first value.</summary>
 internal sealed class LogLine(int eventId, LogLevel level, LogLine.Text text)
 {
     private readonly object? _subject = text.Subject;
@@ -21,7 +21,8 @@ internal sealed class LogLine(int eventId, LogLevel level, LogLine.Text text)
     [InterpolatedStringHandler]
     internal ref struct Text(int literalLength, int formattedCount)
     {
-        private DefaultInterpolatedStringHandler _parts = new(literalLength, formattedCount, CultureInfo.InvariantCulture);
+        private DefaultInterpolatedStringHandler _parts =
+            new(literalLength, formattedCount, CultureInfo.InvariantCulture);
 
         public object? Subject { get; private set; }
 

@@ -13,65 +13,72 @@ internal static class NoticeLog
         LineOf(notice.Kind, notice.Id, notice.Value, notice.Text, config)?.WriteTo(logger);
 
 #pragma warning disable CS8524 // A default case would hide the kinds that have none of their own.
-    private static LogLine? LineOf(NoticeKind kind, long id, long value, string? text, ServerConfig config) => kind switch
-    {
-        NoticeKind.SessionCreated => new(20, Debug, $"session 0x{id:x} created, timeout {value} ms, for {text}"),
-        NoticeKind.SessionClosed => new(21, Debug, $"session 0x{id:x} closed"),
-        NoticeKind.SessionExpired => new(22, Information, $"session 0x{id:x} expired: its client sent nothing for {value} ms"),
-        NoticeKind.SessionReattached => new(23, Debug, $"session 0x{id:x} reconnected, timeout {value} ms, from {text}"),
-        NoticeKind.SessionRefused when value != 0 =>
-            new(91, Warning, $"refused {text}: more sessions begin at once than connection_throttle_tokens allows"),
-        NoticeKind.SessionRefused =>
-            new(24, Information, $"refused session 0x{id:x} to {text}: it has ended, is unknown, or the password is wrong"),
-        NoticeKind.ClientAheadOfServer =>
-            new(25, Warning, $"refused {text}: the client has seen 0x{value:x}, which this server does not have yet"),
-        NoticeKind.QuotaExceeded => new(27, Warning, $"quota of {text}"),
-        NoticeKind.DigestMismatch => new(28, Error,
-            $"the digest of the tree after 0x{id:x} differs from the transaction's ({value} so far; logged once a minute)"),
-        NoticeKind.DiskFull =>
-            new(29, Error, $"the disk of the log is full: the server refuses changes until there is space, and serves reads"),
-        NoticeKind.DiskHasRoom => new(30, Information, $"the disk of the log has space again: the server accepts changes"),
-        NoticeKind.TimePassedUnseen =>
-            new(31, Warning, $"the process was paused for {value} ms; no session expires because of it"),
-        NoticeKind.ServingReads => new(39, Warning,
-            $"no leader: until there is one, the server answers only reads of clients that allow it, {text}"),
-        NoticeKind.Looking => new(40, Information, $"looking for a leader; {text}"),
-        NoticeKind.Elected => new(41, Information, $"server {id} was elected, {text}"),
-        NoticeKind.Leading => new(42, Information, $"this server leads, {text}"),
-        NoticeKind.Following => new(43, Information, $"this server follows server {id}, {text}"),
-        NoticeKind.RoleEnded => new(44, Warning, $"lost leader {id}: {text}"),
-        NoticeKind.LearnerInSync => new(45, Information, $"server {id} is in sync: {text}"),
-        NoticeKind.LearnerRefused => new(46, Warning, $"server {id} was disconnected: {text}"),
-        NoticeKind.NotificationDropped => new(47, Warning, $"server {id} sent {text}; it is dropped"),
-        NoticeKind.StrangerRefused => new(59, Warning, $"refused a server's connection from {text}"),
-        NoticeKind.LearnerNotListed => new(60, Warning,
-            $"server {id} ({text}) follows, but is not in the configuration: it gets all changes and has no vote"),
-        NoticeKind.DatagramDropped => new(63, Warning, $"dropped a datagram from {text}"),
-        NoticeKind.NoAnswer => new(64, Information, $"still looking for a leader; no answer from server {text}"),
-        NoticeKind.ConfigDiffers =>
-            new(67, Warning, $"the configuration of server {id} differs from this server's; {text}"),
-        NoticeKind.HistoryDoubted => new(69, Error,
-            $"the digest after {text} is not the leader's: this server has another tree, and asks the leader for a whole one"),
-        NoticeKind.MembersChanged => new(208, Information, $"the ensemble now has {text} (version {value:x})"),
-        NoticeKind.LeaseEnded => new(400, Warning,
-            $"no quorum has confirmed this server for {value} ms: it holds its clients' requests, and closes their "
-            + $"connections if that lasts"),
-        NoticeKind.LeaseRenewed =>
-            new(401, Information, $"a quorum has confirmed this server: it reads its clients' requests again"),
-        NoticeKind.HistoryConflict => new(402, Error, $"{ConflictText.Of(id, text!, config)}"),
-        NoticeKind.TreesDiffer => new(402, Error, $"{ConflictText.OfTrees(id, config)}"),
-        NoticeKind.Rejoining => new(403, Warning,
-            $"after quoll rejoin, this server is empty: it votes only as server {id} does, and follows only its leader. "
-            + $"If that is an observer and no leader is elected, run the command again with a voter"),
-        NoticeKind.RunsAlone => new(404, Warning,
-            $"this server runs without other voters, on the data of an ensemble. The other members will lack what "
-            + $"clients write now"),
-        NoticeKind.WritesMissing => new(405, Warning,
-            $"the history ends at {text}, before the confirmed write 0x{value:x}: files were lost, or replaced by older ones"),
+    private static LogLine? LineOf(
+        NoticeKind kind, long id, long value, string? text, ServerConfig config) => kind switch
+        {
+            NoticeKind.SessionCreated => new(20, Debug, $"session 0x{id:x} created, timeout {value} ms, for {text}"),
+            NoticeKind.SessionClosed => new(21, Debug, $"session 0x{id:x} closed"),
+            NoticeKind.SessionExpired => new(22, Information,
+                $"session 0x{id:x} expired: its client sent nothing for {value} ms"),
+            NoticeKind.SessionReattached => new(23, Debug,
+                $"session 0x{id:x} reconnected, timeout {value} ms, from {text}"),
+            NoticeKind.SessionRefused when value != 0 =>
+                new(91, Warning, $"refused {text}: more sessions begin at once than connection_throttle_tokens allows"),
+            NoticeKind.SessionRefused => new(24, Information,
+                $"refused session 0x{id:x} to {text}: it has ended, is unknown, or the password is wrong"),
+            NoticeKind.ClientAheadOfServer =>
+                new(25, Warning, $"refused {text}: the client has seen 0x{value:x}, which this server does not have yet"),
+            NoticeKind.QuotaExceeded => new(27, Warning, $"quota of {text}"),
+            NoticeKind.DigestMismatch => new(28, Error,
+                $"the digest of the tree after 0x{id:x} differs from the transaction's ({value} so far; logged "
+                + $"once a minute)"),
+            NoticeKind.DiskFull => new(29, Error,
+                $"the disk of the log is full: the server refuses changes until there is space, and serves reads"),
+            NoticeKind.DiskHasRoom => new(30, Information,
+                $"the disk of the log has space again: the server accepts changes"),
+            NoticeKind.TimePassedUnseen =>
+                new(31, Warning, $"the process was paused for {value} ms; no session expires because of it"),
+            NoticeKind.ServingReads => new(39, Warning,
+                $"no leader: until there is one, the server answers only reads of clients that allow it, {text}"),
+            NoticeKind.Looking => new(40, Information, $"looking for a leader; {text}"),
+            NoticeKind.Elected => new(41, Information, $"server {id} was elected, {text}"),
+            NoticeKind.Leading => new(42, Information, $"this server leads, {text}"),
+            NoticeKind.Following => new(43, Information, $"this server follows server {id}, {text}"),
+            NoticeKind.RoleEnded => new(44, Warning, $"lost leader {id}: {text}"),
+            NoticeKind.LearnerInSync => new(45, Information, $"server {id} is in sync: {text}"),
+            NoticeKind.LearnerRefused => new(46, Warning, $"server {id} was disconnected: {text}"),
+            NoticeKind.NotificationDropped => new(47, Warning, $"server {id} sent {text}; it is dropped"),
+            NoticeKind.StrangerRefused => new(59, Warning, $"refused a server's connection from {text}"),
+            NoticeKind.LearnerNotListed => new(60, Warning,
+                $"server {id} ({text}) follows, but is not in the configuration: it gets all changes and has no vote"),
+            NoticeKind.DatagramDropped => new(63, Warning, $"dropped a datagram from {text}"),
+            NoticeKind.NoAnswer => new(64, Information, $"still looking for a leader; no answer from server {text}"),
+            NoticeKind.ConfigDiffers =>
+                new(67, Warning, $"the configuration of server {id} differs from this server's; {text}"),
+            NoticeKind.HistoryDoubted => new(69, Error,
+                $"the digest after {text} is not the leader's: this server has another tree, and asks the "
+                + $"leader for a whole one"),
+            NoticeKind.MembersChanged => new(208, Information, $"the ensemble now has {text} (version {value:x})"),
+            NoticeKind.LeaseEnded => new(400, Warning,
+                $"no quorum has confirmed this server for {value} ms: it holds its clients' requests, and closes their "
+                + $"connections if that lasts"),
+            NoticeKind.LeaseRenewed =>
+                new(401, Information, $"a quorum has confirmed this server: it reads its clients' requests again"),
+            NoticeKind.HistoryConflict => new(402, Error, $"{ConflictText.Of(id, text!, config)}"),
+            NoticeKind.TreesDiffer => new(402, Error, $"{ConflictText.OfTrees(id, config)}"),
+            NoticeKind.Rejoining => new(403, Warning,
+                $"after quoll rejoin, this server is empty: it votes only as server {id} does, and follows only "
+                + $"its leader. If that is an observer and no leader is elected, run the command again with a voter"),
+            NoticeKind.RunsAlone => new(404, Warning,
+                $"this server runs without other voters, on the data of an ensemble. The other members will lack what "
+                + $"clients write now"),
+            NoticeKind.WritesMissing => new(405, Warning,
+                $"the history ends at {text}, before the confirmed write 0x{value:x}: files were lost, or "
+                + $"replaced by older ones"),
 
-        // A failed login is logged from its audit record. The peer does not send the other kinds.
-        NoticeKind.AuthenticationFailed => null,
-        NoticeKind.HistoryTrustedAgain or NoticeKind.MembersAgreed or NoticeKind.MembersAwaited => null,
-    };
+            // A failed login is logged from its audit record. The peer does not send the other kinds.
+            NoticeKind.AuthenticationFailed => null,
+            NoticeKind.HistoryTrustedAgain or NoticeKind.MembersAgreed or NoticeKind.MembersAwaited => null,
+        };
 #pragma warning restore CS8524
 }

@@ -55,7 +55,7 @@ internal sealed class RunningPeer
 
     public PeerLoop Loop { get; }
 
-    /// <summary>Completes with the reason if the peer cannot continue: its disk failed, or an invariant was broken.</summary>
+    /// <summary>Completes with the reason if the disk has failed, or an invariant was broken.</summary>
     public Task<Exception> Failed => _failed.Task;
 
     /// <summary>From here on, any thread that posts an input may run the peer.</summary>

@@ -10,7 +10,7 @@ using Quoll.Storage;
 
 namespace Quoll.Server.Host;
 
-/// <summary>Builds the parts of a server in order, and owns those that hold files or ports, also if the start fails.</summary>
+/// <summary>Builds the parts of a server in order. Owns those with files or ports, also if the start fails.</summary>
 internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) : IDisposable
 {
     private readonly ServerContext _context = new(config, loggers);

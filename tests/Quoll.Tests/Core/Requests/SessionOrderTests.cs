@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Quoll.Core;
-using Quoll.Core.Clients;
 using Quoll.Core.Sessions;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
