@@ -185,7 +185,8 @@ public sealed class DiskFullTests
     }
 
     private static Task UntilSaidAsync(ServerProcess server, string line) => Deadline.UntilAsync(
-        WaitTimeout, $"it logs '{line}'", () => Task.FromResult(server.Output.Contains(line, StringComparison.Ordinal)), () => server.Output);
+        WaitTimeout, $"it logs '{line}'", () => Task.FromResult(server.Output.Contains(line, StringComparison.Ordinal)),
+        () => server.Output);
 
     private static async Task CreateAsync(RawSession session, string path, int flags) =>
         Assert.Equal(0, (await session.CreateAsync(path, "x", flags)).Error);
