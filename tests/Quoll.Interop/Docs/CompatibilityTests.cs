@@ -3,14 +3,20 @@ using Quoll.Interop.Clients;
 
 namespace Quoll.Interop.Docs;
 
-/// <summary>Compares the libraries with those of the last release, by Microsoft's ApiCompat.</summary>
+/// <summary>Compares the libraries with those of each release, by Microsoft's ApiCompat.</summary>
 public sealed class CompatibilityTests
 {
-    [Fact]
-    public async Task The_libraries_are_compatible_with_sources_and_binaries_written_for_the_release()
+    private static readonly string Releases = Path.Combine(NewUser.Root, "tests/released");
+
+    public static TheoryData<string> Commits =>
+        [.. new DirectoryInfo(Releases).GetDirectories().Select(folder => folder.Name)];
+
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public async Task The_libraries_are_compatible_with_sources_and_binaries_written_for_a_release(string commit)
     {
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Name;
-        var released = Directory.GetFiles(Path.Combine(NewUser.Root, "tests/released"), "*.dll");
+        var released = Directory.GetFiles(Path.Combine(Releases, commit), "*.dll");
         string[] current =
             [.. released.Select(Path.GetFileNameWithoutExtension).Select(name => $"artifacts/bin/{name}/{configuration}/{name}.dll")];
         using var restore = DotNet("tool", "restore");
