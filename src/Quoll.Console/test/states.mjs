@@ -68,9 +68,9 @@ export async function checkStates({ mock, open, visit, check, screens }) {
     (await page.getAttribute('tbody .server >> nth=0', 'aria-pressed')) === 'true' && (await page.locator('path.chosen').count()) === 6,
   );
 
-  await page.hover('.lately li');
+  await page.hover('.recent-events li');
   check('pointing at an event marks its time in all charts', (await page.locator('.cross').count()) === 6);
-  check('an event calls servers by their names', (await words(page, '.lately')).includes('zk2 began to follow zk1'));
+  check('an event calls servers by their names', (await words(page, '.recent-events')).includes('zk2 began to follow zk1'));
 
   page = await open('#/servers');
   check(

@@ -3,7 +3,7 @@ import type { Overview, Server } from '../answers';
 import { Charts } from '../charts';
 import { useIsSeen } from '../firstSight';
 import { behind, lineOf, rate, type Sample } from '../history';
-import { Lately } from '../lately';
+import { RecentEvents } from '../events';
 import { Room, Trouble } from '../parts';
 import type { Answer } from '../useAnswer';
 import { clock, count, few, plural, ROLES, short, shortNames, size, time } from '../words';
@@ -60,7 +60,7 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
       <ServerTable {...{ data, history, chosen, pick, short }} />
       <div class="past">
         {isSeen && <Charts history={history} names={names} chosen={chosen} marked={marked} />}
-        {isSeen && <Lately servers={data.servers} short={short} point={mark} />}
+        {isSeen && <RecentEvents servers={data.servers} short={short} point={mark} />}
       </div>
       <Figures data={data} />
     </div>

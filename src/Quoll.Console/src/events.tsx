@@ -13,7 +13,7 @@ interface Props {
 }
 
 /** What has happened on the servers that answer, newest first. */
-export function Lately({ servers, short, point }: Props) {
+export function RecentEvents({ servers, short, point }: Props) {
   const { data, error } = useAnswer<Events>('events', 5000);
   const named = (text: string) =>
     text.replace(/\bserver (\d+)/g, (all, id) => {
@@ -21,8 +21,8 @@ export function Lately({ servers, short, point }: Props) {
       return server ? short(server.name) : all;
     });
   return (
-    <section class="lately" aria-label="Lately">
-      <h2>Lately</h2>
+    <section class="recent-events" aria-label="Recent events">
+      <h2>Recent events</h2>
       {error && !data && <p class="third">{error.message}</p>}
       <ol onPointerLeave={() => point(null)}>
         {data?.events.slice(0, MOST).map((event, i) => (
