@@ -121,6 +121,10 @@ internal sealed class Place
     private async ValueTask<bool?> WaitAsync(CancellationToken either, CancellationToken cancellation)
     {
         await UntilMadeAsync(either, cancellation).ConfigureAwait(false);
+
+        // Only an attempt that does not wait keeps such a number, and only if it has seen others.
+        if (SpentNumbers.IsSpent(Name))
+            return false;
         while (true)
         {
             var children = Interlocked.Exchange(ref _children, null);
@@ -203,13 +207,10 @@ internal sealed class Place
         {
             try
             {
-                if (isUncertain && await FindAsync().ConfigureAwait(false) is { } found)
-                    return found;
-                var create = Client.CreateAsync($"{_plan.Path}/{_prefix}", _plan.Data, CreateMode.EphemeralSequential);
-                var list = TryListAsync();
-                var made = await create.ConfigureAwait(false);
-                _children = await list.ConfigureAwait(false);
-                if (!SpentNumbers.IsLast(made.Path))
+                _children = null;
+                var found = isUncertain ? await FindAsync().ConfigureAwait(false) : null;
+                var made = found ?? await CreateAsync().ConfigureAwait(false);
+                if (!SpentNumbers.IsSpent(made.Path))
                     return made;
                 _hasSeenOthers |= _children is { Length: > 1 };
                 if (_hasSeenOthers && !_plan.WaitsForTurn)
@@ -227,6 +228,15 @@ internal sealed class Place
 
             await attempts.PauseAsync(CancellationToken.None).ConfigureAwait(false);
         }
+    }
+
+    private async Task<CreateResult> CreateAsync()
+    {
+        var create = Client.CreateAsync($"{_plan.Path}/{_prefix}", _plan.Data, CreateMode.EphemeralSequential);
+        var list = TryListAsync();
+        var made = await create.ConfigureAwait(false);
+        _children = await list.ConfigureAwait(false);
+        return made;
     }
 
     // If the server refuses the list, the znode exists all the same. The caller requests the list again, and leaves the queue if that

@@ -16,9 +16,10 @@ internal static class SpentNumbers
     /// <summary>Ends the ids of digests for clients that may not see them.</summary>
     private const string Hidden = ":x";
 
-    /// <summary>True for a znode whose number later ones may also get.</summary>
-    public static bool IsLast(string path) =>
-        QueueEntry.TryParse(path[(path.LastIndexOf('/') + 1)..], out var entry) && entry.Number == int.MaxValue;
+    /// <summary>True for a znode whose number says nothing about its order.</summary>
+    /// <remarks>While earlier creates are under way, servers count on into negative numbers, and then go back.</remarks>
+    public static bool IsSpent(string path) =>
+        QueueEntry.TryParse(path[(path.LastIndexOf('/') + 1)..], out var entry) && entry.Number is int.MaxValue or < 0;
 
     /// <summary>
     /// Deletes the znode, and replaces its parent by an equal one. While the parent has other children, it stays, and the caller retries.

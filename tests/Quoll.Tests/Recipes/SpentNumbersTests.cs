@@ -50,6 +50,35 @@ public sealed class SpentNumbersTests : IAsyncLifetime
         Assert.Equal("kept"u8.ToArray(), (await _one.GetAsync(Path, Token)).Data);
     }
 
+    // While earlier creates are under way, a server counts on from 2147483647 to -2147483648. The next one gets 2147483647 again.
+    [Fact]
+    public async Task A_lock_does_not_keep_a_number_that_has_wrapped()
+    {
+        await _one.CreateAsync(Path, cancellationToken: Token);
+        await _zk.SetSequenceAsync(Path, int.MaxValue, Token);
+        _zk.Faults.StallDisk(_zk.Servers[0]);
+        var sent = _zk.Faults.Messages;
+
+        var before = _one.CommitAsync(new Transaction().Create($"{Path}/a").Delete($"{Path}/a"), Token);
+        var acquiring = new DistributedLock(_one, Path).AcquireAsync(Token);
+        await _zk.Faults.WaitForMessagesAsync(sent + 3, Token);
+        _zk.Faults.Heal();
+
+        await before;
+        await using var held = await acquiring;
+        Assert.EndsWith("-lock-0000000000", held.Path, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_last_number_does_not_overtake_a_holder_whose_number_has_wrapped()
+    {
+        await _one.CreateAsync(Path, cancellationToken: Token);
+        await _one.CreateAsync($"{Path}/_c_{Guid.NewGuid()}-lock-{int.MinValue}", cancellationToken: Token);
+        await _zk.SetSequenceAsync(Path, int.MaxValue, Token);
+
+        Assert.Null(await new DistributedLock(_two, Path).TryAcquireAsync(default, Token));
+    }
+
     [Fact]
     public async Task A_client_that_may_not_replace_the_parent_is_told_so()
     {
