@@ -27,7 +27,7 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
     /// <summary>True if the server has no quorum.</summary>
     public bool IsReadOnly { get; private set; }
 
-    public TimeSpan ActiveAt { get; private set; }
+    public TimeSpan ReceivedAt { get; private set; }
 
     /// <summary>The time at which the session counts as ended although no server has reported that: after 4/3 of its timeout, as with
     /// Apache's client. By then the ensemble has expired the session, if it had a leader.</summary>
@@ -35,7 +35,7 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
 
     public TimeSpan LeaseDeadline => Session is { } session && !_lapsed ? session.LeaseEnd : TimeSpan.MaxValue;
 
-    public TimeSpan SilentUntil => ActiveAt + (Session!.Timeout * 2 / 3);
+    public TimeSpan SilentUntil => ReceivedAt + (Session!.Timeout * 2 / 3);
 
     public TimeSpan NextDeadline
     {
@@ -66,7 +66,7 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
         _sentAt = now;
     }
 
-    public void OnReceived(TimeSpan now) => ActiveAt = now;
+    public void OnReceived(TimeSpan now) => ReceivedAt = now;
 
     public void OnPong()
     {
@@ -83,7 +83,7 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
             return;
         var session = Session!;
         session.OnAcknowledged(sentAt);
-        _lapsed &= session.LeaseEnd <= ActiveAt;
+        _lapsed &= session.LeaseEnd <= ReceivedAt;
     }
 
     public void OnGreeting(TimeSpan now) => _greetedAt = now;
@@ -125,7 +125,7 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
         if (!readOnly)
             _resumed = null;
         _pings.Clear();
-        (ActiveAt, _sentAt) = (now, now);
+        (ReceivedAt, _sentAt) = (now, now);
         OnAnswered(_greetedAt);
     }
 

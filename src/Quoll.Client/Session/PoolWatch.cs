@@ -10,8 +10,8 @@ internal static class PoolWatch
     private const int LooksPerTimeout = 20;
     private const int CalmLooks = 20;
     private const int MaxAtOnce = 64;
-    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Max = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(1);
     private static readonly Lock Gate = new();
     private static readonly HashSet<SessionHost> Hosts = [];
     private static readonly Given Sample = new();
@@ -65,7 +65,7 @@ internal static class PoolWatch
     private static TimeSpan LookEvery(SessionHost host)
     {
         var every = (host.Session?.Timeout ?? host.Options.SessionTimeout) / LooksPerTimeout;
-        return every < Shortest ? Shortest : every > Max ? Max : every;
+        return every < MinInterval ? MinInterval : every > MaxInterval ? MaxInterval : every;
     }
 
     // Null if no client is left. The next client starts a new thread.

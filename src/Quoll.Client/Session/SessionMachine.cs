@@ -322,7 +322,7 @@ internal sealed class SessionMachine
     {
         if (Now >= _life.SilentUntil)
         {
-            Lose($"it sent nothing for {(Now - _life.ActiveAt).TotalSeconds:0.0} s");
+            Lose($"it sent nothing for {(Now - _life.ReceivedAt).TotalSeconds:0.0} s");
             return;
         }
 

@@ -15,7 +15,7 @@ internal sealed class Leader : LearnerMaster
     private readonly DiskLane _disk;
     private LoneEpoch? _unsavedEpoch;
     private readonly QuorumCheck? _check;
-    private Instant _timeout;
+    private Instant _deadline;
     private readonly HashSet<long> _promised = [];
     private Zxid _synced;
     private Instant _diskMoved;
@@ -45,7 +45,7 @@ internal sealed class Leader : LearnerMaster
         _check = new QuorumCheck(Set, Ping);
         Proposals = new Proposals(ensemble.History.Last);
         Sync = new LearnerSync(ensemble, this, snapshot);
-        _timeout = now + ensemble.InitTime;
+        _deadline = now + ensemble.InitTime;
         _nextPing = now;
         _nextCheck = now + ensemble.TickTime;
         _epoch = Math.Max(ensemble.Epochs.Accepted, ensemble.NewestPromise) + 1;
@@ -167,7 +167,7 @@ internal sealed class Leader : LearnerMaster
     public void OnSyncGoesOn()
     {
         if (Phase == LeaderPhase.Synchronizing)
-            _timeout = Now + Ensemble.InitTime;
+            _deadline = Now + Ensemble.InitTime;
     }
 
     public void Advance(Instant now)
@@ -175,7 +175,7 @@ internal sealed class Leader : LearnerMaster
         Now = now;
         if (IsAlone || Ended is not null)
             return;
-        if (Phase != LeaderPhase.Broadcasting && now >= _timeout)
+        if (Phase != LeaderPhase.Broadcasting && now >= _deadline)
         {
             Ended = $"no quorum within {Ensemble.InitTime} ms ({Phase})";
             return;
