@@ -107,17 +107,17 @@ internal static class ServeCommand
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
         using var start = new ServerStart(config, loggers);
-        ServerHost? host = null;
+        var started = new TaskCompletionSource<ServerHost>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Operators send SIGQUIT to see the state: a Java process prints its threads and continues.
         using var ask = PosixSignalRegistration.Create(PosixSignal.SIGQUIT, context =>
         {
             context.Cancel = true;
-            _ = host?.DescribeAsync();
+            _ = DescribeAsync(started.Task);
         });
         try
         {
-            host = await start.RunAsync(AdminPorts.OpenAsync, stop.Token);
+            started.SetResult(await start.RunAsync(AdminPorts.OpenAsync, stop.Token));
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -134,7 +134,7 @@ internal static class ServeCommand
             return ExitCode.Port;
         }
 
-        await using var running = host;
+        await using var host = await started.Task;
         await Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, stop.Token), host.Failed, host.Restarts);
         if (host.Failed.IsCompleted)
             return ExitCode.Failed;
@@ -147,6 +147,9 @@ internal static class ServeCommand
             stop.Cancel();
         }
     }
+
+    // Clients are served before the start has ended, so a signal may have to wait for that.
+    private static async Task DescribeAsync(Task<ServerHost> started) => await (await started).DescribeAsync();
 
     private static string WhyNoPort(ServerConfig config, Exception e)
     {
