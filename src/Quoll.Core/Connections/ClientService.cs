@@ -49,7 +49,7 @@ internal sealed class ClientService : ISessionEvents
         _outbox = door.Outbox;
         Sessions = new ServedSessions(sessions, _options.TickTime);
         var access = new AccessControl(_options);
-        var watches = new WatchManager(_options, _outbox, door.Clients, database.Tree.Acls, access);
+        var watches = new WatchManager(_options, _outbox, door.Clients, access);
         Pipeline = new RequestPipeline(database, proposals, route, watches, _outbox) { Events = this, Sessions = Sessions };
         _throttle = new RequestThrottle(_options.Throttle, Pipeline, _outbox.Clients);
         _authentication = new Authentication(_options, access, _outbox);

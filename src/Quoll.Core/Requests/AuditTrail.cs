@@ -1,4 +1,5 @@
 using Quoll.Core.Access;
+using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -95,7 +96,13 @@ internal sealed class AuditTrail(List<AuditRecord> records)
             records.Add(described.Record with { Error = error });
     }
 
-    /// <summary>An ephemeral znode was deleted because its session has ended. Every server records this.</summary>
-    public void OnEphemeralDeleted(long session, ReadOnlySpan<byte> path, ErrorCode error) =>
-        records.Add(new AuditRecord(OpCode.CloseSession, session) { Path = path.ToArray(), Error = error });
+    /// <summary>Records the ephemeral znodes that have ended with their session. Every server does this.</summary>
+    public void OnEphemeralsEnded(long session, ZnodeChanges changes)
+    {
+        foreach (var (place, error) in changes.EndedEphemerals)
+        {
+            var path = changes.PathAt(place).ToArray();
+            records.Add(new AuditRecord(OpCode.CloseSession, session) { Path = path, Error = error });
+        }
+    }
 }

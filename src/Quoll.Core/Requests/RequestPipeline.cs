@@ -45,7 +45,7 @@ internal sealed class RequestPipeline
         Watches = watches;
         _audit = database.Options.Audits ? new AuditTrail(outbox.Audited) : null;
         _digests = new DigestNotices(database, outbox.Notices);
-        Applier = new TxnApplier(database, watches, _audit);
+        Applier = new TxnApplier(database);
         Awaited = new AwaitedChanges(database, proposals);
         _reads = new Reads(database, watches.Access, watches, outbox.Clients);
         _replies = new Replies(outbox.Clients);
@@ -151,7 +151,10 @@ internal sealed class RequestPipeline
         {
             var txn = proposal.Txn.Span;
             AnswerReadsBefore(txn);
-            if (!Applier.Apply(txn))
+            var digestMatches = Applier.Apply(txn);
+            Watches.Trigger(Applier.Changes, proposal.Zxid.Value);
+            _audit?.OnEphemeralsEnded(Applier.Header.ClientId, Applier.Changes);
+            if (!digestMatches)
                 _digests.OnMismatch(proposal.Zxid, Now);
             Invariant.Holds(_database.LastProcessed == proposal.Zxid);
             _outbox.Peers.Stats.AddAge(_outbox.Peers.Stats.UntilApplied, Applier.Header.Time);

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Quoll.Core.Tree;
-using Quoll.Core.Watches;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -15,9 +14,7 @@ internal readonly record struct TxnResult(OpCode Type, ErrorCode Error, int Path
 /// that already contains some of its transactions.
 /// </summary>
 /// <param name="database">The database to change.</param>
-/// <param name="watches">Receives the changes; null in a replay.</param>
-/// <param name="audit">Receives the ephemeral znodes that end with their sessions; null in a replay, and if the audit log is off.</param>
-internal sealed class TxnApplier(Database database, WatchManager? watches = null, AuditTrail? audit = null)
+internal sealed class TxnApplier(Database database)
 {
     private const int DigestLength = 12;
     private readonly DataTree _tree = database.Tree;
@@ -28,6 +25,9 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
     /// <summary>Results of the last transaction: one, or one for each operation of a multi.</summary>
     public List<TxnResult> Results { get; } = [];
 
+    /// <summary>What the last transaction has changed. The caller fires the watches.</summary>
+    public ZnodeChanges Changes { get; } = new();
+
     public ErrorCode Error { get; private set; }
 
     /// <summary>The header of the last transaction.</summary>
@@ -37,6 +37,7 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
     public bool Apply(ReadOnlySpan<byte> txn)
     {
         Results.Clear();
+        Changes.Clear();
         Error = ErrorCode.Ok;
         var reader = new JuteReader(txn);
         _header = TxnHeader.Read(ref reader);
@@ -241,8 +242,8 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
         var node = _tree.Add(parent, path, created.Data.Span, created.Data.IsNull, acl, stat);
         _stat = _tree.StatOf(node);
         database.Quotas.OnCreated(path, created.Data.Length);
-        watches?.Trigger(path, EventType.NodeCreated, _header.Zxid, acl);
-        watches?.TriggerChildren(parentPath, _header.Zxid, _tree[parent].Acl);
+        Changes.Add(EventType.NodeCreated, path, _tree.Acls[acl]);
+        Changes.Add(EventType.NodeChildrenChanged, parentPath, AclOf(parent));
         return ErrorCode.Ok;
     }
 
@@ -271,14 +272,12 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
         // Only in a replay over a fuzzy snapshot: children that are created later in the log.
         while (_tree.ChildCountOf(node) > 0)
             Delete(_tree.PathOf(_tree.LeafBelow(node)).ToArray());
-        var acl = _tree[node].Acl;
+        var acl = AclOf(node);
         var length = Math.Max(_tree[node].DataLength, 0);
-        _tree.Acls.AddReference(acl);
         _tree.Remove(node, path);
         database.Quotas.OnDeleted(path, length);
-        watches?.TriggerDeleted(path, _header.Zxid, acl);
-        watches?.TriggerChildren(parentPath, _header.Zxid, _tree[parent].Acl);
-        _tree.Acls.Release(acl);
+        Changes.Add(EventType.NodeDeleted, path, acl);
+        Changes.Add(EventType.NodeChildrenChanged, parentPath, AclOf(parent));
         return ErrorCode.Ok;
     }
 
@@ -292,7 +291,7 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
         _tree.SetData(node, RootAsEmpty(path), txn.Data.Span, txn.Data.IsNull, txn.Version, _header.Zxid, _header.Time);
         _stat = _tree.StatOf(node);
         database.Quotas.OnDataChanged(path, txn.Data.Length - before);
-        watches?.Trigger(path, EventType.NodeDataChanged, _header.Zxid, _tree[node].Acl);
+        Changes.Add(EventType.NodeDataChanged, path, AclOf(node));
         return ErrorCode.Ok;
     }
 
@@ -306,6 +305,8 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
         return ErrorCode.Ok;
     }
 
+    private AclList AclOf(int node) => _tree.Acls[_tree[node].Acl];
+
     // In digests and snapshots the root's path is the empty string.
     private static ReadOnlySpan<byte> RootAsEmpty(ReadOnlySpan<byte> path) => path.Length == 1 ? default : path;
 
@@ -318,11 +319,7 @@ internal sealed class TxnApplier(Database database, WatchManager? watches = null
         database.Sessions.Remove(_header.ClientId);
     }
 
-    private void DeleteEphemeral(ReadOnlySpan<byte> path)
-    {
-        var error = Delete(path);
-        audit?.OnEphemeralDeleted(_header.ClientId, path, error);
-    }
+    private void DeleteEphemeral(ReadOnlySpan<byte> path) => Changes.AddEndedEphemeral(path, Delete(path));
 
     /// <summary>The new znode, as all kinds of create transactions describe it.</summary>
     private readonly ref struct NewZnode(JuteBytes path, JuteBytes data, JuteVector<Acl> acl, long owner, int parentCVersion)

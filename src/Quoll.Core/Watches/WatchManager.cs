@@ -12,7 +12,7 @@ namespace Quoll.Core.Watches;
 /// The watches of all connections, in two tables: data (exists and getData) and children. A connection receives one event for a change,
 /// however many of its watches match, and none if it may not read the znode. In both cases, one-shot watches are used up.
 /// </summary>
-internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientRegistry clients, AclTable acls, AccessControl access)
+internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientRegistry clients, AccessControl access)
 {
     private const int SyncConnected = 3;
     private const long NoZxid = -1;
@@ -38,8 +38,27 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
         Children.RemoveAll(client);
     }
 
+    /// <summary>Fires the watches on what one transaction has changed.</summary>
+    public void Trigger(ZnodeChanges changes, long zxid)
+    {
+        foreach (var (type, place, acl) in changes.All)
+        {
+            var path = changes.PathAt(place);
+            if (type == EventType.NodeChildrenChanged)
+                TriggerChildren(path, zxid, acl);
+            else if (type == EventType.NodeDeleted)
+                TriggerDeleted(path, zxid, acl);
+            else
+                TriggerData(path, type, zxid, acl);
+        }
+    }
+
+    /// <summary>Sends an event that a client missed while it was disconnected. Such events have no zxid.</summary>
+    public void SendMissed(Client client, EventType type, JuteBytes path) =>
+        _lane.Send(client, WriteEvent(type, path.AsEchoed().Span, NoZxid));
+
     /// <summary>A znode was created, or its data changed.</summary>
-    public void Trigger(ReadOnlySpan<byte> path, EventType type, long zxid, int acl)
+    private void TriggerData(ReadOnlySpan<byte> path, EventType type, long zxid, AclList acl)
     {
         if (Data.WatchCount == 0)
             return;
@@ -49,7 +68,7 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
     }
 
     /// <summary>A znode was deleted: a client that watches both its data and its children receives one event.</summary>
-    public void TriggerDeleted(ReadOnlySpan<byte> path, long zxid, int acl)
+    private void TriggerDeleted(ReadOnlySpan<byte> path, long zxid, AclList acl)
     {
         if (Count == 0)
             return;
@@ -61,7 +80,7 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
     }
 
     /// <summary>A child was created or deleted under this path.</summary>
-    public void TriggerChildren(ReadOnlySpan<byte> parentPath, long zxid, int acl)
+    private void TriggerChildren(ReadOnlySpan<byte> parentPath, long zxid, AclList acl)
     {
         if (Children.WatchCount == 0)
             return;
@@ -70,10 +89,6 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
         Children.Fire(path, _fired);
         Send(EventType.NodeChildrenChanged, path, zxid, acl);
     }
-
-    /// <summary>Sends an event that a client missed while it was disconnected. Such events have no zxid.</summary>
-    public void SendMissed(Client client, EventType type, JuteBytes path) =>
-        _lane.Send(client, WriteEvent(type, path.AsEchoed().Span, NoZxid));
 
     private void CollectData(ReadOnlySpan<byte> path)
     {
@@ -89,7 +104,7 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
         }
     }
 
-    private void Send(EventType type, ReadOnlySpan<byte> path, long zxid, int acl)
+    private void Send(EventType type, ReadOnlySpan<byte> path, long zxid, AclList acl)
     {
         var sent = 0;
         var frame = -1;
@@ -99,7 +114,7 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
                 continue;
             client.LastTrigger = _trigger;
             sent++;
-            if (!Access.Allows(acls[acl], Permissions.Read, client.Identities))
+            if (!Access.Allows(acl, Permissions.Read, client.Identities))
                 continue;
 
             // All clients receive the same bytes.
