@@ -9,7 +9,6 @@ using Quoll.Admin.Shapes;
 using Quoll.Server;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
-using Quoll.Server.Status;
 using Quoll.Server.Tls;
 
 namespace Quoll.Admin;
@@ -30,6 +29,7 @@ internal sealed class AdminPorts : IAsyncDisposable
         var subject = new AdminSubject(context.Current, context.Counters, peer.Directory, () => network.EndPoints, peer.Loop, gate)
         {
             Restart = server.Restart,
+            Metrics = network.Metrics,
         };
         var settings = subject.Configuration().Admin;
         _snapshot = new SnapshotCommand(subject);
@@ -75,7 +75,7 @@ internal sealed class AdminPorts : IAsyncDisposable
 
     private static OtlpSender? StartSender(AdminSubject subject, ILogger logger)
     {
-        var (configuration, counters, _, bound, loop, _) = subject;
+        var (_, counters, _, bound, loop, _) = subject;
         var (collector, fault) = OtlpSettings.Read(Environment.GetEnvironmentVariable);
         if (fault is not null)
             logger.MetricsOff(fault);
@@ -86,9 +86,8 @@ internal sealed class AdminPorts : IAsyncDisposable
 
         async Task<byte[]> MeasureAsync()
         {
-            var status = await loop.AskAsync(peer => new ServerStatus(peer.Introspection, counters, asking: 0));
-            var numbers = MonitorReport.ReadNumbers(status, counters, configuration().Quorum, OpenFiles.Count());
-            return report.Write(DateTimeOffset.UtcNow, numbers, MonitorReport.SummariesOf(status, counters));
+            var measurement = await loop.AskAsync(peer => subject.Metrics.Copy(peer.Introspection));
+            return report.Write(DateTimeOffset.UtcNow, measurement.ForCollectors());
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         var (configuration, counters, _, bound, loop, gate) = subject;
         _guards = new Guards(configuration().Admin, gate, loop);
-        _overview = new Overview(configuration, counters, bound, loop);
+        _overview = new Overview(configuration, subject.Metrics, bound, loop);
         _history = new NumberHistory(configuration, _overview);
         counters.History = _history.Render;
         _events = counters.Events;

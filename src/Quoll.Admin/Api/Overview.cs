@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using Quoll.Admin.Shapes;
 using Quoll.Core.Quorum;
@@ -12,7 +11,7 @@ namespace Quoll.Admin.Api;
 
 /// <summary>The state of the whole ensemble, as this server sees it: it asks the others over their ports for clients.</summary>
 internal sealed class Overview(
-    Func<ServerConfig> configuration, ServerCounters counters, Func<IReadOnlyList<IPEndPoint>> bound, PeerLoop loop)
+    Func<ServerConfig> configuration, ServerMetrics metrics, Func<IReadOnlyList<IPEndPoint>> bound, PeerLoop loop)
 {
     public const string NoAddress = "the list of servers does not name a port without TLS";
     private const int FewEnded = 10;
@@ -28,7 +27,7 @@ internal sealed class Overview(
         var others = config.Quorum.Ensemble?.Members.Values.Where(member => member.Id != config.Quorum.ServerId) ?? [];
         var asked = others.OrderBy(member => member.Id).Select(member => AskAsync(member, config, stop)).ToList();
         var own = await DescribeSelfAsync(OpenFiles.Count());
-        (ServerAnswer Server, string Numbers)[] all = [own, .. await Task.WhenAll(asked)];
+        (ServerAnswer Server, MonitorNumbers? Numbers)[] all = [own, .. await Task.WhenAll(asked)];
         var findings = all.SelectMany(each => Judge(each.Server, each.Numbers)).OrderByDescending(each => each.Finding.Weight);
         return new OverviewAnswer(
             PeerLoop.WallClock, own.Server.Name, Headline.Of([.. all.Select(each => each.Server)], config.Quorum.Ensemble),
@@ -41,13 +40,17 @@ internal sealed class Overview(
         };
     }
 
-    /// <summary>Returns this server's numbers, also as the text of <c>mntr</c>.</summary>
-    public async Task<(ServerAnswer Server, string Numbers)> DescribeSelfAsync(OpenFiles files)
+    /// <summary>Returns this server's state, and all its numbers.</summary>
+    public async Task<(ServerAnswer Server, MonitorNumbers? Numbers)> DescribeSelfAsync(OpenFiles files)
     {
         var config = configuration();
-        var (status, conflict) = await loop.AskAsync(
-            peer => (new ServerStatus(peer.Introspection, counters, asking: 0), ConflictText.Of(peer.Introspection, config)));
-        var numbers = MonitorReport.Render(MonitorReport.Read(status, counters, config.Quorum, files));
+        var (measurement, conflict) = await loop.AskAsync(
+            peer => (metrics.Copy(peer.Introspection), ConflictText.Of(peer.Introspection, config)));
+        var status = measurement.Status;
+        var numbers = new MonitorNumbers(
+            from reading in measurement.ForMntr(files)
+            where reading.Metric.Kind != MetricKind.Text
+            select ($"zk_{reading.Metric.Name}", (double)reading.Number));
         var role = status.Mode is "looking" or "read-only" ? "none" : status.Mode;
         var server = new ServerAnswer(OwnName, config.Quorum.Ensemble is null ? null : config.Quorum.ServerId, true, role, "")
         {
@@ -58,45 +61,45 @@ internal sealed class Overview(
         return (WithNumbers(server, numbers), numbers);
     }
 
-    private async Task<(ServerAnswer Server, string Numbers)> AskAsync(Member member, ServerConfig config, CancellationToken stop)
+    private async Task<(ServerAnswer Server, MonitorNumbers? Numbers)> AskAsync(
+        Member member, ServerConfig config, CancellationToken stop)
     {
         var address = AddressOfOther(member, config);
         var server = new ServerAnswer(address ?? $"server {member.Id}", member.Id, false, "silent", "");
         if (address is null)
-            return (server with { Why = NoAddress, IsNotAsked = true }, "");
+            return (server with { Why = NoAddress, IsNotAsked = true }, null);
         var asked = await AskedServer.AskAsync(address, tls: null, stop);
         if (!asked.Answers)
-            return (server with { Why = asked.Why }, "");
+            return (server with { Why = asked.Why }, null);
         server = ServerAnswer.Of(asked, member.Id);
-        var (numbers, _) = await FourLetterWord.AskAsync(address, "mntr", tls: null, stop);
-        return numbers?.StartsWith("zk_", StringComparison.Ordinal) == true ? (WithNumbers(server, numbers), numbers) : (server, "");
+        var (answer, _) = await FourLetterWord.AskAsync(address, "mntr", tls: null, stop);
+        return MonitorNumbers.Parse(answer) is { } numbers ? (WithNumbers(server, numbers), numbers) : (server, null);
     }
 
-    private ServerAnswer WithNumbers(ServerAnswer server, string numbers)
+    private ServerAnswer WithNumbers(ServerAnswer server, MonitorNumbers known)
     {
-        var known = numbers.Split('\n').Select(line => line.Split('\t')).Where(parts => parts.Length == 2).ToLookup(
-            parts => parts[0], parts => parts[1]);
         var now = PeerLoop.WallClock;
         return server with
         {
-            Connections = Number(known["zk_num_alive_connections"]),
-            Outstanding = Number(known["zk_outstanding_requests"]),
-            Received = Number(known["zk_packets_received"]),
-            LatencyMs = _recent.AverageOf(server.Name, known, now, "readlatency", "updatelatency") ?? Number(known["zk_avg_latency"]),
+            Connections = known["zk_num_alive_connections"],
+            Outstanding = known["zk_outstanding_requests"],
+            Received = known["zk_packets_received"],
+            LatencyMs = _recent.AverageOf(server.Name, known, now, "readlatency", "updatelatency")
+                ?? known["zk_avg_latency"],
             SyncMs = _recent.AverageOf(server.Name, known, now, "fsynctime"),
-            UptimeMs = Number(known["zk_uptime"]),
-            Znodes = Number(known["zk_znode_count"]),
-            DataBytes = Number(known["zk_approximate_data_size"]),
-            Watches = Number(known["zk_watch_count"]),
-            Sessions = Number(known["zk_global_sessions"]),
-            DiskFreeBytes = Number(known["zk_disk_free_bytes"]),
-            DiskSizeBytes = Number(known["zk_disk_size_bytes"]),
-            LeadsForMs = Number(known["zk_leader_uptime"]),
+            UptimeMs = known["zk_uptime"],
+            Znodes = known["zk_znode_count"],
+            DataBytes = known["zk_approximate_data_size"],
+            Watches = known["zk_watch_count"],
+            Sessions = known["zk_global_sessions"],
+            DiskFreeBytes = known["zk_disk_free_bytes"],
+            DiskSizeBytes = known["zk_disk_size_bytes"],
+            LeadsForMs = known["zk_leader_uptime"],
             EndedSessions = _recent.GrowthOf(server.Name, known, now, "zk_stale_sessions_expired"),
         };
     }
 
-    private static IEnumerable<(string Server, Finding Finding)> Judge(ServerAnswer server, string numbers)
+    private static IEnumerable<(string Server, Finding Finding)> Judge(ServerAnswer server, MonitorNumbers? numbers)
     {
         if (server is { Role: "silent", IsNotAsked: false })
         {
@@ -108,10 +111,9 @@ internal sealed class Overview(
             yield return (server.Name, Finding.Fault($"{server.Name}: {conflict}", ConflictText.Advice));
 
         // What is slow now counts, and not what was slow on average since the start.
-        var (sync, latency) = (server.SyncMs ?? 0, server.LatencyMs ?? 0);
-        var recent = string.Create(
-            CultureInfo.InvariantCulture, $"{numbers}zk_avg_fsynctime\t{sync:0.0}\nzk_avg_latency\t{latency:0.0}\n");
-        foreach (var finding in NumberRules.Judge(server.Name, numbers.Length == 0 ? "" : recent))
+        var (sync, latency) = (Math.Round(server.SyncMs ?? 0, 1), Math.Round(server.LatencyMs ?? 0, 1));
+        var recent = numbers?.With("zk_avg_fsynctime", sync).With("zk_avg_latency", latency);
+        foreach (var finding in recent is null ? [] : NumberRules.Judge(server.Name, recent))
             yield return (server.Name, finding);
         if (server.EndedSessions >= FewEnded && server.EndedSessions > server.Connections / 10)
         {
@@ -137,9 +139,6 @@ internal sealed class Overview(
         var host = member.ClientHost is null or "0.0.0.0" or "::" ? member.Addresses[0].Host : member.ClientHost;
         return (member.ClientPort ?? config.Listen.Port) is { } port ? $"{Member.InBrackets(host)}:{port}" : null;
     }
-
-    private static double? Number(IEnumerable<string> texts) =>
-        double.TryParse(texts.FirstOrDefault(), CultureInfo.InvariantCulture, out var number) ? number : null;
 
     private static string Name(Weight weight) => weight == Weight.Fault ? "fault" : "warn";
 }

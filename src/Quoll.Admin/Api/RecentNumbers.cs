@@ -1,4 +1,4 @@
-using System.Globalization;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Admin.Api;
 
@@ -18,9 +18,10 @@ internal sealed class RecentNumbers
     /// <param name="now">The time of the answer, in milliseconds.</param>
     /// <param name="keys">The names of the times, such as <c>fsynctime</c>. Their averages are taken together.</param>
     /// <returns>Null if the server has not measured any.</returns>
-    public double? AverageOf(string server, ILookup<string, string> numbers, long now, params string[] keys)
+    public double? AverageOf(string server, MonitorNumbers numbers, long now, params string[] keys)
     {
-        var (count, sum) = (keys.Sum(key => Number(numbers, $"zk_cnt_{key}")), keys.Sum(key => Number(numbers, $"zk_sum_{key}")));
+        var count = keys.Sum(key => numbers[$"zk_cnt_{key}"] ?? 0);
+        var sum = keys.Sum(key => numbers[$"zk_sum_{key}"] ?? 0);
         lock (_known)
         {
             if (!_known.TryGetValue((server, keys[0]), out var last) || count < last.Count)
@@ -34,9 +35,9 @@ internal sealed class RecentNumbers
     }
 
     /// <summary>By how much a count has grown in the last minute, or since it is asked for.</summary>
-    public double GrowthOf(string server, ILookup<string, string> numbers, long now, string key)
+    public double GrowthOf(string server, MonitorNumbers numbers, long now, string key)
     {
-        var count = Number(numbers, key);
+        var count = numbers[key] ?? 0;
         lock (_counts)
         {
             var before = _counts.TryGetValue((server, key), out var found) ? found : _counts[(server, key)] = new();
@@ -47,9 +48,6 @@ internal sealed class RecentNumbers
             return count - before.Peek().Count;
         }
     }
-
-    private static double Number(ILookup<string, string> numbers, string key) =>
-        double.TryParse(numbers[key].FirstOrDefault(), CultureInfo.InvariantCulture, out var number) ? number : 0;
 
     private sealed record State(long At, double Count, double Sum, double? Average);
 }

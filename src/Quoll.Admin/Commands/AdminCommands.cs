@@ -77,11 +77,10 @@ internal sealed class AdminCommands(AdminSubject subject)
     /// <summary>The numbers of <c>monitor</c> for Prometheus.</summary>
     public async Task<string> MeasureAsync(bool countersEndInTotal = false)
     {
-        var status = await subject.Loop.AskAsync(peer => new ServerStatus(peer.Introspection, _counters, asking: 0));
-        var numbers = MonitorReport.ReadNumbers(status, _counters, Config.Quorum, OpenFiles.Count());
-        if (countersEndInTotal)
-            numbers = numbers.Select(MetricsText.WithTotal);
-        return MetricsText.Render(status, numbers, MonitorReport.SummariesOf(status, _counters));
+        var measurement = await subject.Loop.AskAsync(peer => subject.Metrics.Copy(peer.Introspection));
+        var readings = measurement.ForCollectors();
+        var named = countersEndInTotal ? readings.Select(MetricsText.WithTotal) : readings;
+        return MetricsText.Render(measurement.Status, named);
     }
 
     public static string Write(string name, Func<Utf8JsonWriter, string?> answer) => AdminJson.Write(json =>
@@ -209,13 +208,13 @@ internal sealed class AdminCommands(AdminSubject subject)
 
     private Func<Utf8JsonWriter, string?> Monitor(Introspection about)
     {
-        var status = new ServerStatus(about, _counters, asking: 0);
+        var measurement = subject.Metrics.Copy(about);
         return Fields(json =>
         {
-            foreach (var reading in MonitorReport.Read(status, _counters, Config.Quorum, OpenFiles.Count()))
+            foreach (var reading in measurement.ForMntr(OpenFiles.Count()))
             {
-                json.WritePropertyName(reading.Key);
-                if (reading.Kind == ReadingKind.Text)
+                json.WritePropertyName(reading.Metric.Name);
+                if (reading.Metric.Kind == MetricKind.Text)
                     json.WriteStringValue(reading.Value);
                 else
                     json.WriteRawValue(reading.Value);

@@ -13,4 +13,6 @@ internal sealed record AdminSubject(
 {
     /// <summary>Closes the connections of clients, and lets the server start again.</summary>
     public required Action Restart { get; init; }
+
+    public required ServerMetrics Metrics { get; init; }
 }

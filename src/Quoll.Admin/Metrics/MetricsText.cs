@@ -4,31 +4,26 @@ using Quoll.Server.Status;
 
 namespace Quoll.Admin.Metrics;
 
-/// <summary>The numbers of <see cref="MonitorReport"/> in the text format of Prometheus.</summary>
+/// <summary>The numbers of <see cref="MetricTable"/> in the text format of Prometheus.</summary>
 internal static class MetricsText
 {
     private const string Total = "_total";
 
-    public static string Render(ServerStatus status, IEnumerable<Reading> numbers, IEnumerable<Series> summaries)
+    public static string Render(ServerStatus status, IEnumerable<Reading> readings)
     {
         var text = new StringBuilder();
-        Begin(text, "quoll_info", "gauge");
+        Begin(text, new Metric("quoll_info", MetricKind.Gauge, "", "Always 1, with the version and the role."));
         text.Append(CultureInfo.InvariantCulture, $"quoll_info{{version=\"{ServerCounters.OwnVersion}\",state=\"{status.Mode}\"}} 1\n");
-        var last = "";
-        foreach (var reading in numbers)
+        foreach (var values in readings.GroupBy(reading => reading.Metric.Name))
         {
-            if (reading.Key != last)
-                Begin(text, reading.Key, reading.Kind == ReadingKind.Counter ? "counter" : "gauge");
-            last = reading.Key;
-            text.Append(reading.Key).Append(LabelsOf(reading.Label)).Append(' ').Append(reading.Value).Append('\n');
-        }
-
-        foreach (var series in summaries)
-        {
-            if (series.Key != last)
-                Begin(text, series.Key, "summary");
-            last = series.Key;
-            Append(text, series);
+            Begin(text, values.First().Metric);
+            foreach (var reading in values)
+            {
+                if (reading.Metric.Kind == MetricKind.Summary)
+                    AppendSummary(text, reading);
+                else
+                    text.AppendJoin("", values.Key, LabelsOf(reading.Label), " ", reading.Value, "\n");
+            }
         }
 
         return text.ToString();
@@ -36,20 +31,21 @@ internal static class MetricsText
 
     /// <summary>Ends the name of a counter in <c>_total</c>, as the next versions of Apache's server do.</summary>
     public static Reading WithTotal(Reading reading) =>
-        reading.Kind == ReadingKind.Counter && !reading.Key.EndsWith(Total, StringComparison.Ordinal)
-            ? reading with { Key = reading.Key + Total }
+        reading.Metric is { Kind: MetricKind.Counter, Name: var name }
+        && !name.EndsWith(Total, StringComparison.Ordinal)
+            ? reading with { Metric = reading.Metric with { Name = name + Total } }
             : reading;
 
-    private static void Append(StringBuilder text, Series series)
+    private static void AppendSummary(StringBuilder text, Reading reading)
     {
-        var (key, values) = (series.Key, series.SummaryValues);
+        var (key, values) = (reading.Metric.Name, reading.Summary);
         for (var i = 0; i < SummaryValues.Shares.Length && values.Quantiles is { } quantiles; i++)
         {
             var value = quantiles.Length == 0 ? "NaN" : $"{quantiles[i]}";
-            text.Append(CultureInfo.InvariantCulture, $"{key}{LabelsOf(series.Label, SummaryValues.Shares[i])} {value}\n");
+            text.Append(CultureInfo.InvariantCulture, $"{key}{LabelsOf(reading.Label, SummaryValues.Shares[i])} {value}\n");
         }
 
-        var labels = LabelsOf(series.Label);
+        var labels = LabelsOf(reading.Label);
         text.Append(CultureInfo.InvariantCulture, $"{key}_count{labels} {values.Count}\n{key}_sum{labels} {values.Sum}\n");
     }
 
@@ -60,8 +56,12 @@ internal static class MetricsText
         return (key ?? quantile) is null ? "" : $"{{{key}{(key is null || quantile is null ? "" : ",")}{quantile}}}";
     }
 
-    private static void Begin(StringBuilder text, string name, string type) =>
-        text.Append("# TYPE ").Append(name).Append(' ').Append(type).Append('\n');
+    private static void Begin(StringBuilder text, Metric metric)
+    {
+        var type = metric.Kind.ToString().ToLowerInvariant();
+        text.Append(CultureInfo.InvariantCulture, $"# HELP {metric.Name} {metric.Description}\n");
+        text.Append(CultureInfo.InvariantCulture, $"# TYPE {metric.Name} {type}\n");
+    }
 
     private static string Escape(string label) => label
         .Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)

@@ -1,10 +1,9 @@
-using System.Globalization;
 using System.Text.Json;
 using Quoll.Server.Status;
 
 namespace Quoll.Admin.Metrics;
 
-/// <summary>The numbers of <see cref="MonitorReport"/> as an OTLP request in JSON.</summary>
+/// <summary>The numbers of <see cref="MetricTable"/> as an OTLP request in JSON.</summary>
 /// <param name="service">The name of the service.</param>
 /// <param name="instance">Tells this server from the others of the service.</param>
 /// <param name="started">The time from which counters count.</param>
@@ -12,7 +11,7 @@ internal sealed class OtlpReport(string service, string instance, DateTimeOffset
 {
     private const int Cumulative = 2;
 
-    public byte[] Write(DateTimeOffset now, IEnumerable<Reading> numbers, IEnumerable<Series> summaries)
+    public byte[] Write(DateTimeOffset now, IEnumerable<Reading> readings)
     {
         using var bytes = new MemoryStream();
         using (var json = new Utf8JsonWriter(bytes))
@@ -27,10 +26,8 @@ internal sealed class OtlpReport(string service, string instance, DateTimeOffset
             json.WriteStartArray("scopeMetrics");
             json.WriteStartObject();
             json.WriteStartArray("metrics");
-            foreach (var readings in numbers.GroupBy(reading => (reading.Key, reading.Kind)))
-                WriteNumbers(json, readings.Key.Key, readings.Key.Kind == ReadingKind.Counter, readings, now);
-            foreach (var series in summaries.GroupBy(series => series.Key))
-                WriteSummaries(json, series.Key, series, now);
+            foreach (var values in readings.GroupBy(reading => reading.Metric))
+                WriteMetric(json, values.Key, values, now);
             json.WriteEndArray();
             json.WriteEndObject();
             json.WriteEndArray();
@@ -42,10 +39,22 @@ internal sealed class OtlpReport(string service, string instance, DateTimeOffset
         return bytes.ToArray();
     }
 
-    private void WriteNumbers(Utf8JsonWriter json, string key, bool isCounter, IEnumerable<Reading> readings, DateTimeOffset now)
+    // The unit is only in the description: collectors would add a unit of its own to the name, which alerts rely on.
+    private void WriteMetric(Utf8JsonWriter json, Metric metric, IEnumerable<Reading> readings, DateTimeOffset now)
     {
         json.WriteStartObject();
-        json.WriteString("name", key);
+        json.WriteString("name", metric.Name);
+        json.WriteString("description", metric.Description);
+        if (metric.Kind == MetricKind.Summary)
+            WriteSummaries(json, readings, now);
+        else
+            WriteNumbers(json, metric, readings, now);
+        json.WriteEndObject();
+    }
+
+    private void WriteNumbers(Utf8JsonWriter json, Metric metric, IEnumerable<Reading> readings, DateTimeOffset now)
+    {
+        var isCounter = metric.Kind == MetricKind.Counter;
         json.WriteStartObject(isCounter ? "sum" : "gauge");
         if (isCounter)
         {
@@ -57,27 +66,25 @@ internal sealed class OtlpReport(string service, string instance, DateTimeOffset
         foreach (var reading in readings)
         {
             BeginPoint(json, reading.Label, now);
-            if (long.TryParse(reading.Value, CultureInfo.InvariantCulture, out _))
+            if (metric.Format == Metric.Whole)
                 json.WriteString("asInt", reading.Value);
             else
-                json.WriteNumber("asDouble", double.Parse(reading.Value, CultureInfo.InvariantCulture));
+                json.WriteNumber("asDouble", (double)reading.Number);
             json.WriteEndObject();
         }
 
         json.WriteEndArray();
         json.WriteEndObject();
-        json.WriteEndObject();
     }
 
-    private void WriteSummaries(Utf8JsonWriter json, string key, IEnumerable<Series> summaries, DateTimeOffset now)
+    private void WriteSummaries(Utf8JsonWriter json, IEnumerable<Reading> readings, DateTimeOffset now)
     {
-        json.WriteStartObject();
-        json.WriteString("name", key);
         json.WriteStartObject("summary");
         json.WriteStartArray("dataPoints");
-        foreach (var (_, values, label) in summaries)
+        foreach (var reading in readings)
         {
-            BeginPoint(json, label, now);
+            var values = reading.Summary;
+            BeginPoint(json, reading.Label, now);
             json.WriteString("count", $"{values.Count}");
             json.WriteNumber("sum", values.Sum);
             json.WriteStartArray("quantileValues");
@@ -94,7 +101,6 @@ internal sealed class OtlpReport(string service, string instance, DateTimeOffset
         }
 
         json.WriteEndArray();
-        json.WriteEndObject();
         json.WriteEndObject();
     }
 

@@ -48,8 +48,8 @@ internal static class ServerChecks
 
     private static async Task<IEnumerable<Finding>> ReadNumbersAsync(Invocation invocation, string server)
     {
-        var (numbers, _) = await FourLetterWord.AskAsync(server, "mntr", invocation.Tls, invocation.Stop);
-        return numbers is null || !numbers.StartsWith("zk_", StringComparison.Ordinal)
+        var (answer, _) = await FourLetterWord.AskAsync(server, "mntr", invocation.Tls, invocation.Stop);
+        return MonitorNumbers.Parse(answer) is not { } numbers
             ? [Finding.Warn($"{server} does not tell its numbers.", "Add mntr to its 4lw.commands.whitelist.")]
             : NumberRules.Judge(server, numbers);
     }

@@ -37,12 +37,12 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
                 break;
             case SyncKind.Diff:
                 ensemble.Peers.Send(learner.Link, PacketType.Diff, master.Proposals.Committed);
-                ensemble.Peers.Stats.Logs++;
+                ensemble.Peers.Stats.Diffs++;
                 Finish(learner, plan.From);
                 break;
             case SyncKind.Truncate:
                 ensemble.Peers.Send(learner.Link, PacketType.Truncate, plan.From);
-                ensemble.Peers.Stats.Logs++;
+                ensemble.Peers.Stats.Diffs++;
                 Finish(learner, plan.From);
                 break;
             case SyncKind.Snapshot when CanSendSnapshot:
@@ -115,7 +115,7 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
 
     private void SendSnapshot(LearnerHandler learner, Zxid zxid, Zxid name)
     {
-        ensemble.Peers.Stats.Trees++;
+        ensemble.Peers.Stats.Snapshots++;
         ensemble.Peers.Send(learner.Link, PacketType.Snapshot, name);
         ensemble.Peers.SendSnapshot(learner.Link, zxid);
         Finish(learner, zxid);

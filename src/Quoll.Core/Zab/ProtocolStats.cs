@@ -26,10 +26,10 @@ internal sealed class ProtocolStats
 
     public long Commits { get; private set; }
 
-    /// <summary>Learners that were sent a part of the log, and those that were sent a whole tree.</summary>
-    public long Logs { get; set; }
+    /// <summary>Learners that were sent a part of the log, and those that were sent a snapshot.</summary>
+    public long Diffs { get; set; }
 
-    public long Trees { get; set; }
+    public long Snapshots { get; set; }
 
     /// <summary>Sessions that a learner has asked about, because their clients had moved to it.</summary>
     public long Revalidations { get; set; }
@@ -42,9 +42,10 @@ internal sealed class ProtocolStats
 
     public Summary ObserverSyncs { get; } = new();
 
-    /// <summary>For which no clients were served; also those times alone after which this server led.</summary>
+    /// <summary>The times in which this server served no clients.</summary>
     public Summary Unavailable { get; } = new();
 
+    /// <summary>Those of them after which this server led.</summary>
     public Summary UnavailableAsLeader { get; } = new();
 
     /// <summary>From the creation of a transaction until a learner receives it.</summary>
@@ -129,7 +130,7 @@ internal sealed class ProtocolStats
 
     public void Reset()
     {
-        Proposals = Commits = Logs = Trees = Revalidations = 0;
+        Proposals = Commits = Diffs = Snapshots = Revalidations = 0;
         foreach (var summary in (Summary[])
             [Elections, FollowerSyncs, ObserverSyncs, Unavailable, UnavailableAsLeader, UntilProposed, UntilAcknowledged, UntilCommitted,
                 UntilApplied, .. Acknowledgements.Values])

@@ -38,13 +38,17 @@ internal sealed class Network : IDisposable
             _ensemble = (ports, members, new RejoinWatch(peer.Directory.Snapshots, _loop));
         }
 
-        var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints);
+        var measured = new MeasuredParts(
+            peer.Directory, certificates, () => _loop.SerialPercent, () => _ensemble?.Ports.ConnectionCounts);
+        Metrics = new ServerMetrics(context.Current, context.Counters, measured);
+        var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints, Metrics);
         Clients = new ClientListener(config, _loop, words, context.Refusals, certificates.ForClients);
         _open = new ServerPorts(Sockets(), context.Loggers);
-        context.Counters.Security = () => certificates.Metrics().Concat(_ensemble?.Ports.Metrics ?? []);
     }
 
     public ClientListener Clients { get; }
+
+    public ServerMetrics Metrics { get; }
 
     /// <summary>The addresses and ports for clients, the plain port first; known once they are open.</summary>
     public IReadOnlyList<IPEndPoint> EndPoints { get; private set; } = [];

@@ -43,8 +43,6 @@ internal sealed class RunningPeer
             OnSlowSync = OnSlowSync,
         };
         Loop = CreateLoop();
-        context.Counters.Directories = [("data", directory.Snapshots), ("log", directory.Logs)];
-        context.Counters.SerialPercent = () => Loop.SerialPercent;
     }
 
     public DataDirectory Directory { get; }

@@ -26,9 +26,8 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     private readonly int[] _open = new int[2];
     private int _newcomers;
 
-    /// <summary>The numbers of connections that other servers have made to this one, for <c>mntr</c>.</summary>
-    public IEnumerable<(string Key, long Value)> Metrics =>
-        security is null ? [] : [("peer_connections_with_tls", _open[WithTls]), ("peer_connections_without_tls", _open[WithoutTls])];
+    /// <summary>The connections that other servers have made to this one; null if this server has no TLS.</summary>
+    public (int WithTls, int WithoutTls)? Counts => security is null ? null : (_open[WithTls], _open[WithoutTls]);
 
     /// <inheritdoc cref="PeerLogin.TryOut"/>
     public void TryOutLogin() => _login.TryOut(Members.HostsOf(config.Quorum.ServerId).FirstOrDefault() ?? "", logger);

@@ -74,8 +74,8 @@ internal sealed class PeerPorts : IAsyncDisposable
     /// <summary>This server has another line in the list: <see cref="All"/> returns the ports of that one.</summary>
     public void Move(Member self) => _self = self;
 
-    /// <summary>The values for <c>mntr</c>.</summary>
-    public IEnumerable<(string Key, long Value)> Metrics => _connections.Metrics;
+    /// <inheritdoc cref="PeerConnections.Counts"/>
+    public (int WithTls, int WithoutTls)? ConnectionCounts => _connections.Counts;
 
     /// <summary>Starts to connect to the other servers.</summary>
     public void Start()

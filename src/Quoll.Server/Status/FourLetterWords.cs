@@ -12,7 +12,8 @@ namespace Quoll.Server.Status;
 
 /// <summary>The commands that an operator sends as four letters on the client port, answered as Apache's server does.</summary>
 internal sealed class FourLetterWords(
-    Func<ServerConfig> configuration, ServerCounters counters, DataDirectory directory, Func<IReadOnlyList<IPEndPoint>> bound)
+    Func<ServerConfig> configuration, ServerCounters counters, DataDirectory directory,
+    Func<IReadOnlyList<IPEndPoint>> bound, ServerMetrics metrics)
 {
     private const uint TelnetClose = 0xfff4fffd;
     private const string NotServing = "This ZooKeeper instance is not currently serving requests\n";
@@ -104,8 +105,8 @@ internal sealed class FourLetterWords(
 
     private Func<string> Monitor(Introspection about)
     {
-        var status = new ServerStatus(about, Counters);
-        return () => MonitorReport.Render(MonitorReport.Read(status, Counters, Config.Quorum, OpenFiles.Count()));
+        var measurement = metrics.Copy(about, asking: 1);
+        return () => MonitorReport.Render(measurement.ForMntr(OpenFiles.Count()));
     }
 
     private Func<string> Server(Question asked, bool withClients = false)

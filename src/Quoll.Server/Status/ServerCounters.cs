@@ -1,6 +1,5 @@
 using System.Reflection;
 using Quoll.Core;
-using Quoll.Server.Loop;
 using Quoll.Storage;
 
 namespace Quoll.Server.Status;
@@ -11,12 +10,6 @@ namespace Quoll.Server.Status;
 internal sealed class ServerCounters
 {
     private readonly long[] _notices = new long[Enum.GetValues<NoticeKind>().Length];
-    private readonly Summary _snapshotTimes = new();
-    private readonly Summary _loadTimes = new();
-    private readonly Summary _snapshotLoadTimes = new();
-    private readonly Summary _logLoadTimes = new();
-    private readonly Summary _loadedTransactions = new();
-
     private int _handshakes;
 
     public long ConnectionsRejected { get; set; }
@@ -29,9 +22,6 @@ internal sealed class ServerCounters
 
     public long FailedHandshakes { get; private set; }
 
-    /// <summary>The directories whose disks may become full, by their names for monitoring.</summary>
-    public IReadOnlyList<(string Name, string Path)> Directories { get; set; } = [];
-
     /// <summary>The log's disk has been hanging for this time; zero if it does not.</summary>
     public TimeSpan DiskWaits { get; set; }
 
@@ -43,14 +33,8 @@ internal sealed class ServerCounters
     /// <summary>Has no effect; Apache's servers select messages for their log by it.</summary>
     public long TraceMask { get; set; } = 306;
 
-    /// <summary>Further values for <c>mntr</c>, on certificates and TLS.</summary>
-    public Func<IEnumerable<(string Key, long Value)>> Security { get; set; } = () => [];
-
     /// <summary>Four-letter words received.</summary>
     public long Words { get; set; }
-
-    /// <inheritdoc cref="PeerLoop.SerialPercent"/>
-    public Func<int> SerialPercent { get; set; } = () => 0;
 
     /// <summary>Returns the answer to <c>hist</c>: the numbers of the last minutes, for the consoles of the other servers.</summary>
     public Func<string> History { get; set; } = () => "[]";
@@ -69,13 +53,15 @@ internal sealed class ServerCounters
     /// <summary>Duration of the log's syncs, in milliseconds.</summary>
     public Summary SyncTimes { get; } = new() { Quantiles = new Quantiles() };
 
-    /// <summary>The times (ms) in which the server reads its files at the start, and the transactions that it replays.</summary>
-    public IEnumerable<(string Key, Summary Summary)> Summaries =>
-    [
-        ("fsynctime", SyncTimes), ("snapshottime", _snapshotTimes), ("dbinittime", _loadTimes),
-        ("startup_snap_load_time", _snapshotLoadTimes), ("startup_txns_load_time", _logLoadTimes),
-        ("startup_txns_loaded", _loadedTransactions),
-    ];
+    public Summary SnapshotTimes { get; } = new();
+
+    public Summary LoadTimes { get; } = new();
+
+    public Summary SnapshotLoadTimes { get; } = new();
+
+    public Summary LogLoadTimes { get; } = new();
+
+    public Summary LoadedTransactions { get; } = new();
 
     public DateTimeOffset Started { get; } = DateTimeOffset.UtcNow;
 
@@ -92,7 +78,8 @@ internal sealed class ServerCounters
         Words = ConnectionsRejected = SessionlessExpired = FailedHandshakes = 0;
         Array.Clear(_notices);
         QuotaRefusals.Clear();
-        foreach (var (_, summary) in Summaries)
+        Summary[] all = [SyncTimes, SnapshotTimes, LoadTimes, SnapshotLoadTimes, LogLoadTimes, LoadedTransactions];
+        foreach (var summary in all)
             summary.Reset();
     }
 
@@ -104,15 +91,15 @@ internal sealed class ServerCounters
     public void AddSync(TimeSpan took) => SyncTimes.Add((long)took.TotalMilliseconds);
 
     /// <summary>A snapshot was written.</summary>
-    public void AddSnapshot(TimeSpan took) => _snapshotTimes.Add((long)took.TotalMilliseconds);
+    public void AddSnapshot(TimeSpan took) => SnapshotTimes.Add((long)took.TotalMilliseconds);
 
     /// <summary>The state was read from disk.</summary>
     public void AddLoad(RecoveryReport report)
     {
-        _loadTimes.Add((long)(report.SnapshotTime + report.LogTime).TotalMilliseconds);
-        _snapshotLoadTimes.Add((long)report.SnapshotTime.TotalMilliseconds);
-        _logLoadTimes.Add((long)report.LogTime.TotalMilliseconds);
-        _loadedTransactions.Add(report.Transactions);
+        LoadTimes.Add((long)(report.SnapshotTime + report.LogTime).TotalMilliseconds);
+        SnapshotLoadTimes.Add((long)report.SnapshotTime.TotalMilliseconds);
+        LogLoadTimes.Add((long)report.LogTime.TotalMilliseconds);
+        LoadedTransactions.Add(report.Transactions);
     }
 
     /// <summary>A client begins a TLS handshake. The caller must end it.</summary>

@@ -63,10 +63,6 @@ internal sealed class ServerStatus(Introspection about, ServerCounters counters,
     /// <inheritdoc cref="RequestStats.LastResponseSize"/>
     public int LastResponseSize { get; } = about.Requests.LastResponseSize;
 
-    public IReadOnlyList<(string Key, long Value)> Counters { get; } = PeerMetrics.CountersOf(about);
-
-    public IReadOnlyList<Series> Summaries { get; } = PeerMetrics.SummariesOf(about);
-
     /// <summary>Frames received. As in Apache's server, each four-letter word counts.</summary>
     public long Received { get; } = about.Received + counters.Words;
 
@@ -99,9 +95,6 @@ internal sealed class ServerStatus(Introspection about, ServerCounters counters,
 
     /// <summary>Bytes of this leader's proposals.</summary>
     public SummaryValues ProposalSizes { get; } = about.Leader is { } leader ? SummaryValues.Of(leader.ProposalSizes) : default;
-
-    /// <inheritdoc cref="ServerCounters.QuotaRefusals"/>
-    public IReadOnlyList<KeyValuePair<string, long>> QuotaRefusals { get; } = [.. counters.QuotaRefusals];
 
     /// <summary>A short summary for the log.</summary>
     public override string ToString() =>

@@ -28,6 +28,6 @@ internal static class StatusReport
         return text.ToString();
     }
 
-    /// <summary>An average with at most four decimals and at least one, as Java prints it.</summary>
-    public static string Average(SummaryValues values) => values.Average.ToString("0.0###", CultureInfo.InvariantCulture);
+    public static string Average(SummaryValues values) =>
+        values.Average.ToString(Metric.Average, CultureInfo.InvariantCulture);
 }

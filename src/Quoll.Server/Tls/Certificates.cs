@@ -49,21 +49,20 @@ internal sealed class Certificates : IDisposable
         return ForClients?.LetIn() == true;
     }
 
-    /// <summary>The values for <c>mntr</c>.</summary>
-    public IEnumerable<(string Key, long Value)> Metrics()
-    {
-        foreach (var (name, security) in _forHttp.Select(each => (each.Key, (ConnectionSecurity?)each.Value))
-            .Prepend(("quorum", ForPeers)).Prepend(("client", ForClients)))
-        {
-            if (security is null)
-                continue;
-            if (security.Stores.Current.Expires is { } expires)
-                yield return ($"{name}_certificate_days_left", DaysUntil(expires));
-            yield return ($"{name}_certificate_faults", security.Stores.Fault is null ? 0 : 1);
-        }
-    }
+    /// <summary>The days until a port's certificate expires; null if the port has none.</summary>
+    public int? DaysLeftOf(string port) => Of(port)?.Stores.Current.Expires is { } expires ? DaysUntil(expires) : null;
+
+    /// <summary>1 while a new file of a port is not used, else 0; null if the port has no TLS.</summary>
+    public int? FaultsOf(string port) => Of(port)?.Stores is { } stores ? (stores.Fault is null ? 0 : 1) : null;
 
     public void Dispose() => _timer.Dispose();
+
+    private ConnectionSecurity? Of(string port) => port switch
+    {
+        "client" => ForClients,
+        "quorum" => ForPeers,
+        _ => _forHttp.GetValueOrDefault(port),
+    };
 
     private ConnectionSecurity Load(TlsOptions options)
     {

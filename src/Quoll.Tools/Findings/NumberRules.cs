@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tools.Findings;
 
@@ -21,34 +22,26 @@ internal static class NumberRules
         Warn("zk_approximate_data_size", 1L << 30, "the znodes have {0} bytes", "quoll du shows where. All of it is in memory."),
     ];
 
-    /// <summary>Applies the rules to the answer to <c>mntr</c>.</summary>
-    public static IEnumerable<Finding> Judge(string server, string numbers)
+    public static IEnumerable<Finding> Judge(string server, MonitorNumbers known)
     {
-        var known = new Dictionary<string, double>();
-        foreach (var line in numbers.Split('\n'))
-        {
-            if (line.Split('\t') is [var name, var text] && double.TryParse(text, CultureInfo.InvariantCulture, out var number))
-                known[name] = number;
-        }
-
         foreach (var rule in Rules)
         {
-            if (known.TryGetValue(rule.Name, out var number) && number > rule.Limit)
+            if (known[rule.Name] is { } number && number > rule.Limit)
             {
                 var what = string.Format(CultureInfo.InvariantCulture, rule.What, number);
                 yield return new Finding(rule.Weight, $"{server}: {what}.", rule.Advice);
             }
         }
 
-        if (known.TryGetValue("zk_disk_free_bytes", out var free)
-            && JudgeFreeSpace($"The disk of {server}", (long)free, (long)known.GetValueOrDefault("zk_disk_size_bytes")) is { } room)
+        var size = (long)(known["zk_disk_size_bytes"] ?? 0);
+        if (known["zk_disk_free_bytes"] is { } free
+            && JudgeFreeSpace($"The disk of {server}", (long)free, size) is { } room)
         {
             yield return room;
         }
 
-        var open = known.GetValueOrDefault("zk_open_file_descriptor_count");
-        var max = known.GetValueOrDefault("zk_max_file_descriptor_count", double.MaxValue);
-        if (open > max * 0.8)
+        var (open, max) = (known["zk_open_file_descriptor_count"], known["zk_max_file_descriptor_count"]);
+        if (max > 0 && open > max * 0.8)
         {
             yield return Finding.Warn(
                 $"{server}: {open} of {max} files and connections are open.",

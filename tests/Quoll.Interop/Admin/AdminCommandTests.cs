@@ -166,7 +166,9 @@ public sealed partial class AdminCommandTests : IAsyncLifetime
 
     private static IEnumerable<string> Names(string page) => [.. Link().Matches(page).Select(link => link.Groups[1].Value)];
 
-    [GeneratedRegex("""^(# TYPE [a-z_]+ (gauge|counter|summary)|[a-z_]+(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? ([0-9.]+|-1|NaN))$""")]
+    [GeneratedRegex(
+        """^(# HELP [a-z_]+ .+|# TYPE [a-z_]+ (gauge|counter|summary)|"""
+        + """[a-z_]+(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? ([0-9.]+|-1|NaN))$""")]
     private static partial Regex Metric();
 
     // The parts of a summary; the minimum, maximum and average of all requests and of all answers are numbers of their own.

@@ -11,12 +11,13 @@ public sealed class MetricsTextTests
     {
         Reading[] readings =
         [
-            Reading.Gauge("znode_count", 5), Reading.Counter("looking_count", 1),
-            Reading.Counter("cpu_seconds_total", 1),
+            new(new Metric("znode_count", MetricKind.Gauge, "", "")),
+            new(new Metric("looking_count", MetricKind.Counter, "", "")),
+            new(new Metric("cpu_seconds_total", MetricKind.Counter, "", "")),
         ];
 
         Assert.Equal(
             ["znode_count", "looking_count_total", "cpu_seconds_total"],
-            readings.Select(MetricsText.WithTotal).Select(reading => reading.Key));
+            readings.Select(MetricsText.WithTotal).Select(reading => reading.Metric.Name));
     }
 }

@@ -1,4 +1,5 @@
 using Quoll.Admin.Api;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tests.Admin;
 
@@ -19,8 +20,8 @@ public class RecentNumbersTests
 
         double? Ask(int count, int sum, long now)
         {
-            (string Key, string Value)[] numbers = [("zk_cnt_fsynctime", $"{count}"), ("zk_sum_fsynctime", $"{sum}")];
-            return recent.AverageOf("zk1", numbers.ToLookup(each => each.Key, each => each.Value), now, "fsynctime");
+            var numbers = new MonitorNumbers([("zk_cnt_fsynctime", count), ("zk_sum_fsynctime", sum)]);
+            return recent.AverageOf("zk1", numbers, now, "fsynctime");
         }
     }
 
@@ -34,6 +35,6 @@ public class RecentNumbersTests
         Assert.Equal(0, Ask(3, 1_100_000));
 
         double Ask(int count, long now) =>
-            recent.GrowthOf("zk1", new[] { $"{count}" }.ToLookup(_ => "zk_stale_sessions_expired"), now, "zk_stale_sessions_expired");
+            recent.GrowthOf("zk1", new([("zk_stale_sessions_expired", count)]), now, "zk_stale_sessions_expired");
     }
 }

@@ -1,19 +1,24 @@
 using Quoll.Cli.Doctor;
 using Quoll.Server.Config;
 using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tests.Cli;
 
 public class DoctorTests
 {
     [Fact]
-    public void Usual_numbers_are_no_finding() => Assert.Empty(NumberRules.Judge("zk1:2181", """
+    public void Usual_numbers_are_no_finding() => Assert.Empty(Judge("""
         zk_version	3.9.5-quoll-0.1.0, built on 2026-12-20 21:44 UTC
         zk_avg_latency	0.5
         zk_outstanding_requests	3
         zk_open_file_descriptor_count	145
         zk_max_file_descriptor_count	20000
         """));
+
+    [Fact]
+    public void An_unknown_limit_of_open_files_is_no_finding() =>
+        Assert.Empty(Judge("zk_open_file_descriptor_count\t145\nzk_max_file_descriptor_count\t-1"));
 
     [Theory]
     [InlineData("zk_log_disk_waits_ms\t7000", "fault    zk1:2181: its disk has not answered for 7000 ms.")]
@@ -25,7 +30,7 @@ public class DoctorTests
         "warning  zk1:2181: 900 of 1000 files and connections are open.")]
     public void Unusual_numbers_are_explained(string numbers, string what)
     {
-        var finding = Assert.Single(NumberRules.Judge("zk1:2181", numbers));
+        var finding = Assert.Single(Judge(numbers));
         Assert.StartsWith(what, finding.ToString(), StringComparison.Ordinal);
         Assert.NotEmpty(finding.Advice);
     }
@@ -55,4 +60,7 @@ public class DoctorTests
             there.Delete(recursive: true);
         }
     }
+
+    private static IEnumerable<Finding> Judge(string answer) =>
+        NumberRules.Judge("zk1:2181", MonitorNumbers.Parse(answer)!);
 }

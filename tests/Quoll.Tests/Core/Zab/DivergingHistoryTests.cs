@@ -220,7 +220,7 @@ public sealed class DivergingHistoryTests : IDisposable
         _ensemble.Run();
 
         Assert.Equal(["/later", "/paid"], _ensemble.AssertSame());
-        Assert.Equal(1, _ensemble[3].Peer.Introspection.Protocol.Trees);
+        Assert.Equal(1, _ensemble[3].Peer.Introspection.Protocol.Snapshots);
         Assert.Empty(_ensemble[1].FilesAside);
     }
 

@@ -54,7 +54,7 @@ public sealed class ProtocolStatsTests : IDisposable
     [Fact]
     public void A_learner_that_returns_is_counted_and_its_old_transactions_are_not_timed()
     {
-        Assert.Equal((2, 0), (Of(3).Logs, Of(3).Trees));
+        Assert.Equal((2, 0), (Of(3).Diffs, Of(3).Snapshots));
         _ensemble.Crash(1);
         _ensemble.Ask(_ensemble.Client(3), Ask.Create("/a"));
         _ensemble.Run(60_000);
@@ -62,7 +62,7 @@ public sealed class ProtocolStatsTests : IDisposable
         _ensemble.Start(1);
         _ensemble.Run();
 
-        Assert.Equal((3, 0), (Of(3).Logs, Of(3).Trees));
+        Assert.Equal((3, 0), (Of(3).Diffs, Of(3).Snapshots));
         Assert.True(_ensemble[1].Peer.Serves);
         Assert.Equal((0, 0, 0), (Of(1).UntilProposed.Max, Of(1).UntilCommitted.Max, Of(1).UntilApplied.Max));
     }
@@ -74,7 +74,7 @@ public sealed class ProtocolStatsTests : IDisposable
 
         _ensemble[3].Peer.Introspection.ResetStats();
 
-        Assert.Equal((0, 0, 0), (Of(3).Proposals, Of(3).Logs, Of(3).Elections.Count));
+        Assert.Equal((0, 0, 0), (Of(3).Proposals, Of(3).Diffs, Of(3).Elections.Count));
         Assert.All(Of(3).Acknowledgements.Values, times => Assert.Equal(0, times.Count));
     }
 

@@ -18,10 +18,10 @@ public sealed class MonitorReportTests
         using var server = new SteppedServer(SteppedServer.Options(1, SteppedServer.Config(1)));
         var counters = new ServerCounters();
         counters.AddQuotaRefusal("/my app\n/a");
-        var status = new ServerStatus(server.Peer.Introspection, counters);
+        var readings = Read(server, counters);
 
-        var lines = MonitorReport.Render(MonitorReport.Read(status, counters, new QuorumSettings(), default)).TrimEnd('\n').Split('\n');
-        var labels = MonitorReport.ReadNumbers(status, counters, new QuorumSettings(), default).Select(reading => reading.Label);
+        var lines = MonitorReport.Render(MonitorReport.Flatten(readings)).TrimEnd('\n').Split('\n');
+        var labels = readings.Select(reading => reading.Label);
 
         Assert.All(lines, line => Assert.Matches("^zk_[a-z0-9_]+\t", line));
         Assert.Contains("zk_my_app__quota_exceeded_error_per_namespace\t1", lines);
@@ -46,11 +46,17 @@ public sealed class MonitorReportTests
 
         driver.Notices.ForEach(context.OnNotice);
 
-        var status = new ServerStatus(server.Peer.Introspection, context.Counters);
-        var report = MonitorReport.Render(MonitorReport.Read(status, context.Counters, new QuorumSettings(), default));
+        var report = MonitorReport.Render(MonitorReport.Flatten(Read(server, context.Counters)));
         Assert.Contains($"{prefix}quota_exceeded_error_per_namespace\t1", report.Split('\n'));
     }
 
     [Fact]
     public void The_configuration_knows_each_word_that_the_server_answers() => Assert.Equal(FourLetterWords.Names, WordNames.All);
+
+    private static Reading[] Read(SteppedServer server, ServerCounters counters)
+    {
+        var about = server.Peer.Introspection;
+        var status = new ServerStatus(about, counters);
+        return MetricTable.ReadOnTurn(new TurnSource(about, status, counters, new QuorumSettings()));
+    }
 }

@@ -1,0 +1,307 @@
+using System.Diagnostics;
+using Quoll.Core;
+using Quoll.Core.Election;
+using Quoll.Protocol;
+using HostRow = Quoll.Server.Status.MetricRows<Quoll.Server.Status.HostSource>;
+using TurnRow = Quoll.Server.Status.MetricRows<Quoll.Server.Status.TurnSource>;
+
+namespace Quoll.Server.Status;
+
+/// <summary>
+/// All metrics. <c>mntr</c>, Prometheus, OTLP, the console and <c>docs/metrics.md</c> come from this table. Where
+/// Apache's servers have a metric, it has their name; some exist only because alerts need their names.
+/// </summary>
+internal static class MetricTable
+{
+    /// <summary>The metrics that are read on the peer's turn.</summary>
+    public static IReadOnlyList<Metric<TurnSource>> OfTurn { get; } =
+    [
+        TurnRow.Text("version", "The version of Apache's protocol, and Quoll's own.", _ => ServerCounters.FullVersion),
+        TurnRow.Text(
+            "server_state", "The role: standalone, leader, follower, observer, read-only or looking.",
+            s => s.Status.Mode),
+        TurnRow.Text(
+            "peer_state", "In an ensemble: the role, and the phase of Zab.",
+            s => s.Ensemble is null ? null : MonitorReport.PeerState(s.Status)),
+        TurnRow.Gauge(
+            "uptime", "ms", "Time since the start.",
+            s => (long)(DateTimeOffset.UtcNow - s.Counters.Started).TotalMilliseconds),
+        TurnRow.OwnGauge(
+            "quoll_has_quorum", "", "1 if the server serves changes, else 0.",
+            s => s.Status is { Serves: true, IsReadOnly: false } ? 1 : 0),
+
+        // Requests
+        TurnRow.Gauge(
+            "avg_latency", "ms", "Average time of a request.",
+            s => (decimal)s.Status.Latency.Average) with { Format = Metric.Average },
+        TurnRow.Gauge("max_latency", "ms", "Longest time of a request.", s => s.Status.Latency.Max),
+        TurnRow.Gauge("min_latency", "ms", "Shortest time of a request.", s => s.Status.Latency.Min),
+        TurnRow.Latency("readlatency", "Time of reads.", s => s.Requests.ReadLatency),
+        TurnRow.Latency("updatelatency", "Time of changes.", s => s.Requests.UpdateLatency),
+        TurnRow.Gauge("packets_received", "", "Frames and four-letter words received.", s => s.Status.Received),
+        TurnRow.Gauge("packets_sent", "", "Frames sent to clients.", s => s.Status.Sent),
+        TurnRow.Counter("bytes_received_count", "bytes", "Received from clients.", s => s.Requests.ReceivedBytes),
+        TurnRow.Counter("response_bytes", "bytes", "Sent to clients.", s => s.Requests.ResponseSizes.Sum),
+        TurnRow.Gauge(
+            "last_client_response_size", "bytes", "The last response; -1 before the first.",
+            s => s.Status.LastResponseSize),
+        TurnRow.Gauge(
+            "max_client_response_size", "bytes", "The largest response; -1 before the first.",
+            s => s.Status.ResponseSizes.MaxOrNone),
+        TurnRow.Gauge(
+            "min_client_response_size", "bytes", "The smallest response; -1 before the first.",
+            s => s.Status.ResponseSizes.MinOrNone),
+        TurnRow.Gauge("outstanding_requests", "", "Requests that are not answered yet.", s => s.Status.Outstanding),
+        TurnRow.Counter(
+            "request_throttle_wait_count", "", "Requests that had to wait in the throttle.",
+            s => s.Requests.ThrottleWaits),
+        TurnRow.Latency(
+            "request_throttle_queue_time_ms", "Time of requests in the throttle.",
+            s => s.Requests.ThrottleTime),
+        TurnRow.Counter(
+            "throttled_ops", "", "Throttled requests that waited too long, and failed.",
+            s => s.Requests.ThrottledRequests),
+        TurnRow.Counter(
+            "stale_requests_dropped", "", "Throttled requests whose clients had disconnected.",
+            s => s.Requests.StaleRequests),
+        TurnRow.Counter("large_requests_rejected", "", "Always 0: the server delays large requests.", _ => 0),
+        TurnRow.Labelled(
+            "quota_exceeded_error_per_namespace", MetricKind.Counter, "",
+            "Changes that a quota refused, by the first part of their path.",
+            s => s.Counters.QuotaRefusals.Select(each => (each.Key, each.Value))),
+
+        // Connections and sessions
+        TurnRow.Gauge("num_alive_connections", "", "Open connections of clients.", s => s.Status.Connections),
+        TurnRow.Counter(
+            "connection_request_count", "", "Requests to begin or to resume a session.",
+            s => s.Requests.ConnectRequests),
+        TurnRow.Counter(
+            "connection_revalidate_count", "", "Requests to resume a session.",
+            s => s.Requests.ResumeRequests),
+        TurnRow.Counter(
+            "connection_drop_count", "", "Connections that ended before their session was closed.",
+            s => s.Requests.Dropped),
+        TurnRow.Counter(
+            "connection_rejected", "", "Connections that the server refused.",
+            s => s.Counters.ConnectionsRejected),
+        TurnRow.Counter(
+            "sessionless_connections_expired", "", "Connections that began no session in time.",
+            s => s.Counters.SessionlessExpired),
+        TurnRow.Gauge(
+            "outstanding_tls_handshake", "", "TLS handshakes of clients in progress.",
+            s => s.Counters.Handshakes),
+        TurnRow.Counter(
+            "unsuccessful_handshake", "", "TLS handshakes of clients that failed.",
+            s => s.Counters.FailedHandshakes),
+        TurnRow.Counter(
+            "auth_failed_count", "", "Authentications that failed.",
+            s => s.Counters.CountOf(NoticeKind.AuthenticationFailed)),
+        TurnRow.Counter(
+            "ensemble_auth_fail", "", "Always 0: there is no authentication by the ensemble's name.",
+            _ => 0),
+        TurnRow.Gauge(
+            "global_sessions", "", "On the leader, all sessions; on other servers, those that were used there.",
+            s => s.Status.GlobalSessions),
+        TurnRow.Gauge("local_sessions", "", "Sessions that only this server knows.", s => s.Status.LocalSessions),
+        TurnRow.Counter(
+            "stale_sessions_expired", "", "Sessions that expired.",
+            s => s.Counters.CountOf(NoticeKind.SessionExpired)),
+        TurnRow.Counter(
+            "revalidate_count", "", "Sessions that a learner asked about, because their clients moved to it.",
+            s => s.Protocol.Revalidations),
+
+        // The tree
+        TurnRow.Gauge("znode_count", "", "Znodes.", s => s.Status.Znodes),
+        TurnRow.Gauge("ephemerals_count", "", "Ephemeral znodes.", s => s.Status.Ephemerals),
+        TurnRow.Gauge("approximate_data_size", "bytes", "Paths and data of all znodes.", s => s.Status.DataSize),
+        TurnRow.Gauge("watch_count", "", "Watches.", s => s.Status.Watches),
+        TurnRow.Summary(
+            "node_created_watch_count", "", "Watches fired by each creation.",
+            s => s.About.WatchEvents(EventType.NodeCreated)),
+        TurnRow.Summary(
+            "node_deleted_watch_count", "", "Watches fired by each deletion.",
+            s => s.About.WatchEvents(EventType.NodeDeleted)),
+        TurnRow.Summary(
+            "node_changed_watch_count", "", "Watches fired by each change of data.",
+            s => s.About.WatchEvents(EventType.NodeDataChanged)),
+        TurnRow.Summary(
+            "node_children_watch_count", "", "Watches fired by each change of children.",
+            s => s.About.WatchEvents(EventType.NodeChildrenChanged)),
+        TurnRow.Counter(
+            "digest_mismatches_count", "", "Times that the tree's digest differed from the leader's.",
+            s => s.About.DigestMismatches),
+
+        // The disk
+        TurnRow.Summary("fsynctime", "ms", "Time of each sync of the log.", s => s.Counters.SyncTimes),
+        TurnRow.Gauge(
+            "log_disk_waits_ms", "ms", "Time for which the log's disk has been hanging; 0 if it answers.",
+            s => (long)s.Counters.DiskWaits.TotalMilliseconds),
+        TurnRow.Summary("snapshottime", "ms", "Time to write a snapshot.", s => s.Counters.SnapshotTimes),
+        TurnRow.Summary("dbinittime", "ms", "Time to read the snapshot and the logs.", s => s.Counters.LoadTimes),
+        TurnRow.Summary(
+            "startup_snap_load_time", "ms", "Time to read the snapshot.",
+            s => s.Counters.SnapshotLoadTimes),
+        TurnRow.Summary("startup_txns_load_time", "ms", "Time to replay the logs.", s => s.Counters.LogLoadTimes),
+        TurnRow.Summary(
+            "startup_txns_loaded", "", "Transactions replayed from the logs.",
+            s => s.Counters.LoadedTransactions),
+        TurnRow.Counter("unrecoverable_error_count", "", "Always 0: the server ends after such an error.", _ => 0),
+
+        // The ensemble
+        TurnRow.Gauge("quorum_size", "", "Voters of the ensemble.", s => s.Ensemble?.Voters.Count),
+        TurnRow.OwnGauge(
+            "quoll_is_member", "", "1 if the configuration of the ensemble has this server, else 0.",
+            s => s.Ensemble is null ? null : s.Ensemble.Members.ContainsKey(s.Quorum.ServerId) ? 1 : 0),
+        TurnRow.OwnGauge("quoll_config_version", "", "Version of that configuration.", s => s.Ensemble?.Version),
+        TurnRow.OwnGauge(
+            "quoll_zxids_left", "", "Transactions until the leader must begin a new epoch, which takes an election.",
+            s => uint.MaxValue - (s.Status.LastProcessed.Value & uint.MaxValue)),
+        TurnRow.Gauge(
+            "leader_id", "", "On a learner: the server that it follows, which for an observer may be a follower.",
+            s => s.Status.Follows),
+        TurnRow.Gauge(
+            "observer_master_id", "", "On an observer: the server that it follows.",
+            s => s.Status.State == ServerState.Observing ? s.Status.Follows : null),
+        TurnRow.Gauge(
+            "synced_observers", "", "On the leader, and on followers with observerMasterPort: the observers served.",
+            s => s.Leader?.Observers.Count ?? s.Status.SyncedObservers),
+        TurnRow.Counter(
+            "looking_count", "", "Times that the server began to look for a leader.",
+            s => s.Counters.CountOf(NoticeKind.Looking)),
+        TurnRow.Summary("election_time", "ms", "Time of each election.", s => s.Protocol.Elections),
+        TurnRow.Summary(
+            "unavailable_time", "ms", "Each time without service for clients.",
+            s => s.Protocol.Unavailable),
+        TurnRow.Summary(
+            "leader_unavailable_time", "ms", "Each time without service after which this server led.",
+            s => s.Protocol.UnavailableAsLeader),
+        TurnRow.Summary(
+            "follower_sync_time", "ms", "Time from an election until this follower served.",
+            s => s.Protocol.FollowerSyncs),
+        TurnRow.Summary(
+            "observer_sync_time", "ms", "Time from an election until this observer served.",
+            s => s.Protocol.ObserverSyncs),
+        TurnRow.Counter("diff_count", "", "Learners that were sent a part of the log.", s => s.Protocol.Diffs),
+        TurnRow.Counter("snap_count", "", "Learners that were sent a snapshot.", s => s.Protocol.Snapshots),
+        TurnRow.Counter("proposal_count", "", "Transactions that this server proposed.", s => s.Protocol.Proposals),
+        TurnRow.Counter(
+            "commit_count", "", "Transactions that this server committed as the leader.",
+            s => s.Protocol.Commits),
+        TurnRow.Latency(
+            "proposal_latency", "Age of a transaction when a learner receives it.",
+            s => s.Protocol.UntilProposed),
+        TurnRow.Latency(
+            "quorum_ack_latency", "Age of a transaction when a quorum has acknowledged it.",
+            s => s.Protocol.UntilAcknowledged),
+        TurnRow.Latency(
+            "commit_propagation_latency", "Age of a transaction when a learner receives its commit.",
+            s => s.Protocol.UntilCommitted),
+        TurnRow.Latency(
+            "propagation_latency", "Age of a transaction when this server has applied it.",
+            s => s.Protocol.UntilApplied),
+        TurnRow.Latencies(
+            "ack_latency", "Time until a follower acknowledges a proposal, by its server id.",
+            s => s.Protocol.Acknowledgements),
+
+        // The leader
+        TurnRow.Gauge(
+            "learners", "", "On the leader: connected servers, also those that still synchronize.",
+            s => s.Leader?.Learners),
+        TurnRow.Gauge(
+            "synced_followers", "", "On the leader: followers that serve; normally one less than quorum_size.",
+            s => s.Leader?.Followers.Count),
+        TurnRow.Gauge(
+            "synced_non_voting_followers", "", "On the leader: followers that are no voters in this configuration.",
+            s => s.Ensemble is { } ensemble ? s.Leader?.Followers.Except(ensemble.Voters).Count() : null),
+        TurnRow.Gauge("pending_syncs", "", "On the leader: sync requests that wait.", s => s.Leader?.PendingSyncs),
+        TurnRow.Gauge("leader_uptime", "ms", "On the leader: time since it began to serve.", s => s.Leader?.LeadsFor),
+        TurnRow.Gauge(
+            "last_proposal_size", "bytes", "On the leader: its last transaction; -1 before the first.",
+            s => s.Leader?.LastProposalSize),
+        TurnRow.Gauge(
+            "max_proposal_size", "bytes", "On the leader: its largest transaction; -1 before the first.",
+            s => s.Leader is null ? null : s.Status.ProposalSizes.MaxOrNone),
+        TurnRow.Gauge(
+            "min_proposal_size", "bytes", "On the leader: its smallest transaction; -1 before the first.",
+            s => s.Leader is null ? null : s.Status.ProposalSizes.MinOrNone),
+    ];
+
+    /// <summary>The metrics that are read outside the turn, because they may wait for the system.</summary>
+    public static IReadOnlyList<Metric<HostSource>> OfHost { get; } =
+    [
+        HostRow.Gauge(
+            "serial_work_percent", "percent", "Share of a core for the work that only one thread at a time can do.",
+            s => s.Parts.SerialPercent()),
+        HostRow.Gauge(
+            "disk_free_bytes", "bytes", "Free space on the fuller one of the disks for snapshots and for the log.",
+            s => s.FullerDisk?.Free),
+        HostRow.Gauge("disk_size_bytes", "bytes", "Size of that disk.", s => s.FullerDisk?.Size),
+        HostRow.Labelled(
+            "quoll_disk_free_bytes", MetricKind.Gauge, "bytes",
+            "Free space for snapshots (key data) and for the log (key log).",
+            s => s.Disks.Select(disk => (disk.Name, disk.Free))) with { InMntr = false },
+        HostRow.OwnGauge(
+            "quoll_backup_age_seconds", "s", "Age of this server's last good backup, if it has had one.",
+            s => (long?)s.BackupAge?.TotalSeconds),
+
+        // TLS
+        .. OfCertificate("client", "clients"), .. OfCertificate("quorum", "other servers"),
+        .. OfCertificate("admin", "the admin server"), .. OfCertificate("metrics", "metrics"),
+        HostRow.Gauge(
+            "peer_connections_with_tls", "", "If the server has TLS for other servers: their connections with TLS.",
+            s => s.Parts.PeerConnections()?.WithTls),
+        HostRow.Gauge(
+            "peer_connections_without_tls", "",
+            "If the server has TLS for other servers: their connections without TLS.",
+            s => s.Parts.PeerConnections()?.WithoutTls),
+
+        // The process
+        HostRow.Gauge("open_file_descriptor_count", "", "Open files and sockets.", s => s.Files.Open),
+        HostRow.Gauge(
+            "max_file_descriptor_count", "", "Limit of open files and sockets; -1 if it is unknown.",
+            s => s.Files.Max),
+        HostRow.OwnGauge("process_open_fds", "", "Open files and sockets.", s => s.Files.Open),
+        HostRow.OwnGauge(
+            "process_max_fds", "", "Limit of open files and sockets; -1 if it is unknown.",
+            s => s.Files.Max),
+        HostRow.Seconds(
+            "process_cpu_seconds_total", MetricKind.Counter, "Processor time.",
+            _ => OfProcess(self => self.TotalProcessorTime)),
+        HostRow.Seconds(
+            "process_start_time_seconds", MetricKind.Gauge, "Time of the start, since 1970.",
+            _ => OfProcess(self => self.StartTime.ToUniversalTime() - DateTime.UnixEpoch)),
+        HostRow.OwnGauge(
+            "process_resident_memory_bytes", "bytes", "Resident memory.",
+            _ => OfProcess(self => self.WorkingSet64)),
+        HostRow.OwnGauge(
+            "process_virtual_memory_bytes", "bytes", "Virtual memory.",
+            _ => OfProcess(self => self.VirtualMemorySize64)),
+        HostRow.OwnGauge(
+            "dotnet_gc_last_collection_heap_size_bytes", "bytes", "The heap after the last garbage collection.",
+            _ => GC.GetGCMemoryInfo().HeapSizeBytes),
+        HostRow.Seconds(
+            "dotnet_gc_pause_time_seconds_total", MetricKind.Counter, "Pauses for garbage collections.",
+            _ => GC.GetTotalPauseDuration()),
+        HostRow.OwnGauge("dotnet_thread_pool_thread_count", "", "Threads of the pool.", _ => ThreadPool.ThreadCount),
+    ];
+
+    public static IEnumerable<Metric> All => [.. OfTurn, .. OfHost];
+
+    public static Reading[] ReadOnTurn(TurnSource source) => [.. OfTurn.SelectMany(metric => metric.Read(source))];
+
+    private static Metric<HostSource>[] OfCertificate(string port, string purpose) =>
+    [
+        HostRow.Gauge(
+            $"{port}_certificate_days_left", "days", $"Time until the certificate for {purpose} expires.",
+            s => s.Parts.Certificates.DaysLeftOf(port)),
+        HostRow.Gauge(
+            $"{port}_certificate_faults", "", $"1 while a new certificate for {purpose} is not used, else 0.",
+            s => s.Parts.Certificates.FaultsOf(port)),
+    ];
+
+    private static T OfProcess<T>(Func<Process, T> read)
+    {
+        using var self = Process.GetCurrentProcess();
+        return read(self);
+    }
+}
