@@ -1,6 +1,6 @@
 #!/bin/bash
-# Compares one server of Quoll with Apache's and with the floor, under loads in which each session waits for its answer
-# (bench/zkwork.c). All three run at once, and get short loads in turn. Prints the medians of all rounds as Markdown.
+# Compares one server of Quoll with Apache's and with the floor, under loads in which each session waits for its answer.
+# All three run at once, and get short loads in turn. Prints the medians of all rounds as Markdown.
 #   bench/applications.sh [--quick] [--write]
 # --write updates the table in docs/benchmarks.md.
 cd "$(dirname "$0")/.."
@@ -16,14 +16,12 @@ for option; do
 done
 kinds=(floor apache quoll)
 loads=(get set lock insert list-1000 herd list-20000)
+floor_options=(-s 100 -d)
 
 run_load() { # kind load seconds
-  local options=(-o "$2")
-  case $2 in
-    list-*) options=(-o list -c 50 -n "${2#list-}") ;;
-    herd) options+=(-n 1000) ;;
-  esac
-  "$work/zkwork" -h "127.0.0.1:${port[$1]}" -P "${pid[$1]}" -t "$3" "${options[@]}"
+  local options=(-o "$2" -c 500 -m 1000)
+  [[ $2 != list-* ]] || options=(-o list -c 50 -m "${2#list-}")
+  load "$1" -t "$3" -s 100 -k 1000 "${options[@]}"
 }
 
 of() { # kind load field: the median of the rounds
@@ -31,15 +29,9 @@ of() { # kind load field: the median of the rounds
 }
 
 build_all
-gcc -O2 -o "$work/zkwork" bench/zkwork.c
-gcc -O2 -o "$work/floor-of-zkwork" bench/floor.c -lpthread
-start apache
-start quoll
-port[floor]=29181
-"$work/floor-of-zkwork" "${port[floor]}" "$work/floor.log" &
-pid[floor]=$!
+for kind in "${kinds[@]}"; do start "$kind"; done
 
-# Java compiles the code of each load while it runs. The floor prepares its log meanwhile.
+# The JVM compiles the code of each load while it runs.
 for what in "${loads[@]}"; do run_load apache "$what" "$warm_up_seconds" > /dev/null; done
 for what in "${loads[@]}"; do
   for _ in $(seq "$rounds"); do

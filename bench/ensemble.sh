@@ -107,13 +107,13 @@ load_all() { # kind, then the load: at all three servers
   local kind=$1 hosts
   shift
   hosts=$(for i in "${servers[@]}"; do echo "127.0.0.1:$(client_port "$kind" "$i")"; done | paste -sd,)
-  "$work/zkload" -h "$hosts" -P "$(pids_of "$kind")" "$@"
+  "$work/bin/zkload" -h "$hosts" -P "$(pids_of "$kind")" "$@"
 }
 
 load_one() { # kind server, then the load
   local kind=$1 server=$2
   shift 2
-  "$work/zkload" -h "127.0.0.1:$(client_port "$kind" "$server")" -P "${pid[$kind-$server]}" "$@"
+  "$work/bin/zkload" -h "127.0.0.1:$(client_port "$kind" "$server")" -P "${pid[$kind-$server]}" "$@"
 }
 
 of() { sed -n "s/.* $3=\([^ ]*\).*/\1/p" "$work/$2.$1.lines" | median; } # kind load field

@@ -4,6 +4,7 @@ work=$(mktemp -d "${BENCH_DIR:-${TMPDIR:-/tmp}}/quoll-bench.XXXXXX")
 page=docs/benchmarks.md
 write=
 quick=
+floor_options=(-s 1024)
 declare -A pid port snap_count
 pid=()
 
@@ -17,12 +18,17 @@ trap clean_up EXIT
 
 say() { echo "$(date +%T) $*" >&2; }
 
+compile() { # program source...
+  gcc -O2 -Wall -Wextra -pthread -o "$work/bin/$1" "${@:2}" bench/common/*.c
+}
+
 build_all() {
   say "building"
   dotnet publish --configuration Release src/Quoll.Cli --verbosity quiet >/dev/null
-  gcc -O2 -w -o "$work/zkload" bench/zkload.c
-  gcc -O2 -o "$work/zkscale" bench/zkscale.c
-  gcc -O2 -w -o "$work/nullzk" bench/nullzk.c -lpthread
+  mkdir "$work/bin"
+  compile zkload bench/load/*.c
+  compile zkscale bench/zkscale.c
+  compile floor bench/floor/*.c
 }
 
 # Prints the line under each table: date, machine and versions.
@@ -48,7 +54,7 @@ launch() { # floor | apache | quoll: sets ${pid[..]}, ${port[..]} and $began
   [ "$1" = floor ] || configure "$home" "${port[$1]}" "$1"
   began=$(date +%s%N)
   case $1 in
-    floor) "$work/nullzk" "${port[$1]}" 1024 "$home/log" & ;;
+    floor) "$work/bin/floor" "${floor_options[@]}" "${port[$1]}" "$home/log" & ;;
     apache)
       java -Xmx${HEAP:-2g} -Dzookeeper.admin.enableServer=false -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
         -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar \
@@ -81,13 +87,13 @@ forget() { rm -rf "${work:?}/$1"; }
 load() { # kind, then the load
   local kind=$1
   shift
-  "$work/zkload" -h "127.0.0.1:${port[$kind]}" -P "${pid[$kind]}" "$@"
+  "$work/bin/zkload" -h "127.0.0.1:${port[$kind]}" -P "${pid[$kind]}" "$@"
 }
 
 scale() { # kind command, then its options
   local kind=$1 command=$2
   shift 2
-  "$work/zkscale" "$command" "127.0.0.1:${port[$kind]}" -P "${pid[$kind]}" "$@"
+  "$work/bin/zkscale" "$command" "127.0.0.1:${port[$kind]}" -P "${pid[$kind]}" "$@"
 }
 
 field() { tr ' ' '\n' <<< "$1" | sed -n "s/^$2=//p"; }

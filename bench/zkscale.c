@@ -1,469 +1,451 @@
-/* zkscale: measures starts, watches, idle sessions, pauses, and parents with many children, of any server that has the ZooKeeper client
- * protocol. Each call prints one line of key=value pairs. CPU and memory are those of the process given with -P.
- *   zkscale ready    HOST:PORT -p PATH -b NANOSECONDS       time until PATH can be read, since NANOSECONDS of the wall clock
- *   zkscale watch    HOST:PORT -c SESSIONS -n PATHS -P PID  every session watches every path; then some changes fire
- *   zkscale idle     HOST:PORT -c SESSIONS -t SECONDS -T TIMEOUT -P PID    sessions that only ping, every third of their timeout
- *   zkscale probe    HOST:PORT -t SECONDS                   a ping each millisecond: the longest wait is the longest pause
- *   zkscale children HOST:PORT -p PATH -k PARENTS -n OPS -P PID    creates, finds and deletes children of PATH/d0000 and following
- */
+/* zkscale: measures starts, watches, idle sessions, pauses, and parents with many children, on any server that speaks
+ * the ZooKeeper client protocol.
+ * Build: cc -O2 -o zkscale with this file and all C files of bench/common. */
 #define _GNU_SOURCE
-#include <arpa/inet.h>
-#include <errno.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
+#include "common/protocol.h"
+#include "common/system.h"
+
+#include <limits.h>
 #include <poll.h>
 #include <sched.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { CREATE = 1, DELETE = 2, EXISTS = 3, GET_DATA = 4, SET_DATA = 5, PING = 11 };
-enum { NODE_EXISTS = -110, WINDOW = 200, IN_CAPACITY = 256 * 1024 };
+static const char usage[] =
+    "usage: zkscale COMMAND ADDRESS:PORT [-P PID] [-T SESSION_TIMEOUT_MS] [options]\n"
+    "Prints one line of key=value pairs. CPU time and memory are those of the process PID.\n"
+    "  ready -p PATH -b NANOSECONDS        the time until PATH exists, since NANOSECONDS of the wall clock\n"
+    "  watch -c SESSIONS -n PATHS          every session watches every path; then some changes fire the watches\n"
+    "  idle -c SESSIONS -t SECONDS         sessions that only ping, every third of their timeout\n"
+    "  probe -t SECONDS                    a ping each millisecond; the longest wait is the longest pause\n"
+    "  children -p PATH -k PARENTS -n OPS  creates, finds and deletes children of PATH/d0000 and following\n";
 
-typedef struct {
-  int fd, xid, errors;
-  size_t in, out;
-  uint8_t *in_bytes, *out_bytes;
-} Session;
+enum { PATH_SIZE = 160, EVENTS_AT_A_TIME = 256 };
 
-static struct sockaddr_in server = { .sin_family = AF_INET };
-static int sessions = 100, timeout = 30000, parents = 1, pid, events_seen;
-static long count = 10000, seconds = 10;
-static long long begun;
-static const char *path_given = "/";
+static struct sockaddr_in server;
+static int server_pid;
+static int session_count = 100;
+static int session_timeout = 30000;
+static int parent_count = 1;
+static long count = 10000;
+static long seconds = 10;
+static long started_at_nanoseconds;
+static const char *given_path = "/";
 
-static double now(void) {
-  struct timespec t;
-  clock_gettime(CLOCK_MONOTONIC, &t);
-  return t.tv_sec + t.tv_nsec * 1e-9;
-}
+static int events_seen;
+static long errors;
 
-static void fail(const char *what) {
-  fprintf(stderr, "zkscale: %s: %s\n", what, strerror(errno));
-  exit(4);
-}
-
-static double cpu_seconds(void) {
-  char name[64], text[1024];
-  unsigned long user = 0, system = 0;
-  snprintf(name, sizeof name, "/proc/%d/stat", pid);
-  FILE *file = fopen(name, "r");
-  if (!file)
-    return 0;
-  text[fread(text, 1, sizeof text - 1, file)] = 0;
-  fclose(file);
-  char *rest = strrchr(text, ')');
-  if (rest)
-    sscanf(rest + 2, "%*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user, &system);
-  return (double)(user + system) / sysconf(_SC_CLK_TCK);
-}
-
-static long resident_kb(void) {
-  char name[64], line[256];
-  long kb = 0;
-  snprintf(name, sizeof name, "/proc/%d/status", pid);
-  FILE *file = fopen(name, "r");
-  if (!file)
-    return 0;
-  while (fgets(line, sizeof line, file))
-    if (!strncmp(line, "VmRSS:", 6))
-      kb = atol(line + 6);
-  fclose(file);
-  return kb;
-}
-
-static int compare_doubles(const void *a, const void *b) {
-  double x = *(const double *)a, y = *(const double *)b;
-  return (x > y) - (x < y);
-}
-
-/* ---- the protocol ---- */
-
-static void put_int(Session *s, uint32_t value) {
-  value = htonl(value);
-  memcpy(s->out_bytes + s->out, &value, 4);
-  s->out += 4;
-}
-
-static void put_string(Session *s, const char *text) {
-  size_t length = strlen(text);
-  put_int(s, length);
-  memcpy(s->out_bytes + s->out, text, length);
-  s->out += length;
-}
-
-static int32_t int_at(const uint8_t *bytes) {
-  uint32_t value;
-  memcpy(&value, bytes, 4);
-  return (int32_t)ntohl(value);
-}
-
-static void put_request(Session *s, int op, const char *path, int watch) {
-  size_t start = s->out;
-  put_int(s, 0);
-  put_int(s, op == PING ? -2 : ++s->xid);
-  put_int(s, op);
-  if (op != PING)
-    put_string(s, path);
-  switch (op) {
-    case CREATE: /* no data, open to all, persistent */
-      put_int(s, 0);
-      put_int(s, 1);
-      put_int(s, 31);
-      put_string(s, "world");
-      put_string(s, "anyone");
-      put_int(s, 0);
-      break;
-    case DELETE: put_int(s, -1); break;
-    case EXISTS: case GET_DATA: s->out_bytes[s->out++] = (uint8_t)watch; break;
-    case SET_DATA: put_int(s, 0); put_int(s, -1); break;
-  }
-  size_t end = s->out;
-  s->out = start;
-  put_int(s, end - start - 4);
-  s->out = end;
-}
-
-static void send_all(Session *s) {
-  for (size_t sent = 0; sent < s->out;) {
-    ssize_t n = send(s->fd, s->out_bytes + sent, s->out - sent, MSG_NOSIGNAL);
-    if (n < 0)
-      fail("send");
-    sent += n;
-  }
-  s->out = 0;
-}
-
-/* Reads once, and returns the number of replies. Events are counted separately. */
-static int receive(Session *s, int flags) {
-  if (!s->in_bytes)
-    s->in_bytes = malloc(IN_CAPACITY);
-  ssize_t n = recv(s->fd, s->in_bytes + s->in, IN_CAPACITY - s->in, flags);
-  if (n < 0 && (errno == EAGAIN || errno == EINTR))
-    return 0;
-  if (n <= 0)
-    fail("the connection was closed");
-  s->in += n;
-  size_t at = 0;
-  int replies = 0;
-  while (s->in - at >= 4 && s->in - at - 4 >= (size_t)int_at(s->in_bytes + at)) {
-    const uint8_t *frame = s->in_bytes + at + 4;
-    if (int_at(frame) == -1)
-      events_seen++;
-    else {
-      replies++;
-      int error = int_at(frame + 12);
-      if (error != 0 && error != NODE_EXISTS)
-        s->errors++;
-    }
-    at += 4 + int_at(s->in_bytes + at);
-  }
-  memmove(s->in_bytes, s->in_bytes + at, s->in - at);
-  s->in -= at;
-  return replies;
-}
-
-static int try_open(Session *s) {
-  int one = 1;
-  s->in = s->out = 0;
-  s->fd = socket(AF_INET, SOCK_STREAM, 0);
-  if (!s->out_bytes)
-    s->out_bytes = malloc(64 * 1024);
-  if (s->fd < 0 || connect(s->fd, (struct sockaddr *)&server, sizeof server))
-    return 0;
-  setsockopt(s->fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
-  put_int(s, 45); /* length, version, last zxid, timeout, session, password, read-only */
-  for (int i = 0; i < 3; i++)
-    put_int(s, 0);
-  put_int(s, timeout);
-  put_int(s, 0);
-  put_int(s, 0);
-  put_int(s, 16);
-  memset(s->out_bytes + s->out, 0, 17);
-  s->out += 17;
-  return send(s->fd, s->out_bytes, s->out, MSG_NOSIGNAL) == (ssize_t)s->out;
-}
-
-static int accepted(Session *s) {
-  uint8_t reply[256];
-  s->out = 0;
-  size_t have = 0;
-  while (have < 4 || have < 4 + (size_t)int_at(reply)) {
-    size_t want = have < 4 ? 4 : 4 + (size_t)int_at(reply);
-    if (want > sizeof reply)
-      return 0;
-    ssize_t n = recv(s->fd, reply + have, want - have, 0);
-    if (n <= 0)
-      return 0;
-    have += n;
-  }
-  return int_at(reply + 8) > 0;
-}
+/* ---- Sessions and requests ---- */
 
 /* Opens 100 sessions at a time, because each needs a transaction. */
-static Session *open_sessions(int number) {
-  Session *all = calloc(number, sizeof *all);
-  for (int from = 0; from < number; from += 100) {
-    int to = from + 100 < number ? from + 100 : number;
-    for (int i = from; i < to; i++)
-      if (!try_open(&all[i]))
-        fail("connect");
-    for (int i = from; i < to; i++)
-      if (!accepted(&all[i]))
-        fail("handshake");
-  }
-  return all;
-}
-
-typedef void (*Naming)(char *path, long i);
-
-static char prefix[64];
-static void flat_name(char *path, long i) { sprintf(path, "%s/n%07ld", prefix, i); }
-static void nested_name(char *path, long i) { sprintf(path, "%s/d%04ld/m%08ld", prefix, i % parents, i); }
-
-/* All sessions send requests of one kind at the same time, `each` per session. Session k begins with the name number k * apart. */
-static void run(Session *all, int number, int op, Naming naming, long each, long apart, int watch) {
-  char path[160];
-  int window = WINDOW / number < 20 ? 20 : WINDOW / number;
-  for (long from = 0; from < each; from += window) {
-    long to = from + window < each ? from + window : each;
-    for (int k = 0; k < number; k++) {
-      for (long i = from; i < to; i++) {
-        naming(path, k * apart + i);
-        put_request(&all[k], op, path, watch);
-      }
-      send_all(&all[k]);
+static Connection *open_sessions(int number) {
+    enum { AT_A_TIME = 100 };
+    Connection *sessions = allocate(number, sizeof *sessions);
+    for (int from = 0; from < number; from += AT_A_TIME) {
+        int to = from + AT_A_TIME < number ? from + AT_A_TIME : number;
+        for (int i = from; i < to; i++)
+            request_session(&sessions[i], &server, session_timeout);
+        for (int i = from; i < to; i++)
+            await_session(&sessions[i]);
     }
-    for (int k = 0; k < number; k++)
-      for (long left = to - from; left > 0;)
-        left -= receive(&all[k], 0);
-  }
-  for (int k = 0; k < number; k++)
-    if (all[k].errors)
-      fail("the server answered with errors");
+    return sessions;
 }
 
-static void call(Session *s, int op, const char *path) {
-  put_request(s, op, path, 0);
-  send_all(s);
-  while (receive(s, 0) == 0) {
-  }
+static int poll_sessions(Connection *sessions, int number) {
+    int poller = create_poller();
+    for (int i = 0; i < number; i++)
+        poll_for(poller, EPOLL_CTL_ADD, sessions[i].socket, EPOLLIN, &sessions[i]);
+    return poller;
 }
 
-/* ---- measurements ---- */
-
-static int ready(void) {
-  struct timespec wall;
-  struct timeval patience = { .tv_sec = 1 };
-  for (double end = now() + 600; now() < end; usleep(2000)) {
-    Session s = { 0 };
-    int good = try_open(&s) && !setsockopt(s.fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience) && accepted(&s);
-    uint8_t reply[4 + 16];
-    if (good) {
-      put_request(&s, EXISTS, path_given, 0);
-      send_all(&s);
-      good = recv(s.fd, reply, sizeof reply, MSG_WAITALL) == sizeof reply && int_at(reply + 16) == 0;
+/* Reads once, and returns the number of replies. Counts events and errors separately. */
+static int receive_replies(Connection *session) {
+    receive_or_fail(session);
+    int replies = 0;
+    const uint8_t *frame;
+    while ((frame = next_frame(session)) != NULL) {
+        if (xid_of(frame) == WATCH_EVENT_XID) {
+            events_seen++;
+            continue;
+        }
+        replies++;
+        if (error_of(frame) != 0 && error_of(frame) != NODE_EXISTS)
+            errors++;
     }
-    if (s.fd >= 0)
-      close(s.fd);
-    free(s.out_bytes);
-    if (good) {
-      clock_gettime(CLOCK_REALTIME, &wall);
-      printf("op=ready ms=%.0f rss_kb=%ld\n", (wall.tv_sec * 1000000000LL + wall.tv_nsec - begun) / 1e6, resident_kb());
-      return 0;
-    }
-  }
-  return 1;
+    return replies;
 }
 
-/* Changes znodes one at a time, and waits for `each` events after each change. */
-static void fire(const char *name, Session *writer, int epoll, const char *below, int each, long changes) {
-  double *took = calloc(changes, sizeof *took), cpu = cpu_seconds();
-  char path[160];
-  for (long i = 0; i < changes; i++) {
-    struct epoll_event ready_now[128];
-    double begin = now();
-    events_seen = 0;
-    snprintf(path, sizeof path, "%s/n%07ld", below, i);
-    call(writer, SET_DATA, path);
-    while (events_seen < each) {
-      int n = epoll_wait(epoll, ready_now, 128, 10000);
-      if (n <= 0)
-        fail("an event did not come");
-      for (int k = 0; k < n; k++)
-        receive(ready_now[k].data.ptr, 0);
-    }
-    took[i] = now() - begin;
-  }
-  cpu = cpu_seconds() - cpu;
-  qsort(took, changes, sizeof *took, compare_doubles);
-  printf(" %s_p50_us=%.0f %s_p99_us=%.0f %s_cpu_us=%.1f", name, took[changes / 2] * 1e6, name, took[changes * 99 / 100] * 1e6, name,
-    cpu * 1e6 / changes);
-  free(took);
+static void await_replies(Connection *session, long number) {
+    while (number > 0)
+        number -= receive_replies(session);
 }
 
-static int watch(void) {
-  Session *all = open_sessions(sessions + 1), *writer = &all[sessions];
-  const char *trees[] = { "/watched", "/watched1", "/watched0" };
-  int epoll = epoll_create1(0);
-  for (int i = 0; i < sessions; i++) {
-    struct epoll_event event = { .events = EPOLLIN, .data.ptr = &all[i] };
-    epoll_ctl(epoll, EPOLL_CTL_ADD, all[i].fd, &event);
-  }
-  for (int i = 0; i < 3; i++) {
-    strcpy(prefix, trees[i]);
-    call(writer, CREATE, prefix);
-    run(writer, 1, CREATE, flat_name, count, 0, 0);
-  }
-  strcpy(prefix, trees[0]);
-  run(all, sessions, EXISTS, flat_name, count, 0, 0); /* first without watches, so that the cost of reads is not counted */
-  sleep(2);
-  long before = resident_kb();
-  double cpu = cpu_seconds();
-  run(all, sessions, EXISTS, flat_name, count, 0, 1);
-  cpu = cpu_seconds() - cpu;
-  sleep(2);
-  printf("op=watch watches=%ld more_kb=%ld rss_kb=%ld cpu_us_per_watch=%.2f", sessions * count, resident_kb() - before, resident_kb(),
-    cpu * 1e6 / (sessions * count));
-  strcpy(prefix, trees[1]);
-  run(all, 1, EXISTS, flat_name, count, 0, 1);
-  long changes = count < 2000 ? count : 2000;
-  fire("none", writer, epoll, trees[2], 0, changes);
-  fire("one", writer, epoll, trees[1], 1, changes);
-  fire("all", writer, epoll, trees[0], sessions, changes);
-  printf("\n");
-  return 0;
+static void ping(Connection *session) {
+    add_ping(session);
+    flush_or_fail(session);
 }
 
-static int idle(void) {
-  long before = resident_kb();
-  double begin = now();
-  Session *all = open_sessions(sessions);
-  double opened = now() - begin, interval = timeout / 3000.0;
-  int epoll = epoll_create1(0);
-  for (int i = 0; i < sessions; i++) {
-    struct epoll_event event = { .events = EPOLLIN, .data.ptr = &all[i] };
-    epoll_ctl(epoll, EPOLL_CTL_ADD, all[i].fd, &event);
-  }
-  long pings = 0, pongs = 0, measured_from = 0, total = (long)((seconds + interval) * sessions / interval);
-  double cpu = 0, from = 0;
-  uint8_t drain[4096];
-  begin = now();
-  while (pings < total) {
-    for (; pings < total && begin + pings * interval / sessions <= now(); pings++) {
-      Session *s = &all[pings % sessions];
-      put_request(s, PING, "", 0);
-      send_all(s);
-    }
-    if (!from && now() - begin >= interval) { /* each has pinged once */
-      from = now();
-      cpu = cpu_seconds();
-      measured_from = pings;
-    }
-    struct epoll_event events[256];
-    int n = epoll_wait(epoll, events, 256, 1);
-    for (int i = 0; i < n; i++) {
-      ssize_t got = recv(((Session *)events[i].data.ptr)->fd, drain, sizeof drain, 0);
-      if (got <= 0)
-        fail("the connection was closed");
-      pongs += got / 20;
-    }
-  }
-  cpu = cpu_seconds() - cpu;
-  double took = now() - from;
-  long after = resident_kb();
-  if (pongs < total - sessions)
-    fail("pings were not answered");
-  printf("op=idle sessions=%d opened_s=%.2f pings_per_s=%.0f core_percent=%.2f cpu_us_per_ping=%.1f kb_each=%.2f rss_kb=%ld\n", sessions,
-    opened, (pings - measured_from) / took, cpu * 100 / took, cpu * 1e6 / (pings - measured_from), (double)(after - before) / sessions,
-    after);
-  return 0;
+/* Requests of one kind, from several sessions at the same time. */
+typedef struct {
+    Connection *sessions;
+    int session_count;
+    const char *root;
+    long each;   /* requests of a session */
+    bool nested; /* The znodes are spread over parents, and each session has its own. Otherwise all share them. */
+    bool watch;
+} Batch;
+
+static void format_flat_path(char *path, const char *root, long number) {
+    snprintf(path, PATH_SIZE, "%s/n%07ld", root, number);
 }
 
-static int probe(void) {
-  struct sched_param ahead = { .sched_priority = 1 };
-  sched_setscheduler(0, SCHED_FIFO, &ahead); /* if permitted, so that other processes do not delay the probe */
-  Session *s = open_sessions(1);
-  long total = seconds * 1000, sent = 0, answered = 0;
-  double *at = calloc(total, sizeof *at), *took = calloc(total, sizeof *took), begin = now(), late = 0;
-  while (answered < total) {
-    for (; sent < total && now() >= begin + sent * 1e-3; sent++) {
-      at[sent] = now();
-      if (at[sent] - (begin + sent * 1e-3) > late)
-        late = at[sent] - (begin + sent * 1e-3);
-      put_request(s, PING, "", 0);
-      send_all(s);
+static void add_request(const Batch *batch, enum Operation operation, int session, long index) {
+    char path[PATH_SIZE];
+    if (batch->nested) {
+        long number = session * batch->each + index;
+        snprintf(path, sizeof path, "%s/d%04ld/m%08ld", batch->root, number % parent_count, number);
+    } else {
+        format_flat_path(path, batch->root, index);
     }
-    struct pollfd readable = { .fd = s->fd, .events = POLLIN };
-    double rest = sent < total ? begin + sent * 1e-3 - now() : 1;
-    struct timespec wait = { .tv_nsec = rest > 0.9 ? 900000000 : rest > 0 ? (long)(rest * 1e9) : 0 };
-    if (ppoll(&readable, 1, &wait, NULL) > 0)
-      for (int n = receive(s, MSG_DONTWAIT); n > 0; n--, answered++)
-        took[answered] = now() - at[answered];
-  }
-  qsort(took, total, sizeof *took, compare_doubles);
-  printf("op=probe seconds=%ld p50_us=%.0f p99_us=%.0f p999_us=%.0f max_us=%.0f own_delay_max_us=%.0f\n", seconds, took[total / 2] * 1e6,
-    took[total * 99 / 100] * 1e6, took[total * 999 / 1000] * 1e6, took[total - 1] * 1e6, late * 1e6);
-  return 0;
+
+    Connection *connection = &batch->sessions[session];
+    if (operation == CREATE)
+        add_create(connection, path, 0, PERSISTENT);
+    else if (operation == DELETE)
+        add_delete(connection, path);
+    else
+        add_read(connection, operation, path, batch->watch);
 }
 
-enum { WORKERS = 20 };
+static void run_batch(Batch batch, enum Operation operation) {
+    enum { TOTAL_WINDOW = 200, LEAST_WINDOW = 20 };
+    int window = TOTAL_WINDOW / batch.session_count;
+    if (window < LEAST_WINDOW)
+        window = LEAST_WINDOW;
 
-static void phase(const char *name, Session *all, int op) {
-  double cpu = cpu_seconds(), begin = now();
-  run(all, WORKERS, op, nested_name, count / WORKERS, count / WORKERS, 0);
-  printf(" %s_per_s=%.0f %s_cpu_us=%.2f", name, count / (now() - begin), name, (cpu_seconds() - cpu) * 1e6 / count);
-}
-
-static int children(void) {
-  Session *all = open_sessions(WORKERS);
-  snprintf(prefix, sizeof prefix, "%s", path_given);
-  for (int warm = 0; warm < 2; warm++) {
-    run(all, WORKERS, CREATE, nested_name, count / 10 / WORKERS, count / 10 / WORKERS, 0);
-    run(all, WORKERS, EXISTS, nested_name, count / 10 / WORKERS, count / 10 / WORKERS, 0);
-    run(all, WORKERS, DELETE, nested_name, count / 10 / WORKERS, count / 10 / WORKERS, 0);
-  }
-  printf("op=children parents=%d ops=%ld", parents, count);
-  phase("create", all, CREATE);
-  phase("exists", all, EXISTS);
-  phase("delete", all, DELETE);
-  printf(" rss_kb=%ld\n", resident_kb());
-  return 0;
-}
-
-int main(int argc, char **argv) {
-  if (argc < 3 || !strchr(argv[2], ':'))
-    return 2;
-  char *command = argv[1], *port = strchr(argv[2], ':');
-  *port++ = 0;
-  server.sin_port = htons(atoi(port));
-  inet_pton(AF_INET, argv[2], &server.sin_addr);
-  for (int option; (option = getopt(argc - 2, argv + 2, "b:c:k:n:p:t:P:T:")) != -1;)
-    switch (option) {
-      case 'b': begun = atoll(optarg); break;
-      case 'c': sessions = atoi(optarg); break;
-      case 'k': parents = atoi(optarg); break;
-      case 'n': count = atol(optarg); break;
-      case 'p': path_given = optarg; break;
-      case 't': seconds = atol(optarg); break;
-      case 'P': pid = atoi(optarg); break;
-      case 'T': timeout = atoi(optarg); break;
-      default: return 2;
+    for (long from = 0; from < batch.each; from += window) {
+        long to = from + window < batch.each ? from + window : batch.each;
+        for (int session = 0; session < batch.session_count; session++) {
+            for (long index = from; index < to; index++)
+                add_request(&batch, operation, session, index);
+            flush_or_fail(&batch.sessions[session]);
+        }
+        for (int session = 0; session < batch.session_count; session++)
+            await_replies(&batch.sessions[session], to - from);
     }
-  struct rlimit files;
-  getrlimit(RLIMIT_NOFILE, &files);
-  files.rlim_cur = files.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &files);
-  if (!strcmp(command, "ready")) return ready();
-  if (!strcmp(command, "watch")) return watch();
-  if (!strcmp(command, "idle")) return idle();
-  if (!strcmp(command, "probe")) return probe();
-  if (!strcmp(command, "children")) return children();
-  return 2;
+    if (errors > 0)
+        fail("the server answered %ld requests with errors", errors);
+}
+
+/* ---- ready ---- */
+
+static bool finds_given_path(Connection *session) {
+    if (!try_request_session(session, &server, session_timeout))
+        return false;
+    struct timeval timeout = {.tv_sec = 1};
+    if (setsockopt(session->socket, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) != 0)
+        fail_with_errno("cannot set SO_RCVTIMEO");
+    if (!try_await_session(session))
+        return false;
+
+    add_read(session, EXISTS, given_path, false);
+    flush_or_fail(session);
+    while (receive(session) == TRANSFERRED) {
+        const uint8_t *reply = next_frame(session);
+        if (reply != NULL)
+            return error_of(reply) == 0;
+    }
+    return false;
+}
+
+static void measure_start(void) {
+    enum { TIMEOUT_SECONDS = 600, RETRY_MICROSECONDS = 2000 };
+    double deadline = now() + TIMEOUT_SECONDS;
+    for (;;) {
+        Connection session = {0};
+        bool is_ready = finds_given_path(&session);
+        close_connection(&session);
+        if (is_ready)
+            break;
+        if (now() >= deadline)
+            fail("timed out after %d s waiting for %s", TIMEOUT_SECONDS, given_path);
+        usleep(RETRY_MICROSECONDS);
+    }
+
+    struct timespec wall;
+    clock_gettime(CLOCK_REALTIME, &wall);
+    long nanoseconds = wall.tv_sec * 1000000000L + wall.tv_nsec - started_at_nanoseconds;
+    printf("op=ready ms=%.0f rss_kb=%ld\n", nanoseconds / 1e6, resident_kilobytes_of(server_pid));
+}
+
+/* ---- watch ---- */
+
+static void await_watch_events(int poller, int number) {
+    enum { TIMEOUT_MILLISECONDS = 10000 };
+    while (events_seen < number) {
+        struct epoll_event events[EVENTS_AT_A_TIME];
+        int ready = await_events(poller, events, EVENTS_AT_A_TIME, TIMEOUT_MILLISECONDS);
+        if (ready == 0)
+            fail("timed out waiting for a watch event");
+        for (int i = 0; i < ready; i++)
+            receive_replies(events[i].data.ptr);
+    }
+}
+
+/* Changes znodes one at a time, and waits for the events of each change. */
+static void fire_watches(const char *name, Connection *writer, int poller, const char *root, int events_each) {
+    enum { MOST_CHANGES = 2000 };
+    long changes = count < MOST_CHANGES ? count : MOST_CHANGES;
+    double took[MOST_CHANGES];
+    double cpu_before = cpu_seconds_of(server_pid);
+    for (long i = 0; i < changes; i++) {
+        double began = now();
+        events_seen = 0;
+        char path[PATH_SIZE];
+        format_flat_path(path, root, i);
+        add_set_data(writer, path, 0);
+        flush_or_fail(writer);
+        await_replies(writer, 1);
+        await_watch_events(poller, events_each);
+        took[i] = now() - began;
+    }
+
+    double cpu = cpu_seconds_of(server_pid) - cpu_before;
+    sort_ascending(took, changes);
+    printf(" %s_p50_us=%.0f", name, took[changes / 2] * 1e6);
+    printf(" %s_p99_us=%.0f", name, took[changes * 99 / 100] * 1e6);
+    printf(" %s_cpu_us=%.1f", name, cpu * 1e6 / changes);
+}
+
+static void create_with_children(Connection *writer, const char *root) {
+    add_create(writer, root, 0, PERSISTENT);
+    flush_or_fail(writer);
+    await_replies(writer, 1);
+    run_batch((Batch){.sessions = writer, .session_count = 1, .root = root, .each = count}, CREATE);
+}
+
+static void measure_watches(void) {
+    const char *watched_by_all = "/watched";
+    const char *watched_by_one = "/watched1";
+    const char *watched_by_none = "/watched0";
+    Connection *sessions = open_sessions(session_count + 1);
+    Connection *writer = &sessions[session_count];
+    int poller = poll_sessions(sessions, session_count);
+    create_with_children(writer, watched_by_all);
+    create_with_children(writer, watched_by_one);
+    create_with_children(writer, watched_by_none);
+
+    /* Read without watches first, so that the memory which the reads need is not counted. */
+    Batch reads = {.sessions = sessions, .session_count = session_count, .root = watched_by_all, .each = count};
+    run_batch(reads, EXISTS);
+    sleep(2);
+    long resident_before = resident_kilobytes_of(server_pid);
+    double cpu_before = cpu_seconds_of(server_pid);
+    reads.watch = true;
+    run_batch(reads, EXISTS);
+    double cpu = cpu_seconds_of(server_pid) - cpu_before;
+    sleep(2);
+    long watches = session_count * count;
+    long resident = resident_kilobytes_of(server_pid);
+    printf("op=watch watches=%ld more_kb=%ld rss_kb=%ld", watches, resident - resident_before, resident);
+    printf(" cpu_us_per_watch=%.2f", cpu * 1e6 / watches);
+
+    reads.session_count = 1;
+    reads.root = watched_by_one;
+    run_batch(reads, EXISTS);
+    fire_watches("none", writer, poller, watched_by_none, 0);
+    fire_watches("one", writer, poller, watched_by_one, 1);
+    fire_watches("all", writer, poller, watched_by_all, session_count);
+    printf("\n");
+}
+
+/* ---- idle ---- */
+
+/* Waits a millisecond at most, and returns the number of replies. Bypasses the input buffers to save their memory. */
+static long discard_ping_replies(int poller) {
+    struct epoll_event events[EVENTS_AT_A_TIME];
+    int ready = await_events(poller, events, EVENTS_AT_A_TIME, 1);
+    long replies = 0;
+    for (int i = 0; i < ready; i++) {
+        const Connection *session = events[i].data.ptr;
+        uint8_t discarded[4096];
+        ssize_t size = recv(session->socket, discarded, sizeof discarded, 0);
+        if (size <= 0)
+            fail("the server closed a connection");
+        replies += size / (INT_SIZE + REPLY_HEADER_SIZE);
+    }
+    return replies;
+}
+
+static void measure_idle_sessions(void) {
+    long resident_before = resident_kilobytes_of(server_pid);
+    double began = now();
+    Connection *sessions = open_sessions(session_count);
+    double opening_took = now() - began;
+    int poller = poll_sessions(sessions, session_count);
+
+    double interval = session_timeout / 3000.0;
+    long total = (seconds + interval) * session_count / interval;
+    long pings = 0;
+    long replies = 0;
+    long pings_before = 0;
+    double cpu_before = 0;
+    double measured_since = 0;
+    began = now();
+    while (pings < total) {
+        long due = (now() - began) * session_count / interval;
+        for (; pings < total && pings <= due; pings++)
+            ping(&sessions[pings % session_count]);
+        if (measured_since == 0 && now() - began >= interval) { /* Each session has pinged once. */
+            measured_since = now();
+            cpu_before = cpu_seconds_of(server_pid);
+            pings_before = pings;
+        }
+        replies += discard_ping_replies(poller);
+    }
+
+    double cpu = cpu_seconds_of(server_pid) - cpu_before;
+    double took = now() - measured_since;
+    long resident = resident_kilobytes_of(server_pid);
+    long measured = pings - pings_before;
+    if (replies < total - session_count)
+        fail("the server answered only %ld of %ld pings", replies, total);
+    printf("op=idle sessions=%d opened_s=%.2f pings_per_s=%.0f", session_count, opening_took, measured / took);
+    printf(" core_percent=%.2f cpu_us_per_ping=%.1f", cpu * 100 / took, cpu * 1e6 / measured);
+    printf(" kb_each=%.2f rss_kb=%ld\n", (double)(resident - resident_before) / session_count, resident);
+}
+
+/* ---- probe ---- */
+
+/* The timeout is less than a second. */
+static bool becomes_readable(const Connection *session, double timeout) {
+    struct pollfd readable = {.fd = session->socket, .events = POLLIN};
+    struct timespec wait = {.tv_nsec = timeout > 0 ? timeout * 1e9 : 0};
+    return ppoll(&readable, 1, &wait, NULL) > 0;
+}
+
+static void measure_pauses(void) {
+    /* If the system permits real-time priority, other processes do not delay the probe. */
+    sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){.sched_priority = 1});
+    Connection *session = open_sessions(1);
+    long total = seconds * 1000;
+    double *sent_at = allocate(total, sizeof *sent_at);
+    double *took = allocate(total, sizeof *took);
+    long sent = 0;
+    long answered = 0;
+    double longest_own_delay = 0;
+    double next_due = now();
+    while (answered < total) {
+        for (; sent < total && now() >= next_due; sent++) {
+            sent_at[sent] = now();
+            if (sent_at[sent] - next_due > longest_own_delay)
+                longest_own_delay = sent_at[sent] - next_due;
+            ping(session);
+            next_due += 1e-3;
+        }
+        if (!becomes_readable(session, sent < total ? next_due - now() : 0.9))
+            continue;
+        for (long end = answered + receive_replies(session); answered < end; answered++)
+            took[answered] = now() - sent_at[answered];
+    }
+
+    sort_ascending(took, total);
+    printf("op=probe seconds=%ld p50_us=%.0f", seconds, took[total / 2] * 1e6);
+    printf(" p99_us=%.0f p999_us=%.0f", took[total * 99 / 100] * 1e6, took[total * 999 / 1000] * 1e6);
+    printf(" max_us=%.0f own_delay_max_us=%.0f\n", took[total - 1] * 1e6, longest_own_delay * 1e6);
+}
+
+/* ---- children ---- */
+
+static void measure_batch(const char *name, Batch batch, enum Operation operation) {
+    double cpu_before = cpu_seconds_of(server_pid);
+    double began = now();
+    run_batch(batch, operation);
+    printf(" %s_per_s=%.0f", name, count / (now() - began));
+    printf(" %s_cpu_us=%.2f", name, (cpu_seconds_of(server_pid) - cpu_before) * 1e6 / count);
+}
+
+static void measure_children(void) {
+    enum { WORKERS = 20, WARM_UP_ROUNDS = 2 };
+    Batch batch = {.sessions = open_sessions(WORKERS), .session_count = WORKERS, .root = given_path, .nested = true};
+    batch.each = count / 10 / WORKERS;
+    for (int round = 0; round < WARM_UP_ROUNDS; round++) {
+        run_batch(batch, CREATE);
+        run_batch(batch, EXISTS);
+        run_batch(batch, DELETE);
+    }
+
+    batch.each = count / WORKERS;
+    printf("op=children parents=%d ops=%ld", parent_count, count);
+    measure_batch("create", batch, CREATE);
+    measure_batch("exists", batch, EXISTS);
+    measure_batch("delete", batch, DELETE);
+    printf(" rss_kb=%ld\n", resident_kilobytes_of(server_pid));
+}
+
+/* ---- The command line ---- */
+
+static _Noreturn void fail_with_usage(void) {
+    fputs(usage, stderr);
+    exit(2);
+}
+
+static void parse_option(int letter, const char *value) {
+    if (letter == 'b')
+        started_at_nanoseconds = parse_integer(value, 0, LONG_MAX);
+    else if (letter == 'c')
+        session_count = parse_integer(value, 1, INT_MAX - 1);
+    else if (letter == 'k')
+        parent_count = parse_integer(value, 1, INT_MAX);
+    else if (letter == 'n')
+        count = parse_integer(value, 1, INT_MAX);
+    else if (letter == 'p')
+        given_path = value;
+    else if (letter == 't')
+        seconds = parse_integer(value, 1, INT_MAX);
+    else if (letter == 'P')
+        server_pid = parse_integer(value, 1, INT_MAX);
+    else if (letter == 'T')
+        session_timeout = parse_integer(value, 1, INT_MAX);
+    else
+        fail_with_usage();
+}
+
+static void raise_file_limit(void) {
+    struct rlimit files;
+    if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+        fail_with_errno("cannot read the limit of open files");
+    files.rlim_cur = files.rlim_max;
+    if (setrlimit(RLIMIT_NOFILE, &files) != 0)
+        fail_with_errno("cannot raise the limit of open files");
+}
+
+int main(int argument_count, char **arguments) {
+    if (argument_count < 3)
+        fail_with_usage();
+    const char *command = arguments[1];
+    server = parse_address(arguments[2]);
+    optind = 3;
+    int letter;
+    while ((letter = getopt(argument_count, arguments, "b:c:k:n:p:t:P:T:")) != -1)
+        parse_option(letter, optarg);
+    raise_file_limit();
+
+    if (strcmp(command, "ready") == 0)
+        measure_start();
+    else if (strcmp(command, "watch") == 0)
+        measure_watches();
+    else if (strcmp(command, "idle") == 0)
+        measure_idle_sessions();
+    else if (strcmp(command, "probe") == 0)
+        measure_pauses();
+    else if (strcmp(command, "children") == 0)
+        measure_children();
+    else
+        fail_with_usage();
+    return 0;
 }

@@ -1,0 +1,65 @@
+/* What the parts of zkload share. main.c has the usage. */
+#pragma once
+#include "../common/protocol.h"
+#include "../common/system.h"
+
+enum { MOST_SERVERS = 64, MOST_OUTSTANDING = 4096, PATH_SIZE = 160 };
+
+typedef enum { MIX, CREATES, FILL, GET, SET, LIST, LOCK, INSERT, HERD } Load;
+
+typedef struct {
+    Load load;
+    const char *load_name;
+    struct sockaddr_in servers[MOST_SERVERS];
+    int server_count;
+    int pids[MOST_SERVERS];
+    int pid_count;
+    int session_count;
+    double seconds;
+    int data_size;
+    int key_count;
+
+    /* For the pipelined loads. */
+    int window;
+    int read_percent;
+    long request_limit; /* 0 if only the time limits the load */
+    long group_size;
+    const char *root;
+
+    /* For the loads of applications. */
+    int member_count;
+} Options;
+
+extern Options options;
+
+/* Each runs the load, prints its line, and returns the exit status. */
+int run_pipelined_load(void);
+int run_application_load(void);
+
+/* ---- servers.c ---- */
+
+/* Sessions are spread evenly over the servers. */
+const struct sockaddr_in *server_of_session(int number);
+
+/* Sums over the processes that -P names. */
+double server_cpu_seconds(void);
+long server_resident_kilobytes(void);
+
+/* Create the znodes that a load needs, many at a time, on one connection. Both ignore errors: a znode may exist from an
+ * earlier run, and a missing znode causes errors that the load counts. */
+void prepare_znode(Connection *connection, const char *path, int data_size);
+void await_prepared_znodes(Connection *connection);
+
+/* ---- histogram.c ---- */
+
+enum { BUCKET_COUNT = 2048 };
+
+typedef struct {
+    long total;
+    long buckets[BUCKET_COUNT];
+} Histogram;
+
+void record_latency(Histogram *histogram, double seconds);
+
+/* Returns 0 for an empty histogram. */
+double percentile_microseconds(const Histogram *histogram, double fraction);
