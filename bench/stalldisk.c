@@ -1,5 +1,5 @@
-/* Preloaded into a server, this library stalls its disk: a sync waits while the file exists that QUOLL_STALL names. It appends a byte to
- * that file, so that the benchmark can count the stalls that took effect. */
+/* Preloaded into a server, this library stalls its disk: a sync waits while the file exists that QUOLL_STALL names.
+ * It appends a byte to that file, so that the benchmark can count the stalls that took effect. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>

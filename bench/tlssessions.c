@@ -1,5 +1,6 @@
-/* tlssessions: many clients with TLS that only keep their sessions alive. They print "open" when all have a session, and wait for a line.
- * After that, a server is expected to be gone: they print "back" when each is connected again or has lost its session, or after a minute.
+/* tlssessions: many clients with TLS that only keep their sessions alive. The program prints "open" when all have a
+ * session, and waits for a line. After that, it expects a server to be gone. It prints "back" when each client is
+ * connected again or has lost its session, or after a minute.
  *   tlssessions PORT,PORT,... CLIENTS KEY_AND_CERTIFICATE AUTHORITY      servers on 127.0.0.1
  */
 #define _GNU_SOURCE
@@ -58,7 +59,8 @@ static void drop(Client *c) {
 }
 
 static void dial(Client *c) {
-  struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons(ports[c->server]), .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+  struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons(ports[c->server]) };
+  to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   int on = 1;
   c->fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
   if (c->fd < 0) {
@@ -143,7 +145,8 @@ static void go_on(Client *c, int failed) {
     receive(c);
 }
 
-/* Runs until all clients have a session or have lost it, or until there is a line to read, or until the end. Returns how many have lost it. */
+/* Runs until all clients have a session or have lost it, or until there is a line to read, or until the end.
+ * Returns how many have lost it. */
 static int run(Client *clients, int count, int until_line) {
   struct epoll_event events[512];
   double swept = 0;
@@ -190,7 +193,8 @@ int main(int argc, char **argv) {
   context = SSL_CTX_new(TLS_client_method());
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
-  if (SSL_CTX_use_certificate_chain_file(context, argv[3]) != 1 || SSL_CTX_use_PrivateKey_file(context, argv[3], SSL_FILETYPE_PEM) != 1
+  if (SSL_CTX_use_certificate_chain_file(context, argv[3]) != 1
+      || SSL_CTX_use_PrivateKey_file(context, argv[3], SSL_FILETYPE_PEM) != 1
       || SSL_CTX_load_verify_locations(context, argv[4], NULL) != 1) {
     fprintf(stderr, "tlssessions: %s or %s can't be used\n", argv[3], argv[4]);
     return 1;

@@ -1,7 +1,7 @@
 // Sends reads through the C client, a number at a time, and measures the CPU time of this process:
 //   zkclient HOST:PORT PATH OUTSTANDING SECONDS
-// Counts after a second of warm-up. Prints "ops=N seconds=S cpu=S". With -DTHREADED it uses the library that has its own threads
-// (zookeeper_mt), otherwise the one that the program drives (zookeeper_st), which needs less CPU time.
+// Counts after a second of warm-up. Prints "ops=N seconds=S cpu=S". With -DTHREADED it uses the library that has its
+// own threads (zookeeper_mt), otherwise the one that the program drives (zookeeper_st), which needs less CPU time.
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -9,6 +9,8 @@
 #include <sys/resource.h>
 #include <time.h>
 #include <zookeeper/zookeeper.h>
+
+#define UNUSED __attribute__((unused))
 
 static zhandle_t *client;
 static const char *path;
@@ -24,7 +26,7 @@ static void fail(const char *what, int error) {
   exit(1);
 }
 
-static void on_event(zhandle_t *handle, int type, int state, const char *at, void *context) {
+static void on_event(UNUSED zhandle_t *handle, int type, int state, UNUSED const char *at, UNUSED void *context) {
   if (type != ZOO_SESSION_EVENT || state != ZOO_CONNECTED_STATE) return;
   pthread_mutex_lock(&gate);
   connected = 1;
@@ -33,7 +35,8 @@ static void on_event(zhandle_t *handle, int type, int state, const char *at, voi
 }
 
 // Called on one thread only.
-static void on_data(int error, const char *value, int length, const struct Stat *stat, const void *context) {
+static void on_data(int error, UNUSED const char *value, UNUSED int length, UNUSED const struct Stat *stat,
+                    UNUSED const void *context) {
   if (error != ZOK) fail("a read", error);
   done++;
   if (!ends) {
@@ -80,9 +83,17 @@ static void turn(void) {
   int fd = -1, interest = 0;
   struct timeval patience;
   zookeeper_interest(client, &fd, &interest, &patience);
-  struct pollfd waits = { fd, (interest & ZOOKEEPER_READ ? POLLIN : 0) | (interest & ZOOKEEPER_WRITE ? POLLOUT : 0), 0 };
+  struct pollfd waits = { .fd = fd };
+  if (interest & ZOOKEEPER_READ)
+    waits.events |= POLLIN;
+  if (interest & ZOOKEEPER_WRITE)
+    waits.events |= POLLOUT;
   poll(&waits, 1, patience.tv_sec * 1000 + patience.tv_usec / 1000);
-  int events = (waits.revents & POLLIN ? ZOOKEEPER_READ : 0) | (waits.revents & (POLLOUT | POLLHUP) ? ZOOKEEPER_WRITE : 0);
+  int events = 0;
+  if (waits.revents & POLLIN)
+    events |= ZOOKEEPER_READ;
+  if (waits.revents & (POLLOUT | POLLHUP))
+    events |= ZOOKEEPER_WRITE;
   zookeeper_process(client, events);
 }
 
