@@ -1,5 +1,6 @@
 using Quoll.Storage;
 using Quoll.Tools.Backups;
+using Quoll.Tools.Transactions;
 
 namespace Quoll.Cli.Shell;
 
@@ -39,7 +40,8 @@ internal sealed class LogFile(FileInfo file) : IDisposable
             _bytes = new byte[txn.Length];
         txn.CopyTo(_bytes);
         _length = txn.Length;
-        Current = TxnText.Read(txn, out _bodyLength);
+        var decoded = DecodedTxn.Read(txn, wantsContents: _ => false);
+        (Current, _bodyLength) = (TxnText.Of(decoded), decoded.Length);
         return true;
     }
 

@@ -173,13 +173,16 @@ internal sealed class TxnApplier(Database database)
     }
 
     // Servers can be configured to log no list. Then a digest follows the header, or nothing.
-    private static JuteVector<JuteBytes> ReadPaths(scoped ref JuteReader reader)
+    public static bool ListsEphemerals(JuteReader body)
     {
-        var start = reader;
-        var isDigest = reader.Rest.Length == DigestLength && reader.ReadInt() == TreeDigest.Version;
-        reader = start;
-        return reader.AtEnd || isDigest ? default : CloseSessionTxn.Read(ref reader).PathsToDelete;
+        if (body.AtEnd)
+            return false;
+        var isDigest = body.Rest.Length == DigestLength && body.ReadInt() == TreeDigest.Version;
+        return !isDigest;
     }
+
+    private static JuteVector<JuteBytes> ReadPaths(scoped ref JuteReader reader) =>
+        ListsEphemerals(reader) ? CloseSessionTxn.Read(ref reader).PathsToDelete : default;
 
     private static NewZnode ReadCreateContainer(scoped ref JuteReader reader)
     {
