@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using Quoll.Server.Status;
 using Quoll.Tools.Findings;
@@ -5,7 +6,8 @@ using Quoll.Tools.StatusClient;
 
 namespace Quoll.Admin.Shapes;
 
-// The answers of /api/v1, as docs/api.md describes them. Zxids and session ids are strings, because numbers in JavaScript end at 2^53.
+// The answers of /api/v1, as docs/api.md describes them. ConsoleTypesTests generates the console's types from them.
+// Zxids and session ids are strings, because numbers in JavaScript end at 2^53.
 internal sealed record ErrorAnswer(Fault Error)
 {
     /// <summary>The znode as it is now, if another client has changed it before.</summary>
@@ -36,7 +38,8 @@ internal sealed record OwnConsole(int? Port, bool IsLocal, IReadOnlyList<EventAn
 /// <summary>A server whose part of an answer is missing, with the address of its console if that is known.</summary>
 internal sealed record UnaskedServer(string Server, string? Console, string Why);
 
-internal sealed record FindingAnswer(string Weight, string Server, string Text, string Advice);
+internal sealed record FindingAnswer(
+    [property: AllowedValues("ok", "warn", "fault")] string Weight, string Server, string Text, string Advice);
 
 /// <summary>A server's own numbers at a time.</summary>
 internal sealed record OwnSample(long At, ServerAnswer Server);
@@ -45,7 +48,9 @@ internal sealed record HistoryAnswer(IReadOnlyList<HistorySample> Samples);
 
 internal sealed record HistorySample(long At, IReadOnlyList<ServerAnswer> Servers);
 
-internal sealed record ZnodeAnswer(string Path, byte[]? Data, int Length, string Kind)
+internal sealed record ZnodeAnswer(
+    string Path, byte[]? Data, int Length,
+    [property: AllowedValues("persistent", "ephemeral", "container", "ttl")] string Kind)
 {
     public int Version { get; init; }
     public int Cversion { get; init; }
@@ -75,7 +80,9 @@ internal sealed record AclAnswer(string Scheme, string Id, string Permissions);
 internal sealed record ChildrenAnswer(string Path, int Total, bool More, IReadOnlyList<ChildAnswer> Children);
 
 /// <summary>Of a child that the caller may not read, only the name is known.</summary>
-internal sealed record ChildAnswer(string Name, int? Children, int? Length, string? Kind);
+internal sealed record ChildAnswer(
+    string Name, int? Children, int? Length,
+    [property: AllowedValues("persistent", "ephemeral", "container", "ttl")] string? Kind);
 
 internal sealed record SessionsAnswer(int Total, bool More, IReadOnlyList<SessionAnswer> Sessions, IReadOnlyList<UnaskedServer> Unasked);
 
@@ -116,7 +123,9 @@ internal sealed record ChangeAnswer(string Zxid, long At, string Kind, string? P
 internal sealed record DifferenceAnswer(long From, int Total, IReadOnlyList<ZnodeDifference> Znodes, int Withheld, string Until);
 
 /// <summary>A znode then and now. Both data are null if <paramref name="Hidden"/> gives a reason.</summary>
-internal sealed record ZnodeDifference(string Path, string Kind, byte[]? Before, byte[]? After, string? Hidden);
+internal sealed record ZnodeDifference(
+    string Path, [property: AllowedValues("created", "changed", "deleted")] string Kind,
+    byte[]? Before, byte[]? After, string? Hidden);
 
 internal sealed record EnsembleAnswer(IReadOnlyList<SettingsAnswer> Servers, IReadOnlyList<UnaskedServer> Unasked);
 

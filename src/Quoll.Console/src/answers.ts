@@ -1,13 +1,199 @@
-// The answers of /api/v1, as docs/api.md describes them.
+// Generated from src/Quoll.Admin/Shapes/Answers.cs by ConsoleTypesTests. Do not edit.
 
-export type Weight = 'ok' | 'warn' | 'fault';
-export type Role = 'leader' | 'follower' | 'observer' | 'standalone' | 'none' | 'silent';
+export interface Acl {
+  scheme: string;
+  id: string;
+  permissions: string;
+}
+
+export interface Change {
+  zxid: string;
+  at: number;
+  kind: string;
+  path: string | null;
+  session: string;
+  client: string | null;
+  detail: string;
+}
+
+export interface Changes {
+  reachesBack: number | null;
+  more: boolean;
+  next: string | null;
+  changes: Change[];
+  withheld: number;
+}
+
+export interface Child {
+  name: string;
+  children: number | null;
+  length: number | null;
+  kind: 'persistent' | 'ephemeral' | 'container' | 'ttl' | null;
+}
+
+export interface Children {
+  path: string;
+  total: number;
+  more: boolean;
+  children: Child[];
+}
+
+export interface DeletePlan {
+  path: string;
+  znodes: number;
+  ephemerals: number;
+  sessions: number;
+  zxid: string;
+}
+
+export interface Deleted {
+  deleted: number;
+}
+
+export interface Difference {
+  from: number;
+  total: number;
+  znodes: ZnodeDifference[];
+  withheld: number;
+  until: string;
+}
+
+export interface Directory {
+  path: string;
+  freeBytes: number;
+  totalBytes: number;
+  usedBytes: number;
+}
+
+export interface Ended {
+  ended: string;
+}
+
+export interface Ensemble {
+  servers: Settings[];
+  unasked: UnaskedServer[];
+}
+
+export interface ErrorAnswer {
+  error: Fault;
+  znode?: Znode;
+}
+
+export interface EventAnswer {
+  at: number;
+  weight: 'ok' | 'warn' | 'fault';
+  text: string;
+  count: number;
+  server: string;
+}
+
+export interface Events {
+  events: EventAnswer[];
+}
+
+export interface Fault {
+  code: string;
+  text: string;
+}
+
+export interface Files {
+  count: number;
+  bytes: number;
+  newest: number | null;
+}
+
+export interface Finding {
+  weight: 'ok' | 'warn' | 'fault';
+  server: string;
+  text: string;
+  advice: string;
+}
+
+export interface Headline {
+  weight: 'ok' | 'warn' | 'fault';
+  text: string;
+}
+
+export interface HistoryAnswer {
+  samples: HistorySample[];
+}
+
+export interface HistorySample {
+  at: number;
+  servers: Server[];
+}
+
+export interface Imported {
+  created: number;
+  replaced: number;
+  same: number;
+  skipped: number;
+}
+
+export interface Made {
+  path: string;
+  hidden: string;
+}
+
+export interface Overview {
+  at: number;
+  self: string;
+  headline: Headline;
+  findings: Finding[];
+  servers: Server[];
+  votes: Votes | null;
+}
+
+export interface Owner {
+  session: string;
+  client: string | null;
+}
+
+export interface Recipe {
+  path: string;
+  kind: string;
+  madeBy: string | null;
+  by: string;
+  count: number;
+  members: RecipeMember[];
+}
+
+export interface RecipeMember {
+  node: string;
+  holds: boolean;
+  since: number;
+  session: string;
+  client: string | null;
+  silentMs: number | null;
+  timeoutMs: number | null;
+  says: string | null;
+  czxid: string;
+  server: string | null;
+}
+
+export interface Recipes {
+  more: boolean;
+  recipes: Recipe[];
+}
+
+export interface Restored {
+  restored: number;
+}
+
+export interface Route {
+  method: string;
+  path: string;
+}
+
+export interface Routes {
+  routes: Route[];
+}
 
 export interface Server {
   name: string;
   id: number | null;
   self: boolean;
-  role: Role;
+  role: 'leader' | 'follower' | 'observer' | 'standalone' | 'none' | 'silent';
   why: string;
   version: string | null;
   zxid: string | null;
@@ -25,90 +211,6 @@ export interface Server {
   diskSizeBytes: number | null;
   leadsForMs: number | null;
 }
-export interface Finding {
-  weight: Weight;
-  server: string;
-  text: string;
-  advice: string;
-}
-export interface Overview {
-  at: number;
-  self: string;
-  headline: { weight: Weight; text: string };
-  findings: Finding[];
-  servers: Server[];
-  votes: { voters: number[]; needed: number } | null;
-}
-export interface Events {
-  events: { at: number; weight: Weight; text: string; count: number; server: string }[];
-}
-export interface UnaskedServer {
-  server: string;
-  console: string | null;
-  why: string;
-}
-
-export type Kind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
-export interface Acl {
-  scheme: string;
-  id: string;
-  permissions: string;
-}
-export interface Znode {
-  path: string;
-  data: string | null;
-  length: number;
-  version: number;
-  cversion: number;
-  aversion: number;
-  czxid: string;
-  mzxid: string;
-  pzxid: string;
-  ctime: number;
-  mtime: number;
-  children: number;
-  kind: Kind;
-  ttlMs: number | null;
-  owner: { session: string; client: string | null } | null;
-  acl: Acl[];
-}
-export interface Child {
-  name: string;
-  children: number | null;
-  length: number | null;
-  kind: Kind | null;
-}
-export interface Children {
-  path: string;
-  total: number;
-  more: boolean;
-  children: Child[];
-}
-
-export interface Member {
-  node: string;
-  holds: boolean;
-  since: number;
-  session: string;
-  client: string | null;
-  silentMs: number | null;
-  timeoutMs: number | null;
-  says: string | null;
-  czxid: string;
-  server: string | null;
-}
-export interface Recipe {
-  path: string;
-  kind: string;
-  madeBy: string | null;
-  by: string;
-  count: number;
-  members: Member[];
-}
-export interface Recipes {
-  more: boolean;
-  recipes: Recipe[];
-}
 
 export interface Session {
   id: string;
@@ -121,6 +223,7 @@ export interface Session {
   ephemerals: number;
   says: string[];
 }
+
 export interface Sessions {
   total: number;
   more: boolean;
@@ -128,64 +231,67 @@ export interface Sessions {
   unasked: UnaskedServer[];
 }
 
-export interface Change {
-  zxid: string;
-  at: number;
-  kind: string;
-  path: string | null;
-  session: string;
-  client: string | null;
-  detail: string;
-}
-export interface Changes {
-  reachesBack: number | null;
-  more: boolean;
-  next: string | null;
-  changes: Change[];
-  withheld: number;
-}
-export interface ZnodeDifference {
-  path: string;
-  kind: 'created' | 'changed' | 'deleted';
-  before: string | null;
-  after: string | null;
-  hidden: string | null;
-}
-export interface Comparison {
-  from: number;
-  total: number;
-  znodes: ZnodeDifference[];
-  until: string;
-  withheld: number;
-}
-/** A change was made, but its znode cannot be shown. */
-export interface Made {
-  path: string;
-  hidden: string;
+export interface Setting {
+  key: string;
+  value: string;
+  isDefault: boolean;
 }
 
-export interface Directory {
-  path: string;
-  freeBytes: number;
-  totalBytes: number;
-  usedBytes: number;
-}
-export interface Files {
-  count: number;
-  bytes: number;
-  newest: number | null;
-}
 export interface Settings {
   server: string;
   file: string | null;
-  settings: { key: string; value: string; isDefault: boolean }[];
+  settings: Setting[];
   members: string[];
   dataDir: Directory;
   logDir: Directory;
   logs: Files;
   snapshots: Files;
 }
-export interface Ensemble {
-  servers: Settings[];
-  unasked: UnaskedServer[];
+
+export interface SignIn {
+  token: string;
+  user: string;
+  isKnown: boolean;
+}
+
+export interface UnaskedServer {
+  server: string;
+  console: string | null;
+  why: string;
+}
+
+export interface Votes {
+  voters: number[];
+  needed: number;
+}
+
+export interface Writing {
+  until: number | null;
+}
+
+export interface Znode {
+  path: string;
+  data: string | null;
+  length: number;
+  kind: 'persistent' | 'ephemeral' | 'container' | 'ttl';
+  version: number;
+  cversion: number;
+  aversion: number;
+  czxid: string;
+  mzxid: string;
+  pzxid: string;
+  ctime: number;
+  mtime: number;
+  children: number;
+  ttlMs: number | null;
+  owner: Owner | null;
+  acl: Acl[];
+}
+
+export interface ZnodeDifference {
+  path: string;
+  kind: 'created' | 'changed' | 'deleted';
+  before: string | null;
+  after: string | null;
+  hidden: string | null;
 }

@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Overview } from './answers';
+import type { HistoryAnswer, Overview } from './answers';
 import { ask, setServerTime, SILENT_AFTER, silence } from './api';
 import { Band } from './band';
 import { firstSight } from './firstSight';
@@ -74,7 +74,7 @@ export function App() {
   // The charts begin with what the server remembers. Without an answer they begin now.
   useEffect(() => {
     firstSight
-      .then(() => ask<{ samples: Sample[] }>('history'))
+      .then(() => ask<HistoryAnswer>('history'))
       .then(
         ({ samples }) => {
           history.current = joinHistory(samples, history.current);

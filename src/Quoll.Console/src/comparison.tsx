@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Comparison, ZnodeDifference } from './answers';
+import type { Difference, ZnodeDifference } from './answers';
 import { bytesOf } from './data';
 import { linesOf } from './editing';
 import { Trouble, ZnodeLink } from './parts';
@@ -12,7 +12,7 @@ import { whenWriting } from './writing';
 
 /** How were the znodes below a path before a change, and how are they now? */
 export function ThenAndNow({ below, since }: { below: string; since: string }) {
-  const answer = useAnswer<Comparison>(`difference?below=${encodeURIComponent(below)}&since=${encodeURIComponent(since)}`),
+  const answer = useAnswer<Difference>(`difference?below=${encodeURIComponent(below)}&since=${encodeURIComponent(since)}`),
     { data } = answer,
     [scope, ask] = useState<RestoreScope | null>(null);
   return (

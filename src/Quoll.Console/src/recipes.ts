@@ -1,4 +1,4 @@
-import type { Member, Recipe } from './answers';
+import type { RecipeMember, Recipe } from './answers';
 import { below } from './route';
 import { exact, host, plural, time } from './words';
 
@@ -13,7 +13,7 @@ const SOON = 0.6;
 
 export const isQueue = (recipe: Recipe) => !['service', 'group'].includes(recipe.kind);
 
-export const nameOfMember = (member: Member) =>
+export const nameOfMember = (member: RecipeMember) =>
   member.says && !member.says.startsWith('{') ? member.says : member.client ? host(member.client) : member.node;
 
 export const silentPart = (one: { silentMs: number | null; timeoutMs: number | null }) =>
@@ -23,7 +23,7 @@ export const silentPart = (one: { silentMs: number | null; timeoutMs: number | n
 export const isFading = (one: { silentMs: number | null; timeoutMs: number | null }) => silentPart(one) > SOON;
 
 /** Semaphores keep their members one level deeper. */
-export const pathOfMember = (recipe: Recipe, member: Member) =>
+export const pathOfMember = (recipe: Recipe, member: RecipeMember) =>
   below(recipe.kind === 'semaphore' ? below(recipe.path, 'leases') : recipe.path, member.node);
 
 const holdersOf = (recipe: Recipe) => recipe.members.filter(member => member.holds);
@@ -103,7 +103,7 @@ export function verdictOf(recipe: Recipe, now: number, known?: Known): Verdict {
   };
 }
 
-function livenessOf(holder: Member, leads: boolean, waiting: number) {
+function livenessOf(holder: RecipeMember, leads: boolean, waiting: number) {
   if (holder.silentMs === null) return 'Its client has lost its connection, or is connected to a server that cannot be asked.';
   const alive = `Its session is alive: heard ${time(holder.silentMs)} ago.`;
   return waiting && !leads ? `${alive} If the work does not go on, the program hangs, and not the lock.` : alive;

@@ -1,3 +1,4 @@
+import type { SignIn, Writing } from './answers';
 import { useEffect, useState } from 'preact/hooks';
 import { hasToken, onNewToken, Refusal, send, serverNow, setToken } from './api';
 
@@ -46,7 +47,7 @@ export function useUser(): User {
 
 /** Sends the password once. From then on a token stands for it. Without a name, the user is the owner of the browser's certificate. */
 export async function signIn(name: string | null, password: string) {
-  const answer = await send<{ token: string; user: string; isKnown: boolean }>('POST', 'sign-in', { user: name, password });
+  const answer = await send<SignIn>('POST', 'sign-in', { user: name, password });
   set({ name: answer.user, isKnown: answer.isKnown, until: 0, wasSignedOut: false });
   setToken(answer.token);
 }
@@ -60,9 +61,9 @@ export function signOut() {
 }
 
 export async function startWriting() {
-  const { until } = await send<{ until: number }>('POST', 'writing', { on: true }),
+  const { until } = await send<Writing>('POST', 'writing', { on: true }),
     next = user.waiting;
-  set({ until, waiting: null });
+  set({ until: until ?? 0, waiting: null });
   next?.();
 }
 

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import type { Change, Member, Recipe } from '../src/answers';
+import type { Change, RecipeMember, Recipe } from '../src/answers';
 import { holdsOf, usualMs } from '../src/holds';
 import { briefOf, mostUrgent, summaryOf, verdictOf } from '../src/recipes';
 
 const NOW = 1_000_000;
-const member = (n: number, more: Partial<Member> = {}): Member => ({
+const member = (n: number, more: Partial<RecipeMember> = {}): RecipeMember => ({
   node: `_c_1-lock-000000000${n}`,
   holds: n === 1,
   since: NOW - 60_000,
@@ -17,7 +17,7 @@ const member = (n: number, more: Partial<Member> = {}): Member => ({
   says: `report-${n}`,
   ...more,
 });
-const recipe = (kind: string, members: Member[], more: Partial<Recipe> = {}): Recipe => ({
+const recipe = (kind: string, members: RecipeMember[], more: Partial<Recipe> = {}): Recipe => ({
   path: '/locks/report',
   kind,
   madeBy: null,
@@ -76,7 +76,7 @@ const change = (kind: string, n: number, at: number): Change => ({
   client: null,
   detail: '',
 });
-const spans = (changes: Change[], members: Member[] = []) =>
+const spans = (changes: Change[], members: RecipeMember[] = []) =>
   holdsOf(recipe('lock', members), changes).map(hold => [hold.session, hold.from, hold.until]);
 
 test('a client holds the lock when all before it are gone', () => {

@@ -1,9 +1,12 @@
+using System.ComponentModel.DataAnnotations;
 using Quoll.Core;
 
 namespace Quoll.Server.Status;
 
 /// <summary>An event on a server, as the HTTP API shows it.</summary>
-internal sealed record EventAnswer(long At, string Weight, string Text, int Count = 1, string Server = "");
+internal sealed record EventAnswer(
+    long At, [property: AllowedValues("ok", "warn", "fault")] string Weight, string Text,
+    int Count = 1, string Server = "");
 
 /// <summary>The last events on this server that matter to an operator, for the console. The log has all events.</summary>
 internal sealed class RecentEvents

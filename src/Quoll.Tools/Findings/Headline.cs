@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using System.Numerics;
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
@@ -5,7 +6,7 @@ using Quoll.Tools.StatusClient;
 namespace Quoll.Tools.Findings;
 
 /// <summary>The state of an ensemble in one sentence.</summary>
-internal sealed record Headline(string Weight, string Text)
+internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")] string Weight, string Text)
 {
     private const int MaxCounted = 12;
 

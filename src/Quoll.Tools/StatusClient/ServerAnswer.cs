@@ -1,10 +1,14 @@
+using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Text.Json.Serialization;
 
 namespace Quoll.Tools.StatusClient;
 
 /// <summary>The role and the metrics of one server, as the HTTP API shows them.</summary>
-internal sealed record ServerAnswer(string Name, long? Id, bool Self, string Role, string Why)
+internal sealed record ServerAnswer(
+    string Name, long? Id, bool Self,
+    [property: AllowedValues("leader", "follower", "observer", "standalone", "none", "silent")] string Role,
+    string Why)
 {
     /// <summary>The server is silent only because this one does not know where to ask it.</summary>
     [JsonIgnore]

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Member, Recipe, Recipes, Server } from '../answers';
+import type { RecipeMember, Recipe, Recipes, Server } from '../answers';
 import { serverNow } from '../api';
 import { hasOneHolder } from '../holds';
 import { Lanes, useHistory } from '../lanes';
@@ -241,7 +241,7 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
   );
 }
 
-function Row({ recipe, member, i, now, short }: { recipe: Recipe; member: Member; i: number; now: number; short: Short }) {
+function Row({ recipe, member, i, now, short }: { recipe: Recipe; member: RecipeMember; i: number; now: number; short: Short }) {
   const holders = recipe.members.filter(one => one.holds).length,
     leads = recipe.kind === 'election',
     holds = isQueue(recipe) && member.holds;

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Imported } from '../answers';
 import { download, type Refusal } from '../api';
 import { Ask } from '../dialog';
 import { below, encodePath, nameOf } from '../route';
@@ -54,20 +55,13 @@ export const FileButton = ({ onPick, children }: { onPick: (file: File) => void;
   </label>
 );
 
-interface Counts {
-  created: number;
-  replaced: number;
-  same: number;
-  skipped: number;
-}
-
 /** Shows what an import would do before it does it. */
 export function ImportZnodes({ path, close, imported }: { path: string; close: () => void; imported: (path: string) => void }) {
   const [into, type] = useState(path),
     [lines, read] = useState<File | null>(null),
-    [plan, set] = useState<Counts | null>(null),
+    [plan, set] = useState<Imported | null>(null),
     [replaces, choose] = useState(false);
-  const send = (existing: string) => change<Counts>('POST', `import${encodePath(into)}?existing=${existing}`, lines!);
+  const send = (existing: string) => change<Imported>('POST', `import${encodePath(into)}?existing=${existing}`, lines!);
   const pick = (event: Event) => {
     const [file] = (event.target as HTMLInputElement).files!;
     set(null);

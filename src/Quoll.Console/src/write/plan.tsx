@@ -1,23 +1,18 @@
 import { useCallback, useEffect, useState } from 'preact/hooks';
+import type { DeletePlan } from '../answers';
 import { ask, type Refusal } from '../api';
 import { encodePath } from '../route';
 import { plural } from '../words';
 import { change } from '../writing';
 
-/** What would go with a znode. */
-export interface Plan {
-  path: string;
-  znodes: number;
-  ephemerals: number;
-  sessions: number;
-  zxid: string;
-}
-
 /** Reads the plan for a znode, and deletes no more than it says: if something has changed meanwhile, it reads a new one. */
 export function usePlan(path: string) {
-  const [plan, set] = useState<Plan | null>(null),
+  const [plan, set] = useState<DeletePlan | null>(null),
     [trouble, say] = useState('');
-  const read = useCallback(() => ask<Plan>(`delete-plan${encodePath(path)}`).then(set, (refusal: Refusal) => say(refusal.message)), [path]);
+  const read = useCallback(
+    () => ask<DeletePlan>(`delete-plan${encodePath(path)}`).then(set, (refusal: Refusal) => say(refusal.message)),
+    [path],
+  );
   useEffect(() => {
     read();
   }, [read]);
@@ -32,7 +27,7 @@ export function usePlan(path: string) {
   return { plan, trouble, remove };
 }
 
-export function PlanText({ plan, trouble }: { plan: Plan | null; trouble: string }) {
+export function PlanText({ plan, trouble }: { plan: DeletePlan | null; trouble: string }) {
   if (!plan) return <p class={trouble ? 'warn' : 'third'}>{trouble || 'Counting what would go…'}</p>;
   const { znodes, ephemerals, sessions } = plan;
   return (

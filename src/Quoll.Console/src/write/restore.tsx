@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Comparison } from '../answers';
+import type { Difference } from '../answers';
 import { Ask } from '../dialog';
 import { encodePath } from '../route';
 import { clock } from '../words';
@@ -15,7 +15,7 @@ interface RestoreProps {
   scope: RestoreScope;
   since: string;
   /** The difference that the user has seen. The server refuses if more has changed. */
-  seen: Comparison;
+  seen: Difference;
   close: () => void;
   restored: () => void;
 }
