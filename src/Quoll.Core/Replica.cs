@@ -59,7 +59,10 @@ internal sealed class Replica
 
     public ClientRegistry Clients => _door.Clients;
 
-    /// <summary>Those of each thread that reads. Each step begins by taking what they have left behind.</summary>
+    /// <summary>
+    /// One entry for each reader thread. Each step first collects the watches and session activity that these threads
+    /// recorded.
+    /// </summary>
     public List<SharedReads> Shared { get; } = [];
 
     /// <summary>Null while there is no leader.</summary>
@@ -85,7 +88,7 @@ internal sealed class Replica
     private Outbox Outbox => _door.Outbox;
 
     /// <summary>Serves clients as the leader. Every session gets its full timeout after the last leader's lease.</summary>
-    public LeaderRoute Lead(Leader leader)
+    public void Lead(Leader leader)
     {
         var sessions = new ExpiringSessions(_options.TickTime) { EarliestStart = Now + (leader.Lease?.Duration ?? 0) };
         foreach (var (id, timeout) in Database.Sessions)
@@ -94,15 +97,16 @@ internal sealed class Replica
         // An Apache snapshot may have ephemerals without their session. They are removed after the shortest timeout.
         foreach (var id in Database.Tree.Owned.Sessions.Where(id => sessions.Find(id) is null && id >> 56 != -1).ToList())
             sessions.Add(id, _options.MinSessionTimeout, Now);
-        var route = new LeaderRoute(Database, leader, new Access.AccessControl(_options), Outbox.Notices);
+        var route = new LeaderRoute(Database, leader, new AccessControl(_options), Outbox.Notices)
+        {
+            OnSynced = (after, client) => Service!.Pipeline.OnSync(after, client),
+        };
         Begin(leader.Proposals, route, sessions);
-        route.OnSynced = Service!.Pipeline.OnSync;
-        Service.EpochStart = Zxid.OfEpoch(leader.Epoch);
+        Service!.EpochStart = Zxid.OfEpoch(leader.Epoch);
         Service.Require(leader.Lease);
         _reaper = new ContainerReaper(Database, route);
         Serves = true;
         Leading = route;
-        return route;
     }
 
     /// <summary>Applies the commits of another server; clients are served after <see cref="Serve"/>.</summary>

@@ -18,6 +18,14 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
     private const string Sasl = "sasl";
     private const string Kerberos = "Kerberos";
 
+    /// <summary>The numbers are the values of the public notice.</summary>
+    private enum Failure
+    {
+        Rejected = 0,
+        Missing = 1,
+        BadTicket = 2,
+    }
+
     /// <summary>Handles an <c>auth</c> or <c>sasl</c> request. False if the connection must be closed.</summary>
     public bool OnRequest(Client client, in RequestHeader header, ReadOnlySpan<byte> body) =>
         (OpCode)header.Type == OpCode.Auth ? OnAuth(client, header.Xid, body) : OnSasl(client, header.Xid, body);
@@ -29,7 +37,8 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
     public void OnRefused(Client client)
     {
         var schemes = string.Join(" or ", options.EnforcedAuthSchemes);
-        OnFailed(client, 1, new LoginFault(schemes, null, $"it did not authenticate with the scheme {schemes}"));
+        var fault = new LoginFault(schemes, null, $"it did not authenticate with the scheme {schemes}");
+        OnFailed(client, Failure.Missing, fault);
     }
 
     private bool OnAuth(Client client, int xid, ReadOnlySpan<byte> body)
@@ -45,7 +54,7 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         outbox.Clients.Reply(client, xid, 0, identities is null ? ErrorCode.AuthFailed : ErrorCode.Ok);
         if (identities is null)
         {
-            OnFailed(client, 0, new LoginFault(scheme, null, "the server does not accept it"));
+            OnFailed(client, Failure.Rejected, new LoginFault(scheme, null, "the server does not accept it"));
             return false;
         }
 
@@ -86,7 +95,8 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         if (result is not { } answer)
         {
             // The check may still be under way, so this connection cannot have another. A client without an answer tries again.
-            OnFailed(client, 2, new LoginFault(Kerberos, null, "the server did not check its ticket in time"));
+            var late = new LoginFault(Kerberos, null, "the server did not check its ticket in time");
+            OnFailed(client, Failure.BadTicket, late);
             return false;
         }
 
@@ -126,19 +136,20 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
 
     private ErrorCode OnSaslFailed(Client client, string? ticketFault)
     {
+        const string Wrong = "the user or the password is wrong";
         if (ticketFault is null)
-            OnFailed(client, 0, new LoginFault(Sasl, client.Login?.ClaimedUser, "the user or the password is wrong"));
+            OnFailed(client, Failure.Rejected, new LoginFault(Sasl, client.Login?.ClaimedUser, Wrong));
         else
-            OnFailed(client, 2, new LoginFault(Kerberos, null, ticketFault));
+            OnFailed(client, Failure.BadTicket, new LoginFault(Kerberos, null, ticketFault));
         if (options.EnforcedAuthSchemes.Contains(Sasl))
             return ErrorCode.SessionClosedRequireSaslAuth;
         return options.Sasl.ServesFailedClients ? ErrorCode.Ok : ErrorCode.AuthFailed;
     }
 
-    // The notice's value is 0 for a failed login, 1 for a missing one, and 2 for a bad ticket.
-    private void OnFailed(Client client, int kind, LoginFault fault)
+    private void OnFailed(Client client, Failure failure, LoginFault fault)
     {
-        outbox.Notices.Add(new Notice(NoticeKind.AuthenticationFailed, client.SessionId, kind, kind == 2 ? fault.Why : fault.Scheme));
+        var text = failure == Failure.BadTicket ? fault.Why : fault.Scheme;
+        outbox.Notices.Add(new Notice(NoticeKind.AuthenticationFailed, client.SessionId, (long)failure, text));
         outbox.Audited.Add(AuditTrail.FailedLogin(client.SessionId, client.Address, client.Identities, fault));
     }
 }

@@ -50,7 +50,7 @@ internal sealed class ClientService : ISessionEvents
         Sessions = new ServedSessions(sessions, _options.TickTime);
         var access = new AccessControl(_options);
         var watches = new WatchManager(_options, _outbox, door.Clients, access);
-        Pipeline = new RequestPipeline(database, proposals, route, watches, _outbox) { Events = this, Sessions = Sessions };
+        Pipeline = new RequestPipeline(database, proposals, route, watches, _outbox, this) { Sessions = Sessions };
         _throttle = new RequestThrottle(_options.Throttle, Pipeline, _outbox.Clients);
         _authentication = new Authentication(_options, access, _outbox);
         _handshake = new Handshake(database, this, route, door.Ids, _outbox);

@@ -64,7 +64,8 @@ internal sealed class Handshake
         var options = _database.Options;
         if (!_admission.Admits(_service.Pipeline.Now, request.SessionId == 0, IsReadOnly || options.LocalSessions))
         {
-            _outbox.Notices.Add(new Notice(NoticeKind.SessionRefused, request.SessionId, 1, client.Address));
+            var refused = new Notice(NoticeKind.SessionRefused, request.SessionId, 1, client.Address);
+            _outbox.Notices.Add(refused with { IsThrottled = true });
             _service.Disconnect(client);
             return;
         }

@@ -24,15 +24,16 @@ internal sealed class LeaderRoute : IChangeRoute
         Reconfig = new ReconfigPrep(leader.Members, database.Options, leader.HasQuorumOf);
         _prep = new Prep(database, access, _pending, notices) { Reconfig = Reconfig };
         _sequences = new SequencePrep(database, _pending);
+        Syncs = leader.IsAlone ? null : new LeaderSyncs(leader);
     }
 
     public ReconfigPrep Reconfig { get; }
 
     /// <summary>Syncs that wait for a quorum; null on a standalone server.</summary>
-    public LeaderSyncs? Syncs { get; set; }
+    public LeaderSyncs? Syncs { get; }
 
     /// <summary>Called when a sync is confirmed. The client is answered once the transaction is applied.</summary>
-    public Action<Zxid, Client> OnSynced { get; set; } = (_, _) => { };
+    public required Action<Zxid, Client> OnSynced { get; init; }
 
     /// <summary>The transaction that was proposed last.</summary>
     public Zxid Newest => _leader.Proposals.Last;

@@ -10,16 +10,14 @@ using Quoll.Protocol.Records;
 namespace Quoll.Core.Forwarding;
 
 /// <summary>On a leader: handles the requests that learners forward.</summary>
-internal sealed class LearnerRequests(PeerLane peers, PeerOptions options) : ILearnerRequests
+internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptions options) : ILearnerRequests
 {
     private static readonly Zxid NoZxid = new(-1);
 
-    /// <summary>Set once the leader serves.</summary>
-    public ClientService? Service { get; set; }
+    // Learners send requests only while the leader serves.
+    private ClientService Service => replica.Service!;
 
-    public LeaderRoute? Route { get; set; }
-
-    public LeaderSyncs? Syncs { get; set; }
+    private LeaderRoute Route => replica.Leading!;
 
     public bool OnRequest(LearnerHandler learner, scoped in QuorumPacket packet)
     {
@@ -29,7 +27,7 @@ internal sealed class LearnerRequests(PeerLane peers, PeerOptions options) : ILe
             return false;
 
         if ((OpCode)header.Type == OpCode.Sync)
-            Syncs!.AddOfLearner(_ => peers.Send(learner.Link, PacketType.Sync, default));
+            Route.Syncs!.AddOfLearner(_ => peers.Send(learner.Link, PacketType.Sync, default));
         else if ((OpCode)header.Type == OpCode.CreateSession)
             OnCreateSession(learner, header.SessionId, reader.ReadInt());
         else
@@ -44,7 +42,7 @@ internal sealed class LearnerRequests(PeerLane peers, PeerOptions options) : ILe
         if (reader.Malformed)
             return false;
         peers.Stats.Revalidations++;
-        var session = Service!.Sessions.Shared.Find(asked.SessionId);
+        var session = Service.Sessions.Shared.Find(asked.SessionId);
         var lives = session is { Closing: false };
         if (lives)
         {
@@ -66,7 +64,7 @@ internal sealed class LearnerRequests(PeerLane peers, PeerOptions options) : ILe
     }
 
     public bool OnTouched(LearnerHandler learner, ReadOnlySpan<byte> sessions) =>
-        Service is null || Touch(learner, sessions, Service);
+        replica.Leading is null || Touch(learner, sessions, Service);
 
     /// <summary>Renews the sessions that a learner reports as active. False if the packet is malformed.</summary>
     internal static bool Touch(LearnerHandler learner, ReadOnlySpan<byte> sessions, ClientService service)
@@ -86,52 +84,52 @@ internal sealed class LearnerRequests(PeerLane peers, PeerOptions options) : ILe
 
     private void OnCreateSession(LearnerHandler learner, long id, int timeout)
     {
-        var sessions = Service!.Sessions.Shared;
+        var sessions = Service.Sessions.Shared;
         var session = sessions.Find(id) ?? sessions.Add(id, timeout, Service.Pipeline.Now);
         session.Owner = learner;
         Service.TouchAt(learner, session);
-        Route!.CreateSession(session, Service.Pipeline.WallClock);
+        Route.CreateSession(session, Service.Pipeline.WallClock);
     }
 
     // Every request becomes a transaction, even a refused one: the learner waits for it.
     private void OnChange(LearnerHandler learner, in ForwardedHeader header, ReadOnlySpan<byte> body, JuteVector<Id> authInfo)
     {
-        var wallClock = Service!.Pipeline.WallClock;
+        var wallClock = Service.Pipeline.WallClock;
         var session = Service.Sessions.Shared.Find(header.SessionId);
 
         // A local session is upgraded before it creates an ephemeral znode. If the session is unknown here all the same, it has ended, and
         // nothing would delete the znode.
         if (session is null && IsLocalElsewhere(header) && !EphemeralChange.IsOne((OpCode)header.Type, body))
         {
-            Route!.Change((OpCode)header.Type, body, header.SessionId, ForwardedIdentities.Read(authInfo).List, header.Cxid, wallClock);
+            Route.Change((OpCode)header.Type, body, header.SessionId, ForwardedIdentities.Read(authInfo).List, header.Cxid, wallClock);
             return;
         }
 
         if (session is null or { Closing: true })
         {
-            Route!.Refuse(ErrorCode.SessionExpired, header.SessionId, header.Cxid, wallClock);
+            Route.Refuse(ErrorCode.SessionExpired, header.SessionId, header.Cxid, wallClock);
             return;
         }
 
         if (session.Owner is not null && session.Owner != learner)
         {
-            Route!.Refuse(ErrorCode.SessionMoved, header.SessionId, header.Cxid, wallClock);
+            Route.Refuse(ErrorCode.SessionMoved, header.SessionId, header.Cxid, wallClock);
             return;
         }
 
         session.Owner = learner;
         Service.Sessions.Touch(session, Service.Pipeline.Now);
         if ((OpCode)header.Type == OpCode.CloseSession)
-            Route!.CloseSession(session, header.Cxid, wallClock);
+            Route.CloseSession(session, header.Cxid, wallClock);
         else if (IsChange((OpCode)header.Type))
-            Route!.Change((OpCode)header.Type, body, header.SessionId, IdentitiesOf(session, authInfo), header.Cxid, wallClock);
+            Route.Change((OpCode)header.Type, body, header.SessionId, IdentitiesOf(session, authInfo), header.Cxid, wallClock);
         else
-            Route!.Refuse(ErrorCode.Unimplemented, header.SessionId, header.Cxid, wallClock);
+            Route.Refuse(ErrorCode.Unimplemented, header.SessionId, header.Cxid, wallClock);
     }
 
     // An unknown session may be local to another server. Its id then names that server.
     private bool IsLocalElsewhere(in ForwardedHeader header) =>
-        options.LocalSessions && header.SessionId >>> 56 != (options.ServerId & 0xff) && !Service!.Sessions.Ended.Contains(header.SessionId)
+        options.LocalSessions && header.SessionId >>> 56 != (options.ServerId & 0xff) && !Service.Sessions.Ended.Contains(header.SessionId)
         && IsChange((OpCode)header.Type);
 
     private static bool IsChange(OpCode op) => op != OpCode.CloseSession && Operations.IsChange(op);

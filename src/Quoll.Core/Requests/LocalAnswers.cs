@@ -5,11 +5,9 @@ using Quoll.Protocol;
 namespace Quoll.Core.Requests;
 
 /// <summary>Answers requests that need no transaction: reads, changes that this server refuses, and the end of a local session.</summary>
-internal sealed class LocalAnswers(Database database, Reads reads, Refusals refusals, AuditTrail? audit, ClientLane lane)
+internal sealed class LocalAnswers(
+    Database database, Reads reads, Refusals refusals, AuditTrail? audit, ClientLane lane, ISessionEvents events)
 {
-    /// <summary>Receives the end of local sessions.</summary>
-    public ISessionEvents Events { get; set; } = null!;
-
     /// <summary>There is no leader, so that syncs are refused, too.</summary>
     public bool IsReadOnly { get; init; }
 
@@ -21,7 +19,7 @@ internal sealed class LocalAnswers(Database database, Reads reads, Refusals refu
             if (read.Client.State != ClientState.Closed)
                 lane.Reply(read.Client, read.Xid, database.LastProcessed.Value, ErrorCode.Ok);
             Count(read.Client, read.Op, read.Xid, now, now - arrival, isRead: true);
-            Events.OnSessionClosed(session.Id, read.Client);
+            events.OnSessionClosed(session.Id, read.Client);
             return;
         }
 

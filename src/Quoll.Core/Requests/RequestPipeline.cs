@@ -20,6 +20,7 @@ internal sealed class RequestPipeline
     private readonly Proposals _proposals;
     private readonly IChangeRoute? _route;
     private readonly Outbox _outbox;
+    private readonly ISessionEvents _events;
     private readonly Reads _reads;
     private readonly LocalAnswers _answers;
     private readonly Replies _replies;
@@ -36,8 +37,12 @@ internal sealed class RequestPipeline
     /// <param name="route">The route of changes to the leader; null if there is none.</param>
     /// <param name="watches">The watches of this server's clients.</param>
     /// <param name="outbox">Receives the replies.</param>
-    public RequestPipeline(Database database, Proposals proposals, IChangeRoute? route, WatchManager watches, Outbox outbox)
+    /// <param name="events">Receives what happens to sessions.</param>
+    public RequestPipeline(
+        Database database, Proposals proposals, IChangeRoute? route, WatchManager watches, Outbox outbox,
+        ISessionEvents events)
     {
+        _events = events;
         _database = database;
         _proposals = proposals;
         _route = route;
@@ -50,7 +55,10 @@ internal sealed class RequestPipeline
         _reads = new Reads(database, watches.Access, watches, outbox.Clients);
         _replies = new Replies(outbox.Clients);
         _refusals = new Refusals(database, watches.Access, route?.Reconfig);
-        _answers = new LocalAnswers(database, _reads, _refusals, _audit, outbox.Clients) { IsReadOnly = IsReadOnly };
+        _answers = new LocalAnswers(database, _reads, _refusals, _audit, outbox.Clients, events)
+        {
+            IsReadOnly = IsReadOnly,
+        };
     }
 
     public WatchManager Watches { get; }
@@ -58,13 +66,6 @@ internal sealed class RequestPipeline
     public TxnApplier Applier { get; }
 
     public AwaitedChanges Awaited { get; }
-
-    /// <summary>Receives what happens to sessions.</summary>
-    public required ISessionEvents Events
-    {
-        get => _answers.Events;
-        init => _answers.Events = value;
-    }
 
     /// <summary>The sessions that this server tracks.</summary>
     public required ServedSessions Sessions { get; init; }
@@ -247,7 +248,7 @@ internal sealed class RequestPipeline
         }
 
         if (header.Type == (int)OpCode.CreateSession)
-            Events.OnSessionCreated(header.ClientId);
+            _events.OnSessionCreated(header.ClientId);
         // The leader refused the request because the session has moved to another server, where it is alive.
         var hasMoved = header.Type == (int)OpCode.Error && Applier.Error == ErrorCode.SessionMoved;
         if (askedFor is { Session: { } session } client)
@@ -257,7 +258,7 @@ internal sealed class RequestPipeline
             {
                 // Do not answer the client: this may be its old connection, and only the new one counts (ZOOKEEPER-710).
                 session.Closing &= write.Op != OpCode.CloseSession;
-                Events.OnSessionLeft(client);
+                _events.OnSessionLeft(client);
             }
             else if (client.State != ClientState.Closed)
             {
@@ -270,7 +271,7 @@ internal sealed class RequestPipeline
         }
 
         if (header.Type == (int)OpCode.CloseSession || (askedFor is not null && write.Op == OpCode.CloseSession && !hasMoved))
-            Events.OnSessionClosed(header.ClientId, askedFor);
+            _events.OnSessionClosed(header.ClientId, askedFor);
     }
 
     private void AwaitSync(in ClientRequest sync)
@@ -355,7 +356,7 @@ internal sealed class RequestPipeline
         session.Requests.OnBegun();
         session.Requests.OnDone();
         if (session.Closing)
-            Events.OnSessionLeft(client);
+            _events.OnSessionLeft(client);
         else if (client.State != ClientState.Closed || (held.Op == OpCode.CloseSession && session.IsLocal))
             _answers.Answer(request, held.Arrival, Now);
     }

@@ -1,4 +1,3 @@
-using Quoll.Core.Forwarding;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -9,7 +8,7 @@ namespace Quoll.Core.Roles;
 /// <summary>
 /// Parses the packets of other servers, and passes them to this server's role: to the leader, the learner or the server of observers.
 /// </summary>
-internal sealed class LinkReader(RoleChanges roles, Replica replica, LearnerRequests remote, Outbox outbox, PeerOptions options)
+internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outbox, PeerOptions options)
 {
     private IncomingSnapshot? _incoming;
 
@@ -70,8 +69,7 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, LearnerRequ
         else
         {
             roles.Master?.OnPacket(link, packet);
-            if (roles.Leader is not null)
-                remote.Syncs!.Answer();
+            replica.Leading?.Syncs!.Answer();
         }
 
         replica.ApplyCommitted();

@@ -7,8 +7,9 @@ namespace Quoll.Core.Roles;
 /// <summary>This server as a member of an ensemble: passes each event to the role that it concerns.</summary>
 internal sealed class Participant(RoleChanges roles, Replica replica, Outbox outbox)
 {
-    public LeaderReport? Report =>
-        roles.Leader is { Phase: LeaderPhase.Broadcasting } leader ? LeaderReport.Of(leader, roles.Requests.Syncs!.Count, roles.Now) : null;
+    public LeaderReport? Report => roles.Leader is { Phase: LeaderPhase.Broadcasting } leader
+        ? LeaderReport.Of(leader, replica.Leading?.Syncs!.Count ?? 0, roles.Now)
+        : null;
 
     public RoleChanges Roles => roles;
 
@@ -17,8 +18,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         roles.Advance(now);
 
         // A leader without other voters receives no packet after which it would answer its syncs.
-        if (roles.Leader is { Phase: LeaderPhase.Broadcasting, Ended: null })
-            roles.Requests.Syncs!.Answer();
+        replica.Leading?.Syncs!.Answer();
     }
 
     public void OnNotification(long from, ReadOnlySpan<byte> bytes)
@@ -82,12 +82,8 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
 
     public void OnSynced(Zxid zxid)
     {
-        if (roles.Leader is { } leader)
-        {
-            leader.OnSynced(zxid);
-            roles.Requests.Syncs!.Answer();
-        }
-
+        roles.Leader?.OnSynced(zxid);
+        replica.Leading?.Syncs!.Answer();
         roles.Learner?.OnSynced(zxid);
         replica.ApplyCommitted();
         roles.UpdateRole();

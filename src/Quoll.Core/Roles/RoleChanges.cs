@@ -16,6 +16,7 @@ internal sealed class RoleChanges : ILearnerHost
     private readonly PeerOptions _options;
     private readonly Replica _replica;
     private readonly Outbox _outbox;
+    private readonly LearnerRequests _requests;
     private readonly LearnerRelay _relayed;
     private ObserverMasters? _masters;
     private readonly HashSet<Link> _early = [];
@@ -54,9 +55,9 @@ internal sealed class RoleChanges : ILearnerHost
 
         members.Changed = () => _masters = null;
         Election = IElection.Of(options.ElectionAlg, Ensemble, options.Seed);
-        Requests = new LearnerRequests(outbox.Peers, options);
+        _requests = new LearnerRequests(replica, outbox.Peers, options);
         _relayed = new LearnerRelay(replica, outbox.Peers);
-        Reader = new LinkReader(this, replica, Requests, outbox, options);
+        Reader = new LinkReader(this, replica, outbox, options);
         Watch = new HistoryWatch(Ensemble, replica);
         Watch.OnRead(recovered, isStart: true);
         Look();
@@ -68,9 +69,6 @@ internal sealed class RoleChanges : ILearnerHost
 
     /// <summary>Null with <c>electionAlg=0</c>, whose messages do not contain the list of servers.</summary>
     public Membership? Members { get; }
-
-    /// <summary>On a leader: handles the requests of learners.</summary>
-    public LearnerRequests Requests { get; }
 
     public LinkReader Reader { get; }
 
@@ -273,8 +271,10 @@ internal sealed class RoleChanges : ILearnerHost
         if (vote.Leader == _options.ServerId)
         {
             Election.Settle(ServerState.Leading, vote);
-            Leader = new Leader(Ensemble, Requests, _replica.NewestSnapshot, _now) { DiskHasFreeSpace = _replica.DiskHasFreeSpace };
-            Requests.Syncs = new LeaderSyncs(Leader);
+            Leader = new Leader(Ensemble, _requests, _replica.NewestSnapshot, _now)
+            {
+                DiskHasFreeSpace = _replica.DiskHasFreeSpace,
+            };
             foreach (var link in _early)
                 Leader.OnLink(link);
         }
@@ -305,10 +305,8 @@ internal sealed class RoleChanges : ILearnerHost
     private void Lead(Leader leader)
     {
         _replica.NotifyMembers(Ensemble.Config);
-        Requests.Route = _replica.Lead(leader);
+        _replica.Lead(leader);
         _outbox.Peers.Stats.OnLeading(_now);
-        Requests.Route.Syncs = Requests.Syncs;
-        Requests.Service = _replica.Service;
         Election.RaiseEpoch(leader.Epoch);
         OnServing();
         Ensemble.Notice(NoticeKind.Leading, _options.ServerId, $"epoch {leader.Epoch}");
@@ -361,7 +359,6 @@ internal sealed class RoleChanges : ILearnerHost
         Observers = null;
         Election.Pause();
         Reader.ForgetTree();
-        (Requests.Service, Requests.Route) = (null, null);
     }
 
     private void Look()

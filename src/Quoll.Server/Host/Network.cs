@@ -31,10 +31,10 @@ internal sealed class Network : IDisposable
         var config = context.Config;
         if (config.Quorum.Ensemble is not null)
         {
-            var ports = new PeerPorts(config, _loop, peer.Files, certificates.ForPeers, context.Loggers);
-            var members = new LocalMembers(config, written, self => MoveAsync(ports, self), context.Logger);
+            var members = new LocalMembers(config, written, MoveAsync, context.Logger);
+            var onChanged = (Action<EnsembleConfig>)context.OnMembersChanged + members.Take;
+            var ports = new PeerPorts(config, _loop, peer.Files, certificates.ForPeers, context.Loggers, onChanged);
             _loop.Links = ports.Links;
-            ports.Links.ListChanged = (Action<EnsembleConfig>)context.OnMembersChanged + members.Take;
             _ensemble = (ports, members, new RejoinWatch(peer.Directory.Snapshots, _loop));
         }
 
@@ -93,10 +93,10 @@ internal sealed class Network : IDisposable
     }
 
     // A change of the ensemble has given this server another line.
-    private async Task MoveAsync(PeerPorts ports, Member self)
+    private async Task MoveAsync(Member self)
     {
         _context.OnMoved(self);
-        ports.Move(self);
+        _ensemble?.Ports.Move(self);
         _certificates.ForPeers?.Stores.HostNames = [.. self.Addresses.Select(address => address.Host)];
         await _open.ChangeAsync(AllPorts());
         EndPoints = [.. ClientPorts().Select(_open.EndPointOf)];

@@ -10,11 +10,11 @@ namespace Quoll.Server.Host;
 internal static class NoticeLog
 {
     public static void Write(ILogger logger, Notice notice, ServerConfig config) =>
-        LineOf(notice.Kind, notice.Id, notice.Value, notice.Text, config)?.WriteTo(logger);
+        LineOf(notice, notice.Id, notice.Value, notice.Text, config)?.WriteTo(logger);
 
 #pragma warning disable CS8524 // A default case would hide the kinds that have none of their own.
     private static LogLine? LineOf(
-        NoticeKind kind, long id, long value, string? text, ServerConfig config) => kind switch
+        Notice notice, long id, long value, string? text, ServerConfig config) => notice.Kind switch
         {
             NoticeKind.SessionCreated => new(20, Debug, $"session 0x{id:x} created, timeout {value} ms, for {text}"),
             NoticeKind.SessionClosed => new(21, Debug, $"session 0x{id:x} closed"),
@@ -22,7 +22,7 @@ internal static class NoticeLog
                 $"session 0x{id:x} expired: its client sent nothing for {value} ms"),
             NoticeKind.SessionReattached => new(23, Debug,
                 $"session 0x{id:x} reconnected, timeout {value} ms, from {text}"),
-            NoticeKind.SessionRefused when value != 0 =>
+            NoticeKind.SessionRefused when notice.IsThrottled =>
                 new(91, Warning, $"refused {text}: more sessions begin at once than connection_throttle_tokens allows"),
             NoticeKind.SessionRefused => new(24, Information,
                 $"refused session 0x{id:x} to {text}: it has ended, is unknown, or the password is wrong"),

@@ -34,10 +34,16 @@ internal sealed class RunningPeer
         // Also if there are only logs, so that the next start does not need snapshot.trust.empty.
         _needsSnapshot = report.Snapshot is null && !state.IsLost;
         _peer = new QuorumPeer(options, state, PeerLoop.Now, PeerLoop.WallClock);
-        _snapshots = new SnapshotThread(new SnapshotLane(Files, events)) { OnWritten = context.Counters.AddSnapshot };
+        _snapshots = new SnapshotThread(new SnapshotLane(Files, events))
+        {
+            OnCompleted = Report,
+            OnWritten = context.Counters.AddSnapshot,
+        };
         _log = new LogThread(new LogLane(Files, options, events), context.Config.Storage.SlowSyncWarning)
         {
             Snapshots = _snapshots,
+            OnCompleted = Report,
+            OnFreeSpace = OnFreeSpace,
             OnFailure = Fail,
             OnSynced = context.Counters.AddSync,
             OnSlowSync = OnSlowSync,
@@ -59,7 +65,6 @@ internal sealed class RunningPeer
     /// <summary>From here on, any thread that posts an input may run the peer.</summary>
     public void Start()
     {
-        (_log.Loop, _snapshots.Loop) = (Loop, Loop);
         if (_needsSnapshot)
             _snapshots.WriteFirst(_peer);
         _log.Start();
@@ -126,6 +131,10 @@ internal sealed class RunningPeer
             Tickets = KerberosAcceptor.Open(config.Sasl, config.Storage.DataDir, logger),
         };
     }
+
+    private void Report(DiskCompletion completion) => Loop.Report(completion);
+
+    private void OnFreeSpace(bool hasFreeSpace) => Loop.Post(peer => peer.OnDiskRoom(hasFreeSpace));
 
     private void OnSlowSync(TimeSpan took)
     {

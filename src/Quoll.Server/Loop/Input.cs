@@ -7,7 +7,6 @@ internal enum InputKind
     Sent,
     Closed,
     Synced,
-    DiskRoom,
     Tick,
     Ask,
     LinkReceived,

@@ -39,8 +39,11 @@ internal sealed class LogThread : IDisposable
 
     public required Action<TimeSpan> OnSlowSync { get; init; }
 
-    /// <summary>Set before <see cref="Start"/>; receives the completions.</summary>
-    public PeerLoop? Loop { get; set; }
+    /// <summary>Receives the completions.</summary>
+    public required Action<DiskCompletion> OnCompleted { get; init; }
+
+    /// <summary>Called when the disk becomes full (false), or has free space again.</summary>
+    public required Action<bool> OnFreeSpace { get; init; }
 
     /// <summary>Abandons its snapshot before this thread truncates or reloads the history.</summary>
     public required SnapshotThread Snapshots { get; init; }
@@ -194,7 +197,7 @@ internal sealed class LogThread : IDisposable
     private void Report()
     {
         foreach (var completion in _done)
-            Loop!.Report(completion);
+            OnCompleted(completion);
         _done.Clear();
     }
 
@@ -221,6 +224,6 @@ internal sealed class LogThread : IDisposable
         if (hasRoom == _hasFreeSpace)
             return;
         _hasFreeSpace = hasRoom;
-        Loop!.Post(new Input(InputKind.DiskRoom, null, hasRoom ? 1 : 0));
+        OnFreeSpace(hasRoom);
     }
 }

@@ -277,9 +277,6 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
             case InputKind.Synced:
                 _peer.OnSynced(new Zxid(input.Value));
                 break;
-            case InputKind.DiskRoom:
-                _peer.OnDiskRoom(input.Value != 0);
-                break;
             case InputKind.Ask:
                 ((Question)input.Subject!).Ask();
                 break;

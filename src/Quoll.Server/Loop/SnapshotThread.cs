@@ -21,8 +21,8 @@ internal sealed class SnapshotThread : IDisposable
         _thread = new Thread(Run) { Name = "quoll snapshot", IsBackground = true };
     }
 
-    /// <summary>Set before <see cref="Start"/>; receives the completions.</summary>
-    public PeerLoop? Loop { get; set; }
+    /// <summary>Receives the completions.</summary>
+    public required Action<DiskCompletion> OnCompleted { get; init; }
 
     /// <summary>Called with the time that each snapshot took.</summary>
     public Action<TimeSpan> OnWritten { get; init; } = _ => { };
@@ -74,7 +74,7 @@ internal sealed class SnapshotThread : IDisposable
             {
                 if (completion.Kind == DiskCompletionKind.SnapshotSaved)
                     OnWritten(Stopwatch.GetElapsedTime(_begun));
-                Loop!.Report(completion);
+                OnCompleted(completion);
             }
 
             if (!effect.Kind.ReplacesMemory)

@@ -41,8 +41,8 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
 
     public HistorySender Files { get; }
 
-    /// <summary>Called on the loop when the current list of servers has changed.</summary>
-    public Action<EnsembleConfig> ListChanged { get; set; } = _ => { };
+    /// <summary>Called on the loop when the current configuration has changed.</summary>
+    public required Action<EnsembleConfig> OnConfigChanged { get; init; }
 
     /// <summary>The length of the longest packet. A link stops reading while more bytes than this wait.</summary>
     public int MaxPacketSize { get; }
@@ -61,7 +61,7 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
         {
             _connections.Members.Members = reachable;
             _election.TakeMembers(reachable.Values);
-            ListChanged(list);
+            OnConfigChanged(list);
         }
 
         foreach (var effect in lane.Effects)

@@ -31,7 +31,9 @@ internal sealed class PeerPorts : IAsyncDisposable
     private readonly int _beatInterval;
     private volatile Member _self;
 
-    public PeerPorts(ServerConfig config, PeerLoop loop, ServerFiles files, ConnectionSecurity? security, ILoggerFactory loggers)
+    public PeerPorts(
+        ServerConfig config, PeerLoop loop, ServerFiles files, ConnectionSecurity? security, ILoggerFactory loggers,
+        Action<EnsembleConfig> onConfigChanged)
     {
         _logger = new RepeatLimit(loggers.CreateLogger("Quoll.Server.Peers"), () => PeerLoop.Now);
         _settings = config.Quorum;
@@ -45,7 +47,11 @@ internal sealed class PeerPorts : IAsyncDisposable
             : new ElectionPort(_settings, loop, _connections, _logger);
         _beat = new Timer(_ => loop.Post(_ => { }));
         _beatInterval = config.Peer.LeaderTimeout / BeatsInTimeout;
-        Links = new PeerLinks(config, loop, _election, _connections, new HistorySender(files, config.Limits.MaxTxn, _logger), _logger);
+        var sender = new HistorySender(files, config.Limits.MaxTxn, _logger);
+        Links = new PeerLinks(config, loop, _election, _connections, sender, _logger)
+        {
+            OnConfigChanged = onConfigChanged,
+        };
     }
 
     public PeerLinks Links { get; }

@@ -30,10 +30,12 @@ internal sealed class LoopHost : IFileEvents, IDisposable
         {
             Log = new TxnLogOptions(PreAllocSize: 64 * 1024, ForceSync: false),
         };
-        _snapshots = new SnapshotThread(new SnapshotLane(files, this));
+        _snapshots = new SnapshotThread(new SnapshotLane(files, this)) { OnCompleted = Report };
         _log = new LogThread(new LogLane(files, options, this), TimeSpan.FromMinutes(1))
         {
             Snapshots = _snapshots,
+            OnCompleted = Report,
+            OnFreeSpace = Assert.True,
             OnFailure = Failures.Add,
             OnSynced = _ => { },
             OnSlowSync = _ => { },
@@ -44,10 +46,11 @@ internal sealed class LoopHost : IFileEvents, IDisposable
         };
         Links = new PeerLinks(
             new ServerConfig(), Loop, new NoElections(), _connections, new HistorySender(files, 1024 * 1024, NullLogger.Instance),
-            NullLogger.Instance);
+            NullLogger.Instance)
+        {
+            OnConfigChanged = _ => { },
+        };
         Loop.Links = Links;
-        _log.Loop = Loop;
-        _snapshots.Loop = Loop;
         _log.Start();
         _snapshots.Start();
     }
@@ -57,6 +60,8 @@ internal sealed class LoopHost : IFileEvents, IDisposable
     public PeerLinks Links { get; }
 
     public List<Exception> Failures { get; } = [];
+
+    private void Report(DiskCompletion completion) => Loop.Report(completion);
 
     void IFileEvents.OnSnapshotFailed(Exception reason) => Failures.Add(reason);
 
