@@ -50,7 +50,7 @@ line() {
 }
 
 write_configuration() {
-  local server number=0 port=${ZOO_PORT_NUMBER:-2181}
+  local server id=0 port=${ZOO_PORT_NUMBER:-2181}
   echo "dataDir=$data"
   line dataLogDir ZOO_DATA_LOG_DIR
   line clientPort ZOO_PORT_NUMBER 2181

@@ -41,7 +41,7 @@ internal sealed class AdminPorts : IAsyncDisposable
             {
                 TakesChanges = path =>
                     path.StartsWithSegments(ApiServer.Root.TrimEnd('/')) || admin.CommandOf(path) == SnapshotCommand.Restore,
-                Door = DoorOf("admin", settings.Http),
+                Https = HttpsOf("admin", settings.Http),
             });
         }
 
@@ -53,13 +53,13 @@ internal sealed class AdminPorts : IAsyncDisposable
         foreach (var metrics in settings.MetricsPorts)
         {
             var purpose = $"metrics (metricsProvider.{(metrics.Tls is null ? "httpPort" : "httpsPort")})";
-            _ports.Add(new HttpPort(metrics, purpose, admin.AnswerMetricsAsync, loggers, logger) { Door = DoorOf("metrics", metrics) });
+            _ports.Add(new HttpPort(metrics, purpose, admin.AnswerMetricsAsync, loggers, logger) { Https = HttpsOf("metrics", metrics) });
         }
 
         _sender = StartSender(subject, logger);
 
-        HttpsDoor? DoorOf(string name, HttpSettings port) => port.Tls is { } tls
-            ? new HttpsDoor(certificates.Add(name, tls), port.AllowsPlain, refusals) { OfClients = certificates.ForClients }
+        HttpsLayer? HttpsOf(string name, HttpSettings port) => port.Tls is { } tls
+            ? new HttpsLayer(certificates.Add(name, tls), port.AllowsPlain, refusals) { OfClients = certificates.ForClients }
             : null;
     }
 

@@ -17,7 +17,7 @@ public sealed class ZooKeeperSession
     private readonly HashSet<SessionHold> _holds = [];
     private readonly CancellationTokenSource _ended = new();
     private CancellationTokenSource _lease = new();
-    private Task _lapseTold = Task.CompletedTask;
+    private Task _lapseReported = Task.CompletedTask;
     private volatile Grant _grant;
     private volatile bool _hasLapsed;
     private volatile bool _isOver;
@@ -125,7 +125,7 @@ public sealed class ZooKeeperSession
 
     private async Task NotifyLapseAsync()
     {
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Task[] fired;
         lock (_gate)
         {
@@ -134,7 +134,7 @@ public sealed class ZooKeeperSession
                 return;
             SessionHold[] holds = [.. _holds];
             _holds.Clear();
-            _lapseTold = told.Task;
+            _lapseReported = reported.Task;
 
             // A thread that finds the lease lapsed gives its result to the caller. So the tokens are cancelled first; callbacks follow.
             fired = [.. holds.Select(hold => hold.FireAsync()), Callbacks.FireAsync(_lease)];
@@ -142,7 +142,7 @@ public sealed class ZooKeeperSession
         }
 
         await Task.WhenAll(fired).ConfigureAwait(false);
-        told.SetResult();
+        reported.SetResult();
     }
 
     /// <summary>Marks the session as ended; <see cref="NotifyEndedAsync"/> fires the tokens.</summary>
@@ -160,11 +160,11 @@ public sealed class ZooKeeperSession
     internal async Task NotifyEndedAsync()
     {
         CheckLease();
-        Task lapseTold;
+        Task lapseReported;
         lock (_gate)
-            lapseTold = _lapseTold;
-        if (!lapseTold.IsCompleted)
-            await Task.WhenAny(lapseTold, Task.Delay(WaitTimeout)).ConfigureAwait(false);
+            lapseReported = _lapseReported;
+        if (!lapseReported.IsCompleted)
+            await Task.WhenAny(lapseReported, Task.Delay(WaitTimeout)).ConfigureAwait(false);
         await Callbacks.FireAsync(_ended).ConfigureAwait(false);
     }
 

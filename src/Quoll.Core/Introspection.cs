@@ -8,7 +8,7 @@ using Quoll.Protocol;
 
 namespace Quoll.Core;
 
-/// <summary>A leader's figures about its learners and proposals.</summary>
+/// <summary>A leader's metrics about its learners and proposals.</summary>
 /// <param name="Followers">Voters that serve.</param>
 /// <param name="Observers">Observers that serve.</param>
 /// <param name="Learners">All connected learners, active or not.</param>

@@ -190,7 +190,10 @@ public enum DiskEffectKind
     /// </summary>
     Purge,
 
-    /// <summary>Save the list of servers that the ensemble uses; <see cref="RecoveredState.Members"/> returns it after a restart.</summary>
+    /// <summary>
+    /// Save the ensemble configuration that the ensemble uses; <see cref="RecoveredState.Members"/> returns it after a
+    /// restart.
+    /// </summary>
     SaveMembers,
 
     /// <summary>
@@ -258,13 +261,13 @@ public enum NoticeKind
     /// <summary>A message of the election port that can't be read.</summary>
     NotificationDropped,
 
-    /// <summary>The leader has closed a connection before the server sent its number; the text has its address and the reason.</summary>
+    /// <summary>The leader has closed a connection before the server sent its id; the text has its address and the reason.</summary>
     StrangerRefused,
 
     /// <summary>The server with this id follows, but is not in the configuration: it is served, and does not count.</summary>
     LearnerNotListed,
 
-    /// <summary>The server with this id uses another list of servers; the text says how it differs.</summary>
+    /// <summary>The server with this id uses another ensemble configuration; the text says how it differs.</summary>
     ConfigDiffers,
 
     /// <summary>A datagram was dropped; the text has its sender and the reason.</summary>
@@ -273,7 +276,7 @@ public enum NoticeKind
     /// <summary>There is no leader yet, and the servers in the text have not answered.</summary>
     NoAnswer,
 
-    /// <summary>A digest differs, and the server asks its leader for a whole tree.</summary>
+    /// <summary>A digest differs, and the server asks its leader for a snapshot.</summary>
     HistoryDoubted,
 
     /// <summary>The peer does not send this kind.</summary>
@@ -285,7 +288,7 @@ public enum NoticeKind
     /// <summary>The peer does not send this kind.</summary>
     MembersAwaited,
 
-    /// <summary>A <c>reconfig</c> has changed the list of servers; the text has the new one, and the value its version.</summary>
+    /// <summary>A <c>reconfig</c> has changed the ensemble configuration; the text has the new one, and the value its version.</summary>
     MembersChanged,
 
     /// <summary>No quorum has confirmed the server for as many milliseconds as the value says: it reads no requests.</summary>

@@ -106,12 +106,16 @@ public sealed class PeerLane
     internal ProtocolStats Stats { get; } = new();
 
     /// <summary>
-    /// Set if the list of servers has changed in this step: the list, and the servers that the host must be able to reach from now on. The
+    /// Set if the ensemble configuration has changed in this step: the list, and the servers that the host must be able
+    /// to reach from now on. The
     /// new servers have a vote even before a change is committed.
     /// </summary>
     internal (EnsembleConfig List, IReadOnlyDictionary<long, Member> Reachable)? Members { get; private set; }
 
-    /// <summary>Sets the list of servers, and the further servers that the host must reach. Notifications contain the text.</summary>
+    /// <summary>
+    /// Sets the ensemble configuration, and the further servers that the host must reach. Notifications contain the
+    /// text.
+    /// </summary>
     internal void SetMembers(EnsembleConfig current, IEnumerable<Member> further, byte[] text)
     {
         _config = text;

@@ -121,7 +121,7 @@ public sealed class QuorumPeer
     internal void OnClientMoved(Client client) => _replica.Service?.OnMoved(client);
 
     /// <summary>A client that was full accepts data again (<see cref="Client.IsFull"/>).</summary>
-    internal void OnClientCapacity(Client client) => _replica.Service?.Pipeline.OnRoom(client);
+    internal void OnClientCapacity(Client client) => _replica.Service?.Pipeline.OnCapacity(client);
 
     /// <summary>The connection was closed. Its watches are removed; its session stays.</summary>
     public void OnClosed(Client client) => _replica.OnClosed(client);

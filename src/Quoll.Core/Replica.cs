@@ -20,7 +20,7 @@ internal sealed class Replica
     // The shortest time (ms) without a leader after which the server serves reads: an election may take as long.
     private const int LeastTimeAlone = 2000;
     private readonly PeerOptions _options;
-    private readonly ClientContext _door;
+    private readonly ClientContext _context;
     private readonly Prng _prng;
     private ContainerReaper? _reaper;
     private int _strayWrites;
@@ -33,7 +33,7 @@ internal sealed class Replica
     {
         _options = options;
         _prng = new Prng(options.Seed);
-        _door = new ClientContext(new ClientRegistry(), new SessionIds(options.ServerId, wallClock), outbox);
+        _context = new ClientContext(new ClientRegistry(), new SessionIds(options.ServerId, wallClock), outbox);
         _lastAdvance = now;
         Now = now;
         WallClock = wallClock;
@@ -57,7 +57,7 @@ internal sealed class Replica
     /// <summary>The newest snapshot on disk.</summary>
     public Zxid? NewestSnapshot { get; set; }
 
-    public ClientRegistry Clients => _door.Clients;
+    public ClientRegistry Clients => _context.Clients;
 
     /// <summary>
     /// One entry for each reader thread. Each step first collects the watches and session activity that these threads
@@ -85,7 +85,7 @@ internal sealed class Replica
 
     private bool AuditHasCapacity { get; set; } = true;
 
-    private Outbox Outbox => _door.Outbox;
+    private Outbox Outbox => _context.Outbox;
 
     /// <summary>Serves clients as the leader. Every session gets its full timeout after the last leader's lease.</summary>
     public void Lead(Leader leader)
@@ -278,17 +278,17 @@ internal sealed class Replica
         Outbox.Notices.Add(new Notice(NoticeKind.ServingReads, _options.ServerId, 0, $"as of {Database.LastProcessed}"));
     }
 
-    /// <summary>Writes the list of servers to <c>/zookeeper/config</c>, for a list that no transaction has written there.</summary>
+    /// <summary>Writes the ensemble configuration to <c>/zookeeper/config</c>, for a list that no transaction has written there.</summary>
     public void NotifyMembers(EnsembleConfig members)
     {
         _members = members;
-        Database.TellConfig(System.Text.Encoding.UTF8.GetBytes(members.ToString()), members.Version, WallClock);
+        Database.SetConfig(System.Text.Encoding.UTF8.GetBytes(members.ToString()), members.Version, WallClock);
     }
 
     private void Begin(Proposals proposals, IChangeRoute? route, SessionTracker sessions)
     {
         sessions.RealTime = _lastAdvance;
-        Service = new ClientService(Database, proposals, route, sessions, _door) { AuditHasCapacity = AuditHasCapacity };
+        Service = new ClientService(Database, proposals, route, sessions, _context) { AuditHasCapacity = AuditHasCapacity };
         Service.Pipeline.Now = Now;
         Service.Pipeline.WallClock = WallClock;
         Service.Pipeline.DiskHasFreeSpace = DiskHasFreeSpace;

@@ -33,14 +33,14 @@ internal static class DirectoryReader
             state.Members = ParseMembers(members.Read(), files, MembersFile.Name);
             var next = members.ReadNext();
             state.NextMembers = ParseMembers(next, files, MembersFile.NextName);
-            state.DisplacedMembers = ListText.Read(ListText.Displaced, next ?? "");
+            state.DisplacedMembers = ConfigMarkers.Read(ConfigMarkers.Displaced, next ?? "");
             state.RejoinsFrom = RejoinRequest.Read(files, MemberNotes.Rejoining)?.From;
             state.IsLost = missing is not null
                 || (report.Empty && state.Members is not null && options.Ensemble is { Voters.Count: > 1 });
         }
         else if (state.Hole is var (last, next))
         {
-            // A member of an ensemble receives the whole tree from its leader instead.
+            // A member of an ensemble receives a snapshot from its leader instead.
             var path = DataFiles.Logs(files.Disk, files.Logs).FindLast(log => log.Zxid <= next).Path;
             throw new StorageException(
                 $"{path}: the log jumps from {last} to {next}, and the digest there does not match: the end of epoch {last.Epoch} "
@@ -65,7 +65,7 @@ internal static class DirectoryReader
         if (text is null)
             return null;
         return EnsembleConfig.Parse(text) ?? throw new StorageException(
-            $"{Path.Combine(files.Snapshots, name)} is not a valid list of servers. Restore it from a copy, or delete "
+            $"{Path.Combine(files.Snapshots, name)} is not a valid ensemble configuration. Restore it from a copy, or delete "
             + "it if the configuration still lists the servers with which this one last ran");
     }
 

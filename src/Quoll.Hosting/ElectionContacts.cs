@@ -5,11 +5,11 @@ namespace Quoll.Hosting;
 
 /// <summary>
 /// Decides which connections there are between election ports, as in Apache's <c>QuorumCnxManager</c>: one between any two servers, made by
-/// the one with the larger number. The server with the smaller number knocks: it connects, sends its initial message and disconnects, so
+/// the one with the larger id. The server with the smaller id knocks: it connects, sends its initial message and disconnects, so
 /// that the other one connects to it. There is no socket, clock or task here: the host reports events, and then carries out the orders.
 /// </summary>
 /// <typeparam name="TConnection">The host's connection.</typeparam>
-/// <param name="self">This server's number.</param>
+/// <param name="self">This server's id.</param>
 /// <param name="forgottenAfter">See <see cref="ForgottenAfter"/>.</param>
 internal sealed class ElectionContacts<TConnection>(long self, long forgottenAfter)
     where TConnection : class
@@ -65,7 +65,8 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     public bool Calls(long server) => server >= 0 && server < self;
 
     /// <summary>
-    /// Takes the list of servers, at the start and whenever it changes. New servers and new addresses are dialed at once. A server that is
+    /// Takes the ensemble configuration, at the start and whenever it changes. New servers and new addresses are dialed
+    /// at once. A server that is
     /// no longer in the list keeps its connection, but is not dialed again.
     /// </summary>
     public void TakeMembers(IEnumerable<Member> members, Instant now)
@@ -119,16 +120,16 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         Repeat(server, contact);
     }
 
-    /// <summary>A server with a smaller number has connected, so that this one connects to it.</summary>
-    /// <param name="server">Its number.</param>
+    /// <summary>A server with a smaller id has connected, so that this one connects to it.</summary>
+    /// <param name="server">Its id.</param>
     /// <param name="announced">
-    /// Its own election addresses. A machine that replaced another one has the same number, but an address that is not in this server's
+    /// Its own election addresses. A machine that replaced another one has the same id, but an address that is not in this server's
     /// list yet.
     /// </param>
     /// <param name="now">The time.</param>
     public void OnKnock(long server, IReadOnlyList<(string Host, int Port)> announced, Instant now)
     {
-        if (IsUnknown(server) && !HasRoomFor(server))
+        if (IsUnknown(server) && !HasCapacityFor(server))
             return;
         var contact = Find(server);
         contact.Announced = announced;
@@ -150,7 +151,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     /// </summary>
     public bool OnConnected(long server, TConnection connection, Instant now)
     {
-        if (IsUnknown(server) && !HasRoomFor(server))
+        if (IsUnknown(server) && !HasCapacityFor(server))
             return false;
         var contact = Find(server);
         if (contact.Connection is { } replaced)
@@ -218,7 +219,7 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     {
         contact.IsDialed = false;
 
-        // If two servers have the same number, each closes the other's connection. The pause keeps them from a busy loop, and a knock does
+        // If two servers have the same id, each closes the other's connection. The pause keeps them from a busy loop, and a knock does
         // not end it. After a mere knock, too, the pause grows: the other server may not want to connect.
         var wasUsed = Calls(server) && contact.ConnectedAt is not null;
         if (wasUsed && now - contact.ConnectedAt!.Value > MaxPause)
@@ -247,15 +248,15 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         return contact;
     }
 
-    // Any number of strangers may connect. This server dials them only once: they knock again if necessary.
+    // Any number of unknown peers may connect. This server dials them only once: they knock again if necessary.
     private void Forget(long server, Contact contact)
     {
         if (contact is { Listed: null, Connection: null, IsDialed: false })
             _contacts.Remove(server);
     }
 
-    private bool HasRoomFor(long stranger) =>
-        _contacts.ContainsKey(stranger) || _contacts.Values.Count(contact => contact.Listed is null) < MaxUnknownPeers;
+    private bool HasCapacityFor(long server) =>
+        _contacts.ContainsKey(server) || _contacts.Values.Count(contact => contact.Listed is null) < MaxUnknownPeers;
 
     private static Instant Later(Instant one, Instant other) => one > other ? one : other;
 

@@ -17,7 +17,7 @@ internal enum ElectionOrderKind
 
 /// <summary>An order of <see cref="ElectionContacts{TConnection}"/> to its host.</summary>
 /// <param name="Kind">The action.</param>
-/// <param name="Server">The other server's number.</param>
+/// <param name="Server">The other server's id.</param>
 /// <param name="Addresses">To dial or resolve: all known addresses.</param>
 /// <param name="Connection">To send or close: the connection.</param>
 /// <param name="Message">To send: the message.</param>

@@ -69,17 +69,17 @@ internal static partial class ServerLogMessages
     public static partial void ConnectionRefused(this ILogger logger, string address, string reason);
 
     [LoggerMessage(17, LogLevel.Warning, "closed the connection of {Address}, session 0x{Session:x}: the client does not read its answers")]
-    public static partial void CutOff(this ILogger logger, long session, string address);
+    public static partial void ClientTooSlow(this ILogger logger, long session, string address);
 
     [LoggerMessage(18, LogLevel.Warning, "{Why}: retrying in 1 s (electionPortBindRetry)")]
     public static partial void AddressMissing(this ILogger logger, string why);
 
     [LoggerMessage(206, LogLevel.Error,
-        "the new list of servers has {Line} for this one, but a port can't be opened: {Why}. The old ports stay open until it can")]
+        "the new ensemble configuration has {Line} for this one, but a port can't be opened: {Why}. The old ports stay open until it can")]
     public static partial void PortsNotMoved(this ILogger logger, string line, string why);
 
     [LoggerMessage(207, LogLevel.Warning,
-        "the new list of servers can't be written beside the configuration: {Why}. This server uses its own copy, {File}")]
+        "the new ensemble configuration can't be written beside zoo.cfg: {Why}. This server uses its own copy, {File}")]
     public static partial void MemberFilesNotWritten(this ILogger logger, string why, string file);
 
     [LoggerMessage(19, LogLevel.Information, "{Mode}; {About}; {Files} of {MaxFiles} files open, {Threads} threads, {Memory} MB managed")]

@@ -43,7 +43,7 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
 
             // If a crash brought back a later log after this one was truncated, there would be a gap between them.
             disk.SyncDirectory(logDirectory);
-            if (!CutLog(path, zxid, aside))
+            if (!TruncateLog(path, zxid, aside))
                 break;
         }
 
@@ -166,7 +166,7 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
     }
 
     // True if no record was left, and the log was deleted.
-    private bool CutLog(string path, Zxid zxid, AsideFolder? aside)
+    private bool TruncateLog(string path, Zxid zxid, AsideFolder? aside)
     {
         var (end, endOfTail, firstOfTail) = (0L, 0L, default(Zxid?));
         using (var reader = new TxnLogReader(disk, path, maxTxn))

@@ -28,7 +28,7 @@ public sealed class TestEnsemble : IAsyncDisposable
     {
         var tick = options.TickTime;
         _options = options;
-        _loop = new EventLoop(options.TimeProvider, tick / 2, longestStep: tick) { OnFailure = e => _failure = e };
+        _loop = new EventLoop(options.TimeProvider, tick / 2, maxStep: tick) { OnFailure = e => _failure = e };
         _clock = options.TimeProvider as TestClock;
         _settling = new Settling(_loop, _clock);
         _clock?.AddSettling(_settling.Wait);

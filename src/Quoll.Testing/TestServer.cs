@@ -22,7 +22,7 @@ public sealed class TestServer
         network.Servers.Add(options.ServerId, Process);
     }
 
-    /// <summary>The server's number, from 1.</summary>
+    /// <summary>The server's id, from 1.</summary>
     public int Id => (int)Process.Id;
 
     /// <summary>The host name for <see cref="TestEnsemble.ConnectAsync"/>: <c>server-1</c>, <c>server-2</c> and so on.</summary>

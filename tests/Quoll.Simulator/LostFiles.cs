@@ -6,7 +6,8 @@ namespace Quoll.Simulator;
 internal static class LostFiles
 {
     /// <summary>
-    /// Replaces the disk of a stopped server. Only the list of servers is left, which shows that the server is not new. If logs have a
+    /// Replaces the disk of a stopped server. Only the ensemble configuration is left, which shows that the server is
+    /// not new. If logs have a
     /// volume of their own, only that is replaced. False if the server has no list.
     /// </summary>
     public static bool TryLoseFiles(this SimServer server, Simulation simulation)

@@ -164,14 +164,14 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
 
         Sync();
         Report();
-        CheckRoom();
+        CheckFreeSpace();
         if (_isFull)
             WaitForRoom();
         else
             Wake();
     }
 
-    private void CheckRoom()
+    private void CheckFreeSpace()
     {
         // HasCapacity reserves space, which is slow. So it is asked only if the disk may be full.
         if (server.Peer is null || (!_isFull && server.Disk.Capacity == long.MaxValue) || _queue.HasFreeSpace != _isFull)

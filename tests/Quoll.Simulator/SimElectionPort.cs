@@ -34,7 +34,7 @@ internal sealed class SimElectionPort(
             Tell(server, contacts => contacts.TakeMembers(list.Members.Values, Now));
     }
 
-    /// <summary>The server uses another list of servers.</summary>
+    /// <summary>The server uses another ensemble configuration.</summary>
     public void OnMembers(SimServer server, IEnumerable<Member> members) =>
         Tell(server, contacts => contacts.TakeMembers(members, Now));
 

@@ -29,7 +29,7 @@ internal sealed class SimNames(Simulation simulation)
     }
 
     /// <summary>
-    /// A stopped server gets a new address, which only its own list of servers has. The name servers still give the old one.
+    /// A stopped server gets a new address, which only its own ensemble configuration has. The name servers still give the old one.
     /// </summary>
     public void Move(SimServer server)
     {
@@ -80,7 +80,7 @@ internal sealed class SimNames(Simulation simulation)
 
     private static IPAddress AddressOf(long server, int moves) => new([10, 0, (byte)moves, (byte)server]);
 
-    // Names end with the number of the server. Another ensemble may have had other names for the same machines.
+    // Names end with the id of the server. Another ensemble may have had other names for the same machines.
     private static long NumberIn(string host) =>
         long.Parse(host.AsSpan(host.AsSpan().LastIndexOfAnyExceptInRange('0', '9') + 1), CultureInfo.InvariantCulture);
 }

@@ -123,7 +123,7 @@ internal sealed class OtherServers(Func<ServerConfig> configuration) : IDisposab
         return found;
     }
 
-    // The other server names only its port. The host is always the one in the list of servers.
+    // The other server names only its port. The host is always the one in the ensemble configuration.
     private static async Task<Found> ReadAsync(string address, string text)
     {
         OwnConsole? own;

@@ -13,7 +13,7 @@ namespace Quoll.Admin.Api;
 internal sealed class Overview(
     Func<ServerConfig> configuration, ServerMetrics metrics, Func<IReadOnlyList<IPEndPoint>> bound, PeerLoop loop)
 {
-    public const string NoAddress = "the list of servers does not name a port without TLS";
+    public const string NoAddress = "the ensemble configuration does not name a port without TLS";
     private const int FewEnded = 10;
     private readonly RecentNumbers _recent = new();
 
@@ -118,7 +118,7 @@ internal sealed class Overview(
         if (server.EndedSessions >= FewEnded && server.EndedSessions > server.Connections / 10)
         {
             yield return (server.Name, Finding.Warn(
-                $"{server.Name}: {server.EndedSessions} sessions have ended in the last minute, because nobody heard of their clients.",
+                $"{server.Name}: {server.EndedSessions} sessions have ended in the last minute, because their clients sent nothing.",
                 "A network or a machine with many clients may be down."));
         }
 

@@ -54,7 +54,7 @@ internal sealed class HttpPort(
     public Func<PathString, bool> TakesChanges { get; init; } = _ => false;
 
     /// <summary>Null if the port has no HTTPS.</summary>
-    public HttpsDoor? Door { get; init; }
+    public HttpsLayer? Https { get; init; }
 
     /// <summary>The number of the port; null while it is not open.</summary>
     public int? Number { get; private set; }
@@ -146,13 +146,13 @@ internal sealed class HttpPort(
         _kestrel = kestrel;
         var opened = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.First();
         Number = BindingAddress.Parse(opened).Port;
-        logger.HttpPortOpen(purpose, Door is null ? opened : opened.Replace("http:", "https:", StringComparison.Ordinal));
+        logger.HttpPortOpen(purpose, Https is null ? opened : opened.Replace("http:", "https:", StringComparison.Ordinal));
         return null;
     }
 
     private void Secure(ListenOptions listen)
     {
-        if (Door is { } door)
-            listen.Use(http => connection => door.ServeAsync(connection, http));
+        if (Https is { } https)
+            listen.Use(http => connection => https.ServeAsync(connection, http));
     }
 }

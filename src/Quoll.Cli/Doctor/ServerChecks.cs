@@ -50,7 +50,7 @@ internal static class ServerChecks
     {
         var (answer, _) = await FourLetterWord.AskAsync(server, "mntr", invocation.Tls, invocation.Stop);
         return MonitorNumbers.Parse(answer) is not { } numbers
-            ? [Finding.Warn($"{server} does not tell its numbers.", "Add mntr to its 4lw.commands.whitelist.")]
+            ? [Finding.Warn($"{server} does not report its metrics.", "Add mntr to its 4lw.commands.whitelist.")]
             : NumberRules.Judge(server, numbers);
     }
 

@@ -28,7 +28,7 @@ internal static class EnsembleCheck
         !server.Answers ? $"{server.Server} does not answer: {server.Why}"
         : !server.Serves ? $"{server.Server} does not serve clients"
         : server.HasOthers ? null
-        : $"{server.Server} runs alone ({server.Mode}): the list of servers is missing in its configuration";
+        : $"{server.Server} runs alone ({server.Mode}): its configuration has no lines server.N";
 
     /// <summary>Returns why a server is not in sync with the leader; null if it is.</summary>
     private static string? Lag(AskedServer server, AskedServer leader, long reached)

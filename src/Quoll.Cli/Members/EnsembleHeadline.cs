@@ -10,7 +10,7 @@ internal static class EnsembleHeadline
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Returns null if the list of servers can't be read.</summary>
+    /// <summary>Returns null if the ensemble configuration can't be read.</summary>
     /// <param name="invocation">The command.</param>
     /// <param name="asked">The answers of the servers that the user has named.</param>
     public static async Task<Headline?> ReadAsync(Invocation invocation, AskedServer[] asked)
@@ -18,7 +18,7 @@ internal static class EnsembleHeadline
         if (asked is [{ Mode: "standalone" } alone])
             return Headline.Of([ServerAnswer.Of(alone, null)], null);
         if (!asked.Any(server => server.Serves) && asked.Any(server => server.IsMute))
-            return new Headline("fault", "None of these servers has told its state. A port with TLS needs --client-configuration.");
+            return new Headline("fault", "None of these servers has reported its state. A port with TLS needs --client-configuration.");
         if (!asked.Any(server => server.Serves))
             return new Headline("fault", "None of these servers serves clients. More than half of the voters must run.");
         if (Headline.OfSeveralLeaders(asked.Count(server => server.Mode == "leader")) is { } several)

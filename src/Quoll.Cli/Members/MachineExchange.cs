@@ -6,7 +6,8 @@ using Quoll.Core.Quorum;
 namespace Quoll.Cli.Members;
 
 /// <summary>
-/// Moves servers of an ensemble to new machines, one at a time, where the list of servers is in configuration files. The operator changes
+/// Moves servers of an ensemble to new machines, one at a time, where the ensemble configuration is in configuration
+/// files. The operator changes
 /// the files and restarts the servers.
 /// </summary>
 /// <param name="invocation">The running command.</param>
@@ -47,7 +48,7 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
             return;
         await guide.RequireWholeAsync(await guide.States.WithoutStoppedAsync(before, number));
         guide.Say($"""
-            Stop server {number} at {old}: two servers must never have the same number.
+            Stop server {number} at {old}: two servers must never have the same id.
             Then start the new one, with an empty data directory, {number} in its file myid, and this list:
             {string.Join('\n', after.Members.Values.OrderBy(member => member.Id).Select(member => $"  server.{member.Id}={member}"))}
             """);

@@ -9,7 +9,8 @@ using Quoll.Protocol;
 namespace Quoll.Cli.Members;
 
 /// <summary>
-/// Changes the list of servers of a running ensemble: checks that a quorum remains, waits until new voters are in sync, sends the request,
+/// Changes the ensemble configuration of a running ensemble: checks that a quorum remains, waits until new voters are
+/// in sync, sends the request,
 /// and finds out whether the change was made if the answer is lost.
 /// </summary>
 /// <param name="invocation">The running command.</param>
@@ -25,12 +26,12 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
 
     private readonly MemberStates _states = new(invocation);
 
-    /// <summary>Returns a list of servers; null if the server that has it belongs to no ensemble.</summary>
+    /// <summary>Returns an ensemble configuration; null if the server that has it belongs to no ensemble.</summary>
     public static EnsembleConfig? Parse(Znode znode) => EnsembleConfig.Parse(Encoding.UTF8.GetString(znode.Data));
 
     /// <summary>Returns the current list.</summary>
     public async Task<EnsembleConfig> ReadAsync() => Parse(await client.GetConfigAsync(invocation.Stop))
-        ?? throw new ShellException("This server runs alone: it has no list of servers.");
+        ?? throw new ShellException("This server runs alone: it has no ensemble configuration.");
 
     /// <summary>Returns true if the servers have <c>reconfigEnabled=true</c>.</summary>
     public async Task<bool> IsEnabledAsync()

@@ -80,7 +80,7 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
             return;
         await guide.RequireWholeAsync(await guide.States.WithoutStoppedAsync(list, number));
         guide.Say($"Stop server {number} at {old} if it still runs, and then start the new one: "
-            + "two servers must never have the same number.");
+            + "two servers must never have the same id.");
         if (await guide.States.UntilAsync(guide.Timeout, ProblemAsync) is { } problem)
             throw RestartGuide.Stop(problem);
 

@@ -16,7 +16,7 @@ internal static class RejoinCommand
         var file = new Argument<string>("file") { Description = "The configuration file of the server on this machine." };
         var from = new Option<long>("--from")
         {
-            Description = "The number of the server whose history wins.",
+            Description = "The id of the server whose history wins.",
             HelpName = "number",
             Required = true,
         };
@@ -49,7 +49,7 @@ internal static class RejoinCommand
         if (read.Config is not { } config)
             throw new UsageException(string.Join('\n', read.Errors));
         if (config.Quorum.Ensemble is not { } list)
-            throw new UsageException($"{file} has no list of servers: a standalone server has nobody to rejoin.");
+            throw new UsageException($"{file} has no lines server.N: a standalone server has nobody to rejoin.");
         long[] others = [.. list.Members.Keys.Where(server => server != config.Quorum.ServerId).Order()];
         if (!others.Contains(from))
             throw new UsageException($"--from {from}: expected another server in {file}, which has: {string.Join(", ", others)}.");

@@ -26,7 +26,7 @@ internal static class EnsembleCommands
         }, stat, watch, forClients);
     }
 
-    /// <summary>Shows a list of servers, and the stat of its znode.</summary>
+    /// <summary>Shows an ensemble configuration, and the stat of its znode.</summary>
     public static void Show(Invocation invocation, string text, Znode? znode) => invocation.Show(
         () => znode is { } shown ? $"{text}\n{StatText.Write(shown.Stat)}" : text,
         () => JsonAnswer.Array(text.Split('\n', StringSplitOptions.RemoveEmptyEntries)));

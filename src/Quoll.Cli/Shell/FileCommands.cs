@@ -172,7 +172,7 @@ internal static class FileCommands
 
     private delegate void Znode(string path, byte[] data, byte[] acl, StatPersisted stat);
 
-    private sealed class SnapshotListing(Znode tell) : ISnapshotHandler
+    private sealed class SnapshotListing(Znode print) : ISnapshotHandler
     {
         // Each snapshot has its own numbers for ACLs, so compare the ACLs themselves.
         private readonly Dictionary<long, byte[]> _acls = [];
@@ -190,7 +190,7 @@ internal static class FileCommands
         public void OnZnode(JuteBytes path, JuteBytes data, long aclKey, in StatPersisted stat)
         {
             (Znodes, Bytes) = (Znodes + 1, Bytes + data.Length);
-            tell(path.Length == 0 ? "/" : path.ToString(), data.Span.ToArray(), _acls.GetValueOrDefault(aclKey, []), stat);
+            print(path.Length == 0 ? "/" : path.ToString(), data.Span.ToArray(), _acls.GetValueOrDefault(aclKey, []), stat);
         }
 
         public void OnDigest(Zxid zxid, int version, long digest)

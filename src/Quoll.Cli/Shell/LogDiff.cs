@@ -6,7 +6,7 @@ internal static class LogDiff
     /// <summary>Reports each difference: - only in the left log, + only in the right log, ~ the same text, but different bytes.</summary>
     /// <returns>The number of differences.</returns>
     /// <exception cref="ShellException">The logs do not overlap, or one is damaged.</exception>
-    public static int Run(LogFile left, LogFile right, Action<char, TxnText> tell, Action<string> note)
+    public static int Run(LogFile left, LogFile right, Action<char, TxnText> print, Action<string> note)
     {
         if (!left.MoveNext() || !right.MoveNext())
             throw new ShellException($"There is no transaction in {(left.Position > right.Position ? right : left)}.");
@@ -22,14 +22,14 @@ internal static class LogDiff
             count += isSame ? 0 : 1;
             if (!isSame && one == two)
             {
-                tell('~', one);
+                print('~', one);
             }
             else if (!isSame)
             {
                 if (one.Zxid == last)
-                    tell('-', one);
+                    print('-', one);
                 if (two.Zxid == last)
-                    tell('+', two);
+                    print('+', two);
             }
 
             both = (one.Zxid > last || left.MoveNext()) & (two.Zxid > last || right.MoveNext());

@@ -39,14 +39,14 @@ internal sealed class WatchBoard(ShellConsole console)
             _watches.Add((watch.Path, kind, watch));
         }
 
-        return TellAsync();
+        return PrintAsync();
 
-        async Task TellAsync()
+        async Task PrintAsync()
         {
             var change = await watch.Changed;
             lock (_gate)
                 _watches.RemoveAll(each => ReferenceEquals(each.Watch, watch));
-            Tell(change);
+            Print(change);
         }
     }
 
@@ -56,14 +56,14 @@ internal sealed class WatchBoard(ShellConsole console)
     {
         lock (_gate)
             _watches.Add((stream.Path, kind, stream));
-        return TellAsync();
+        return PrintAsync();
 
-        async Task TellAsync()
+        async Task PrintAsync()
         {
             await foreach (var change in stream.WithCancellation(stop))
             {
                 if (change.Reason != ResyncReason.Initial)
-                    Tell(change);
+                    Print(change);
             }
         }
     }
@@ -95,7 +95,7 @@ internal sealed class WatchBoard(ShellConsole console)
         return removed.Count;
     }
 
-    private void Tell(WatchEvent change)
+    private void Print(WatchEvent change)
     {
         if (!IsPrinting || change.Reason == ResyncReason.Closed)
             return;

@@ -11,7 +11,7 @@ internal sealed class Connection
 #pragma warning restore CA1001
 {
     private const int FirstBuffer = 16 * 1024;
-    private const int MaxInTurn = 1 << 20;
+    private const int MaxBeforeYield = 1 << 20;
     private readonly SessionHost _host;
     private readonly ServerAddress _server;
     private readonly CancellationTokenSource _ended = new();
@@ -152,7 +152,7 @@ internal sealed class Connection
     {
         var buffer = new byte[FirstBuffer];
         var held = 0;
-        var inTurn = 0;
+        var sinceYield = 0;
         while (true)
         {
             int count;
@@ -189,14 +189,14 @@ internal sealed class Connection
                 Array.Resize(ref buffer, (int)Math.Min(buffer.Length * 2L, Array.MaxLength));
             else if (held == 0 && buffer.Length > FirstBuffer * 16)
                 buffer = new byte[FirstBuffer];
-            if (_host.UntilRoomAsync() is { IsCompleted: false } room)
+            if (_host.UntilCapacityAsync() is { IsCompleted: false } room)
                 await room.WaitAsync(_ended.Token).ConfigureAwait(false);
 
             // While data is available, this loop never waits. Without a yield, a few connections could occupy all threads.
-            inTurn += count;
-            if (inTurn < MaxInTurn)
+            sinceYield += count;
+            if (sinceYield < MaxBeforeYield)
                 continue;
-            inTurn = 0;
+            sinceYield = 0;
             await _host.YieldAsync().ConfigureAwait(false);
         }
     }

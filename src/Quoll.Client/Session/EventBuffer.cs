@@ -8,7 +8,7 @@ internal sealed class EventBuffer<T>(int capacity, Action<Queue<T>> onFull, Sess
 {
     private readonly Lock _gate = new();
     private readonly Queue<T> _items = new();
-    private Turn? _reader;
+    private PoolSignal? _reader;
     private bool _isEnded;
 
     /// <summary>Adds an item. Returns the reader if it was waiting; the caller must schedule it.</summary>
@@ -47,7 +47,7 @@ internal sealed class EventBuffer<T>(int capacity, Action<Queue<T>> onFull, Sess
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            var reader = new Turn();
+            var reader = new PoolSignal();
             lock (_gate)
             {
                 if (_reader is not null)
@@ -75,7 +75,7 @@ internal sealed class EventBuffer<T>(int capacity, Action<Queue<T>> onFull, Sess
         }
     }
 
-    private Turn? Wake()
+    private PoolSignal? Wake()
     {
         var reader = _reader;
         _reader = null;
@@ -84,7 +84,7 @@ internal sealed class EventBuffer<T>(int capacity, Action<Queue<T>> onFull, Sess
 
     private void Cancel()
     {
-        Turn? reader;
+        PoolSignal? reader;
         lock (_gate)
             reader = Wake();
         if (reader is not null)

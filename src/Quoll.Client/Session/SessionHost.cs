@@ -16,7 +16,7 @@ internal sealed class SessionHost
     private readonly Lock _gate = new();
     private readonly SessionMachine _machine;
     private readonly ITimer _timer;
-    private readonly AnswerRoom _room;
+    private readonly AnswerBudget _budget;
     private readonly TimeProvider _clock;
     private readonly long _start;
     private readonly StateObservers _observers;
@@ -32,7 +32,7 @@ internal sealed class SessionHost
         var servers = options.ParseServers();
         (Root, _observers) = (servers.Root, new StateObservers(this));
         Schedule = options.Schedule ?? OnThreadPool;
-        _room = new AnswerRoom(Schedule);
+        _budget = new AnswerBudget(Schedule);
         Logger = options.LoggerFactory is { } logs
             ? new LogQueue(logs.CreateLogger<ZooKeeperClient>(), Schedule)
             : NullLogger.Instance;
@@ -157,19 +157,19 @@ internal sealed class SessionHost
     /// <summary>Lets work that already waits for a thread run first.</summary>
     public Task YieldAsync()
     {
-        var turn = new Turn();
-        Schedule(turn);
-        return turn.Task;
+        var signal = new PoolSignal();
+        Schedule(signal);
+        return signal.Task;
     }
 
     /// <summary>Completes when callers have taken enough answers for the client to read more.</summary>
-    public Task UntilRoomAsync() => _room.WaitAsync();
+    public Task UntilCapacityAsync() => _budget.WaitAsync();
 
     /// <summary>The caller of an answer continues.</summary>
     public void OnTaken(int length)
     {
         if (length > 0)
-            _room.GiveBack(length);
+            _budget.GiveBack(length);
     }
 
     /// <summary>Passes all complete frames to the machine. Returns their total length, or -1 if the bytes are not a valid frame.</summary>
@@ -239,7 +239,6 @@ internal sealed class SessionHost
         await _closed.Task.ConfigureAwait(false);
     }
 
-    // For rare events. Requests and frames avoid the closure.
     // Without the caller's execution context, which the timer would keep for the client's whole life.
     private ITimer CreateTimer()
     {
@@ -334,8 +333,8 @@ internal sealed class SessionHost
     private void Dispatch()
     {
         var effects = _machine.Effects;
-        var isTurn = effects.Drop || effects.Dial is not null || effects.Changes.Count > 0;
-        if (isTurn)
+        var changesState = effects.Drop || effects.Dial is not null || effects.Changes.Count > 0;
+        if (changesState)
             Volatile.Write(ref _session, _machine.Session);
         if (effects.Drop)
         {
@@ -357,7 +356,7 @@ internal sealed class SessionHost
         foreach (var item in effects.Work)
         {
             if (item is Request { AnswerLength: > 0 and var length })
-                _room.Take(length);
+                _budget.Take(length);
             Schedule(item);
         }
 
@@ -366,7 +365,7 @@ internal sealed class SessionHost
             _observers.OnAttemptFailed(tried, why);
         effects.Attempts.Clear();
         foreach (var change in effects.Changes)
-            _observers.Tell(change);
+            _observers.Notify(change);
         effects.Changes.Clear();
         if (_connection is { IsSending: false } connection && effects.Output.WrittenCount > 0)
         {
@@ -374,7 +373,7 @@ internal sealed class SessionHost
             Schedule(connection.Sending);
         }
 
-        if (isTurn)
+        if (changesState)
             Arm();
         else
             ArmForRequests();

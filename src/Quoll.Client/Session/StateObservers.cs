@@ -29,7 +29,7 @@ internal sealed class StateObservers(SessionHost host)
         host.Logger.AttemptFailed(server, why);
     }
 
-    public void Tell(StateChange change)
+    public void Notify(StateChange change)
     {
         Latest = change;
         host.Logger.Changed(change.State, change.Session?.ToString() ?? "none", change.Server ?? "none", change.Reason ?? "");

@@ -59,15 +59,15 @@ async function refusalOf(answer: Response) {
   return new Refusal(error.code, error.text, Number(answer.headers.get('Retry-After')) * 1000 || 0, body?.znode);
 }
 
-async function request<T>(question: string, read: (answer: Response) => Promise<T>, init: RequestInit, patience: number): Promise<T> {
+async function request<T>(question: string, read: (answer: Response) => Promise<T>, init: RequestInit, timeout: number): Promise<T> {
   const started = Date.now(),
     end = new AbortController(),
     stop = () => end.abort(),
     used = token;
-  const clock = setTimeout(stop, patience),
+  const clock = setTimeout(stop, timeout),
     left = init.signal;
   left?.addEventListener('abort', stop);
-  if (patience === SOON) pending.add(started);
+  if (timeout === SOON) pending.add(started);
   try {
     const headers = { ...(init.body != null && { 'Content-Type': 'application/json' }), ...(used && { Authorization: `token ${used}` }) };
     // With the default credentials, the browser shows the user's certificate if the server asks for one.
@@ -79,13 +79,13 @@ async function request<T>(question: string, read: (answer: Response) => Promise<
     if (result.code === 'signed-out' && used) {
       if (used === token) setToken('');
       // A question can be asked as anyone. A change waits until its user has signed in again.
-      if (!init.method) return await request(question, read, init, patience);
+      if (!init.method) return await request(question, read, init, timeout);
     }
     throw result;
   } catch (error) {
     if (error instanceof Refusal) throw error;
     // A user who leaves a page ends its questions. A server that had not answered them is as silent as before.
-    const wasSilent = patience === SOON && heard < started && Date.now() - started >= SILENT_AFTER;
+    const wasSilent = timeout === SOON && heard < started && Date.now() - started >= SILENT_AFTER;
     if (!left?.aborted || wasSilent) failedSince ||= started;
     const doubt = init.method ? ' It may have made the change all the same: look before you try again.' : '';
     throw new Refusal('silent', `The server does not answer.${doubt}`);
@@ -98,8 +98,8 @@ async function request<T>(question: string, read: (answer: Response) => Promise<
 
 const json = (answer: Response) => answer.json();
 
-export const ask = <T>(question: string, left?: AbortSignal, patience = SOME_TIME): Promise<T> =>
-  request(question, json, { signal: left }, patience);
+export const ask = <T>(question: string, left?: AbortSignal, timeout = SOME_TIME): Promise<T> =>
+  request(question, json, { signal: left }, timeout);
 
 /** Sends a change. The body is an object, a file, or text that is JSON already. */
 export const send = <T>(method: 'POST' | 'PUT' | 'DELETE', question: string, body?: object | string): Promise<T> =>

@@ -3,14 +3,14 @@ import type { Znode } from './answers';
 import { bytesOf, viewersOf } from './data';
 import { count, size } from './words';
 
-const MOST_LINES = 1000;
+const MAX_LINES = 1000;
 
 // The way of showing that was chosen last holds for the next znode, too.
 let preferred = '';
 
 export function DataViewer({ znode, readAll }: { znode: Znode; readAll: () => void }) {
   const [mode, setMode] = useState(preferred),
-    [most, showMore] = useState(MOST_LINES);
+    [most, showMore] = useState(MAX_LINES);
   const viewers = useMemo(() => (znode.data ? viewersOf(bytesOf(znode.data)) : []), [znode.data]);
   const shown = viewers.find(viewer => viewer.name === mode) ?? viewers[0];
   const lines = useMemo(() => shown?.lines() ?? [], [shown]);

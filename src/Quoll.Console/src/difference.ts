@@ -2,7 +2,7 @@ import { count } from './words';
 
 // What differs between two or three versions of a text, by lines.
 
-const MOST_CELLS = 4_000_000;
+const MAX_CELLS = 4_000_000;
 const CONTEXT = 3;
 
 /** For each line of the first text its line in the second, or -1. Texts that are too long to compare have only their ends in common. */
@@ -14,7 +14,7 @@ function matches(a: string[], b: string[]): number[] {
   while (start < endA && start < endB && a[start] === b[start]) found[start] = start++;
   while (endA > start && endB > start && a[endA - 1] === b[endB - 1]) found[--endA] = --endB;
   const width = endB - start + 1,
-    common = new Uint32Array((endA - start + 1) * width <= MOST_CELLS ? (endA - start + 1) * width : 0);
+    common = new Uint32Array((endA - start + 1) * width <= MAX_CELLS ? (endA - start + 1) * width : 0);
   if (!common.length) return found;
   const at = (i: number, j: number) => (i - start) * width + j - start;
   for (let i = endA - 1; i >= start; i--)

@@ -3,7 +3,7 @@ import { serverNow } from './api';
 import { useAnswer } from './useAnswer';
 import { clock, count, time } from './words';
 
-const MOST = 8;
+const MAX = 8;
 
 interface Props {
   servers: Server[];
@@ -25,7 +25,7 @@ export function RecentEvents({ servers, short, point }: Props) {
       <h2>Recent events</h2>
       {error && !data && <p class="third">{error.message}</p>}
       <ol onPointerLeave={() => point(null)}>
-        {data?.events.slice(0, MOST).map((event, i) => (
+        {data?.events.slice(0, MAX).map((event, i) => (
           <li key={i} onPointerEnter={() => point(event.at)}>
             <span class="third" title={clock(event.at)}>
               {time(Math.max(1000, serverNow() - event.at))}

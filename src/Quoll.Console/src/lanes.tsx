@@ -6,7 +6,7 @@ import { nameOfMember } from './recipes';
 import { host, time } from './words';
 
 const WINDOW = 30 * 60_000,
-  MOST_LANES = 10;
+  MAX_LANES = 10;
 
 export interface History {
   holds: Hold[];
@@ -44,7 +44,7 @@ export function Lanes({ history }: { history: History }) {
   if (!recent.length) return <p class="second">The log shows no holder in the last 30 minutes.</p>;
   return (
     <div class="lanes">
-      {sessions.slice(0, MOST_LANES).map(session => (
+      {sessions.slice(0, MAX_LANES).map(session => (
         <div key={session} class="lane">
           <span class="second cut" title={session}>
             {names.get(session) ?? session}
@@ -68,7 +68,7 @@ export function Lanes({ history }: { history: History }) {
         </div>
       ))}
       <div class="lane">
-        <span class="third">{sessions.length > MOST_LANES && `${sessions.length - MOST_LANES} more`}</span>
+        <span class="third">{sessions.length > MAX_LANES && `${sessions.length - MAX_LANES} more`}</span>
         <div class="axis">
           <span>30 min ago</span>
           <span>now</span>

@@ -16,7 +16,7 @@ const PLACES: Record<string, Meaning> = {
   '/config': { what: 'Kafka’s settings', more: 'Those of topics, clients and users that differ from the defaults.' },
   '/hbase': { what: 'HBase’s masters and region servers', more: '' },
   '/clickhouse': { what: 'ClickHouse’s replicated tables', more: 'What each replica has to do, and how far it is.' },
-  '/zookeeper': { what: 'ZooKeeper’s own znodes', more: 'The list of servers, and quotas.' },
+  '/zookeeper': { what: 'ZooKeeper’s own znodes', more: 'The ensemble configuration, and quotas.' },
 };
 
 type Json = Record<string, unknown>;

@@ -14,7 +14,7 @@ interface Entry {
   to: string | (() => void);
 }
 
-const MOST = 8,
+const MAX = 8,
   PAUSE = 120;
 
 function turnTheme() {
@@ -45,7 +45,7 @@ async function findZnodes(text: string, stop: AbortSignal): Promise<Entry[]> {
     start = text.slice(text.lastIndexOf('/') + 1),
     entry = (path: string) => ({ group: 'Znodes', text: path, hint: '', to: addressOf('znodes', path) });
   const typed = text.length > 1 ? [entry(text.replace(/\/+$/, ''))] : [];
-  const { children } = await ask<Children>(`children${encodePath(parent)}?limit=${MOST}&after=${encodeURIComponent(start)}`, stop).catch(
+  const { children } = await ask<Children>(`children${encodePath(parent)}?limit=${MAX}&after=${encodeURIComponent(start)}`, stop).catch(
     () => ({ children: [] }),
   );
   return [...typed, ...children.filter(child => child.name.startsWith(start)).map(child => entry(below(parent, child.name)))];
@@ -55,13 +55,13 @@ async function findOthers(text: string, stop: AbortSignal): Promise<Entry[]> {
   const none = { recipes: [], sessions: [] };
   const [{ recipes }, { sessions }] = await Promise.all([
     ask<Recipes>('recipes', stop).catch(() => none),
-    ask<Sessions>(`sessions?limit=${MOST}&like=${encodeURIComponent(text)}`, stop).catch(() => none),
+    ask<Sessions>(`sessions?limit=${MAX}&like=${encodeURIComponent(text)}`, stop).catch(() => none),
   ]);
   return [
     ...recipes
       .filter(recipe => `${recipe.path} ${recipe.members.map(member => member.says).join(' ')}`.toLowerCase().includes(text.toLowerCase()))
       .sort((a, b) => +b.path.includes(text) - +a.path.includes(text))
-      .slice(0, MOST)
+      .slice(0, MAX)
       .map(recipe => ({ group: 'Recipes', text: recipe.path, hint: recipe.kind, to: addressOf('recipes', recipe.path) })),
     ...sessions.map(session => ({
       group: 'Sessions',

@@ -12,7 +12,7 @@ export interface Answer<T> {
 
 // Answers of the views that were left, so that going back shows something at once.
 const kept = new Map<string, { data: unknown; at: number }>();
-const MOST_KEPT = 40;
+const MAX_KEPT = 40;
 const given = new Set<string>();
 
 onNewToken(() => kept.clear());
@@ -20,7 +20,7 @@ onNewToken(() => kept.clear());
 function keep(question: string, data: unknown) {
   kept.delete(question);
   kept.set(question, { data, at: Date.now() });
-  if (kept.size > MOST_KEPT) kept.delete(kept.keys().next().value!);
+  if (kept.size > MAX_KEPT) kept.delete(kept.keys().next().value!);
 }
 
 /** Takes an answer that came with the page, in place of the first question. */

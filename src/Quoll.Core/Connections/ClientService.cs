@@ -31,7 +31,7 @@ internal sealed class ClientService : ISessionEvents
     private readonly Handshake _handshake;
     private readonly Authentication _authentication;
     private readonly RequestThrottle _throttle;
-    private readonly ClientContext _door;
+    private readonly ClientContext _context;
     private LeaseGuard? _guard;
     private Instant? _began;
     private Instant _crowdEnds;
@@ -40,20 +40,20 @@ internal sealed class ClientService : ISessionEvents
     /// <param name="proposals">The transactions under way.</param>
     /// <param name="route">The route of changes to the leader; null if there is none.</param>
     /// <param name="sessions">The sessions of this server's clients or, on a leader, of all servers' clients.</param>
-    /// <param name="door">The state that outlives a role: connections, session ids, and where replies go.</param>
-    public ClientService(Database database, Proposals proposals, IChangeRoute? route, SessionTracker sessions, ClientContext door)
+    /// <param name="context">The state that outlives a role: connections, session ids, and where replies go.</param>
+    public ClientService(Database database, Proposals proposals, IChangeRoute? route, SessionTracker sessions, ClientContext context)
     {
         _options = database.Options;
         _database = database;
-        _door = door;
-        _outbox = door.Outbox;
+        _context = context;
+        _outbox = context.Outbox;
         Sessions = new ServedSessions(sessions, _options.TickTime);
         var access = new AccessControl(_options);
-        var watches = new WatchManager(_options, _outbox, door.Clients, access);
+        var watches = new WatchManager(_options, _outbox, context.Clients, access);
         Pipeline = new RequestPipeline(database, proposals, route, watches, _outbox, this) { Sessions = Sessions };
         _throttle = new RequestThrottle(_options.Throttle, Pipeline, _outbox.Clients);
         _authentication = new Authentication(_options, access, _outbox);
-        _handshake = new Handshake(database, this, route, door.Ids, _outbox);
+        _handshake = new Handshake(database, this, route, context.Ids, _outbox);
     }
 
     public ServedSessions Sessions { get; }
@@ -76,7 +76,7 @@ internal sealed class ClientService : ISessionEvents
     public bool Accepts(Client client) => !_outbox.Clients.IsFull && !IsHeld(client) && HasLease(RealTime);
 
     /// <summary>From now on, requests are read only while this lease is valid; always if it is null.</summary>
-    public void Require(Lease? lease) => _guard = lease is null ? null : new LeaseGuard(lease, _door, Disconnect);
+    public void Require(Lease? lease) => _guard = lease is null ? null : new LeaseGuard(lease, _context, Disconnect);
 
     /// <summary>Renews the sessions of learners whose leases have ended, and releases clients if the own one has.</summary>
     public void CheckLeases()

@@ -8,9 +8,9 @@ namespace Quoll.Core.Connections;
 /// still has most of its session's timeout to find another server.
 /// </summary>
 /// <param name="lease">The server's lease.</param>
-/// <param name="door">The clients, and the notices.</param>
+/// <param name="context">The clients, and the notices.</param>
 /// <param name="disconnect">Closes a connection.</param>
-internal sealed class LeaseGuard(Lease lease, ClientContext door, Action<Client> disconnect)
+internal sealed class LeaseGuard(Lease lease, ClientContext context, Action<Client> disconnect)
 {
     /// <summary>A shorter hold closes no connection, and is not logged: it ends with the next answer to a ping.</summary>
     private const int MinHoldMs = 200;
@@ -42,9 +42,9 @@ internal sealed class LeaseGuard(Lease lease, ClientContext door, Action<Client>
             return;
         _nextLook = now + LookEveryMs;
         if (!_isLogged)
-            door.Outbox.Notices.Add(new Notice(NoticeKind.LeaseEnded, 0, lease.Duration));
+            context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseEnded, 0, lease.Duration));
         _isLogged = true;
-        foreach (var client in door.Clients.All)
+        foreach (var client in context.Clients.All)
         {
             if (held >= Math.Min(client.SessionTimeout / HoldsInTimeout, MaxHoldMs))
                 disconnect(client);
@@ -54,7 +54,7 @@ internal sealed class LeaseGuard(Lease lease, ClientContext door, Action<Client>
     private void EndHold()
     {
         if (_isLogged)
-            door.Outbox.Notices.Add(new Notice(NoticeKind.LeaseRenewed, 0, 0));
+            context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseRenewed, 0, 0));
         (_holdsSince, _isLogged) = (null, false);
     }
 }

@@ -17,15 +17,15 @@ internal sealed class Ballots
 
     public void OnVote(long server, Vote vote) => _votes[server] = vote;
 
-    public void OnSettled(long server, in Notification heard) => _settled[server] = heard;
+    public void OnSettled(long server, in Notification received) => _settled[server] = received;
 
     public bool HasVoted(long server, Vote vote) => _votes.TryGetValue(server, out var its) && its == vote;
 
     public bool Leads(long server) => _settled.TryGetValue(server, out var its) && its.State == ServerState.Leading;
 
     /// <summary>The servers that have the same leader as the sender of this message.</summary>
-    public HashSet<long> WithLeaderOf(Notification heard) =>
-        [.. _settled.Where(other => other.Value.HasSameLeader(heard)).Select(other => other.Key)];
+    public HashSet<long> WithLeaderOf(Notification received) =>
+        [.. _settled.Where(other => other.Value.HasSameLeader(received)).Select(other => other.Key)];
 
     /// <summary>The servers that still look, and have this vote.</summary>
     public IEnumerable<long> StillVotingFor(Vote vote) =>

@@ -28,7 +28,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
 
     private static readonly Vote Nobody = new(long.MinValue, new Zxid(long.MinValue), long.MinValue);
     private readonly Prng _random = new(seed);
-    private readonly Dictionary<long, ElectionAnswer> _heard = [];
+    private readonly Dictionary<long, ElectionAnswer> _answers = [];
     private readonly Dictionary<long, Instant> _avoided = [];
     private Dictionary<int, long> _asked = [];
     private Dictionary<int, long> _askedBefore = [];
@@ -147,7 +147,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         {
             Drop(sender, $"a vote of server {asked} for server {answer.Vote.Leader}, which does not vote here");
         }
-        else if (_asking && _heard.TryAdd(asked, answer) && _heard.Count == _asked.Count)
+        else if (_asking && _answers.TryAdd(asked, answer) && _answers.Count == _asked.Count)
         {
             Conclude();
         }
@@ -158,7 +158,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         Round++;
         (_asked, _askedBefore) = (_askedBefore, _asked);
         _asked.Clear();
-        _heard.Clear();
+        _answers.Clear();
         _asking = true;
         _wakeAt = _now + AnswerWait;
         foreach (var voter in ensemble.Members.Voters)
@@ -196,8 +196,8 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         }
 
         _wakeAt = _now + _pause;
-        if (_pause < LastPause && _pause * 2 >= LastPause && _heard.Count < _asked.Count)
-            ensemble.Notice(NoticeKind.NoAnswer, ensemble.Self, string.Join(", ", _asked.Values.Except(_heard.Keys).Order()));
+        if (_pause < LastPause && _pause * 2 >= LastPause && _answers.Count < _asked.Count)
+            ensemble.Notice(NoticeKind.NoAnswer, ensemble.Self, string.Join(", ", _asked.Values.Except(_answers.Keys).Order()));
         _pause = Math.Min(_pause * 2, LastPause);
     }
 
@@ -208,7 +208,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private Vote Best()
     {
         var best = MayLead(_initial.Leader) ? _initial : Nobody;
-        foreach (var (server, answer) in _heard)
+        foreach (var (server, answer) in _answers)
         {
             if (answer.Vote.Leader == server && MayLead(server) && !IsAvoided(server) && answer.Vote.Beats(best)
                 && !IsBehind(answer.Vote))
@@ -225,7 +225,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private Vote? Joinable()
     {
         Vote? best = null;
-        foreach (var answer in _heard.Values)
+        foreach (var answer in _answers.Values)
         {
             var leader = answer.Vote;
             if (answer.State != ServerState.Leading || IsAvoided(leader.Leader) || (best is { } other && !leader.Beats(other)))
@@ -248,7 +248,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         var count = 0;
         if (withSelf)
             supporters[count++] = ensemble.Self;
-        foreach (var (server, answer) in _heard)
+        foreach (var (server, answer) in _answers)
         {
             var same = answer.Vote.Leader == vote.Leader && answer.Vote.PeerEpoch == vote.PeerEpoch;
             if (same && (leads || answer.Vote.Zxid == vote.Zxid))
@@ -264,7 +264,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private bool IsBehind(Vote vote) => _initial != _own && ensemble.VoteCounts && _own.Beats(vote with { Leader = ensemble.Self });
 
     private bool IsAvoided(long server) => _avoided.TryGetValue(server, out var until) && _now < until
-        && ensemble.Members.IsQuorum([ensemble.Self, .. _heard.Keys.Where(other => other != server)]);
+        && ensemble.Members.IsQuorum([ensemble.Self, .. _answers.Keys.Where(other => other != server)]);
 
     private void Drop(object sender, string what)
     {

@@ -6,7 +6,7 @@ namespace Quoll.Core.Election;
 /// Finds a leader that servers in this server's file have under other voters. While an operator edits the files, no
 /// quorum of this server's own voters may name that leader. To elect another one would make two leaders.
 /// </summary>
-/// <param name="self">This server's number.</param>
+/// <param name="self">This server's id.</param>
 /// <param name="members">The ensemble.</param>
 internal sealed class ExistingLeaders(long self, Membership members)
 {
@@ -26,10 +26,10 @@ internal sealed class ExistingLeaders(long self, Membership members)
     /// True if this server joins the sender's leader. A leader in its file must say itself that it leads. For another
     /// one, the sender's word is enough, and its vote has the address.
     /// </summary>
-    public bool TryJoin(long from, in Notification heard)
+    public bool TryJoin(long from, in Notification received)
     {
-        var leader = heard.Vote.Leader;
-        if (heard.State == ServerState.Looking || leader == self || !Listed.ContainsKey(from))
+        var leader = received.Vote.Leader;
+        if (received.State == ServerState.Looking || leader == self || !Listed.ContainsKey(from))
             return false;
         var outside = Listed.ContainsKey(leader) ? null : members.Others.LineOfLeader(from, leader);
         if (outside is null && (from != leader || !members.Others.HasOtherVoters(from)))
@@ -40,7 +40,7 @@ internal sealed class ExistingLeaders(long self, Membership members)
     }
 
     /// <summary>True if another server follows one that this server's file has as an observer, and so does not ask.</summary>
-    public bool MustAskLeaderOf(long from, in Notification heard) =>
-        heard.State != ServerState.Looking && heard.Vote.Leader != from
-        && Listed.GetValueOrDefault(heard.Vote.Leader) is { IsObserver: true } && members.Current.IsFromFile;
+    public bool MustAskLeaderOf(long from, in Notification received) =>
+        received.State != ServerState.Looking && received.Vote.Leader != from
+        && Listed.GetValueOrDefault(received.Vote.Leader) is { IsObserver: true } && members.Current.IsFromFile;
 }

@@ -8,7 +8,7 @@ namespace Quoll.Core.Election;
 /// Fast leader election: servers send each other the best vote that they know, until a quorum has the same. The election
 /// only chooses a leader: that no acknowledged transaction is lost depends on the epochs that follow.
 /// </summary>
-/// <param name="self">This server's number.</param>
+/// <param name="self">This server's id.</param>
 /// <param name="members">The ensemble.</param>
 /// <param name="lane">Receives the messages to other servers.</param>
 internal sealed class FastLeaderElection(long self, Membership members, PeerLane lane) : IElection
@@ -32,7 +32,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private readonly ExistingLeaders _existing = new(self, members);
     private readonly VoteSender _sender = new(self, members, lane);
     private readonly ReachableVoters _reachable = new(self, members);
-    private readonly Dictionary<long, Notification> _heardEarly = [];
+    private readonly Dictionary<long, Notification> _receivedEarly = [];
     private readonly Dictionary<long, Notification> _elsewhere = [];
     private readonly Dictionary<long, Vote> _histories = [];
     private ElectionPhase _phase;
@@ -91,13 +91,13 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         Sponsorship.Forget();
 
         // A leader whose voters have left it joins their round: a new one would discard the votes that they have.
-        List<KeyValuePair<long, Notification>> waiting = [.. _heardEarly, .. _wasDeserted ? _elsewhere : []];
+        List<KeyValuePair<long, Notification>> waiting = [.. _receivedEarly, .. _wasDeserted ? _elsewhere : []];
         Round += _wasDeserted ? 0 : 1;
         _wasDeserted = false;
-        _heardEarly.Clear();
+        _receivedEarly.Clear();
         BeginRound(_initial);
-        foreach (var (from, heard) in waiting)
-            OnNotification(from, heard);
+        foreach (var (from, received) in waiting)
+            OnNotification(from, received);
     }
 
     /// <summary>As <see cref="IElection.Pause"/>. Notifications that arrive before the next <see cref="Look"/> wait for it.</summary>
@@ -121,7 +121,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     public void Appoint(Vote vote)
     {
         (State, _phase, _vote, _wasDeserted) = (ServerState.Looking, ElectionPhase.Decided, vote, false);
-        _heardEarly.Clear();
+        _receivedEarly.Clear();
         _elsewhere.Clear();
     }
 
@@ -141,7 +141,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     }
 
     /// <summary>Sends this server's vote or leader to the others.</summary>
-    public void Tell() => _sender.SendToAll(Message, asksObservers: IsNewcomer && _phase == ElectionPhase.Voting);
+    public void SendVote() => _sender.SendToAll(Message, asksObservers: IsNewcomer && _phase == ElectionPhase.Voting);
 
     /// <summary>The connection to another server's election port was made or lost.</summary>
     public void OnReachable(long server, bool reachable)
@@ -153,121 +153,121 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             _sender.Send(server, Message);
     }
 
-    public void OnNotification(long from, in Notification heard)
+    public void OnNotification(long from, in Notification received)
     {
         _reachable.OnReceived(from);
-        Sponsorship.OnReceived(from, heard);
-        if (heard.MissesLeader)
+        Sponsorship.OnReceived(from, received);
+        if (received.MissesLeader)
         {
             if (!MissesLeader && _phase != ElectionPhase.Paused)
                 Answer(from);
         }
         else if (_phase == ElectionPhase.Paused)
         {
-            _heardEarly[from] = heard;
+            _receivedEarly[from] = received;
         }
-        else if (_phase != ElectionPhase.Voting || !TryJoinOtherVoters(from, heard))
+        else if (_phase != ElectionPhase.Voting || !TryJoinOtherVoters(from, received))
         {
             if (members.Voters.Contains(from))
-                OnVoter(from, heard);
-            else if (heard.State == ServerState.Looking && State == ServerState.Observing)
+                OnVoter(from, received);
+            else if (received.State == ServerState.Looking && State == ServerState.Observing)
                 _sender.SendSparingly(from, Message, _now);
             else
                 Answer(from);
         }
     }
 
-    private bool TryJoinOtherVoters(long from, in Notification heard)
+    private bool TryJoinOtherVoters(long from, in Notification received)
     {
-        if (_reachable.WasAvoided(heard.Vote.Leader, _now) || !Sponsorship.ListensTo(from))
+        if (_reachable.WasAvoided(received.Vote.Leader, _now) || !Sponsorship.ListensTo(from))
             return false;
-        if (_existing.MustAskLeaderOf(from, heard))
-            _sender.Send(heard.Vote.Leader, Message);
-        if (!_existing.TryJoin(from, heard))
+        if (_existing.MustAskLeaderOf(from, received))
+            _sender.Send(received.Vote.Leader, Message);
+        if (!_existing.TryJoin(from, received))
             return false;
-        Round = Math.Max(Round, heard.Round);
-        Decide(heard.Vote);
+        Round = Math.Max(Round, received.Round);
+        Decide(received.Vote);
         return true;
     }
 
-    private void OnVoter(long from, in Notification heard)
+    private void OnVoter(long from, in Notification received)
     {
-        var isLooking = heard.State == ServerState.Looking;
+        var isLooking = received.State == ServerState.Looking;
         if (_phase != ElectionPhase.Settled)
             members.TakeNomineesOf(from);
 
         // A server's first vote is for itself, and says how far its history reaches, unless it stays out.
-        if (isLooking && heard.Vote.Leader == from && heard.Vote.PeerEpoch != Vote.EpochOfOutsider)
-            _histories[from] = heard.Vote;
+        if (isLooking && received.Vote.Leader == from && received.Vote.PeerEpoch != Vote.EpochOfOutsider)
+            _histories[from] = received.Vote;
         if (_phase == ElectionPhase.Settled)
-            OnVoterWhileSettled(from, heard);
+            OnVoterWhileSettled(from, received);
         else if (_phase == ElectionPhase.Voting)
-            OnVoterWhileVoting(from, heard);
+            OnVoterWhileVoting(from, received);
     }
 
-    private void OnVoterWhileSettled(long from, in Notification heard)
+    private void OnVoterWhileSettled(long from, in Notification received)
     {
-        var isLooking = heard.State == ServerState.Looking;
+        var isLooking = received.State == ServerState.Looking;
         if (isLooking)
             _sender.Send(from, Message);
 
         // Only the rounds of looking servers are compared. A server with a leader sends the round in which it found that
         // leader. It may be older than the round in which this server was elected by votes that arrived late.
-        if (heard.Vote.Leader == self || (isLooking && heard.Round < Round))
+        if (received.Vote.Leader == self || (isLooking && received.Round < Round))
             _elsewhere.Remove(from);
         else
-            _elsewhere[from] = heard;
+            _elsewhere[from] = received;
     }
 
-    private void OnVoterWhileVoting(long from, in Notification heard)
+    private void OnVoterWhileVoting(long from, in Notification received)
     {
-        var isLooking = heard.State == ServerState.Looking;
-        if (members.Voters.Contains(heard.Vote.Leader) || members.Nominees.Contains(heard.Vote.Leader))
+        var isLooking = received.State == ServerState.Looking;
+        if (members.Voters.Contains(received.Vote.Leader) || members.Nominees.Contains(received.Vote.Leader))
         {
             if (isLooking)
-                OnLooking(from, heard);
-            else if (heard.State != ServerState.Observing)
-                OnSettled(from, heard);
+                OnLooking(from, received);
+            else if (received.State != ServerState.Observing)
+                OnSettled(from, received);
         }
-        else if (isLooking && heard.Round > Round && !Abstains)
+        else if (isLooking && received.Round > Round && !Abstains)
         {
             // A new member that does not know of its vote yet names no leader, and ignores the votes of older rounds.
-            Round = heard.Round;
+            Round = received.Round;
             BeginRound(_initial);
         }
     }
 
-    private void OnLooking(long from, in Notification heard)
+    private void OnLooking(long from, in Notification received)
     {
         _ballots.OnLooking(from);
-        if (heard.Vote.Zxid.IsUnknown || Abstains)
+        if (received.Vote.Zxid.IsUnknown || Abstains)
             return;
-        if (Sponsorship.ListensTo(from) && !TryConsider(from, heard))
+        if (Sponsorship.ListensTo(from) && !TryConsider(from, received))
             return;
-        if (heard.Round == Round)
-            _ballots.OnVote(from, heard.Vote);
+        if (received.Round == Round)
+            _ballots.OnVote(from, received.Vote);
         Tally();
     }
 
     // Adopts a newer round or a better vote. Returns false for a vote of an older round.
-    private bool TryConsider(long from, in Notification heard)
+    private bool TryConsider(long from, in Notification received)
     {
-        if (heard.Round < Round && !OnlySupports)
+        if (received.Round < Round && !OnlySupports)
         {
             Answer(from);
             return false;
         }
 
-        if (heard.Round != Round)
+        if (received.Round != Round)
         {
-            Round = heard.Round;
-            BeginRound(Better(heard.Vote, _initial) ? heard.Vote : _initial);
+            Round = received.Round;
+            BeginRound(Better(received.Vote, _initial) ? received.Vote : _initial);
         }
-        else if (Better(heard.Vote, _vote))
+        else if (Better(received.Vote, _vote))
         {
-            Propose(heard.Vote);
+            Propose(received.Vote);
         }
-        else if (Better(_vote, heard.Vote))
+        else if (Better(_vote, received.Vote))
         {
             // The sender may have started to look after the last broadcast, and the next one is far off. If it would
             // not accept this vote, it gets no answer: the two servers would answer each other without end.
@@ -278,26 +278,26 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     }
 
     // The sender has a leader. If a quorum names the same one, and that server confirms it, this server joins.
-    private void OnSettled(long from, in Notification heard)
+    private void OnSettled(long from, in Notification received)
     {
-        _ballots.OnSettled(from, heard);
-        var (leader, inRound) = (heard.Vote.Leader, heard.Round == Round);
-        var supporters = _ballots.WithLeaderOf(heard);
+        _ballots.OnSettled(from, received);
+        var (leader, inRound) = (received.Vote.Leader, received.Round == Round);
+        var supporters = _ballots.WithLeaderOf(received);
         if (inRound)
-            supporters.UnionWith(_ballots.StillVotingFor(heard.Vote));
-        if (inRound && members.Votes && _vote == heard.Vote)
+            supporters.UnionWith(_ballots.StillVotingFor(received.Vote));
+        if (inRound && members.Votes && _vote == received.Vote)
             supporters.Add(self);
 
         var leads = leader == self ? inRound : _ballots.Leads(leader);
         if (leads && Sponsorship.MayFollow(leader) && members.IsBehindLeader([.. supporters]))
         {
-            Round = heard.Round;
-            Decide(heard.Vote);
+            Round = received.Round;
+            Decide(received.Vote);
         }
         else if (inRound)
         {
             // The sender may have decided before its vote was sent here.
-            _ballots.OnVote(from, heard.Vote);
+            _ballots.OnVote(from, received.Vote);
             Tally();
         }
     }
@@ -388,7 +388,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private void Broadcast()
     {
         _resendAt = _now + _resendAfter;
-        Tell();
+        SendVote();
     }
 
     private void Answer(long to) => _sender.Answer(to, Message, _now);

@@ -13,7 +13,7 @@ public enum ServerState
 }
 
 /// <summary>The server that should lead, and how far its history reaches.</summary>
-/// <param name="Leader">The server's number.</param>
+/// <param name="Leader">The server's id.</param>
 /// <param name="Zxid">The last transaction it has.</param>
 /// <param name="PeerEpoch">The last epoch whose leader it has accepted.</param>
 internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch)
@@ -21,7 +21,7 @@ internal readonly record struct Vote(long Leader, Zxid Zxid, long PeerEpoch)
     /// <summary>The epoch in the vote of a server that stays out. It loses against every other vote.</summary>
     public const long EpochOfOutsider = -1;
 
-    /// <summary>A newer epoch wins, then a longer history, then the larger number (<c>totalOrderPredicate</c>).</summary>
+    /// <summary>A newer epoch wins, then a longer history, then the larger id (<c>totalOrderPredicate</c>).</summary>
     public bool Beats(Vote other) =>
         (PeerEpoch, Zxid.Value, Leader).CompareTo((other.PeerEpoch, other.Zxid.Value, other.Leader)) > 0;
 }

@@ -3,7 +3,7 @@ using Quoll.Core.Quorum;
 namespace Quoll.Core.Election;
 
 /// <summary>The servers whose votes an election can expect, and those that it does not vote for because nobody could follow them.</summary>
-/// <param name="self">This server's number.</param>
+/// <param name="self">This server's id.</param>
 /// <param name="members">The ensemble.</param>
 internal sealed class ReachableVoters(long self, Membership members)
 {

@@ -11,10 +11,10 @@ internal sealed class Sponsorship
     /// <summary>A new election begins.</summary>
     public void Forget() => _leader = null;
 
-    public void OnReceived(long from, in Notification heard)
+    public void OnReceived(long from, in Notification received)
     {
         if (from == Sponsor)
-            _leader = heard.State == ServerState.Looking ? null : heard.Vote.Leader;
+            _leader = received.State == ServerState.Looking ? null : received.Vote.Leader;
     }
 
     public bool ListensTo(long server) => Sponsor is null || Sponsor == server;

@@ -3,7 +3,7 @@ using Quoll.Core.Quorum;
 namespace Quoll.Core.Election;
 
 /// <summary>Decides which servers are sent this server's vote.</summary>
-/// <param name="self">This server's number.</param>
+/// <param name="self">This server's id.</param>
 /// <param name="members">The ensemble.</param>
 /// <param name="lane">Receives the messages.</param>
 internal sealed class VoteSender(long self, Membership members, PeerLane lane)
@@ -49,5 +49,5 @@ internal sealed class VoteSender(long self, Membership members, PeerLane lane)
     // Voters answer each message of an observer. If that answered too, the exchange would not end. But a server with
     // another list may know only servers that do not vote.
     private bool NeedsAnswerOfObserver(long server) => members.Others.HasOtherVoters(server)
-        || (members.MayChange && members.Others.ListOf(server)?.Version < members.Current.Version);
+        || (members.MayChange && members.Others.ConfigOf(server)?.Version < members.Current.Version);
 }

@@ -11,8 +11,8 @@ internal sealed class ConfigComparison
 {
     /// <summary>Servers whose text is kept; those beyond are not compared.</summary>
     private const int MaxServers = 256;
-    private const int MaxListLength = 1_000;
-    private readonly Dictionary<long, (byte[] Text, EnsembleConfig? List)> _told = [];
+    private const int MaxConfigLength = 1_000;
+    private readonly Dictionary<long, (byte[] Text, EnsembleConfig? List)> _received = [];
     private List<string> _own = [];
 
     public ConfigComparison(EnsembleConfig own) => Own = own;
@@ -31,11 +31,11 @@ internal sealed class ConfigComparison
     /// <summary>The differences between a server's text and this server's list; null if there are none, or the text is not new.</summary>
     public string? News(long server, ReadOnlySpan<byte> text)
     {
-        var isKnown = _told.TryGetValue(server, out var last);
-        var isNews = isKnown ? !text.SequenceEqual(last.Text) : _told.Count < MaxServers;
+        var isKnown = _received.TryGetValue(server, out var last);
+        var isNews = isKnown ? !text.SequenceEqual(last.Text) : _received.Count < MaxServers;
         if (text.IsEmpty || !isNews)
             return null;
-        _told[server] = (text.ToArray(), EnsembleConfig.Parse(Encoding.UTF8.GetString(text)));
+        _received[server] = (text.ToArray(), EnsembleConfig.Parse(Encoding.UTF8.GetString(text)));
         return Difference(text);
     }
 
@@ -43,20 +43,20 @@ internal sealed class ConfigComparison
     public Member? Self { get; set; }
 
     /// <inheritdoc cref="HasOtherVoters"/>
-    public IEnumerable<long> WithOtherVoters => _told.Keys.Where(HasOtherVoters);
+    public IEnumerable<long> WithOtherVoters => _received.Keys.Where(HasOtherVoters);
 
-    /// <summary>The list of servers that another server uses; null if it is unknown or cannot be read.</summary>
-    public EnsembleConfig? ListOf(long server) => _told.GetValueOrDefault(server).List;
+    /// <summary>The ensemble configuration that another server uses; null if it is unknown or cannot be read.</summary>
+    public EnsembleConfig? ConfigOf(long server) => _received.GetValueOrDefault(server).List;
 
     /// <summary>True if a server's file has other voters than this one's. Lists of a <c>reconfig</c> have versions instead.</summary>
     public bool HasOtherVoters(long server) => FileOf(server) is { } list && list.VotersText != Own.VotersText;
 
     /// <summary>The servers that vote only in another server's next list; null if it has named none.</summary>
-    public EnsembleConfig? NewVotersOf(long server) => Marked(ListText.NewVoter, server);
+    public EnsembleConfig? NewVotersOf(long server) => Marked(ConfigMarkers.NewVoter, server);
 
     /// <summary>The line of a server's leader, from that server's file or its vote; null if it has sent none.</summary>
     public Member? LineOfLeader(long server, long leader) => FileOf(server) is { } list
-        ? list.Members.GetValueOrDefault(leader) ?? Marked(ListText.Leader, server)?.Members.GetValueOrDefault(leader)
+        ? list.Members.GetValueOrDefault(leader) ?? Marked(ConfigMarkers.Leader, server)?.Members.GetValueOrDefault(leader)
         : null;
 
     /// <summary>True if a list has none of this server's hosts. It may be that of another ensemble at a reused address.</summary>
@@ -89,10 +89,10 @@ internal sealed class ConfigComparison
         return 0;
     }
 
-    private EnsembleConfig? FileOf(long server) => Own.IsFromFile && ListOf(server) is { IsFromFile: true } list ? list : null;
+    private EnsembleConfig? FileOf(long server) => Own.IsFromFile && ConfigOf(server) is { IsFromFile: true } list ? list : null;
 
     private EnsembleConfig? Marked(string marker, long server) =>
-        _told.TryGetValue(server, out var told) ? ListText.Read(marker, Encoding.UTF8.GetString(told.Text)) : null;
+        _received.TryGetValue(server, out var sent) ? ConfigMarkers.Read(marker, Encoding.UTF8.GetString(sent.Text)) : null;
 
     private static IEnumerable<string> HostsOf(IEnumerable<Member?> members) =>
         members.SelectMany(member => member?.Addresses ?? []).Select(address => address.Host.ToLowerInvariant());
@@ -100,7 +100,7 @@ internal sealed class ConfigComparison
     private static string List(IEnumerable<string> facts)
     {
         var list = string.Join(", ", facts.Order(StringComparer.Ordinal));
-        return list.Length <= MaxListLength ? list : list[..MaxListLength] + "...";
+        return list.Length <= MaxConfigLength ? list : list[..MaxConfigLength] + "...";
     }
 
     private static List<string> Facts(string text)

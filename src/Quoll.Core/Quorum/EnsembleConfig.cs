@@ -28,8 +28,8 @@ public sealed class EnsembleConfig
         if (Voters.Count is 0 or > MaxVoters)
             throw new ArgumentException($"an ensemble has 1 to {MaxVoters} participants, not {Voters.Count}");
         var isGrouped = _groups.Count + _weights.Count > 0;
-        foreach (var stranger in _groups.Keys.Concat(_weights.Keys).Where(id => !Voters.Contains(id)))
-            throw new ArgumentException($"server {stranger} is in a group or has a weight, but is not a participant");
+        foreach (var unknown in _groups.Keys.Concat(_weights.Keys).Where(id => !Voters.Contains(id)))
+            throw new ArgumentException($"server {unknown} is in a group or has a weight, but is not a participant");
         foreach (var outside in Voters.Where(id => isGrouped && !_groups.ContainsKey(id)))
             throw new ArgumentException($"server {outside} is a participant but in no group, although there are groups or weights");
         if (isGrouped)
@@ -68,7 +68,7 @@ public sealed class EnsembleConfig
     /// <summary>Parses the result of <see cref="ToString"/>; null if the text is not one.</summary>
     internal static EnsembleConfig? Parse(string text) => Parse(text, out _);
 
-    /// <summary>The same; also returns the reason if the text is not a list of servers.</summary>
+    /// <summary>The same; also returns the reason if the text is not an ensemble configuration.</summary>
     internal static EnsembleConfig? Parse(string text, out string? error)
     {
         var version = 0L;

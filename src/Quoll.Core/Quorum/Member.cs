@@ -13,7 +13,7 @@ public sealed record MemberAddress(string Host, int QuorumPort, int ElectionPort
 }
 
 /// <summary>A server of an ensemble, as a line <c>server.N=...</c> describes it.</summary>
-/// <param name="Id">The server's number.</param>
+/// <param name="Id">The server's id.</param>
 /// <param name="Addresses">The addresses at which other servers reach it, sorted by host.</param>
 /// <param name="IsObserver">It does not vote.</param>
 /// <param name="ClientHost">The host at which it serves clients; null if the line names none.</param>

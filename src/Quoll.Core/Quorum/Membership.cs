@@ -11,7 +11,7 @@ internal sealed class Membership
 {
     private readonly long _self;
     private readonly Outbox _outbox;
-    private readonly SavedLists _lists;
+    private readonly SavedConfigs _lists;
     private readonly Dictionary<long, Member> _nominees = [];
     private HashSet<long> _voters = [];
 
@@ -30,7 +30,7 @@ internal sealed class Membership
     public Membership(long self, EnsembleConfig configured, Outbox outbox)
     {
         (_self, _outbox) = (self, outbox);
-        _lists = new SavedLists(configured, outbox.Disk);
+        _lists = new SavedConfigs(configured, outbox.Disk);
         Others = new ConfigComparison(configured);
         OnChanged();
     }
@@ -122,7 +122,7 @@ internal sealed class Membership
     /// </summary>
     public void TakeNomineesOf(long voter)
     {
-        if (!MayChange || Others.NewVotersOf(voter) is not { } list || Others.ListOf(voter)?.Version != Current.Version)
+        if (!MayChange || Others.NewVotersOf(voter) is not { } list || Others.ConfigOf(voter)?.Version != Current.Version)
             return;
         var known = _nominees.Count;
         foreach (var member in list.Members.Values.Where(member => member.Id != _self && !_voters.Contains(member.Id)))
@@ -168,7 +168,7 @@ internal sealed class Membership
         OnListsChanged();
     }
 
-    /// <inheritdoc cref="SavedLists.OnAnnounced"/>
+    /// <inheritdoc cref="SavedConfigs.OnAnnounced"/>
     public void OnAnnounced(EnsembleConfig announced)
     {
         if (!MayChange)
@@ -177,7 +177,7 @@ internal sealed class Membership
         OnListsChanged();
     }
 
-    /// <inheritdoc cref="SavedLists.OnTruncated"/>
+    /// <inheritdoc cref="SavedConfigs.OnTruncated"/>
     public void OnTruncated(Zxid last)
     {
         _lists.OnTruncated(last);
@@ -204,7 +204,7 @@ internal sealed class Membership
     /// </summary>
     public bool TryTakeFrom(long server)
     {
-        if (!MayChange || Others.ListOf(server) is not { } list)
+        if (!MayChange || Others.ConfigOf(server) is not { } list)
             return false;
         if (list.Version <= Current.Version || Others.SharesNoHost(list))
             return false;
@@ -230,7 +230,7 @@ internal sealed class Membership
         _voters = [.. Current.Voters, .. Next?.Voters ?? new HashSet<long>()];
         Member[] leader = _outsideLeader is null ? [] : [_outsideLeader];
         var newVoters = _voters.Except(Current.Voters).Order().Select(server => Next!.Members[server]);
-        var text = Current + ListText.Marked(ListText.NewVoter, newVoters) + ListText.Marked(ListText.Leader, leader);
+        var text = Current + ConfigMarkers.Marked(ConfigMarkers.NewVoter, newVoters) + ConfigMarkers.Marked(ConfigMarkers.Leader, leader);
         Member[] further = [.. Next?.Members.Values ?? [], .. _nominees.Values, .. leader];
         _outbox.Peers.SetMembers(Current, further, Encoding.UTF8.GetBytes(text));
         Changed();

@@ -11,7 +11,7 @@ internal interface IChangeRoute
     /// <summary>Size of the transactions that are not applied yet.</summary>
     long Bytes { get; }
 
-    /// <summary>Checks requests for another list of servers.</summary>
+    /// <summary>Checks requests for another ensemble configuration.</summary>
     ReconfigPrep Reconfig { get; }
 
     /// <summary>Returns the transaction's zxid, or 0 if it is not known yet.</summary>

@@ -24,7 +24,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     private readonly CreatePrep _create = new(database, access, pending, notices);
     private WriteContext _context;
 
-    /// <summary>Makes new lists of servers; null for a standalone server.</summary>
+    /// <summary>Makes new ensemble configurations; null for a standalone server.</summary>
     public ReconfigPrep? Reconfig { get; init; }
 
     /// <summary>Prepares one request; the bytes are valid until the next call.</summary>

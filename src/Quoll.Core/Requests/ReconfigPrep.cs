@@ -10,7 +10,7 @@ using Quoll.Protocol.Records;
 namespace Quoll.Core.Requests;
 
 /// <summary>
-/// Makes the list of servers that a <c>reconfig</c> requests, and checks it in Apache's order.
+/// Makes the ensemble configuration that a <c>reconfig</c> requests, and checks it in Apache's order.
 /// </summary>
 /// <param name="members">The members of the ensemble; null for a standalone server.</param>
 /// <param name="options">The options of the peer.</param>

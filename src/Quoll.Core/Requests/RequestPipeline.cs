@@ -132,7 +132,7 @@ internal sealed class RequestPipeline
     }
 
     /// <summary>The client accepts data again.</summary>
-    public void OnRoom(Client client)
+    public void OnCapacity(Client client)
     {
         if (client is { State: ClientState.Open, Session: { } session })
             AnswerWaiting(session.Requests);

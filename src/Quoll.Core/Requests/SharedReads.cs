@@ -14,7 +14,7 @@ internal sealed class SharedReads
 {
     private const int MaxKept = 4096;
     private readonly List<(WatchTable Table, byte[] Path, Client Client)> _watches = [];
-    private readonly List<Session> _heard = [];
+    private readonly List<Session> _active = [];
     private WatchManager? _watched;   // those of the server's present role
     private Reads? _reads;
 
@@ -26,15 +26,15 @@ internal sealed class SharedReads
         is OpCode.GetData or OpCode.Exists or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAcl or OpCode.Ping;
 
     /// <summary>True if there is room for what another read may leave behind.</summary>
-    public bool HasCapacity => !Lane.IsFull && _watches.Count < MaxKept && _heard.Count < MaxKept;
+    public bool HasCapacity => !Lane.IsFull && _watches.Count < MaxKept && _active.Count < MaxKept;
 
     public void Answer(in ClientRequest read, Database database, WatchManager watches, Instant now)
     {
         var session = read.Client.Session!;
         if (_watched != watches)
             (_watched, _reads) = (watches, new Reads(database, watches.Access, watches, Lane) { Watch = Keep });
-        if (_heard.Count == 0 || _heard[^1] != session)
-            _heard.Add(session);
+        if (_active.Count == 0 || _active[^1] != session)
+            _active.Add(session);
         _reads!.Answer(read);
         read.Client.Stats.OnResponse(Operations.NameOf(read.Op), read.Xid, database.LastProcessed.Value, now, latency: 0);
     }
@@ -44,7 +44,7 @@ internal sealed class SharedReads
     {
         foreach (var (table, path, client) in _watches)
             table.Add(path, client, WatchModes.Standard);
-        foreach (var session in _heard)
+        foreach (var session in _active)
         {
             if (!session.Closing)
                 sessions.Touch(session, now);
@@ -52,7 +52,7 @@ internal sealed class SharedReads
 
         stats.Take(Lane.Stats);
         _watches.Clear();
-        _heard.Clear();
+        _active.Clear();
     }
 
     /// <summary>The database is replaced: memory must not hold both.</summary>

@@ -4,7 +4,7 @@ using Quoll.Protocol.Jute;
 
 namespace Quoll.Core.Roles;
 
-/// <summary>A whole tree that a leader sends: the body of a snapshot, followed by a signature.</summary>
+/// <summary>A snapshot that a leader sends: the body of a snapshot, followed by a signature.</summary>
 internal sealed class IncomingSnapshot
 {
     private readonly SnapshotLoader _loader;

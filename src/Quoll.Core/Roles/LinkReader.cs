@@ -12,11 +12,11 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
 {
     private IncomingSnapshot? _incoming;
 
-    /// <summary>The leader is about to send a whole tree.</summary>
+    /// <summary>The leader is about to send a snapshot.</summary>
     public void ExpectSnapshot(Zxid zxid) => _incoming = new IncomingSnapshot(new RecoveredState(options), zxid);
 
     /// <summary>The role that the tree was for has ended.</summary>
-    public void ForgetTree() => _incoming = null;
+    public void ForgetSnapshot() => _incoming = null;
 
     /// <summary>Parses a link's bytes as far as possible; returns how many were consumed.</summary>
     public int OnBytes(Link link, ReadOnlySpan<byte> bytes)
@@ -45,7 +45,7 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
     {
         var learner = roles.Learner?.Link == link ? roles.Learner : null;
         if (learner is { Phase: LearnerPhase.ReceivingSnapshot })
-            return TakeTree(learner, bytes);
+            return TakeSnapshot(learner, bytes);
 
         var reader = new JuteReader(bytes);
         var packet = QuorumPacket.Read(ref reader);
@@ -76,7 +76,7 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
         return length;
     }
 
-    private int TakeTree(Learner learner, ReadOnlySpan<byte> bytes)
+    private int TakeSnapshot(Learner learner, ReadOnlySpan<byte> bytes)
     {
         int taken;
         try

@@ -28,9 +28,9 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
             var ensemble = roles.Ensemble;
             ensemble.Pauses.OnReceived(from, ensemble.Awake, LeaderWatch.TimesAlone * ensemble.LeaderTimeout);
             ensemble.CompareConfig(from, Notification.ConfigIn(bytes));
-            roles.OnTold(from);
+            roles.OnConfigReceived(from);
             ((FastLeaderElection)roles.Election).OnNotification(from, notification);
-            roles.Learner?.Watch.OnTold(from, notification.Hears(roles.Learner.Master));
+            roles.Learner?.Watch.OnReport(from, notification.Hears(roles.Learner.Master));
             roles.Learner?.Advance(roles.Now);
         }
         else
@@ -89,9 +89,9 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         roles.UpdateRole();
     }
 
-    public void OnDiskRoom(bool hasRoom)
+    public void OnDiskRoom(bool hasFreeSpace)
     {
-        roles.Leader?.DiskHasFreeSpace = hasRoom;
+        roles.Leader?.DiskHasFreeSpace = hasFreeSpace;
         roles.UpdateRole();
     }
 

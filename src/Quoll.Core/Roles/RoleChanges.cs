@@ -67,7 +67,7 @@ internal sealed class RoleChanges : ILearnerHost
 
     public IElection Election { get; }
 
-    /// <summary>Null with <c>electionAlg=0</c>, whose messages do not contain the list of servers.</summary>
+    /// <summary>Null with <c>electionAlg=0</c>, whose messages do not contain the ensemble configuration.</summary>
     public Membership? Members { get; }
 
     public LinkReader Reader { get; }
@@ -131,14 +131,15 @@ internal sealed class RoleChanges : ILearnerHost
             return;
         election.MissesLeader = Learner.Watch.IsSuspicious;
         if (Learner.Ended is null && Learner.Watch.IsQuestionDue())
-            election.Tell();
+            election.SendVote();
     }
 
     /// <summary>
-    /// Another server has sent its list of servers. Without a leader, this server takes a newer one, since a quorum of the old one may no
+    /// Another server has sent its ensemble configuration. Without a leader, this server takes a newer one, since a
+    /// quorum of the old one may no
     /// longer be there.
     /// </summary>
-    public void OnTold(long server)
+    public void OnConfigReceived(long server)
     {
         if (IsLooking && Members!.TryTakeFrom(server))
             Look();
@@ -358,7 +359,7 @@ internal sealed class RoleChanges : ILearnerHost
             _outbox.Peers.Close(learner.Link);
         Observers = null;
         Election.Pause();
-        Reader.ForgetTree();
+        Reader.ForgetSnapshot();
     }
 
     private void Look()

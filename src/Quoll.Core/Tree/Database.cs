@@ -56,7 +56,7 @@ internal sealed class Database
     /// Writes the ensemble's configuration to <c>/zookeeper/config</c>. This is not a transaction: each server writes its own, and the
     /// digest leaves that znode out.
     /// </summary>
-    public void TellConfig(ReadOnlySpan<byte> text, long version, long wallClock)
+    public void SetConfig(ReadOnlySpan<byte> text, long version, long wallClock)
     {
         var node = Tree.Find(ConfigPath);
         if (node == 0)

@@ -18,7 +18,7 @@ internal sealed record Ensemble(
 
     /// <summary>
     /// Marks a Quoll server, at the end of a packet's data, where Apache's servers ignore it. In FOLLOWERINFO: the learner truncates its
-    /// log exactly. In LEADERINFO: the leader can be asked for a whole tree. In ACKEPOCH: the learner asks for one.
+    /// log exactly. In LEADERINFO: the leader can be asked for a snapshot. In ACKEPOCH: the learner asks for one.
     /// </summary>
     public static ReadOnlySpan<byte> QuollMark => "QUOL"u8;
 
@@ -48,7 +48,7 @@ internal sealed record Ensemble(
     /// </summary>
     public Instant Awake { get; private set; }
 
-    /// <summary>True if this server can truncate its log exactly. Below its oldest snapshot it cannot, and needs a whole tree.</summary>
+    /// <summary>True if this server can truncate its log exactly. Below its oldest snapshot it cannot, and needs a snapshot.</summary>
     public bool TruncatesExactly { get; set; } = true;
 
     /// <summary>The newest epoch that another server is known to have promised. That server follows no leader of an older epoch.</summary>
@@ -79,7 +79,7 @@ internal sealed record Ensemble(
     /// <summary>The newest epoch whose history this server can answer for.</summary>
     public long KnownEpoch => IsLost ? 0 : Epochs.Current;
 
-    /// <summary>The current list of servers.</summary>
+    /// <summary>The current ensemble configuration.</summary>
     public EnsembleConfig Config => Members.Current;
 
     public bool Votes => Members.Votes;

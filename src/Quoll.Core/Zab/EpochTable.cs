@@ -80,7 +80,7 @@ internal sealed class EpochTable
             Extend(new EpochRow(zxid, zxid.Counter == 1 ? new Fingerprint(header.Time, header.ClientId) : default));
     }
 
-    /// <summary>Cuts the history at a zxid, or extends it to there with transactions that are not known.</summary>
+    /// <summary>Truncates the history at a zxid, or extends it to there with transactions that are not known.</summary>
     public void EndAt(Zxid last)
     {
         _rows.RemoveAll(row => row.Epoch > last.Epoch || (row.Epoch == last.Epoch && last.IsEpochStart));

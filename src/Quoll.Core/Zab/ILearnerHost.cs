@@ -9,7 +9,7 @@ internal interface ILearnerHost
     /// <summary>The disk will truncate the history; after that, the rest is loaded again.</summary>
     void OnTruncation();
 
-    /// <summary>A whole tree begins to arrive. It includes all transactions up to this one.</summary>
+    /// <summary>A snapshot begins to arrive. It includes all transactions up to this one.</summary>
     void OnSnapshotBegins(Zxid zxid);
 
     /// <summary>Write the tree, and the transactions applied to it since, to disk; then remove all other files.</summary>

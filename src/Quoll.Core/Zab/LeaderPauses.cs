@@ -36,12 +36,12 @@ internal sealed class LeaderPauses
     }
 
     /// <summary>A server has sent a vote. A pause that nobody would wait for is not remembered.</summary>
-    public void OnReceived(long server, Instant now, int longestWait)
+    public void OnReceived(long server, Instant now, int maxWait)
     {
         if (_givenUp is not var (leader, since) || leader != server)
             return;
         _givenUp = null;
-        if (now - since < longestWait)
+        if (now - since < maxWait)
             OnEnded(now - since, now);
     }
 }

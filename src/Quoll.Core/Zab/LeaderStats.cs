@@ -1,6 +1,6 @@
 namespace Quoll.Core.Zab;
 
-/// <summary>A leader's figures for operators.</summary>
+/// <summary>A leader's metrics for operators.</summary>
 internal sealed class LeaderStats
 {
     /// <summary>The sizes in bytes of the transactions that the leader has proposed.</summary>

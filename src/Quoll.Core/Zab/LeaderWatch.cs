@@ -15,14 +15,14 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
 
     private readonly Dictionary<long, (bool Hears, Instant At)> _others = [];
     private Instant _deadline = now + ensemble.InitTime;
-    private Instant _heard = ensemble.Awake;
+    private Instant _receivedAt = ensemble.Awake;
     private Instant _askAt;
     private int _interval;
 
     /// <summary>The leader is silent for clearly longer than it usually is.</summary>
     public bool IsSuspicious => Silence >= Timeout;
 
-    private long Silence => ensemble.Awake - _heard;
+    private long Silence => ensemble.Awake - _receivedAt;
 
     /// <summary>
     /// Only a leader that announces its next ping is suspected: Apache's leaders are silent for half a tick when all is well. A leader that
@@ -38,14 +38,14 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
         _deadline = at + (phase >= LearnerPhase.Synced ? ensemble.SyncTime : ensemble.InitTime);
         if (phase == LearnerPhase.Active && _interval > 0)
             ensemble.Pauses.OnEnded(Silence, ensemble.Awake);
-        _heard = ensemble.Awake;
+        _receivedAt = ensemble.Awake;
     }
 
     /// <summary>The leader has sent a ping. A Quoll leader adds the time (ms) until the next one.</summary>
     public void OnPing(int interval) => _interval = Math.Min(interval, ensemble.SyncTime);
 
     /// <summary>Another voter has told whether it receives anything from the same leader.</summary>
-    public void OnTold(long server, bool hears) => _others[server] = (hears, ensemble.Awake);
+    public void OnReport(long server, bool hears) => _others[server] = (hears, ensemble.Awake);
 
     /// <summary>True when it is time to ask the other voters, at first or again.</summary>
     public bool IsQuestionDue()
@@ -65,7 +65,7 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
             return null;
         if (IsQuorum(hears: false, ensemble.Self))
         {
-            ensemble.Pauses.OnGivenUp(leader, _heard);
+            ensemble.Pauses.OnGivenUp(leader, _receivedAt);
             return $"a quorum has received nothing from it for {Silence} ms";
         }
 

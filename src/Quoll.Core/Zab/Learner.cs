@@ -144,7 +144,7 @@ internal sealed class Learner
             End($"unexpected packet {(PacketType)packet.Type} {zxid} ({Phase})");
     }
 
-    /// <summary>The whole tree has been received.</summary>
+    /// <summary>The snapshot has been received.</summary>
     public void OnSnapshotReceived()
     {
         Invariant.Holds(Phase == LearnerPhase.ReceivingSnapshot);
@@ -169,7 +169,7 @@ internal sealed class Learner
         if (!_received.TryContinueAfter(last))
         {
             _ensemble.TruncatesExactly = false;
-            End($"the history could not be cut at {_received.Last}: it now ends at {last}");
+            End($"the history could not be truncated at {_received.Last}: it now ends at {last}");
             return;
         }
 

@@ -6,7 +6,7 @@ namespace Quoll.Core.Zab;
 
 internal enum HandlerState
 {
-    /// <summary>The learner has not sent its number.</summary>
+    /// <summary>The learner has not sent its id.</summary>
     Unknown,
 
     /// <summary>The learner waits for the epoch.</summary>
@@ -49,7 +49,7 @@ internal sealed class LearnerHandler(Link link)
     /// <summary>True if the learner truncates its log exactly at the requested transaction, as Quoll servers do.</summary>
     public bool TruncatesExactly { get; set; }
 
-    /// <summary>True if the learner doubts its own tree, and requests a whole one.</summary>
+    /// <summary>True if the learner has found a digest mismatch, and requests a snapshot.</summary>
     public bool WantsSnapshot { get; set; }
 
     /// <summary>The last transaction that the learner had when it connected.</summary>
@@ -77,10 +77,10 @@ internal sealed class LearnerHandler(Link link)
     public Instant Deadline { get; set; }
 
     /// <summary>When it last sent or took something, by <see cref="Ensemble.Awake"/>.</summary>
-    public Instant Heard { get; set; }
+    public Instant ReceivedAt { get; set; }
 
-    /// <summary>The version of the list of servers that it was sent with the epoch.</summary>
-    public long ListVersion { get; set; }
+    /// <summary>The version of the ensemble configuration that it was sent with the epoch.</summary>
+    public long ConfigVersion { get; set; }
 
     /// <summary>
     /// True if it has not acknowledged in time what it was sent: it still reads and answers pings, but its disk hangs. Must be called

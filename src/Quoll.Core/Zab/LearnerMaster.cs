@@ -85,7 +85,7 @@ internal abstract class LearnerMaster
 
     public Instant Now { get; protected set; }
 
-    /// <summary>The list of servers with which a learner begins.</summary>
+    /// <summary>The ensemble configuration with which a learner begins.</summary>
     public virtual EnsembleConfig Announced => Ensemble.Members.Current;
 
     /// <summary>The server that leads once a change of the members is committed.</summary>
@@ -112,7 +112,7 @@ internal abstract class LearnerMaster
         if (Set.Find(link) is not { State: >= HandlerState.Syncing } learner)
             return;
         learner.Deadline = Now + (learner.State == HandlerState.Active ? Ensemble.SyncTime : Ensemble.InitTime);
-        learner.Heard = Ensemble.Awake;
+        learner.ReceivedAt = Ensemble.Awake;
         learner.ExpectAckUntil(Now + Ensemble.SyncTime);
     }
 
@@ -128,7 +128,7 @@ internal abstract class LearnerMaster
         if (Set.Find(link) is not { } learner)
             return;
         learner.Deadline = Now + (learner.State == HandlerState.Active ? Ensemble.SyncTime : Ensemble.InitTime);
-        learner.Heard = Ensemble.Awake;
+        learner.ReceivedAt = Ensemble.Awake;
         var fits = ((PacketType)packet.Type, learner.State) switch
         {
             (PacketType.FollowerInfo or PacketType.ObserverInfo, HandlerState.Unknown) => OnIntroduction(learner, packet),
@@ -143,7 +143,7 @@ internal abstract class LearnerMaster
             Refuse(learner, $"unexpected packet {(PacketType)packet.Type} ({learner.State})");
     }
 
-    /// <summary>A learner has sent its number and the newest epoch that it has promised.</summary>
+    /// <summary>A learner has sent its id and the newest epoch that it has promised.</summary>
     protected abstract void OnIntroduced(LearnerHandler learner, Zxid promised);
 
     /// <summary>The learner has promised the epoch, and has sent its last zxid. Returns false for malformed data.</summary>
@@ -179,9 +179,9 @@ internal abstract class LearnerMaster
     /// <summary>Sends the learner what was committed meanwhile, and the open proposals. From then on, it is sent everything.</summary>
     protected void Activate(LearnerHandler learner)
     {
-        if (learner.ListVersion < Ensemble.Config.Version)
+        if (learner.ConfigVersion < Ensemble.Config.Version)
         {
-            Refuse(learner, "the ensemble was changed while it synchronized: it must reconnect for the new list of servers");
+            Refuse(learner, "the ensemble was changed while it synchronized: it must reconnect for the new ensemble configuration");
             return;
         }
 
@@ -277,14 +277,14 @@ internal abstract class LearnerMaster
 
     private bool OnIntroduction(LearnerHandler learner, scoped in QuorumPacket packet)
     {
-        if ((learner.Introduce(packet, Ensemble) ?? learner.Link.Doubt(learner.Server)) is { } fault)
+        if ((learner.Introduce(packet, Ensemble) ?? learner.Link.CheckServerId(learner.Server)) is { } fault)
         {
             Refuse(learner, fault);
             return true;
         }
 
         if (Set.FindOther(learner, learner.Server) is { } older)
-            Refuse(older, "it has reconnected, or another server has its number");
+            Refuse(older, "it has reconnected, or another server has its id");
         OnIntroduced(learner, new Zxid(packet.Zxid));
         return true;
     }

@@ -5,7 +5,7 @@ internal enum LearnerPhase
 {
     Connecting,
 
-    /// <summary>Has sent its number, and waits for the epoch.</summary>
+    /// <summary>Has sent its id, and waits for the epoch.</summary>
     Introduced,
     SavingAcceptedEpoch,
 
@@ -15,7 +15,7 @@ internal enum LearnerPhase
     /// <summary>The disk deletes transactions that the leader does not have.</summary>
     Truncating,
 
-    /// <summary>Receives a whole tree.</summary>
+    /// <summary>Receives a snapshot.</summary>
     ReceivingSnapshot,
 
     /// <summary>Has received the leader's history, and waits until it is on disk.</summary>

@@ -51,14 +51,14 @@ internal sealed class LearnerSet(long self, Membership members)
     {
         foreach (var learner in _learners)
         {
-            if (learner is { State: HandlerState.Active, TruncatesExactly: true } && awake - learner.Heard >= timeout)
+            if (learner is { State: HandlerState.Active, TruncatesExactly: true } && awake - learner.ReceivedAt >= timeout)
                 return HasQuorumSince(awake + (-timeout / 2)) ? learner : null;
         }
 
         return null;
     }
 
-    private bool HasQuorumSince(Instant heard) => HasQuorum(learner => learner.IsLive && learner.Heard >= heard);
+    private bool HasQuorumSince(Instant since) => HasQuorum(learner => learner.IsLive && learner.ReceivedAt >= since);
 
     // A server that becomes a voter by a list that is not committed yet still connects as an observer. Without it, the epoch in which that
     // list is committed might never begin.

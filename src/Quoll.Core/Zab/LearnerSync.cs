@@ -67,7 +67,7 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
         return cutsExactly ? new SyncPlan(SyncKind.Truncate, committed) : new SyncPlan(SyncKind.SnapshotOfEpoch);
     }
 
-    // A whole tree replaces the learner's history. Some of that may be committed only because the learner has it, while this disk does not
+    // A snapshot replaces the learner's history. Some of that may be committed only because the learner has it, while this disk does not
     // have it yet. A learner that sends -1 does not know its own history, which may have had any transaction.
     private bool SnapshotWouldLoseCommits(LearnerHandler learner) => !learner.IsObserver && Sendable < master.Proposals.Committed
         && (Sendable < learner.LastZxid || learner.LastZxid < default(Zxid));
@@ -98,7 +98,7 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
             return;
         if (learner.Sent < ensemble.History.Start)
         {
-            master.Refuse(learner, "the log that it lacks was deleted: it must reconnect for a whole tree");
+            master.Refuse(learner, "the log that it lacks was deleted: it must reconnect for a snapshot");
             return;
         }
 
@@ -128,7 +128,7 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
         if (learner.Link.Closed)
             return;
         var members = master.Announced;
-        learner.ListVersion = members.Version;
+        learner.ConfigVersion = members.Version;
         var text = System.Text.Encoding.UTF8.GetBytes(members.ToString());
         ensemble.Peers.Send(learner.Link, PacketType.NewLeader, Zxid.OfEpoch(master.Epoch), text);
         learner.State = HandlerState.Syncing;

@@ -12,7 +12,7 @@ public sealed class Link
     /// Set by the host: why the server at the other end is not the one with this number; null if it may be. The peer asks when a server
     /// introduces itself.
     /// </summary>
-    internal Func<long, string?> Doubt { get; set; } = static _ => null;
+    internal Func<long, string?> CheckServerId { get; set; } = static _ => null;
 
     /// <summary>The number of received bytes that the peer has not taken. The host passes them again, with those that follow.</summary>
     internal int Left { get; set; }

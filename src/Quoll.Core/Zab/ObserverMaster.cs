@@ -12,7 +12,7 @@ internal sealed class ObserverMaster : LearnerMaster
 {
     private readonly Learner _learner;
     private Instant _nextPing;
-    private Zxid _told;
+    private Zxid _informed;
     private bool _begun;
 
     public ObserverMaster(Ensemble ensemble, ILearnerRequests requests, Learner learner, Instant now)
@@ -30,7 +30,7 @@ internal sealed class ObserverMaster : LearnerMaster
     public void Begin(Zxid? snapshot)
     {
         _begun = true;
-        _told = Proposals.Committed;
+        _informed = Proposals.Committed;
         Sync = new LearnerSync(Ensemble, this, snapshot);
         Pinger = new Pinger(Ensemble.Peers, _learner.Lease);
         _nextPing = Now;
@@ -44,10 +44,10 @@ internal sealed class ObserverMaster : LearnerMaster
     /// </summary>
     public void OnCommitted()
     {
-        if (!_begun || Proposals.Committed == _told)
+        if (!_begun || Proposals.Committed == _informed)
             return;
-        var before = _told;
-        _told = Proposals.Committed;
+        var before = _informed;
+        _informed = Proposals.Committed;
         SendCommits(before);
         foreach (var learner in Set.Where(HandlerState.Promised))
             StartUnlessAhead(learner);

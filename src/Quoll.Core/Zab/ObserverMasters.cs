@@ -1,7 +1,7 @@
 namespace Quoll.Core.Zab;
 
 /// <summary>The server and port that a learner connects to.</summary>
-/// <param name="Server">The server's number.</param>
+/// <param name="Server">The server's id.</param>
 /// <param name="ForObservers">True for its port for observers, false for that for all learners.</param>
 internal readonly record struct MasterPort(long Server, bool ForObservers);
 

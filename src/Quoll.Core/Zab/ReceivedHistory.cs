@@ -4,7 +4,7 @@ using Quoll.Protocol.Records;
 namespace Quoll.Core.Zab;
 
 /// <summary>
-/// The transactions that a learner receives. They are logged at once. While a whole tree is received and saved, they are only in memory,
+/// The transactions that a learner receives. They are logged at once. While a snapshot is received and saved, they are only in memory,
 /// and are logged after the tree.
 /// </summary>
 internal sealed class ReceivedHistory(Ensemble ensemble)

@@ -10,10 +10,10 @@ internal enum SyncKind
     /// <summary>The learner has transactions that the leader does not have: it deletes them first.</summary>
     Truncate,
 
-    /// <summary>The leader sends a whole tree, and then the log after it.</summary>
+    /// <summary>The leader sends a snapshot, and then the log after it.</summary>
     Snapshot,
 
-    /// <summary>A whole tree of this epoch: newer than all that is on the learner's disk, so that no restart loads that again.</summary>
+    /// <summary>A snapshot of this epoch: newer than all that is on the learner's disk, so that no restart loads that again.</summary>
     SnapshotOfEpoch,
 }
 

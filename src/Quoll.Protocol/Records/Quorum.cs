@@ -44,7 +44,7 @@ public enum PacketType
     /// <summary>The learner must remove everything after this zxid.</summary>
     Truncate = 14,
 
-    /// <summary>A whole tree follows.</summary>
+    /// <summary>A snapshot follows.</summary>
     Snapshot = 15,
 
     ObserverInfo = 16,

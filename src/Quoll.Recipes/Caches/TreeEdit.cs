@@ -46,18 +46,18 @@ internal sealed class TreeEdit(string path, CachedZnode? root)
     {
         if (old is null)
         {
-            Tell(TreeChangeKind.Added, at, old, next);
+            Add(TreeChangeKind.Added, at, old, next);
             Growth++;
         }
         else if (next is not null && !old.IsSameAs(next))
         {
-            Tell(TreeChangeKind.Updated, at, old, next);
+            Add(TreeChangeKind.Updated, at, old, next);
         }
 
         CompareChildren(old, next);
         if (next is null)
         {
-            Tell(TreeChangeKind.Removed, at, old, next);
+            Add(TreeChangeKind.Removed, at, old, next);
             Growth--;
         }
     }
@@ -82,5 +82,5 @@ internal sealed class TreeEdit(string path, CachedZnode? root)
         }
     }
 
-    private void Tell(TreeChangeKind kind, string at, CachedZnode? old, CachedZnode? next) => Changes.Add(new(kind, at, old, next));
+    private void Add(TreeChangeKind kind, string at, CachedZnode? old, CachedZnode? next) => Changes.Add(new(kind, at, old, next));
 }

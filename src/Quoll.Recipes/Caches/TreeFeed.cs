@@ -12,7 +12,7 @@ internal sealed class TreeFeed(string path, Func<TaskCompletionSource<bool>> new
     private readonly Pulse _pulse = new(newPromise);
     private readonly SortedDictionary<string, (CachedZnode? Old, CachedZnode? New)> _pending = new(StringComparer.Ordinal);
     private bool _isFresh;
-    private bool _toldFresh;
+    private bool _reportedFresh;
     private bool _isOver;
 
     /// <summary>Adds changes, without waking the reader.</summary>
@@ -72,9 +72,9 @@ internal sealed class TreeFeed(string path, Func<TaskCompletionSource<bool>> new
         }
 
         _pending.Clear();
-        if (_isFresh != _toldFresh)
+        if (_isFresh != _reportedFresh)
             changes.Add(new TreeChange(_isFresh ? TreeChangeKind.Fresh : TreeChangeKind.Stale, path, null, null));
-        _toldFresh = _isFresh;
+        _reportedFresh = _isFresh;
         return changes;
     }
 

@@ -65,7 +65,7 @@ public sealed class WorkQueue
         try
         {
             do
-                await UntilRoomAsync(cancellationToken).ConfigureAwait(false);
+                await UntilCapacityAsync(cancellationToken).ConfigureAwait(false);
             while (!await TryEnqueueAsync(data, options, cancellationToken).ConfigureAwait(false));
         }
         finally
@@ -253,7 +253,7 @@ public sealed class WorkQueue
         }
     }
 
-    private async ValueTask UntilRoomAsync(CancellationToken cancellation)
+    private async ValueTask UntilCapacityAsync(CancellationToken cancellation)
     {
         // The mode must be the same as the readers': servers before 3.9 keep only one mode for a path that a session watches
         // (ZOOKEEPER-4466).

@@ -63,7 +63,7 @@ internal sealed class AuditQueue(long capacity, bool waits)
                 Add(new AuditEntry(now, record, null), max);
         }
 
-        UpdateRoom();
+        UpdateCapacity();
     }
 
     /// <summary>Adds a line of the host. Such lines get half of the space, so that refused connections displace no other entries.</summary>
@@ -120,7 +120,7 @@ internal sealed class AuditQueue(long capacity, bool waits)
                 _bytes -= entry.Bytes;
         }
 
-        UpdateRoom();
+        UpdateCapacity();
     }
 
     /// <summary>Returns how many entries were dropped since the last call.</summary>
@@ -147,7 +147,7 @@ internal sealed class AuditQueue(long capacity, bool waits)
         Monitor.Pulse(_gate);
     }
 
-    private void UpdateRoom()
+    private void UpdateCapacity()
     {
         if (!waits)
             return;

@@ -15,7 +15,7 @@ internal sealed class RefusalLog(ILogger logger)
     private const int Interval = 60_000;
     private const int MaxKept = 1_000;
     private const int MaxFailedLogins = 10;
-    private readonly Dictionary<(string? Address, string Reason), (Instant Since, int Count)> _told = [];
+    private readonly Dictionary<(string? Address, string Reason), (Instant Since, int Count)> _logged = [];
 
     /// <summary>Null if the server writes no audit log. It receives every refusal.</summary>
     public AuditLog? Audit { get; set; }
@@ -62,15 +62,15 @@ internal sealed class RefusalLog(ILogger logger)
 
     private bool IsNews(string? address, string reason, int max = 1)
     {
-        lock (_told)
+        lock (_logged)
         {
-            if (!_told.TryGetValue((address, reason), out var last) || PeerLoop.Now - last.Since >= Interval)
+            if (!_logged.TryGetValue((address, reason), out var last) || PeerLoop.Now - last.Since >= Interval)
                 last = (PeerLoop.Now, 0);
             if (last.Count == max)
                 return false;
-            if (_told.Count >= MaxKept)
-                _told.Clear();
-            _told[(address, reason)] = (last.Since, last.Count + 1);
+            if (_logged.Count >= MaxKept)
+                _logged.Clear();
+            _logged[(address, reason)] = (last.Since, last.Count + 1);
             return true;
         }
     }

@@ -72,18 +72,18 @@ internal sealed class DoubtfulSettings
     {
         (refuses ? report.Errors : report.Warnings).AddRange(_problems);
         foreach (var setting in _expectedLines.Values.Where(setting => Differs(setting, FirstWord(report.Find(setting.Key)))))
-            Tell(setting, HasNoEffect(setting, "zoo.cfg exists already"), IsGuard(setting));
+            Add(setting, HasNoEffect(setting, "zoo.cfg exists already"), IsGuard(setting));
         var unevaluated = _unevaluated.Where(setting => Matters(setting, report.Find(setting.Key))).DistinctBy(each => each.Key).ToList();
         foreach (var setting in unevaluated)
-            Tell(setting, WhyUnevaluated(setting), isError: true);
+            Add(setting, WhyUnevaluated(setting), isError: true);
         foreach (var (setting, reason, mayBeServers) in _ignored.DistinctBy(each => (each.Setting.Key, each.MayBeServers)))
         {
             var isSettled = IsChanged(report.Find(setting.Key)) || unevaluated.Exists(other => other.Key == setting.Key);
             if (!isSettled && Differs(setting, given: null))
-                Tell(setting, HasNoEffect(setting, reason), mayBeServers && IsGuard(setting));
+                Add(setting, HasNoEffect(setting, reason), mayBeServers && IsGuard(setting));
         }
 
-        void Tell(Setting at, string message, bool isError) =>
+        void Add(Setting at, string message, bool isError) =>
             (isError && refuses ? report.Errors : report.Warnings).Add(new ConfigProblem(message, at.Key, at.File, at.Line));
     }
 

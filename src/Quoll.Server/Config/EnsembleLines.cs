@@ -109,7 +109,7 @@ internal static class EnsembleLines
     {
         var servers = line.Value.Split(':');
         if (!TryNumber(line.Key, out var group) || !Array.TrueForAll(servers, server => long.TryParse(server, out _)))
-            report.Error(line, $"{line.Key}={line.Value}: expected server numbers, separated by colons");
+            report.Error(line, $"{line.Key}={line.Value}: expected server ids, separated by colons");
         else if (Array.Find(servers, server => !groups.TryAdd(long.Parse(server, CultureInfo.InvariantCulture), group)) is { } twice)
             report.Error(line, $"{line.Key}={line.Value}: server {twice} is in a group already");
     }
@@ -117,7 +117,7 @@ internal static class EnsembleLines
     private static void ReadWeight(Setting line, Dictionary<long, long> weights, ConfigReport report)
     {
         if (!TryNumber(line.Key, out var server) || !long.TryParse(line.Value, out var weight) || weight is < 0 or > int.MaxValue)
-            report.Error(line, $"{line.Key}={line.Value}: expected the number of a server and a weight of at least 0");
+            report.Error(line, $"{line.Key}={line.Value}: expected the id of a server and a weight of at least 0");
         else
             weights[server] = weight;
     }

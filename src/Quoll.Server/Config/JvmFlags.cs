@@ -109,7 +109,7 @@ internal sealed class JvmFlags
         else if (flag.Value is null)
             Doubts.AddIgnored(setting, "it has no value");
         else if (IsMember(flag))
-            _report.Warn(setting, $"{setting.Key} has no effect: the list of servers belongs in the configuration file");
+            _report.Warn(setting, $"{setting.Key} has no effect: the lines server.N belong in the configuration file");
         else if (flag.Name == "com.sun.net.ssl.checkRevocation")
             Settings.InsertRange(0, [setting with { Key = "ssl.crl" }, setting with { Key = "ssl.quorum.crl" }]);
         else

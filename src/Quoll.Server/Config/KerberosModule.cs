@@ -11,7 +11,7 @@ internal static class KerberosModule
     public static KerberosIdentity? ServiceOf(JaasModule module, Action<string> onFault)
     {
         if (!IsTrue(module, "useKeyTab"))
-            onFault("a server needs useKeyTab=true, and keyTab: the file with its keys");
+            onFault("a server needs useKeyTab=true, and keyTab: the path of its keytab");
         else if (module.Options.GetValueOrDefault("principal") is not { Length: > 0 } principal)
             onFault("principal is missing: the server's name, such as zookeeper/host@REALM");
         else if (KeytabOf(module, onFault, out var keytab))

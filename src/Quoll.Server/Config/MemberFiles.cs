@@ -6,7 +6,8 @@ namespace Quoll.Server.Config;
 
 /// <summary>
 /// The files that a change of the ensemble leaves beside the configuration, as Apache's server writes them: <c>zoo.cfg.dynamic.VERSION</c>
-/// with the list of servers, and a last line in <c>zoo.cfg</c> that names it. The server itself relies on its copy in the data directory,
+/// with the ensemble configuration, and a last line in <c>zoo.cfg</c> that names it. The server itself relies on its
+/// copy in the data directory,
 /// so that it also runs where this folder cannot be written. These files are for people, and for a return to Apache's server.
 /// </summary>
 internal sealed class MemberFiles(string configuration)

@@ -5,12 +5,12 @@ using Quoll.Core.Quorum;
 
 namespace Quoll.Server.Config;
 
-/// <summary>The file <c>myid</c> in dataDir: the number by which a server finds itself in the list of servers.</summary>
+/// <summary>The file <c>myid</c> in dataDir: the number by which a server finds itself in the ensemble configuration.</summary>
 internal static class MyIdFile
 {
     public const string Name = "myid";
 
-    /// <summary>A server's number is the top byte of its session ids, and with extended types 0xff has another meaning there.</summary>
+    /// <summary>A server's id is the top byte of its session ids, and with extended types 0xff has another meaning there.</summary>
     private const int MaxWithExtendedTypes = 0xfe;
 
     private const int MaxNumber = 64;
@@ -29,12 +29,12 @@ internal static class MyIdFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            report.Error(at, $"{path} can't be read: {e.Message} It must hold the number of this server, one of {servers}");
+            report.Error(at, $"{path} can't be read: {e.Message} It must hold the id of this server, one of {servers}");
             return null;
         }
 
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id))
-            return Fail($"{path} says '{text}': expected the number of this server, one of {servers}");
+            return Fail($"{path} says '{text}': expected the id of this server, one of {servers}");
         var mayJoin = config.Quorum.ReconfigEnabled && OwnLineFile.Read(config.Storage.DataDir, id) is not null;
         if (!ensemble.Members.ContainsKey(id) && !mayJoin)
             return Fail($"{path} says {id}, but there is no server.{id}: the servers are {servers}");

@@ -63,7 +63,7 @@ internal sealed record QuorumSettings
     /// <summary>Null for a standalone server.</summary>
     public EnsembleConfig? Ensemble { get; init; }
 
-    /// <summary>This server's number, from its file <c>myid</c>; 0 without an ensemble.</summary>
+    /// <summary>This server's id, from its file <c>myid</c>; 0 without an ensemble.</summary>
     public long ServerId { get; init; }
 
     /// <summary>The algorithm by which the servers elect a leader.</summary>
@@ -75,7 +75,7 @@ internal sealed record QuorumSettings
     /// <summary>A single participant is a standalone server, not an ensemble of one.</summary>
     public bool StandaloneEnabled { get; init; }
 
-    /// <summary>The value of <c>peerType</c>; the list of servers overrides it.</summary>
+    /// <summary>The value of <c>peerType</c>; the ensemble configuration overrides it.</summary>
     public string? PeerType { get; init; }
 
     /// <summary>The server retries a port this number of times if its address does not exist yet; 0 means without end.</summary>

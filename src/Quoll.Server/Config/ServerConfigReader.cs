@@ -76,8 +76,8 @@ internal static class ServerConfigReader
             report.Error(setting, $"{setting.Key} belongs in the file {path}, which dynamicConfigFile names");
         var settings = new List<Setting>();
         ReadFile(path, settings, report);
-        foreach (var stranger in settings.Where(setting => !EnsembleLines.IsOne(setting.Key)))
-            report.Error(stranger, $"{stranger.Key}: this file may only have the keys server.N, group.N and weight.N");
+        foreach (var other in settings.Where(setting => !EnsembleLines.IsOne(setting.Key)))
+            report.Error(other, $"{other.Key}: this file may only have the keys server.N, group.N and weight.N");
         return [.. Effective(settings, report).Where(setting => EnsembleLines.IsOne(setting.Key))];
     }
 
@@ -144,18 +144,18 @@ internal static class ServerConfigReader
         {
             if (setting.Line is { } line && last.TryGetValue(setting.Key, out var earlier) && earlier.Line is not null
                 && !earlier.IsJavaProperty && earlier.Value != setting.Value)
-                TellOfTwo(earlier, line, report);
+                ReportDuplicate(earlier, line, report);
             last[setting.Key] = setting;
         }
 
         return [.. settings.Where(setting => ReferenceEquals(last[setting.Key], setting))];
     }
 
-    // Each machine may have been given the same number. If only the last line counted, each would be a standalone server with its own tree.
-    private static void TellOfTwo(Setting earlier, int line, ConfigReport report)
+    // Each machine may have been given the same id. If only the last line counted, each would be a standalone server with its own tree.
+    private static void ReportDuplicate(Setting earlier, int line, ConfigReport report)
     {
         if (earlier.Key.StartsWith("server.", StringComparison.Ordinal))
-            report.Error(earlier, $"{earlier.Key} is another server on line {line}: each server needs its own number");
+            report.Error(earlier, $"{earlier.Key} is another server on line {line}: each server needs its own id");
         else
             report.Warn(earlier, $"{earlier.Key} is set again on line {line}; this line has no effect");
     }

@@ -73,7 +73,7 @@ internal sealed record TlsOptions(string Prefix)
     /// <summary>The value of the key <c>ocsp</c>: ask a certificate's responder before its list.</summary>
     public bool PrefersOcsp { get; init; }
 
-    /// <summary>Ask the certificate's authority whether it was revoked, by its list or by OCSP.</summary>
+    /// <summary>Ask the certificate's CA whether it was revoked, by its list or by OCSP.</summary>
     public bool ChecksRevocation => ReadsLists || PrefersOcsp;
 
     /// <summary>The other side may be silent for this time during a handshake, in all.</summary>

@@ -8,7 +8,7 @@ internal sealed class DiskWatch(ILogger logger, ServerCounters counters, string 
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
-    private TimeSpan? _told;
+    private TimeSpan? _loggedAt;
 
     /// <param name="waits">Returns the time for which the disk has not answered.</param>
     public void Look(TimeSpan waits)
@@ -16,11 +16,11 @@ internal sealed class DiskWatch(ILogger logger, ServerCounters counters, string 
         counters.DiskWaits = waits < Timeout ? TimeSpan.Zero : waits;
         if (waits < Timeout)
         {
-            _told = null;
+            _loggedAt = null;
         }
-        else if (!(waits - _told < Pause))
+        else if (!(waits - _loggedAt < Pause))
         {
-            _told = waits;
+            _loggedAt = waits;
             logger.DiskHangs(directory, (long)waits.TotalSeconds);
         }
     }

@@ -6,7 +6,7 @@ using Quoll.Server.Config;
 namespace Quoll.Server.Host;
 
 /// <summary>
-/// Carries out on this machine what a new list of servers means: the ports that this server has in it, and the files beside the
+/// Carries out on this machine what a new ensemble configuration means: the ports that this server has in it, and the files beside the
 /// configuration. The peer does not wait for that, since the list itself is already on disk.
 /// </summary>
 /// <param name="config">The configuration with which the server started.</param>
@@ -22,7 +22,7 @@ internal sealed class LocalMembers(ServerConfig config, long written, Func<Membe
     private Member _self = config.Quorum.Self;
     private long _written = written;
 
-    /// <summary>The list of servers has changed. Several changes are carried out one after the other.</summary>
+    /// <summary>The ensemble configuration has changed. Several changes are carried out one after the other.</summary>
     public void Take(EnsembleConfig list)
     {
         lock (_gate)

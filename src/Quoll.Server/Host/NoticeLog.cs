@@ -57,7 +57,7 @@ internal static class NoticeLog
                 new(67, Warning, $"the configuration of server {id} differs from this server's; {text}"),
             NoticeKind.HistoryDoubted => new(69, Error,
                 $"the digest after {text} is not the leader's: this server has another tree, and asks the "
-                + $"leader for a whole one"),
+                + $"leader for a snapshot"),
             NoticeKind.MembersChanged => new(208, Information, $"the ensemble now has {text} (version {value:x})"),
             NoticeKind.LeaseEnded => new(400, Warning,
                 $"no quorum has confirmed this server for {value} ms: it holds its clients' requests, and closes their "

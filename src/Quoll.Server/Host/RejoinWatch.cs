@@ -10,7 +10,7 @@ internal sealed class RejoinWatch(string directory, PeerLoop loop)
 {
     private readonly string _file = Path.Combine(directory, MemberNotes.Rejoin);
     private int _isLooking;
-    private DateTime? _told;
+    private DateTime? _posted;
 
     /// <summary>Called regularly. While the disk hangs, only one caller waits for it.</summary>
     public void Look()
@@ -18,9 +18,9 @@ internal sealed class RejoinWatch(string directory, PeerLoop loop)
         if (Interlocked.Exchange(ref _isLooking, 1) != 0)
             return;
         var file = new FileInfo(_file);
-        if (file.Exists && file.LastWriteTimeUtc != _told)
+        if (file.Exists && file.LastWriteTimeUtc != _posted)
         {
-            _told = file.LastWriteTimeUtc;
+            _posted = file.LastWriteTimeUtc;
             loop.Post(peer => peer.OnRejoinRequested());
         }
 

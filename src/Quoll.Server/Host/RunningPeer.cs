@@ -125,7 +125,7 @@ internal sealed class RunningPeer
             {
                 OnExpired = () => _context.Counters.SessionlessExpired++,
             },
-            OnCutOff = connection => logger.CutOff(connection.Client!.SessionId, connection.Address),
+            OnTooSlow = connection => logger.ClientTooSlow(connection.Client!.SessionId, connection.Address),
             OnTooLong = (connection, length) => refusals.OnTooLong(connection.Address, length, config.Limits.MaxFrame),
             OnAudited = refusals.Take,
             Tickets = KerberosAcceptor.Open(config.Sasl, config.Storage.DataDir, logger),

@@ -37,7 +37,7 @@ internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
             return;
         Config = EnsembleLines.WithSaved(Config, saved);
         if (configured is not null && !saved.IsFromFile && EnsembleLines.Unused(configured, saved) is { } unused)
-            Logger.ListNotUsed(unused, file);
+            Logger.ConfigNotUsed(unused, file);
     }
 
     public void OnMembersChanged(EnsembleConfig members) => _changedMembers = members;

@@ -192,7 +192,7 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
         if (_closed)
             return;
         if (Replies.Waiting > MaxWaiting)
-            CutOff();
+            AbortAsTooSlow();
         else
             Replies.Add(batch, bytes);
     }
@@ -327,9 +327,9 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
             loop.Enqueue(input);
     }
 
-    private void CutOff()
+    private void AbortAsTooSlow()
     {
-        loop.OnCutOff(this);
+        loop.OnTooSlow(this);
         Abort();
     }
 

@@ -11,9 +11,9 @@ namespace Quoll.Server.Loop;
 
 /// <summary>
 /// Checks the tokens of clients that log in by Kerberos. The library reads and locks files meanwhile, so each check has a thread of its
-/// own. Only a few checks run at a time, and the others wait for their turn.
+/// own. Only a few checks run at a time, and the others wait for a permit.
 /// </summary>
-#pragma warning disable CA1001 // Checks may still wait for their turn when the server stops, and the semaphore has no handle.
+#pragma warning disable CA1001 // Checks may still wait for a permit when the server stops, and the semaphore has no handle.
 internal sealed class KerberosAcceptor
 #pragma warning restore CA1001
 {
@@ -23,7 +23,7 @@ internal sealed class KerberosAcceptor
     private readonly KerberosCredential _keys;
     private readonly string _defaultRealm;
     private readonly PrincipalNames _names;
-    private readonly SemaphoreSlim _turns = new(Environment.ProcessorCount);
+    private readonly SemaphoreSlim _permits = new(Environment.ProcessorCount);
 
     private KerberosAcceptor(KerberosIdentity service, PrincipalNames names, string dataDir)
     {
@@ -66,7 +66,7 @@ internal sealed class KerberosAcceptor
         TicketAnswer? answer = null;
         try
         {
-            answer = await Task.Run(() => CheckInTurnAsync(check)).WaitAsync(Timeout);
+            answer = await Task.Run(() => CheckWithPermitAsync(check)).WaitAsync(Timeout);
         }
         catch (TimeoutException)
         {
@@ -76,9 +76,9 @@ internal sealed class KerberosAcceptor
         loop.Post(peer => peer.OnTicketChecked(check, answer));
     }
 
-    private async Task<TicketAnswer?> CheckInTurnAsync(TicketCheck check)
+    private async Task<TicketAnswer?> CheckWithPermitAsync(TicketCheck check)
     {
-        await _turns.WaitAsync();
+        await _permits.WaitAsync();
         try
         {
             // Clients that have disconnected, or have waited too long, must not delay the others. The peer may change the state meanwhile:
@@ -91,7 +91,7 @@ internal sealed class KerberosAcceptor
         }
         finally
         {
-            _turns.Release();
+            _permits.Release();
         }
     }
 

@@ -103,7 +103,7 @@ internal sealed class LogThread : IDisposable
     {
         try
         {
-            CheckRoom();
+            CheckFreeSpace();
             while (true)
             {
                 var more = TrySwap();
@@ -115,7 +115,7 @@ internal sealed class LogThread : IDisposable
 
                 if (!more)
                     _arrived.WaitOne(CheckInterval);
-                CheckRoom();
+                CheckFreeSpace();
                 CheckFiles();
             }
         }
@@ -211,19 +211,19 @@ internal sealed class LogThread : IDisposable
             throw new FilesDeletedException();
     }
 
-    private void CheckRoom()
+    private void CheckFreeSpace()
     {
         Volatile.Write(ref _asked, Stopwatch.GetTimestamp());
-        var hasRoom = _lane.HasFreeSpace;
+        var hasFreeSpace = _lane.HasFreeSpace;
         Volatile.Write(ref _asked, 0);
-        NotifyCapacity(hasRoom);
+        NotifyCapacity(hasFreeSpace);
     }
 
-    private void NotifyCapacity(bool hasRoom)
+    private void NotifyCapacity(bool hasFreeSpace)
     {
-        if (hasRoom == _hasFreeSpace)
+        if (hasFreeSpace == _hasFreeSpace)
             return;
-        _hasFreeSpace = hasRoom;
-        OnFreeSpace(hasRoom);
+        _hasFreeSpace = hasFreeSpace;
+        OnFreeSpace(hasFreeSpace);
     }
 }

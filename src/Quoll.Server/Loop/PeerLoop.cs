@@ -58,7 +58,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     public Action<ClientConnection, int> OnTooLong { get; init; } = (_, _) => { };
 
     /// <summary>Called with each connection that the server closes because its client does not read.</summary>
-    public Action<ClientConnection> OnCutOff { get; init; } = _ => { };
+    public Action<ClientConnection> OnTooSlow { get; init; } = _ => { };
 
     /// <summary>Null if clients cannot log in by Kerberos.</summary>
     public KerberosAcceptor? Tickets { get; init; }
@@ -149,15 +149,15 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     /// <summary>Runs an action on the peer; completes when the action has run.</summary>
     public Task PostAsync(Action<QuorumPeer> what)
     {
-        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Post(new Input(InputKind.Ask, new Question(
             () =>
             {
                 what(_peer);
-                told.SetResult();
+                done.SetResult();
             },
-            () => told.SetCanceled())));
-        return told.Task;
+            () => done.SetCanceled())));
+        return done.Task;
     }
 
     // A query changes nothing, so its failure concerns only the caller.
@@ -221,11 +221,11 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         _hasMore = false;
         if (_failed)
         {
-            foreach (var unheard in _batch)
-                (unheard.Subject as Question)?.Withdraw();
+            foreach (var dropped in _batch)
+                (dropped.Subject as Question)?.Withdraw();
             Array.Clear(_batch);
-            while (_inbox.TryDequeue(out var unheard))
-                (unheard.Subject as Question)?.Withdraw();
+            while (_inbox.TryDequeue(out var dropped))
+                (dropped.Subject as Question)?.Withdraw();
             return;
         }
 

@@ -75,7 +75,7 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
 
     public void TakeMembers(IEnumerable<Member> members)
     {
-        // With this election, the list of servers comes from the configuration file alone.
+        // With this election, the ensemble configuration comes from the configuration file alone.
     }
 
     public void Take(in PeerEffect effect, ReadOnlySpan<byte> bytes)

@@ -45,24 +45,24 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         _logger = logger;
         _self = settings.Self;
         _contacts = new ElectionContacts<ElectionConnection>(settings.ServerId, (long)settings.ConnectTimeout.TotalMilliseconds);
-        _timer = new Timer(_ => Tell((contacts, now) => contacts.Advance(now)));
+        _timer = new Timer(_ => WithContacts((contacts, now) => contacts.Advance(now)));
     }
 
     // A server that has missed a move of this one can connect only to the address in this message.
     private InitialMessage OwnMessage => new(_settings.ServerId, _self.Addresses[0].ForElections);
 
     // The peer runs before this port, and may have changed the list of the configuration.
-    public void Start() => Tell((contacts, now) => TakeMembers(contacts, _links.Members.Members.Values, now));
+    public void Start() => WithContacts((contacts, now) => TakeMembers(contacts, _links.Members.Members.Values, now));
 
-    /// <summary>Takes the list of servers, also while the server runs.</summary>
+    /// <summary>Takes the ensemble configuration, also while the server runs.</summary>
     public void TakeMembers(IEnumerable<Member> members) =>
-        Tell((contacts, now) => TakeMembers(contacts, members, now));
+        WithContacts((contacts, now) => TakeMembers(contacts, members, now));
 
     /// <summary>Sends a message to a server, at once or when it is connected. A newer message replaces one that waits.</summary>
     public void Take(in PeerEffect effect, ReadOnlySpan<byte> bytes)
     {
         var (server, message) = (effect.Server, bytes.ToArray());
-        Tell((contacts, _) => contacts.Send(server, message));
+        WithContacts((contacts, _) => contacts.Send(server, message));
     }
 
     /// <summary>Another server has connected to the election port.</summary>
@@ -90,13 +90,13 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 ? message.CallBackAt((connection.RemoteEndPoint as IPEndPoint)?.Address)
                 : [];
             connection.Abort();
-            Tell((contacts, now) => contacts.OnKnock(server, announced, now));
+            WithContacts((contacts, now) => contacts.OnKnock(server, announced, now));
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        Tell((contacts, _) =>
+        WithContacts((contacts, _) =>
         {
             contacts.End();
             _ended = true;
@@ -111,14 +111,14 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         contacts.TakeMembers(list, now);
     }
 
-    private void Tell(Action<ElectionContacts<ElectionConnection>, Instant> what) => Tell((contacts, now) =>
+    private void WithContacts(Action<ElectionContacts<ElectionConnection>, Instant> what) => WithContacts((contacts, now) =>
     {
         what(contacts, now);
         return true;
     });
 
     // Nothing here waits: the peer's turn comes this way, too.
-    private T Tell<T>(Func<ElectionContacts<ElectionConnection>, Instant, T> what)
+    private T WithContacts<T>(Func<ElectionContacts<ElectionConnection>, Instant, T> what)
     {
         lock (_gate)
         {
@@ -165,14 +165,14 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         var (connection, why) = await _links.ConnectAsync(server, addresses);
         if (connection is null)
         {
-            if (Tell((contacts, now) => contacts.OnNotReached(server, now)))
+            if (WithContacts((contacts, now) => contacts.OnNotReached(server, now)))
                 _logger.PeerNotReached(server, why);
             return;
         }
 
         await using (connection)
             await UseAsync(server, connection);
-        Tell((contacts, now) => contacts.OnDialEnded(server, now));
+        WithContacts((contacts, now) => contacts.OnDialEnded(server, now));
     }
 
     private static string RemoteOf(ConnectionContext connection) => connection.RemoteEndPoint?.ToString() ?? "";
@@ -189,7 +189,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             {
                 if (await ReadInitialMessageAsync(connection) is not { } message)
                     return null;
-                if ((_links.Doubt(connection, message.Server) ?? await _links.AcceptLoginAsync(connection)) is not { } doubt)
+                if ((_links.CheckServerId(connection, message.Server) ?? await _links.AcceptLoginAsync(connection)) is not { } doubt)
                     return message;
                 _logger.PeerRefused(RemoteOf(connection), doubt);
                 return null;
@@ -241,7 +241,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
     {
         await Task.Yield();
         if (await _links.KnowsAsync(addresses))
-            Tell((contacts, now) => contacts.OnResolved(server, now));
+            WithContacts((contacts, now) => contacts.OnResolved(server, now));
     }
 
     private async Task UseAsync(long server, ConnectionContext connection)
@@ -270,19 +270,19 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
     {
         var connection = new ElectionConnection(server, context);
         connection.NoticeSilence(ElectionContacts<ElectionConnection>.ProbedAfter, _contacts.ForgottenAfter);
-        var (isKept, isStranger, replaced) = Tell((contacts, now) =>
+        var (isKept, isUnknown, replaced) = WithContacts((contacts, now) =>
         {
             var before = contacts.ConnectionWith(server);
             return (contacts.OnConnected(server, connection, now), contacts.IsUnknown(server), before);
         });
         if (!isKept)
         {
-            if (isStranger)
+            if (isUnknown)
                 _logger.PeerRefused(RemoteOf(context), $"server {server} and {MaxUnknownPeers} others are not in the configuration");
             return;
         }
 
-        if (server >= 0 && isStranger)
+        if (server >= 0 && isUnknown)
             _logger.ElectionPeerUnknown(server, connection.Remote);
         if (replaced is not null)
             _logger.ElectionReplaced(server, connection.Remote, replaced.Remote);
@@ -290,7 +290,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         _loop.Post(peer => peer.OnReachable(server, true));
         if (await connection.RunAsync(message => _loop.PostAsync(peer => peer.OnNotification(server, message))) is { } fault)
             _logger.PeerRefused(connection.Remote, $"server {server} sent {fault}");
-        if (!Tell((contacts, now) => contacts.OnDisconnected(server, connection, now)))
+        if (!WithContacts((contacts, now) => contacts.OnDisconnected(server, connection, now)))
             return;
         _logger.ElectionDisconnected(server);
         _loop.Post(peer => peer.OnReachable(server, false));

@@ -9,7 +9,7 @@ internal interface IElectionPort : IAsyncDisposable
     /// <summary>Starts the transport, which runs until it is disposed of.</summary>
     void Start();
 
-    /// <summary>On the loop: takes the list of servers, which can change while the server runs.</summary>
+    /// <summary>On the loop: takes the ensemble configuration, which can change while the server runs.</summary>
     void TakeMembers(IEnumerable<Member> members);
 
     /// <summary>On the loop: sends the peer's message.</summary>

@@ -72,7 +72,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
         try
         {
             var connection = await security.DialAsync(plain, Members.HostsOf(server).FirstOrDefault() ?? "");
-            if (Doubt(connection, server) is not { } doubt)
+            if (CheckServerId(connection, server) is not { } doubt)
                 return (connection, "");
             why = doubt;
             await connection.DisposeAsync();
@@ -96,7 +96,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     /// The reason why the server at the other end of a connection is not the one with this number; null if it may be. Any program can send
     /// a number, but the certificate must name a host of that server's line. So a server without a line is refused.
     /// </summary>
-    public string? Doubt(ConnectionContext connection, long server)
+    public string? CheckServerId(ConnectionContext connection, long server)
     {
         if (connection is not SecureConnection secure || security is not { Options.ChecksNames: true })
             return null;
@@ -105,7 +105,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
         const string Hint = "(ssl.quorum.hostnameVerification=false turns this check off)";
         string[] wanted = [.. Members.HostsOf(server)];
         if (wanted.Length == 0)
-            return $"it says it is server {server}, which is not in the list of servers {Hint}";
+            return $"it says it is server {server}, which is not in the ensemble configuration {Hint}";
         if (secure.Certificate is not { } certificate)
             return $"it says it is server {server}, but has shown no certificate {Hint}";
         return wanted.Any(host => CertificateFacts.Names(certificate, host))

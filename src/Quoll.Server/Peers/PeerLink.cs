@@ -137,7 +137,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
         _waitingBytes += bytes.Length;
         if (_waitingBytes > MaxWaiting && PeerLoop.Now - _moved > Timeout)
         {
-            links.OnCutOff(this);
+            links.OnTooSlow(this);
             Abort();
         }
         else

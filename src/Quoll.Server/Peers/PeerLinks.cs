@@ -135,7 +135,7 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
     });
 
     /// <summary>On the loop: a server was disconnected because it does not read.</summary>
-    public void OnCutOff(PeerLink link) => _logger.PeerCutOff(link.Remote);
+    public void OnTooSlow(PeerLink link) => _logger.PeerTooSlow(link.Remote);
 
     private async Task RunAsync(ConnectionContext connection, Func<QuorumPeer, PeerLink, Link> tell)
     {
@@ -159,7 +159,7 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
             {
                 _links.Add(link);
                 link.Link = tell(peer, link);
-                link.Link.Doubt = server => _connections.Doubt(connection, server);
+                link.Link.CheckServerId = server => _connections.CheckServerId(connection, server);
             });
         }
         finally

@@ -9,7 +9,7 @@ internal static partial class PeerLogMessages
     public static partial void PeerRefused(this ILogger logger, string remote, string why);
 
     [LoggerMessage(49, LogLevel.Warning, "closed the connection of {Remote}: it does not read, and has to reconnect")]
-    public static partial void PeerCutOff(this ILogger logger, string remote);
+    public static partial void PeerTooSlow(this ILogger logger, string remote);
 
     [LoggerMessage(50, LogLevel.Information, "cannot reach server {Server} yet: {Why}")]
     public static partial void PeerNotReached(this ILogger logger, long server, string why);
@@ -36,12 +36,13 @@ internal static partial class PeerLogMessages
         this ILogger logger, long own, long other, string otherHost, string ownHost);
 
     [LoggerMessage(211, LogLevel.Warning,
-        "the list of servers in the configuration is not that of the last reconfig, and does not count: {Difference}. If it is right, "
+        "the ensemble configuration in the file is not that of the last reconfig, and does not count: {Difference}. If it is right, "
         + "stop all servers, give all of them this list, delete {File} on each, and start them")]
-    public static partial void ListNotUsed(this ILogger logger, string difference, string file);
+    public static partial void ConfigNotUsed(this ILogger logger, string difference, string file);
 
     [LoggerMessage(84, LogLevel.Warning,
-        "the data directory {Directory} has a list of servers and no data: its disk was lost. This server does not vote until a leader "
+        "the data directory {Directory} has an ensemble configuration and no data: its disk was lost. "
+        + "This server does not vote until a leader "
         + "has sent it all data. If it is to be new, stop it and delete {File}")]
     public static partial void LostMember(this ILogger logger, string directory, string file);
 
@@ -55,7 +56,7 @@ internal static partial class PeerLogMessages
         + "has sent it all data. If it is to be new, stop it and create the file {Marker}")]
     public static partial void LostServer(this ILogger logger, string directory, string marker);
 
-    [LoggerMessage(56, LogLevel.Warning, "cut the history after {Zxid}: the leader does not have the rest")]
+    [LoggerMessage(56, LogLevel.Warning, "truncated the history after {Zxid}: the leader does not have the rest")]
     public static partial void HistoryTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(57, LogLevel.Information, "the leader's snapshot of {Zxid} is on disk and replaces all that was there")]
@@ -72,7 +73,7 @@ internal static partial class PeerLogMessages
     public static partial void RecordFailed(this ILogger logger, string why);
 
     [LoggerMessage(58, LogLevel.Warning,
-        "cannot cut the history after {Zxid}, as the leader requires: all snapshots here are newer. The server requests a whole tree")]
+        "cannot truncate the history after {Zxid}, as the leader requires: all snapshots here are newer. The server requests a snapshot")]
     public static partial void HistoryNotTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(61, LogLevel.Information,

@@ -174,7 +174,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     {
         if (HostOf(principal, realm) is { } host && (members.HasHost(host) || await IsCanonicalMemberAsync(host, end)))
             return null;
-        return $"{principal} is not the name of a host in the list of servers, in the realm {realm}";
+        return $"{principal} is not the name of a host in the ensemble configuration, in the realm {realm}";
     }
 
     private async Task<bool> IsCanonicalMemberAsync(string host, CancellationToken end)

@@ -34,14 +34,14 @@ internal sealed class RecentEvents
             NoticeKind.RoleEnded when notice.Id == self => ("warn", $"stopped leading: {notice.Text}"),
             NoticeKind.RoleEnded => ("warn", $"lost server {notice.Id}: {notice.Text}"),
             NoticeKind.LearnerRefused => ("warn", $"lost server {notice.Id}: {notice.Text}"),
-            NoticeKind.MembersChanged => ("ok", $"took a new list of servers: {notice.Text}"),
+            NoticeKind.MembersChanged => ("ok", $"took a new ensemble configuration: {notice.Text}"),
             NoticeKind.SessionExpired => ("warn", "ended the session of a silent client"),
             NoticeKind.TimePassedUnseen => ("warn", $"stood still for {notice.Value} ms"),
             NoticeKind.DigestMismatch => ("fault", "found that its data differs from its leader's"),
             NoticeKind.HistoryConflict => ("fault", "stays out, because its history conflicts with the leader's"),
             NoticeKind.Rejoining => ("warn", $"set its history aside, to take that of server {notice.Id}"),
             NoticeKind.DiskFull => ("fault", "found its disk full"),
-            NoticeKind.DiskHasRoom => ("ok", "has room on its disk again"),
+            NoticeKind.DiskHasRoom => ("ok", "has free space on its disk again"),
             _ => default((string, string?)),
         };
         if (text is not null)

@@ -19,7 +19,7 @@ internal static class CertificateCheck
         policy.ApplicationPolicy.Add(new Oid(use));
         policy.CustomTrustStore.AddRange(material.Trusted);
 
-        // A client without a trust store trusts the authorities of its system.
+        // A client without a trust store trusts the CAs of its system.
         if (material.Trusted.Count == 0 && use == CertificateFacts.ServerUse)
             policy.TrustMode = X509ChainTrustMode.System;
         return policy;
@@ -30,7 +30,7 @@ internal static class CertificateCheck
     /// <param name="chain">The framework's chain, by the policy of <see cref="PolicyFor"/>.</param>
     /// <param name="errors">The faults that the framework found.</param>
     /// <param name="trusted">The content of the trust store.</param>
-    /// <param name="path">The certificate and its authorities, if it is trusted. The framework may dispose them later.</param>
+    /// <param name="path">The certificate and its CAs, if it is trusted. The framework may dispose them later.</param>
     public static string? Fault(
         X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection trusted,
         out List<X509Certificate2> path)

@@ -14,14 +14,14 @@ internal static class CertificateStrength
     private const string NetscapeType = "2.16.840.1.113730.1.1";
 
     /// <summary>Returns why a certificate is refused, or null.</summary>
-    /// <param name="path">The certificate and its authorities. The last one is trusted as it is, so its signature does not count.</param>
+    /// <param name="path">The certificate and its CAs. The last one is trusted as it is, so its signature does not count.</param>
     /// <param name="use">The use of the certificate by the other side.</param>
     public static string? WhyRefused(IReadOnlyList<X509Certificate2> path, string use)
     {
         for (var i = 0; i < path.Count; i++)
         {
             if ((KeyFault(path[i]) ?? (i < path.Count - 1 ? SignatureFault(path[i]) : null)) is { } fault)
-                return $"{(i == 0 ? "its certificate" : "the certificate of its authority")} {fault}";
+                return $"{(i == 0 ? "its certificate" : "the certificate of its CA")} {fault}";
         }
 
         return UsageFault(path[0], use) is { } usage ? $"its certificate {usage}" : null;

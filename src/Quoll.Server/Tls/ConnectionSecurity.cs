@@ -9,7 +9,7 @@ namespace Quoll.Server.Tls;
 /// <summary>Secures connections with TLS, with the certificates that are current when each begins.</summary>
 internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 {
-    private readonly HandshakeLimiter _turns = new(2 * Environment.ProcessorCount);
+    private readonly HandshakeLimiter _limiter = new(2 * Environment.ProcessorCount);
     private readonly Lock _gate = new();
     private TlsMaterial? _material;
     private SslServerAuthenticationOptions? _asServer;
@@ -18,14 +18,14 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 
     public TlsStores Stores => stores;
 
-    /// <summary>Receives the reason whenever an authority can't be asked about revocations.</summary>
+    /// <summary>Receives the reason whenever a CA can't be asked about revocations.</summary>
     public Action<string>? OnAuthorityFault { get; set; }
 
     /// <summary>Null if revocation is not checked.</summary>
     public Revocations? Revocations => options.ChecksRevocation ? LazyInitializer.EnsureInitialized(ref field, NewRevocations) : null;
 
     /// <inheritdoc cref="HandshakeLimiter.Look"/>
-    public bool LetIn() => _turns.Look();
+    public bool LetIn() => _limiter.Look();
 
     /// <summary>True if a connection begins like one that uses TLS.</summary>
     public static bool IsTls(byte first) => first == 0x16;
@@ -112,7 +112,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         return stream.Accepts(fault);
     }
 
-    // The authority is asked after the handshake, so that a connection has neither a thread nor a turn while it waits.
+    // The CA is asked after the handshake, so that a connection has neither a thread nor a permit while it waits.
     private async Task<SecureConnection> SecureAsync(ConnectionContext plain, Func<TlsStream, Task> authenticate)
     {
         var stream = await ShakeHandsAsync(plain, authenticate);
@@ -137,12 +137,12 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 
     private async Task<TlsStream> ShakeHandsAsync(ConnectionContext plain, Func<TlsStream, Task> authenticate)
     {
-        using var handshake = new HandshakePermit(_turns, options.HandshakeTimeout, plain.ConnectionClosed);
+        using var handshake = new HandshakePermit(_limiter, options.HandshakeTimeout, plain.ConnectionClosed);
         var transport = new TransportStream(plain.Transport) { Handshake = handshake };
         var stream = new TlsStream(transport);
         try
         {
-            await handshake.TakeTurnAsync();
+            await handshake.AcquireAsync();
             await authenticate(stream);
             transport.Handshake = null;
             return stream;

@@ -4,7 +4,7 @@ namespace Quoll.Server.Tls;
 
 /// <summary>
 /// Decides which handshakes compute when more clients come than the server can greet, as after an election. It finishes those that have
-/// begun before it begins others, and begins with the newest: the oldest will give up before their turn.
+/// begun before it begins others, and begins with the newest: the oldest will give up before they get a permit.
 /// </summary>
 /// <param name="free">As many may compute at a time.</param>
 internal sealed class HandshakeLimiter(int free)
@@ -27,7 +27,7 @@ internal sealed class HandshakeLimiter(int free)
     {
         lock (_gate)
         {
-            GiveTurns();
+            GrantPermits();
             return _newcomers.Count > 0;
         }
     }
@@ -37,20 +37,20 @@ internal sealed class HandshakeLimiter(int free)
     /// <exception cref="IOException">It has.</exception>
     public async Task TakeAsync(Awaited? answered, CancellationToken gone)
     {
-        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var permit = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
             if (answered is not null)
                 Settle(answered);
-            (answered is null ? _newcomers : _begun).Push(turn);
-            GiveTurns();
+            (answered is null ? _newcomers : _begun).Push(permit);
+            GrantPermits();
         }
 
-        await using var _ = gone.UnsafeRegister(_ => turn.TrySetException(new IOException("it did not wait for its turn")), null);
-        await turn.Task;
+        await using var _ = gone.UnsafeRegister(_ => permit.TrySetException(new IOException("it did not wait for its permit")), null);
+        await permit.Task;
     }
 
-    /// <summary>Ends a turn, because the other side has to answer.</summary>
+    /// <summary>Ends a permit, because the other side has to answer.</summary>
     public Awaited Await()
     {
         var awaited = new Awaited(Stopwatch.GetTimestamp());
@@ -59,23 +59,23 @@ internal sealed class HandshakeLimiter(int free)
             _owed++;
             _awaited.Enqueue(awaited);
             _free++;
-            GiveTurns();
+            GrantPermits();
         }
 
         return awaited;
     }
 
-    /// <summary>Ends a turn, and the handshake.</summary>
+    /// <summary>Ends a permit, and the handshake.</summary>
     public void End()
     {
         lock (_gate)
         {
             _free++;
-            GiveTurns();
+            GrantPermits();
         }
     }
 
-    private void GiveTurns()
+    private void GrantPermits()
     {
         while (_awaited.TryPeek(out var first) && (first.IsSettled || Stopwatch.GetElapsedTime(first.Since) > AnswersWithin))
             Settle(_awaited.Dequeue());

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quoll.Server.Tls;
 
 /// <summary>
-/// The certificates of the authorities between the trust store and the clients. A client sends them with its own certificate, but not again
+/// The certificates of the CAs between the trust store and the clients. A client sends them with its own certificate, but not again
 /// when it resumes its TLS session, so the server remembers them.
 /// </summary>
 internal sealed class Intermediates

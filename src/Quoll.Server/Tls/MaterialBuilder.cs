@@ -120,7 +120,7 @@ internal sealed class MaterialBuilder
         if (isOnly && key.Others.Count > 0 && issuers.Count == 0)
             _warnings.Add(file.Describe($"no other certificate in the file has issued that of {name}"));
 
-        // Clients may trust other authorities than this server does. Servers usually have the same trust store.
+        // Clients may trust other CAs than this server does. Servers usually have the same trust store.
         if (_settings.IsBetweenServers && trusted.Count > 0
             && PeerTrust.WhyRefused(key.Certificate, key.Others, trusted, CertificateFacts.ServerUse, _now) is { } reason)
         {
@@ -139,7 +139,7 @@ internal sealed class MaterialBuilder
 
     private static string Text(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    /// <summary>Leaves out authorities that have expired already, or that a newer one with the same name replaces.</summary>
+    /// <summary>Leaves out CAs that have expired already, or that a newer one with the same name replaces.</summary>
     private DateTimeOffset? FirstExpiry(SslStreamCertificateContext? own, X509Certificate2Collection trusted)
     {
         var authorities = trusted

@@ -53,7 +53,7 @@ internal static class Ocsp
         var basic = Der.Sequence(typed.ReadOctetString());
         var signature = Signature.Read(basic);
         if (!signature.IsBy(issuer) && !Delegates(Der.Optional(basic, 0)?.ReadSequence(), issuer, now).Any(signature.IsBy))
-            throw new CryptographicException("the response is not signed by the certificate's authority or its responder");
+            throw new CryptographicException("the response is not signed by the certificate's CA or its responder");
 
         // Skip the version, the responder's name, and the time of the signature.
         var content = signature.Fields();

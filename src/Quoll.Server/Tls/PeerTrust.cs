@@ -6,7 +6,7 @@ namespace Quoll.Server.Tls;
 
 /// <summary>
 /// Decides whether a trust store trusts the certificate of a client or a server. As in Java, every certificate in the store is an anchor,
-/// also one that is not an authority's root, and authorities may have the same name.
+/// also one that is not a CA's root, and CAs may have the same name.
 /// </summary>
 internal static class PeerTrust
 {
@@ -40,7 +40,7 @@ internal static class PeerTrust
 
             var best = Check(certificate, sent, trusted, now);
 
-            // Of several authorities with one name, the framework may take a wrong one, if their certificates have no key identifiers.
+            // Of several CAs with one name, the framework may take a wrong one, if their certificates have no key identifiers.
             if (best.Flags.HasFlag(X509ChainStatusFlags.NotSignatureValid))
                 best = WithoutNamesakes(trusted).Select(some => Check(certificate, sent, some, now)).Prepend(best).MinBy(one => one.Flags);
             path = best.Path;
@@ -89,8 +89,8 @@ internal static class PeerTrust
     {
         X509ChainStatusFlags.NoError => null,
         _ when flags.HasFlag(X509ChainStatusFlags.NotSignatureValid) => "its certificate has a wrong signature",
-        _ when (flags & NoRoot) != 0 => "its certificate was not issued by a trusted authority",
-        _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) => "its certificate, or that of its authority, expired or is not valid yet",
+        _ when (flags & NoRoot) != 0 => "its certificate was not issued by a trusted CA",
+        _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) => "its certificate, or that of its CA, expired or is not valid yet",
         _ => $"its certificate is refused: {flags}",
     };
 }

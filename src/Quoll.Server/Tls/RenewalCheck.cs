@@ -15,7 +15,7 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
     private readonly TlsMaterial _old = security.Stores.Current;
     private readonly DateTimeOffset _now = security.Stores.Clock.GetUtcNow();
 
-    /// <summary>Returns why the new content must not be used, or null. It may wait for an authority's revocation list.</summary>
+    /// <summary>Returns why the new content must not be used, or null. It may wait for a CA's revocation list.</summary>
     public string? Fault()
     {
         Func<TlsMaterial, string?>[] checks = _options.Stores.IsBetweenServers
@@ -37,7 +37,7 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
         if (lost.Length > 0)
             yield return $"{start} is for {CertificateFacts.NamesOf(after)}, and no longer for {string.Join(", ", lost)}";
         if (!HasSameIssuer)
-            yield return $"{start} has another authority, which all others must trust: {JavaName.Of(after.IssuerName)}";
+            yield return $"{start} has another CA, which all others must trust: {JavaName.Of(after.IssuerName)}";
     }
 
     private bool HasSameIssuer => Own(_old).IssuerName.RawData.AsSpan().SequenceEqual(Own(fresh).IssuerName.RawData);
@@ -56,7 +56,7 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
         _options.Demand == CertificateDemand.None ? null : Untrusted(material, CertificateFacts.ClientUse);
 
     private string? ExpiredIssuer(TlsMaterial material) => Sent(material).Any(one => _now < one.NotBefore || _now > one.NotAfter)
-        ? "the certificate of its authority expired or is not valid yet"
+        ? "the certificate of its CA expired or is not valid yet"
         : null;
 
     private string? ForOtherHost(TlsMaterial material)
@@ -74,7 +74,7 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
         PeerTrust.WhyRefused(Own(material), Sent(material), material.Trusted, CertificateFacts.ServerUse, _now, out var path)
             ?? security.Revocations?.WhyRefusedAsync(path).GetAwaiter().GetResult();
 
-    // Clients may trust other authorities than the server does. But the same authority needs the same chain as before.
+    // Clients may trust other CAs than the server does. But the same CA needs the same chain as before.
     private string? BrokenChain()
     {
         if (!HasSameIssuer || Own(_old).Thumbprint == Own(fresh).Thumbprint)

@@ -14,7 +14,7 @@ internal static class RevocationList
     private const string IssuingDistributionPoint = "2.5.29.28";
     private const int UriName = 6;
 
-    /// <summary>Returns the addresses at which the authority publishes the list for this certificate.</summary>
+    /// <summary>Returns the addresses at which the CA publishes the list for this certificate.</summary>
     public static IEnumerable<string> AddressesOf(X509Certificate2 certificate) =>
         from name in PointsOf(certificate)
         let reader = new AsnReader(name, AsnEncodingRules.BER)
@@ -37,9 +37,9 @@ internal static class RevocationList
         list.ReadSequence();
         var name = JavaName.Of(new X500DistinguishedName(list.ReadEncodedValue().Span));
         if (!name.Equals(JavaName.Of(issuer), StringComparison.OrdinalIgnoreCase) || !signature.IsBy(issuer))
-            throw new CryptographicException("the list is not signed by the certificate's authority");
+            throw new CryptographicException("the list is not signed by the certificate's CA");
         if (!CertificateFacts.Permits(issuer, X509KeyUsageFlags.CrlSign))
-            throw new CryptographicException("the authority has a key usage without cRLSign");
+            throw new CryptographicException("the CA has a key usage without cRLSign");
 
         var issued = Der.Time(list) ?? throw new AsnContentException();
         var until = Der.Time(list) ?? now;
@@ -62,14 +62,14 @@ internal static class RevocationList
         return serials;
     }
 
-    // An authority may divide its list. Nobody on the network must be able to substitute one part for another.
+    // A CA may divide its list. Nobody on the network must be able to substitute one part for another.
     private static bool Covers(AsnReader scope, X509Certificate2 certificate)
     {
         var names = Names(scope).ToList();
         if (names.Count > 0 && !PointsOf(certificate).Any(own => names.Any(name => name.Span.SequenceEqual(own.Span))))
             return false;
 
-        // The other fields limit the list to users (1), to authorities (2), or in ways that leave it incomplete.
+        // The other fields limit the list to users (1), to CAs (2), or in ways that leave it incomplete.
         var harmless = Der.Field(IsAuthority(certificate) ? 2 : 1);
         if (Der.IsNext(scope, harmless))
             scope.ReadBoolean(harmless);

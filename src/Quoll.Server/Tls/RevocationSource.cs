@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quoll.Server.Tls;
 
 /// <summary>One revocation list, or one responder's statement about one certificate, with the last answer that the server got.</summary>
-/// <param name="address">The address, from a certificate of a trusted authority.</param>
+/// <param name="address">The address, from a certificate of a trusted CA.</param>
 /// <param name="isOcsp">The address is that of an OCSP responder.</param>
 /// <param name="clock">The clock.</param>
 /// <param name="onFault">Receives the reason for each failed download.</param>

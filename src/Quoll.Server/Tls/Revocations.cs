@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quoll.Server.Tls;
 
 /// <summary>
-/// Asks authorities whether they have revoked certificates. The framework's own check is of no use for a server: it blocks the thread of
+/// Asks CAs whether they have revoked certificates. The framework's own check is of no use for a server: it blocks the thread of
 /// the handshake, and keeps each list on disk until it expires, which takes days.
 /// </summary>
 /// <param name="prefersOcsp">Ask responders before lists, as Java does if OCSP is on.</param>
@@ -19,12 +19,12 @@ internal sealed class Revocations(bool prefersOcsp, TimeProvider clock, Action<s
     private readonly ConcurrentDictionary<string, RevocationSource> _sources = new();
 
     /// <summary>Returns why a certificate is refused, or null.</summary>
-    /// <param name="path">The certificate and its authorities. The last one is in the trust store, and is not checked.</param>
+    /// <param name="path">The certificate and its CAs. The last one is in the trust store, and is not checked.</param>
     public async Task<string?> WhyRefusedAsync(IReadOnlyList<X509Certificate2> path)
     {
         var faults = await Task.WhenAll(path.Zip(path.Skip(1), FaultAsync));
         var first = Array.FindIndex(faults, fault => fault is not null);
-        return first < 0 ? null : $"{(first == 0 ? "its certificate" : "the certificate of its authority")} {faults[first]}";
+        return first < 0 ? null : $"{(first == 0 ? "its certificate" : "the certificate of its CA")} {faults[first]}";
     }
 
     /// <summary>Returns the end of a sentence about the certificate if it names nobody to ask, or null.</summary>
@@ -58,7 +58,7 @@ internal sealed class Revocations(bool prefersOcsp, TimeProvider clock, Action<s
             faults.Add(fault ?? "the last answer has expired");
         }
 
-        // An authority that is down does not lock out its clients before its last answer expires.
+        // A CA that is down does not lock out its clients before its last answer expires.
         if (isAnswered)
             return null;
         return sources.Count == 0 ? NoSource : $"can't be checked for revocation: {string.Join("; ", faults)}";

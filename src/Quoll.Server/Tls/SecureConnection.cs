@@ -32,7 +32,7 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     /// <summary>The certificate that the other side has shown, if any.</summary>
     public X509Certificate2? Certificate => _stream.RemoteCertificate as X509Certificate2;
 
-    /// <summary>That certificate and its authorities, if the handshake has kept them.</summary>
+    /// <summary>That certificate and its CAs, if the handshake has kept them.</summary>
     public IReadOnlyList<X509Certificate2>? Path => _stream.Path;
 
     /// <summary>The subject of that certificate, as Java writes it; null if it is empty, as all such would be the same.</summary>

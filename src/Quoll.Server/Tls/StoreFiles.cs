@@ -10,7 +10,7 @@ internal sealed class StoreFiles
     private const string CertificateFile = "tls.crt";
     private const string AuthorityFile = "ca.crt";
 
-    /// <summary>The public authorities of a JVM take 200 KB.</summary>
+    /// <summary>The public CAs of a JVM take 200 KB.</summary>
     private const int MaxFileSize = 16 * 1024 * 1024;
 
     private byte[] _digest = [];

@@ -11,7 +11,7 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
     /// <summary>The reason why the other side's certificate was refused.</summary>
     public string? Fault { get; private set; }
 
-    /// <summary>The other side's certificate and its authorities, if they must still be checked for revocation.</summary>
+    /// <summary>The other side's certificate and its CAs, if they must still be checked for revocation.</summary>
     public IReadOnlyList<X509Certificate2>? Path { get; set; }
 
     /// <summary>The path stays after the handshake, for a check against another trust store.</summary>

@@ -33,7 +33,7 @@ internal class TransportStream(IDuplexPipe transport) : Stream
         if (result.IsCanceled)
             throw new OperationCanceledException();
 
-        // A client that has left while it waited for its turn needs no answer.
+        // A client that has left while it waited for its permit needs no answer.
         if (Handshake is not null && result.IsCompleted)
             throw new IOException("the other side has closed the connection during the TLS handshake");
 

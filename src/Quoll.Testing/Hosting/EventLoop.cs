@@ -12,7 +12,7 @@ internal sealed class EventLoop : IDisposable
     private readonly ITimer _wake;
     private readonly long _start;
     private readonly long _tick;
-    private readonly long _longestStep;
+    private readonly long _maxStep;
     private long _skipped;
     private long _nextTick;
     private long _wakeAt = long.MaxValue;
@@ -22,13 +22,13 @@ internal sealed class EventLoop : IDisposable
 
     /// <param name="time">The clock.</param>
     /// <param name="tick">The interval at which the loop calls <see cref="OnTick"/>.</param>
-    /// <param name="longestStep">The longest step of the clock. Time beyond it does not count: the process was suspended.</param>
-    public EventLoop(TimeProvider time, TimeSpan tick, TimeSpan longestStep)
+    /// <param name="maxStep">The longest step of the clock. Time beyond it does not count: the process was suspended.</param>
+    public EventLoop(TimeProvider time, TimeSpan tick, TimeSpan maxStep)
     {
         _time = time;
         _start = time.GetTimestamp();
         _tick = _nextTick = tick.Ticks;
-        _longestStep = longestStep.Ticks;
+        _maxStep = maxStep.Ticks;
         _wake = time.CreateTimer(_ => OnWake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -153,10 +153,10 @@ internal sealed class EventLoop : IDisposable
     private void CatchUp()
     {
         var target = _time.GetElapsedTime(_start).Ticks - _skipped;
-        if (target - Now > _longestStep)
+        if (target - Now > _maxStep)
         {
-            _skipped += target - Now - _longestStep;
-            target = Now + _longestStep;
+            _skipped += target - Now - _maxStep;
+            target = Now + _maxStep;
         }
 
         while (NextDue <= target)

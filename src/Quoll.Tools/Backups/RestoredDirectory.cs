@@ -20,7 +20,8 @@ internal static class RestoredDirectory
     private static readonly DateTimeOffset FirstSecond = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <summary>
-    /// Makes the state that of a new ensemble: it ends all sessions, and with them their ephemeral znodes, and forgets the list of servers.
+    /// Makes the state that of a new ensemble: it ends all sessions, and with them their ephemeral znodes, and forgets
+    /// the ensemble configuration.
     /// </summary>
     /// <param name="state">The state.</param>
     /// <param name="newest">The newest transaction that is known of the old ensemble.</param>
@@ -46,7 +47,7 @@ internal static class RestoredDirectory
         }
 
         database.LastProcessed = next;
-        database.TellConfig([], version: 0, time);
+        database.SetConfig([], version: 0, time);
         var table = EpochTable.Of(known + 1, next, [])!;
         table.EndAt(next);
         return new HistoryRecord(table, default, null).ToBytes();

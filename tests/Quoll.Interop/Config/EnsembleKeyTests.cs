@@ -6,7 +6,7 @@ using static Quoll.Interop.Config.Observations;
 
 namespace Quoll.Interop.Config;
 
-/// <summary>The keys of the list of servers, and of the connections between them.</summary>
+/// <summary>The keys of the ensemble configuration, and of the connections between them.</summary>
 [Trait("server", "Quoll")]
 public sealed class EnsembleKeyTests
 {

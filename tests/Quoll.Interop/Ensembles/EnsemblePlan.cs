@@ -9,7 +9,7 @@ internal sealed record EnsemblePlan(params ServerKind[] Voters)
     /// <summary>Their numbers follow those of the voters.</summary>
     public ServerKind[] Observers { get; init; } = [];
 
-    /// <summary>The number of the server that leads first, above half of the voters; null for any.</summary>
+    /// <summary>The id of the server that leads first, above half of the voters; null for any.</summary>
     public int? Leader { get; init; }
 
     /// <summary>Settings that override or extend the defaults.</summary>

@@ -38,13 +38,13 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
     /// <summary>The port on which a follower accepts observers.</summary>
     public IPEndPoint ObserverPort(ServerProcess of) => new(of.Place.Address, _observerPort);
 
-    /// <summary>A server's line in the list of servers, as a voter.</summary>
+    /// <summary>A server's line in the ensemble configuration, as a voter.</summary>
     public string LineOf(ServerProcess server) => $"server.{NumberOf(server)}={QuorumPort(server)}:{ElectionPort(server).Port}:participant;"
         + server.EndPoint;
 
     public int NumberOf(ServerProcess server) => _servers.IndexOf(server) + 1;
 
-    /// <summary>Creates a second server with the same number, but with its own ports and an empty disk. Does not start it.</summary>
+    /// <summary>Creates a second server with the same id, but with its own ports and an empty disk. Does not start it.</summary>
     public ServerProcess CreateDouble(int number)
     {
         var server = _plan.Create(number);

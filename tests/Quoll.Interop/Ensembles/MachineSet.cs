@@ -67,7 +67,7 @@ internal sealed class MachineSet(
     }
 }
 
-/// <summary>A server, and its line in a list of servers.</summary>
+/// <summary>A server, and its line in an ensemble configuration.</summary>
 internal sealed record Machine(ServerProcess Server, string Line)
 {
     public QuollShell Shell => new(Server.Address);

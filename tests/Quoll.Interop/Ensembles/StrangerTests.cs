@@ -119,7 +119,7 @@ public sealed class StrangerTests
         await UntilSaidOfAsync(leader, first, $"it says it is server {own}, which is this one: two servers have one number");
 
         using var second = await DialAsync(ensemble, leader, PeerWords.Introduction(connected, 1));
-        await leader.UntilSaidAsync($"server {connected} was disconnected: it has reconnected, or another server has its number");
+        await leader.UntilSaidAsync($"server {connected} was disconnected: it has reconnected, or another server has its id");
         await ensemble.AgreeAsync();
 
         using var third = await DialAsync(ensemble, leader, PeerWords.Introduction(77, 1));
@@ -133,7 +133,7 @@ public sealed class StrangerTests
         await fourth.ReadToEndAsync();
         await UntilSaidOfAsync(leader, fourth, $"server {connected} says that it has promised epoch {int.MaxValue}");
 
-        // On the election port: this server's own number, and that of a connected server.
+        // On the election port: this server's own id, and that of a connected server.
         using var fifth = await WireClient.DialAsync(ensemble.ElectionPort(leader).Port);
         await fifth.SendAsync(PeerWords.Greeting(own));
         await fifth.ReadToEndAsync();
@@ -159,7 +159,7 @@ public sealed class StrangerTests
             {
                 var handshake = PeerWords.HandshakeOf(relays.Heard(ensemble.QuorumPort(leader)));
                 using var stranger = await DialAsync(ensemble, leader, handshake);
-                await leader.UntilSaidAsync("it has reconnected, or another server has its number");
+                await leader.UntilSaidAsync("it has reconnected, or another server has its id");
                 await load.UntilAcknowledgedAsync(Writes);
                 await ensemble.AgreeAsync();
             }

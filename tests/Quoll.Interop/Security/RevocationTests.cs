@@ -76,7 +76,7 @@ public sealed class RevocationTests
 
     [Theory]
     [InlineData("extendedKeyUsage=OCSPSigning", null)]
-    [InlineData("", "the response is not signed by the certificate's authority or its responder")]
+    [InlineData("", "the response is not signed by the certificate's CA or its responder")]
     public async Task Only_a_responder_that_the_authority_has_named_may_sign(string extension, string? refusal)
     {
         using var authority = await OpenSslAuthority.StartAsync();
@@ -118,7 +118,7 @@ public sealed class RevocationTests
     [InlineData("rsa:1024", "-md sha512", null)]
     [InlineData("rsa:1024", "-sigopt rsa_padding_mode:pss", null)]
     [InlineData("ed25519", "", null)]
-    [InlineData("ed25519", "-keyfile other.key -cert other.crt", "the list is not signed by the certificate's authority")]
+    [InlineData("ed25519", "-keyfile other.key -cert other.crt", "the list is not signed by the certificate's CA")]
     [InlineData("rsa:1024", "-md md5", "has a weak signature: MD5")]
     public async Task A_list_needs_a_strong_signature(string key, string options, string? refusal)
     {

@@ -2,7 +2,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Security;
 
-/// <summary>Certificates of a trusted authority that Java refuses. Only OpenSSL's own client can show them all.</summary>
+/// <summary>Certificates of a trusted CA that Java refuses. Only OpenSSL's own client can show them all.</summary>
 public sealed class WeakCertificateTests
 {
     [Theory, EachServer]

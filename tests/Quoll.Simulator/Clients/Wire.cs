@@ -36,7 +36,7 @@ internal static class Wire
         writer.Write(new ReadRequest(Encoding.UTF8.GetBytes(path), false));
     });
 
-    /// <summary>Requests a new list of servers.</summary>
+    /// <summary>Requests a new ensemble configuration.</summary>
     public static byte[] Reconfig(int xid, string members) => Encode((ref writer) =>
     {
         writer.Write(new RequestHeader(xid, (int)OpCode.Reconfig));

@@ -45,7 +45,7 @@ public sealed class OperatorRun
 
         // The machines that were removed return as observers, so that no write stays out of sight.
         var outside = _simulation.Servers.Select(server => server.Id).Except(_site.List.Members.Keys);
-        _site.List = ListOf(_site.List.Voters, [.. _site.List.Members.Keys.Except(_site.List.Voters), .. outside]);
+        _site.List = ConfigOf(_site.List.Voters, [.. _site.List.Members.Keys.Except(_site.List.Voters), .. outside]);
         _site.StopAll();
         _simulation.AreAllQuoll = true;
         _site.Settle();
@@ -56,7 +56,7 @@ public sealed class OperatorRun
         return _simulation.Violations;
     }
 
-    private static EnsembleConfig ListOf(IEnumerable<long> voters, IEnumerable<long> observers, string host = "host") =>
+    private static EnsembleConfig ConfigOf(IEnumerable<long> voters, IEnumerable<long> observers, string host = "host") =>
         new([.. voters.Select(id => LineOf(id, host, false)), .. observers.Select(id => LineOf(id, host, true))]);
 
     private static Member LineOf(long id, string host, bool observes) =>
@@ -73,7 +73,7 @@ public sealed class OperatorRun
         var drawn = Shuffled(_simulation.Servers).Take(_simulation.Random.Next(1, Machines + 1));
         var ids = drawn.Select(server => server.Id).Union(keeps ?? []).ToList();
         var voters = ids.Where((_, index) => index == 0 || _simulation.Chance(0.75)).ToList();
-        var list = ListOf(voters, ids.Except(voters), _simulation.Chance(0.8) ? "host" : "machine");
+        var list = ConfigOf(voters, ids.Except(voters), _simulation.Chance(0.8) ? "host" : "machine");
         return _simulation.Chance(0.85) ? list : new EnsembleConfig(
             list.Members.Values, voters.ToDictionary(id => id, _ => 1L), new Dictionary<long, long> { [voters[0]] = 2 });
     }
@@ -129,7 +129,7 @@ public sealed class OperatorRun
         {
             _site.Say($"starts {server.Id} alone");
             var use = (ClientUse)_simulation.Random.Next(3);
-            _site.Restart(server, _simulation.Chance(0.5) ? null : ListOf([server.Id], []), use);
+            _site.Restart(server, _simulation.Chance(0.5) ? null : ConfigOf([server.Id], []), use);
         }
 
         _site.Pass();
@@ -176,7 +176,7 @@ public sealed class OperatorRun
         }
 
         lost.ForEach(_site.Stop);
-        var shrunk = ListOf(survivors.Select(server => server.Id), []);
+        var shrunk = ConfigOf(survivors.Select(server => server.Id), []);
         survivors.ForEach(server => _site.Restart(server, shrunk));
         _site.WaitFor(survivors);
         RestartAll(Shuffled(_site.Members));

@@ -67,7 +67,7 @@ internal sealed class Site(Simulation simulation)
     public void StopRemoved() => simulation.Servers.Except(Members).ToList().ForEach(Stop);
 
     /// <param name="server">The server.</param>
-    /// <param name="list">Its list of servers; null for a standalone server.</param>
+    /// <param name="list">Its ensemble configuration; null for a standalone server.</param>
     /// <param name="use">What its client does.</param>
     public void Restart(SimServer server, EnsembleConfig? list, ClientUse use = ClientUse.Writes)
     {

@@ -3,7 +3,7 @@ using Quoll.Core.Quorum;
 
 namespace Quoll.Tests.Cli;
 
-/// <summary>What <c>reconfig</c> says before it changes the list of servers.</summary>
+/// <summary>What <c>reconfig</c> says before it changes the ensemble configuration.</summary>
 public sealed class MemberPlanTests
 {
     [Fact]

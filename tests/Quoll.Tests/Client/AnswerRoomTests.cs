@@ -21,8 +21,8 @@ public sealed class AnswerRoomTests
         var (work, callers, answers) = Begin(server);
 
         RunAll(work);
-        Assert.InRange(callers.Count, AnswerRoom.Max / Size - 1, AnswerRoom.Max / Size + 1);
-        Assert.InRange(server.Taken, AnswerRoom.Max, AnswerRoom.Max + (4 * Size));
+        Assert.InRange(callers.Count, AnswerBudget.Max / Size - 1, AnswerBudget.Max / Size + 1);
+        Assert.InRange(server.Taken, AnswerBudget.Max, AnswerBudget.Max + (4 * Size));
         while (callers.TryDequeue(out var caller))
         {
             caller.Execute();
@@ -46,7 +46,7 @@ public sealed class AnswerRoomTests
             Assert.InRange(server.Taken - before, 0, 3 * Size);
         }
 
-        Assert.InRange(server.Taken, AnswerRoom.Max, long.MaxValue);
+        Assert.InRange(server.Taken, AnswerBudget.Max, long.MaxValue);
     }
 
     private static (Queue<IThreadPoolWorkItem> Work, Queue<IThreadPoolWorkItem> Callers, List<Task<Znode>> Answers) Begin(

@@ -4,7 +4,7 @@ using Quoll.Client.Session;
 
 namespace Quoll.Tests.Client;
 
-/// <summary>How clients follow changes of the ensemble's list of servers.</summary>
+/// <summary>How clients follow changes of the ensemble's configuration.</summary>
 public sealed class FollowTests
 {
     private const int Clients = 3000;

@@ -70,7 +70,7 @@ internal sealed class ModelServer
         _confirmed = Zxid.OfEpoch(_confirmed.Epoch + 1);
     }
 
-    /// <summary>This server misses changes, and receives a whole tree. As Apache's does, it keeps its old logs.</summary>
+    /// <summary>This server misses changes, and receives a snapshot. As Apache's does, it keeps its old logs.</summary>
     public void CatchUp(int missed)
     {
         Confirm(missed);
@@ -98,7 +98,7 @@ internal sealed class ModelServer
 
     private static RecoveredState NewState() => new(new PeerOptions());
 
-    // If the log has a gap, a server can't truncate it, and takes a whole tree.
+    // If the log has a gap, a server can't truncate it, and takes a snapshot.
     private bool Forget()
     {
         DataFiles.Logs(Disk, Folder).ForEach(log => File.Delete(log.Path));

@@ -2,7 +2,7 @@ import { useMemo } from 'preact/hooks';
 import { blocksOf, difference, shorten, type Difference } from '../difference';
 import { count } from '../words';
 
-const MOST_LINES = 1000;
+const MAX_LINES = 1000;
 const KINDS = { '': 'gap', ' ': '', '…': 'hidden', '−': 'minus', '+': 'plus' };
 
 function Line({ sign, text, changed: [from, to] = [0, 0] }: Difference) {
@@ -22,10 +22,10 @@ export function DifferenceView({ before, after }: { before: string[]; after: str
   const lines = useMemo(() => difference(before, after), [before, after]);
   return (
     <div class="lines" tabIndex={0} role="region" aria-label="What changes">
-      {lines.slice(0, MOST_LINES).map((line, i) => (
+      {lines.slice(0, MAX_LINES).map((line, i) => (
         <Line key={i} {...line} />
       ))}
-      {lines.length > MOST_LINES && <Line sign="…" text={`${count(lines.length - MOST_LINES)} more lines`} />}
+      {lines.length > MAX_LINES && <Line sign="…" text={`${count(lines.length - MAX_LINES)} more lines`} />}
     </div>
   );
 }
@@ -55,7 +55,7 @@ export function Versions({ base, others }: { base: Version; others: [Version, Ve
       }
     });
   }
-  const rows = Math.min(MOST_LINES, columns[0]!.length);
+  const rows = Math.min(MAX_LINES, columns[0]!.length);
   return (
     <div class="versions">
       {[base, ...others].map(({ title }, n) => (

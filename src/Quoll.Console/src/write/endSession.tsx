@@ -4,7 +4,7 @@ import { Says } from '../says';
 import { host, plural } from '../words';
 import { change } from '../writing';
 
-const MOST = 5;
+const MAX = 5;
 
 /** Ends a session, with all that depends on it. */
 export function EndSession({ session, close, ended }: { session: Session; close: () => void; ended: () => void }) {
@@ -22,13 +22,13 @@ export function EndSession({ session, close, ended }: { session: Session; close:
           <>
             This deletes its <b>{plural(ephemerals, 'ephemeral znode')}</b>
             {says.length > 0 && ', by which the client '}
-            {says.slice(0, MOST).map((text, i) => (
+            {says.slice(0, MAX).map((text, i) => (
               <span key={text}>
                 {i > 0 && ', '}
                 <Says text={text} />
               </span>
             ))}
-            {says.length > MOST && ` and ${says.length - MOST} more`}.
+            {says.length > MAX && ` and ${says.length - MAX} more`}.
           </>
         ) : (
           'It has no ephemeral znodes, so this deletes nothing.'

@@ -17,7 +17,7 @@ public sealed class ElectionTests
     [InlineData(1, 9, 9, 9, false)]
     [InlineData(2, 2, 6, 1, true)]     // in one epoch the longer history
     [InlineData(2, 2, 4, 9, false)]
-    [InlineData(2, 2, 5, 2, true)]     // of the same length the larger number
+    [InlineData(2, 2, 5, 2, true)]     // of the same length the larger id
     [InlineData(2, 2, 5, 0, false)]
     [InlineData(2, -1, 5, 9, false)]   // signed
     [InlineData(2, 2, 5, 1, false)]    // a vote does not beat itself

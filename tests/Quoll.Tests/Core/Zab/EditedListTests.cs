@@ -21,9 +21,9 @@ public sealed class EditedListTests : IDisposable
     [InlineData("1 2 3 (4) (5) (6)", "(1) (2) (3) 4 5 6", "4 5 6 1 2 3")]
     public void A_rolling_edit_has_one_leader_at_a_time_and_loses_nothing(string before, string after, string restarts)
     {
-        Begin(ListOf(before));
+        Begin(ConfigOf(before));
         List<string> written = ["/paid"];
-        var list = ListOf(after);
+        var list = ConfigOf(after);
 
         foreach (var server in restarts.Split(' ').Select(long.Parse))
         {
@@ -42,8 +42,8 @@ public sealed class EditedListTests : IDisposable
     [Fact]
     public void The_only_voter_leaves_when_the_new_servers_have_its_writes()
     {
-        var three = ListOf("1 2 3");
-        Begin(ListOf("1"));
+        var three = ConfigOf("1 2 3");
+        Begin(ConfigOf("1"));
         RestartAll(three, 2, 3);
         var (own, other) = (_ensemble.Client(1), _ensemble.Client(2));
         _ensemble.Mute(1, 2);
@@ -65,13 +65,13 @@ public sealed class EditedListTests : IDisposable
     [Fact]
     public void The_survivors_of_a_forced_shrink_outrank_servers_that_held_more_elections()
     {
-        var five = ListOf("1 2 3 4 5");
+        var five = ConfigOf("1 2 3 4 5");
         Begin(five);
         _ensemble.Crash(1, 2);
         for (var times = 0; times < 3; times++)
             RestartAll(five, 3, 4, 5);
         _ensemble.Crash(3, 4, 5);
-        RestartAll(ListOf("1 2"), 1, 2);
+        RestartAll(ConfigOf("1 2"), 1, 2);
         _ensemble.Write(1, "/survived");
 
         RestartAll(five, 1, 2, 3, 4, 5);
@@ -83,10 +83,10 @@ public sealed class EditedListTests : IDisposable
     [Fact]
     public void Empty_servers_wait_for_a_leader_whose_answer_is_late()
     {
-        Begin(ListOf("1"));
+        Begin(ConfigOf("1"));
         _ensemble.CutOff(1);
-        _ensemble.Restart(2, ListOf("1 2 3"));
-        _ensemble.Restart(3, ListOf("1 2 3"));
+        _ensemble.Restart(2, ConfigOf("1 2 3"));
+        _ensemble.Restart(3, ConfigOf("1 2 3"));
 
         _ensemble.Run(400);
         _ensemble.Heal();
@@ -99,11 +99,11 @@ public sealed class EditedListTests : IDisposable
     [Fact]
     public void A_server_that_does_not_know_its_last_voters_asks_for_a_leader_before_it_leads()
     {
-        Begin(ListOf("1 (2)"));
+        Begin(ConfigOf("1 (2)"));
         _ensemble.Stop(2);
         _ensemble[2].Disk.Delete($"{LogFiles.Directory}/{MemberNotes.History}");
 
-        _ensemble.Restart(2, ListOf("(1) 2"));
+        _ensemble.Restart(2, ConfigOf("(1) 2"));
         _ensemble.Run(2_000);
 
         Assert.Equal([1], Leaders());
@@ -112,11 +112,11 @@ public sealed class EditedListTests : IDisposable
     [Fact]
     public void A_server_that_runs_alone_by_mistake_does_not_keep_the_others_from_electing()
     {
-        Begin(ListOf("1 2 3"));
-        _ensemble.Restart(1, ListOf("1"));
+        Begin(ConfigOf("1 2 3"));
+        _ensemble.Restart(1, ConfigOf("1"));
         _ensemble.Write(3, "/later");
 
-        _ensemble.Restart(3, ListOf("1 2 3"));
+        _ensemble.Restart(3, ConfigOf("1 2 3"));
         _ensemble.Run();
 
         Assert.Equal(2, _ensemble.Serving(2, 3).Count());
@@ -126,7 +126,7 @@ public sealed class EditedListTests : IDisposable
 
     public void Dispose() => _ensemble.Dispose();
 
-    private static EnsembleConfig ListOf(string servers) => ServerLines.ListOf(servers.Split(' '));
+    private static EnsembleConfig ConfigOf(string servers) => ServerLines.ConfigOf(servers.Split(' '));
 
     private long[] Leaders() =>
         [.. Machines.Where(id => _ensemble[id] is { IsUp: true, Peer: { Serves: true, LeadsInEpoch: not null } })];

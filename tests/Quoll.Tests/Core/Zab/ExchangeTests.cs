@@ -58,7 +58,7 @@ public sealed class ExchangeTests
     {
         if (words is not ["with", "reconfig,", ..])
             return Start(words, options => options, trace);
-        var listed = ServerLines.ListOf(words[4..Array.IndexOf(words, "are")]);
+        var listed = ServerLines.ConfigOf(words[4..Array.IndexOf(words, "are")]);
         var histories = words[(Array.IndexOf(words, "listed:") + 1)..];
         return Start(histories, options => options with { Ensemble = listed, ReconfigEnabled = true, SkipAcl = true }, trace);
     }
@@ -88,7 +88,7 @@ public sealed class ExchangeTests
                 ensemble.Crash([.. servers.Select(Number)]);
                 break;
             case ["restart", var server, "with", .. var list]:
-                ensemble.Restart(Number(server), ServerLines.ListOf(list));
+                ensemble.Restart(Number(server), ServerLines.ConfigOf(list));
                 break;
             case ["reconfig", var server, var verb, var subject, .. var delivery]:
                 var client = ensemble.Client(Number(server));

@@ -7,7 +7,7 @@ namespace Quoll.Tests.Core.Zab;
 
 /// <summary>
 /// Server 1 has logged a change from servers 1, 2, 3 to servers 1, 4, 5, and does not know whether it is committed. The next leader sends
-/// it a whole tree, and another list.
+/// it a snapshot, and another list.
 /// </summary>
 public sealed class ReconfigAndTreeTests : IDisposable
 {

@@ -29,7 +29,7 @@ public sealed class ReconfigTests : IDisposable
 
         Assert.Equal(ErrorCode.Ok, _ensemble.Ask(client, Ask.Reconfig(joining: Line(4) + "," + Line(5))));
 
-        Assert.Equal("participants 1, 2, 3, 4, 5", ListOf(client));
+        Assert.Equal("participants 1, 2, 3, 4, 5", ConfigOf(client));
         _ensemble.Crash(1, 2);
         _ensemble.Run(20_000);
         Assert.Single(_ensemble.Serving(3, 4, 5), server => server.Peer.State == ServerState.Leading);
@@ -94,7 +94,7 @@ public sealed class ReconfigTests : IDisposable
         _ensemble.Start(2, 4);
         _ensemble.Run(20_000);
 
-        Assert.Equal("participants 2, 3, 4", ListOf(_ensemble.Client(1)));
+        Assert.Equal("participants 2, 3, 4", ConfigOf(_ensemble.Client(1)));
     }
 
     [Theory]
@@ -120,7 +120,7 @@ public sealed class ReconfigTests : IDisposable
 
         _ensemble.Run(20_000);
 
-        Assert.Equal("participants 1, 2, 3, 4", ListOf(_ensemble.Client(1)));
+        Assert.Equal("participants 1, 2, 3, 4", ConfigOf(_ensemble.Client(1)));
     }
 
     // The list has the same voters as the one before it. Only the leader knows that it is committed.
@@ -168,7 +168,7 @@ public sealed class ReconfigTests : IDisposable
 
         Assert.Equal(error, _ensemble.Ask(client, Ask.Reconfig(joining, leaving, members, version)));
 
-        Assert.Equal("participants 1, 2, 3", ListOf(client));
+        Assert.Equal("participants 1, 2, 3", ConfigOf(client));
     }
 
     [Fact]
@@ -182,7 +182,7 @@ public sealed class ReconfigTests : IDisposable
         Assert.Equal(ErrorCode.NoAuth, _ensemble.Ask(client, Ask.Reconfig(joining: Line(4))));
         _ensemble.Run();
 
-        Assert.Equal("participants 1, 2, 3", ListOf(client));
+        Assert.Equal("participants 1, 2, 3", ConfigOf(client));
         Assert.Equal(before, _ensemble[3].Peer.LastProcessed);
     }
 
@@ -217,7 +217,7 @@ public sealed class ReconfigTests : IDisposable
         _ensemble.Run();
 
         Assert.Equal([ErrorCode.Ok, ErrorCode.ReconfigInProgress], client.Replies.TakeLast(2).Select(reply => reply.Error));
-        Assert.Equal("participants 1, 2, 3, 4", ListOf(client));
+        Assert.Equal("participants 1, 2, 3, 4", ConfigOf(client));
     }
 
     [Fact]
@@ -271,7 +271,7 @@ public sealed class ReconfigTests : IDisposable
 
         _ensemble.Run(20_000);
 
-        Assert.Equal("participants 1, 2, 3, 4", ListOf(_ensemble.Client(1)));
+        Assert.Equal("participants 1, 2, 3, 4", ConfigOf(_ensemble.Client(1)));
     }
 
     // Server 4 is needed for a quorum of the new list, which it does not know. Its round is newer than that of the restarted servers.
@@ -290,7 +290,7 @@ public sealed class ReconfigTests : IDisposable
         _ensemble.Run(20_000);
 
         Assert.Equal(3, _ensemble.Serving(1, 2, 4).Count());
-        Assert.Equal("participants 1, 2, 3, 4", ListOf(_ensemble.Client(1)));
+        Assert.Equal("participants 1, 2, 3, 4", ConfigOf(_ensemble.Client(1)));
     }
 
     [Theory]
@@ -390,7 +390,7 @@ public sealed class ReconfigTests : IDisposable
     private int Elections() => _ensemble.Serving(1, 2, 3, 4)
         .Sum(server => server.Notices.Count(notice => notice.Kind == NoticeKind.Looking));
 
-    private string ListOf(TestClient client) => EnsembleConfig.Parse(TextOf(client))!.Summary;
+    private string ConfigOf(TestClient client) => EnsembleConfig.Parse(TextOf(client))!.Summary;
 
     private string TextOf(TestClient client)
     {

@@ -8,7 +8,7 @@ internal static class ServerLines
     public static string Line(long id, string role = "participant") => $"server.{id}=host{id}:2888:3888:{role};2181";
 
     /// <summary>The list of these servers. Those in parentheses are observers.</summary>
-    public static EnsembleConfig ListOf(IEnumerable<string> servers) => EnsembleConfig.Parse(string.Join(
+    public static EnsembleConfig ConfigOf(IEnumerable<string> servers) => EnsembleConfig.Parse(string.Join(
         '\n', servers.Select(word => $"server.{word.Trim('(', ')')}=host{word.Trim('(', ')')}:2888:3888"
             + $":{(word[0] == '(' ? "observer" : "participant")};2181")))!;
 }

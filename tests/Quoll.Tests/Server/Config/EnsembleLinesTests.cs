@@ -25,12 +25,12 @@ public sealed class EnsembleLinesTests : ConfigScratch
     {
         var error = OnlyError("server.1=a:2888:3888", "server.1=b:2888:3888");
 
-        Assert.Equal(("server.1 is another server on line 4: each server needs its own number", 3), (error.Message, error.Line));
+        Assert.Equal(("server.1 is another server on line 4: each server needs its own id", 3), (error.Message, error.Line));
     }
 
     [Theory]
     [InlineData(null, "can't be read")]
-    [InlineData("two", "says 'two': expected the number of this server, one of 1, 2, 3")]
+    [InlineData("two", "says 'two': expected the id of this server, one of 1, 2, 3")]
     [InlineData("4", "there is no server.4: the servers are 1, 2, 3")]
     [InlineData("", "says ''")]
     public void A_server_without_a_valid_myid_does_not_start(string? myId, string why)
@@ -82,7 +82,7 @@ public sealed class EnsembleLinesTests : ConfigScratch
     [InlineData("group.1=1", "server 2 is a participant but in no group", "weight.1=2")]
     [InlineData("weight.9=1", "server 9 is in a group or has a weight, but is not a participant", "")]
     [InlineData("weight.1=-1", "a weight of at least 0", "")]
-    [InlineData("group.1=1:x", "expected server numbers", "")]
+    [InlineData("group.1=1:x", "expected server ids", "")]
     public void Groups_and_weights_must_be_consistent(string line, string why, string other)
     {
         Touch("myid", "1");

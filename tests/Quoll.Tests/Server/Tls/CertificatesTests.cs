@@ -68,9 +68,9 @@ public sealed class CertificatesTests : SecurityScratch
         WriteKey(Maker.Issue(Authority, "b"));
         AssertKept("its certificate is for b, not for a");
         WriteKey(Maker.Issue(Maker.Authority("other"), "a"));
-        AssertKept("its certificate was not issued by a trusted authority");
+        AssertKept("its certificate was not issued by a trusted CA");
         WriteKey(Maker.Issue(Maker.Authority("department", issuer: Authority), "a"));
-        AssertKept("its certificate was not issued by a trusted authority");
+        AssertKept("its certificate was not issued by a trusted CA");
         WriteKey(Maker.Issue(Authority, "a", use: CertificateFacts.ClientUse));
         AssertKept("its certificate is not for servers");
         WriteKey(Maker.Issue(Authority, "a", use: CertificateFacts.ServerUse));
@@ -81,7 +81,7 @@ public sealed class CertificatesTests : SecurityScratch
         WriteKey(Maker.Issue(Authority, "a"));
         AssertTaken();
         WriteTrust(Maker.Authority("other"));
-        AssertKept("its certificate was not issued by a trusted authority");
+        AssertKept("its certificate was not issued by a trusted CA");
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class CertificatesTests : SecurityScratch
         AssertKept("without digitalSignature");
         var expired = Maker.Authority("expired", days: -1, issuer: Authority);
         WriteKey(Maker.Issue(expired, "a"), expired);
-        AssertKept("the certificate of its authority expired");
+        AssertKept("the certificate of its CA expired");
     }
 
     [Fact]
@@ -140,7 +140,7 @@ public sealed class CertificatesTests : SecurityScratch
 
         AssertTaken();
         Assert.Contains("the new certificate is for b, and no longer for a", Logged, StringComparison.Ordinal);
-        Assert.Contains("has another authority, which all others must trust: CN=public", Logged, StringComparison.Ordinal);
+        Assert.Contains("has another CA, which all others must trust: CN=public", Logged, StringComparison.Ordinal);
     }
 
     [Fact]

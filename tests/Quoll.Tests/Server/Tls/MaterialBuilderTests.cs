@@ -86,7 +86,7 @@ public class MaterialBuilderTests : StoreScratch
         Write("ca.pem", Pem(Maker.Authority("other")));
         WriteServer(Maker.Issue(Maker.Authority("CA"), "a"));
 
-        AssertWarning(Refusal + "its certificate was not issued by a trusted authority", Load());
+        AssertWarning(Refusal + "its certificate was not issued by a trusted CA", Load());
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace Quoll.Tests.Server.Tls;
 
 public class PeerTrustTests
 {
-    private const string NotIssued = "its certificate was not issued by a trusted authority";
+    private const string NotIssued = "its certificate was not issued by a trusted CA";
 
     private readonly TestClock _clock = new();
     private readonly CertificateMaker _maker;
@@ -82,7 +82,7 @@ public class PeerTrustTests
     [Fact]
     public void An_expired_certificate_and_one_for_another_use_are_refused()
     {
-        const string NotNow = "its certificate, or that of its authority, expired or is not valid yet";
+        const string NotNow = "its certificate, or that of its CA, expired or is not valid yet";
 
         Assert.Equal(NotNow, WhyRefused(_maker.Issue(_root, "a", from: -5, to: -1), [], [_root]));
         Assert.Equal(NotNow, WhyRefused(_maker.Issue(_root, "a", from: 1), [], [_root]));

@@ -14,14 +14,14 @@ internal sealed record HttpsConnection(string? Subject);
 /// <param name="security">The port's certificates.</param>
 /// <param name="allowsPlain">The port also answers without TLS.</param>
 /// <param name="refusals">Logs refused connections.</param>
-internal sealed class HttpsDoor(ConnectionSecurity security, bool allowsPlain, RefusalLog refusals)
+internal sealed class HttpsLayer(ConnectionSecurity security, bool allowsPlain, RefusalLog refusals)
 {
     private static readonly byte[] NoPlainText =
         "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 29\r\n\r\nThis port speaks only HTTPS.\n"u8.ToArray();
 
     /// <summary>
     /// The certificates of the ports for clients; null without TLS there. A certificate is an identity only if they
-    /// accept it: the authority of this port may be another one, which must not make users.
+    /// accept it: the CA of this port may be another one, which must not make users.
     /// </summary>
     public ConnectionSecurity? OfClients { get; init; }
 

@@ -3,7 +3,7 @@ using Quoll.Protocol;
 
 namespace Quoll.Core.Quorum;
 
-internal enum ListState
+internal enum ConfigState
 {
     /// <summary>Quorums need only the current list.</summary>
     Single,
@@ -13,22 +13,22 @@ internal enum ListState
 }
 
 /// <summary>
-/// The current list of servers, and that of an unfinished <c>reconfig</c>. Each change is saved before the server
+/// The current ensemble configuration, and that of an unfinished <c>reconfig</c>. Each change is saved before the server
 /// acknowledges anything that depends on it, so that it has the same lists after a restart.
 /// </summary>
 /// <param name="current">The list at the start.</param>
 /// <param name="disk">Saves the lists.</param>
-internal sealed class SavedLists(EnsembleConfig current, DiskLane disk)
+internal sealed class SavedConfigs(EnsembleConfig current, DiskLane disk)
 {
     /// <summary>The next list before a leader announced another. It counts again if that leader's tree does not arrive.</summary>
     private EnsembleConfig? _displaced;
 
     public EnsembleConfig Current { get; private set; } = current;
 
-    /// <summary>Null unless the state is <see cref="ListState.Joint"/>.</summary>
+    /// <summary>Null unless the state is <see cref="ConfigState.Joint"/>.</summary>
     public EnsembleConfig? Next { get; private set; }
 
-    public ListState State => Next is null ? ListState.Single : ListState.Joint;
+    public ConfigState State => Next is null ? ConfigState.Single : ConfigState.Joint;
 
     /// <summary>Takes the lists that were on disk at the start.</summary>
     public void OnRead(EnsembleConfig current, EnsembleConfig? next, EnsembleConfig? displaced)
@@ -62,7 +62,7 @@ internal sealed class SavedLists(EnsembleConfig current, DiskLane disk)
     /// <summary>The history now ends here: a list after that never existed, and one that the history has counts.</summary>
     public void OnTruncated(Zxid last)
     {
-        if (State == ListState.Single || Next!.Version > last.Value)
+        if (State == ConfigState.Single || Next!.Version > last.Value)
             SetNext(IsDisplacedLogged(last) ? _displaced : null, displaced: null);
     }
 
@@ -72,7 +72,7 @@ internal sealed class SavedLists(EnsembleConfig current, DiskLane disk)
             return false;
 
         // If the leader had no newer list, its history lacks the displaced one: it ends before it, or in a later epoch.
-        return State == ListState.Joint || new Zxid(list.Version).Epoch == last.Epoch;
+        return State == ConfigState.Joint || new Zxid(list.Version).Epoch == last.Epoch;
     }
 
     private void SetNext(EnsembleConfig? next, EnsembleConfig? displaced)
@@ -80,7 +80,7 @@ internal sealed class SavedLists(EnsembleConfig current, DiskLane disk)
         if (next?.Version == Next?.Version)
             return;
         (Next, _displaced) = (next, displaced);
-        var text = (next ?? Current) + ListText.Marked(ListText.Displaced, displaced?.ToString().Split('\n') ?? []);
+        var text = (next ?? Current) + ConfigMarkers.Marked(ConfigMarkers.Displaced, displaced?.ToString().Split('\n') ?? []);
         disk.Add(DiskEffectKind.SaveNextMembers, default, (next ?? displaced) is null ? [] : Encoding.UTF8.GetBytes(text));
     }
 }

@@ -3,12 +3,12 @@ namespace Quoll.Client.Session;
 /// <summary>Limits the answers that the client has read and whose callers have not continued yet. At the limit, the client stops reading
 /// and the server has to wait. Otherwise, a slow program would accumulate all answers in memory.</summary>
 /// <param name="schedule">Runs the waiting reader.</param>
-internal sealed class AnswerRoom(Action<IThreadPoolWorkItem> schedule)
+internal sealed class AnswerBudget(Action<IThreadPoolWorkItem> schedule)
 {
     /// <summary>The limit in bytes. The answer that exceeds it is still accepted.</summary>
     public const int Max = 16 << 20;
 
-    private Turn? _waiter;
+    private PoolSignal? _waiter;
     private long _taken;
 
     /// <summary>An answer was read. Runs under the client's lock, before the answer's caller can continue.</summary>
@@ -27,7 +27,7 @@ internal sealed class AnswerRoom(Action<IThreadPoolWorkItem> schedule)
     {
         if (Interlocked.Read(ref _taken) < Max)
             return Task.CompletedTask;
-        var waiter = new Turn();
+        var waiter = new PoolSignal();
         Interlocked.Exchange(ref _waiter, waiter);
 
         // GiveBack may have made room before it could see the waiter.

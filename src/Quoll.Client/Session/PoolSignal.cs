@@ -1,7 +1,7 @@
 namespace Quoll.Client.Session;
 
 /// <summary>Completes when the thread pool reaches it.</summary>
-internal sealed class Turn : IThreadPoolWorkItem
+internal sealed class PoolSignal : IThreadPoolWorkItem
 {
     private readonly TaskCompletionSource _come = new();
 

@@ -1,7 +1,7 @@
 namespace Quoll.Core.Quorum;
 
-/// <summary>Writes and reads the lines that Quoll adds to a list of servers. Apache's servers take them for comments.</summary>
-internal static class ListText
+/// <summary>Writes and reads the lines that Quoll adds to an ensemble configuration. Apache's servers take them for comments.</summary>
+internal static class ConfigMarkers
 {
     /// <summary>In votes: a server that votes only in the sender's next list.</summary>
     public const string NewVoter = "#next ";
