@@ -198,9 +198,9 @@ static void await_watch_events(int poller, int number) {
 
 /* Changes znodes one at a time, and waits for the events of each change. */
 static void fire_watches(const char *name, Connection *writer, int poller, const char *root, int events_each) {
-    enum { MOST_CHANGES = 2000 };
-    long changes = count < MOST_CHANGES ? count : MOST_CHANGES;
-    double took[MOST_CHANGES];
+    enum { MAX_CHANGES = 2000 };
+    long changes = count < MAX_CHANGES ? count : MAX_CHANGES;
+    double took[MAX_CHANGES];
     double cpu_before = cpu_seconds_of(server_pid);
     for (long i = 0; i < changes; i++) {
         double began = now();

@@ -3,7 +3,7 @@
 #include "../common/protocol.h"
 #include "../common/system.h"
 
-enum { MOST_SOCKETS = 65536 };
+enum { MAX_SOCKETS = 65536 };
 
 typedef struct {
     Connection connection;
@@ -29,7 +29,7 @@ typedef struct {
 /* ---- sockets.c ---- */
 
 /* Indexed by socket. */
-extern Client clients[MOST_SOCKETS];
+extern Client clients[MAX_SOCKETS];
 extern int highest_socket;
 
 _Noreturn void serve(int port, int sync_event);

@@ -12,7 +12,7 @@ static const char usage[] =
     "  -s BYTES  the data in the reply to a read (1024)\n"
     "  -d        writes the log in whole blocks, past the page cache (O_DIRECT)\n";
 
-enum { MOST_DATA_BYTES = 16 << 20 };
+enum { MAX_DATA_BYTES = 16 << 20 };
 
 int main(int argument_count, char **arguments) {
     int data_size = 1024;
@@ -21,7 +21,7 @@ int main(int argument_count, char **arguments) {
     int letter;
     while ((letter = getopt(argument_count, arguments, "s:d")) != -1) {
         if (letter == 's')
-            data_size = parse_integer(optarg, 0, MOST_DATA_BYTES);
+            data_size = parse_integer(optarg, 0, MAX_DATA_BYTES);
         else if (letter == 'd')
             direct = true;
         else

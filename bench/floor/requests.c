@@ -3,7 +3,7 @@
 #define _GNU_SOURCE
 #include "floor.h"
 
-enum { MOST_MEMBERS = 100000, SESSION_TIMEOUT_MILLISECONDS = 30000, SESSION_ID_SIZE = 8 };
+enum { MAX_MEMBERS = 100000, SESSION_TIMEOUT_MILLISECONDS = 30000, SESSION_ID_SIZE = 8 };
 
 /* The lengths that the loads of zkload cause. */
 enum { MEMBER_NAME_SIZE = 36, LOCK_NAME_SIZE = 15, CREATED_PATH_SIZE = 42 };
@@ -18,7 +18,7 @@ static long last_session;
 
 void prepare_replies(int data_size) {
     read_size = data_size;
-    for (int i = 0; i < MOST_MEMBERS; i++)
+    for (int i = 0; i < MAX_MEMBERS; i++)
         put_filler(&member_list, MEMBER_NAME_SIZE);
 }
 
@@ -83,8 +83,8 @@ static void change_members(const Change *change) {
         member_count++;
     else if (member_count > 0)
         member_count--;
-    if (member_count > MOST_MEMBERS)
-        fail("a load may create at most %d members", MOST_MEMBERS);
+    if (member_count > MAX_MEMBERS)
+        fail("a load may create at most %d members", MAX_MEMBERS);
 
     for (int socket = 0; socket <= highest_socket; socket++) {
         if (clients[socket].watches_members) {

@@ -8,10 +8,10 @@
 
 enum { EVENTS_AT_A_TIME = 64, BACKLOG = 1024, NO_TIMEOUT = -1 };
 
-Client clients[MOST_SOCKETS];
+Client clients[MAX_SOCKETS];
 int highest_socket;
 
-static Client *send_queue[MOST_SOCKETS];
+static Client *send_queue[MAX_SOCKETS];
 static int send_queue_length;
 static int poller;
 
@@ -36,8 +36,8 @@ static void accept_client(int listener) {
             return;
         fail_with_errno("cannot accept a connection");
     }
-    if (socket >= MOST_SOCKETS)
-        fail("the floor has more than %d sockets", MOST_SOCKETS);
+    if (socket >= MAX_SOCKETS)
+        fail("the floor has more than %d sockets", MAX_SOCKETS);
     if (socket > highest_socket)
         highest_socket = socket;
 

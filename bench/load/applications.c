@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 enum { SESSION_TIMEOUT_MILLISECONDS = 40000, FOLLOWER_DELAY_MICROSECONDS = 300000 };
-enum { EVENTS_AT_A_TIME = 256, POLL_MILLISECONDS = 100, MOST_SAMPLES = 1 << 24 };
+enum { EVENTS_AT_A_TIME = 256, POLL_MILLISECONDS = 100, MAX_SAMPLES = 1 << 24 };
 enum { CREATE_LOCK, LIST_CONTENDERS, DELETE_LOCK, LOCK_STEPS };
 enum { INSERT_ZNODES, REMOVE_ZNODES, INSERT_STEPS };
 
@@ -49,7 +49,7 @@ static const char *path_in_home(const Session *session, const char *name) {
 }
 
 static void record_round(const Session *session) {
-    if (rounds < MOST_SAMPLES)
+    if (rounds < MAX_SAMPLES)
         round_seconds[rounds] = now() - session->round_began;
     rounds++;
 }
@@ -219,7 +219,7 @@ static void generate_load(int poller, double began) {
 }
 
 static void print_result(double seconds, double cpu_seconds) {
-    long samples = rounds < MOST_SAMPLES ? rounds : MOST_SAMPLES;
+    long samples = rounds < MAX_SAMPLES ? rounds : MAX_SAMPLES;
     sort_ascending(round_seconds, samples);
     printf("load=%s sessions=%d", options.load_name, options.session_count);
     printf(" rounds_per_s=%.1f errors=%ld", rounds / seconds, errors);
@@ -230,7 +230,7 @@ static void print_result(double seconds, double cpu_seconds) {
 int run_application_load(void) {
     snprintf(root, sizeof root, "/work-%d", getpid());
     snprintf(members, sizeof members, "%s/members", root);
-    round_seconds = allocate(MOST_SAMPLES, sizeof *round_seconds);
+    round_seconds = allocate(MAX_SAMPLES, sizeof *round_seconds);
     int poller = create_poller();
     open_sessions(poller);
     prepare_znodes(&sessions[0].connection);

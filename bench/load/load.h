@@ -3,16 +3,16 @@
 #include "../common/protocol.h"
 #include "../common/system.h"
 
-enum { MOST_SERVERS = 64, MOST_OUTSTANDING = 4096, PATH_SIZE = 160 };
+enum { MAX_SERVERS = 64, MAX_OUTSTANDING = 4096, PATH_SIZE = 160 };
 
 typedef enum { MIX, CREATES, FILL, GET, SET, LIST, LOCK, INSERT, HERD } Load;
 
 typedef struct {
     Load load;
     const char *load_name;
-    struct sockaddr_in servers[MOST_SERVERS];
+    struct sockaddr_in servers[MAX_SERVERS];
     int server_count;
-    int pids[MOST_SERVERS];
+    int pids[MAX_SERVERS];
     int pid_count;
     int session_count;
     double seconds;

@@ -37,7 +37,7 @@ static const char usage[] =
     "  herd          adds or removes a child of a parent that the sessions watch, until all have listed it again\n"
     "  -m MEMBERS    the children of that parent (1000)\n";
 
-enum { MOST_DATA_BYTES = 16 << 20, LONGEST_ROOT = 63 };
+enum { MAX_DATA_BYTES = 16 << 20, LONGEST_ROOT = 63 };
 
 static const char *const load_names[] = {
     [MIX] = "mix",   [CREATES] = "create", [FILL] = "fill",     [GET] = "get",   [SET] = "set",
@@ -72,16 +72,16 @@ static Load parse_load(const char *name) {
 
 static void parse_servers(char *list) {
     while (list != NULL) {
-        if (options.server_count == MOST_SERVERS)
-            fail("-h takes at most %d servers", MOST_SERVERS);
+        if (options.server_count == MAX_SERVERS)
+            fail("-h takes at most %d servers", MAX_SERVERS);
         options.servers[options.server_count++] = parse_address(strsep(&list, ","));
     }
 }
 
 static void parse_pids(char *list) {
     while (list != NULL) {
-        if (options.pid_count == MOST_SERVERS)
-            fail("-P takes at most %d processes", MOST_SERVERS);
+        if (options.pid_count == MAX_SERVERS)
+            fail("-P takes at most %d processes", MAX_SERVERS);
         options.pids[options.pid_count++] = parse_integer(strsep(&list, ","), 1, INT_MAX);
     }
 }
@@ -104,13 +104,13 @@ static void parse_option(int letter, char *value) {
         options.seconds = parse_seconds(value);
         break;
     case 's':
-        options.data_size = parse_integer(value, 0, MOST_DATA_BYTES);
+        options.data_size = parse_integer(value, 0, MAX_DATA_BYTES);
         break;
     case 'k':
         options.key_count = parse_integer(value, 1, INT_MAX);
         break;
     case 'w':
-        options.window = parse_integer(value, 1, MOST_OUTSTANDING);
+        options.window = parse_integer(value, 1, MAX_OUTSTANDING);
         break;
     case 'r':
         options.read_percent = parse_integer(value, 0, 100);

@@ -18,8 +18,8 @@ typedef struct {
     bool awaits_room; /* The socket's send buffer is full. */
 
     /* Indexed by xid, because the floor answers a read before an earlier write. */
-    double issued_at[MOST_OUTSTANDING];
-    bool is_write[MOST_OUTSTANDING];
+    double issued_at[MAX_OUTSTANDING];
+    bool is_write[MAX_OUTSTANDING];
 } Session;
 
 static Session *sessions;
@@ -75,7 +75,7 @@ static void issue_request(Session *session) {
     else
         add_next_create(&session->connection);
 
-    int slot = session->connection.xid % MOST_OUTSTANDING;
+    int slot = session->connection.xid % MAX_OUTSTANDING;
     session->issued_at[slot] = now();
     session->is_write[slot] = is_write;
     session->outstanding++;
@@ -110,7 +110,7 @@ static bool count_replies(Session *session) {
     while ((reply = next_frame(&session->connection)) != NULL) {
         if (xid_of(reply) < 0)
             continue;
-        int slot = xid_of(reply) % MOST_OUTSTANDING;
+        int slot = xid_of(reply) % MAX_OUTSTANDING;
         record_latency(session->is_write[slot] ? &writes : &reads, now() - session->issued_at[slot]);
         if (error_of(reply) != 0)
             errors++;

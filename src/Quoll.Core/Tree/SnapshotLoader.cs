@@ -49,7 +49,7 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
         {
             if (stat.EphemeralOwner != 0)
                 throw new InvalidSnapshotException($"the root has the owner 0x{stat.EphemeralOwner:x}");
-            tree.SetRoot(data.Span, data.IsNull, ConfigOf(aclKey), stat);
+            tree.SetRoot(data.Span, data.IsNull, ListOf(aclKey), stat);
             return;
         }
 
@@ -72,7 +72,7 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
             RemoveBuiltIn(existing, path.Span);
         }
 
-        tree.Add(_parent, path.Span, data.Span, data.IsNull, ConfigOf(aclKey), stat);
+        tree.Add(_parent, path.Span, data.Span, data.IsNull, ListOf(aclKey), stat);
     }
 
     public void OnDigest(Zxid digestZxid, int version, long digest)
@@ -100,7 +100,7 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
 
     // A fuzzy snapshot of Apache's may name a list that its table lacks; replaying the log corrects this. Until then, the znode is closed
     // to all. That list may have no reference yet: no znode may be removed between this call and the use of its result.
-    private int ConfigOf(long aclKey) => _acls.TryGetValue(aclKey, out var acl) ? acl : database.Tree.Acls.Intern(ClosedToAll);
+    private int ListOf(long aclKey) => _acls.TryGetValue(aclKey, out var acl) ? acl : database.Tree.Acls.Intern(ClosedToAll);
 
     private void RemoveBuiltIn(int node, ReadOnlySpan<byte> path)
     {

@@ -3,7 +3,7 @@ using Quoll.Core.Quorum;
 
 namespace Quoll.Tests.Cli;
 
-/// <summary>What <c>reconfig</c> says before it changes the ensemble configuration.</summary>
+/// <summary>The command <c>reconfig</c> prints its plan before it changes the configuration.</summary>
 public sealed class MemberPlanTests
 {
     [Fact]

@@ -14,7 +14,7 @@ public sealed class RevocationsTests : SecurityScratch
     public RevocationsTests()
     {
         _alice = Maker.Issue(Authority, "alice", extension: _lists.Extension);
-        _lists.List = ConfigOf(Authority);
+        _lists.List = ListOf(Authority);
     }
 
     public override void Dispose()
@@ -32,7 +32,7 @@ public sealed class RevocationsTests : SecurityScratch
         Assert.Null(await RefusalOfAsync(bob));
         Assert.Equal(1, _lists.Requests);
 
-        _lists.List = ConfigOf(Authority, _alice);
+        _lists.List = ListOf(Authority, _alice);
         Clock.Advance(HalfAMinute);
 
         Assert.Equal(Revoked, await RefusalOfAsync(_alice));
@@ -62,7 +62,7 @@ public sealed class RevocationsTests : SecurityScratch
     {
         Start("ssl.crl=true");
         var stolen = Maker.Issue(Authority, "stolen", extension: _lists.Extension);
-        _lists.List = ConfigOf(Authority, stolen);
+        _lists.List = ListOf(Authority, stolen);
         Assert.Null(await RefusalOfAsync(_alice));
         _lists.List = null;
         Clock.Advance(HalfAMinute);
@@ -96,7 +96,7 @@ public sealed class RevocationsTests : SecurityScratch
         Start("ssl.crl=true");
         var old = _lists.List;
         Clock.Advance(HalfAMinute);
-        _lists.List = ConfigOf(Authority, _alice);
+        _lists.List = ListOf(Authority, _alice);
         Assert.Equal(Revoked, await RefusalOfAsync(_alice));
 
         _lists.List = old;
@@ -109,7 +109,7 @@ public sealed class RevocationsTests : SecurityScratch
     public async Task A_forged_list_proves_nothing()
     {
         Start("ssl.crl=true");
-        _lists.List = ConfigOf(Maker.Authority("CA"));
+        _lists.List = ListOf(Maker.Authority("CA"));
 
         Assert.EndsWith("the list is not signed by the certificate's CA", await RefusalOfAsync(_alice), StringComparison.Ordinal);
     }
@@ -141,7 +141,7 @@ public sealed class RevocationsTests : SecurityScratch
     {
         using var lists = new ListServer();
         var department = Maker.Authority("department", issuer: Authority, extension: _lists.Extension);
-        (lists.List, _lists.List) = (ConfigOf(department), ConfigOf(Authority, department));
+        (lists.List, _lists.List) = (ListOf(department), ListOf(Authority, department));
         WriteTrust(isTrusted ? department : Authority);
         Start("ssl.crl=true");
 
@@ -156,7 +156,7 @@ public sealed class RevocationsTests : SecurityScratch
         _lists.List = Encoding.ASCII.GetBytes("gone");
         var bob = Maker.Issue(Authority, "bob", extension: CertificateRevocationListBuilder.BuildCrlDistributionPointExtension(
             ["ldap://127.0.0.1/list", _lists.Address, new Uri(file).AbsoluteUri]));
-        Write("list.pem", PemEncoding.WriteString("X509 CRL", ConfigOf(Authority, bob)));
+        Write("list.pem", PemEncoding.WriteString("X509 CRL", ListOf(Authority, bob)));
 
         Assert.Equal(Revoked, await RefusalOfAsync(bob));
     }
@@ -167,7 +167,7 @@ public sealed class RevocationsTests : SecurityScratch
         WriteKey(Maker.Issue(Authority, "a", extension: _lists.Extension));
         Start("sslQuorum=true", "ssl.quorum.crl=true");
         var renewed = Maker.Issue(Authority, "a", extension: _lists.Extension);
-        _lists.List = ConfigOf(Authority, renewed);
+        _lists.List = ListOf(Authority, renewed);
 
         WriteKey(renewed);
         Security.Stores.Look();
@@ -175,7 +175,7 @@ public sealed class RevocationsTests : SecurityScratch
         Assert.EndsWith(Revoked, Security.Stores.Fault, StringComparison.Ordinal);
     }
 
-    private byte[] ConfigOf(X509Certificate2 issuer, params X509Certificate2[] revoked)
+    private byte[] ListOf(X509Certificate2 issuer, params X509Certificate2[] revoked)
     {
         var list = new CertificateRevocationListBuilder();
         var now = Clock.GetUtcNow();
