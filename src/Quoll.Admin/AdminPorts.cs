@@ -53,13 +53,17 @@ internal sealed class AdminPorts : IAsyncDisposable
         foreach (var metrics in settings.MetricsPorts)
         {
             var purpose = $"metrics (metricsProvider.{(metrics.Tls is null ? "httpPort" : "httpsPort")})";
-            _ports.Add(new HttpPort(metrics, purpose, admin.AnswerMetricsAsync, loggers, logger) { Https = HttpsOf("metrics", metrics) });
+            _ports.Add(new HttpPort(metrics, purpose, admin.AnswerMetricsAsync, loggers, logger)
+            {
+                Https = HttpsOf("metrics", metrics),
+            });
         }
 
         _sender = StartSender(subject, logger);
 
         HttpsLayer? HttpsOf(string name, HttpSettings port) => port.Tls is { } tls
-            ? new HttpsLayer(certificates.Add(name, tls), port.AllowsPlain, refusals) { OfClients = certificates.ForClients }
+            ? new HttpsLayer(certificates.Add(name, tls), port.AllowsPlain, refusals)
+                { OfClients = certificates.ForClients }
             : null;
     }
 
@@ -79,6 +83,9 @@ internal sealed class AdminPorts : IAsyncDisposable
         var (collector, fault) = OtlpSettings.Read(Environment.GetEnvironmentVariable);
         if (fault is not null)
             logger.MetricsOff(fault);
+        var names = Environment.GetEnvironmentVariables().Keys.Cast<string>();
+        if (OtlpSettings.Ignored(names).ToList() is [_, ..] ignored)
+            logger.VariablesIgnored(string.Join(", ", ignored));
         if (collector is null)
             return null;
         var report = new OtlpReport(collector.Service, $"{Environment.MachineName}:{bound()[0].Port}", counters.Started);

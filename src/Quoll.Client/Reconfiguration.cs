@@ -10,7 +10,9 @@ public sealed record Reconfiguration
     /// <summary>The numbers of the servers to remove.</summary>
     public IReadOnlyList<long> Leaving { get; init; } = [];
 
-    /// <summary>The complete ensemble configuration, in place of <see cref="Joining"/> and <see cref="Leaving"/>.</summary>
+    /// <summary>
+    /// The complete ensemble configuration, in place of <see cref="Joining"/> and <see cref="Leaving"/>.
+    /// </summary>
     public IReadOnlyList<string> Members { get; init; } = [];
 
     /// <summary>The version that the current configuration must have, as in the <c>version</c> line of its znode; -1 for any.</summary>

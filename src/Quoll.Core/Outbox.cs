@@ -261,7 +261,9 @@ public enum NoticeKind
     /// <summary>A message of the election port that can't be read.</summary>
     NotificationDropped,
 
-    /// <summary>The leader has closed a connection before the server sent its id; the text has its address and the reason.</summary>
+    /// <summary>
+    /// The leader has closed a connection before the server sent its id; the text has its address and the reason.
+    /// </summary>
     StrangerRefused,
 
     /// <summary>The server with this id follows, but is not in the configuration: it is served, and does not count.</summary>
@@ -288,7 +290,9 @@ public enum NoticeKind
     /// <summary>The peer does not send this kind.</summary>
     MembersAwaited,
 
-    /// <summary>A <c>reconfig</c> has changed the ensemble configuration; the text has the new one, and the value its version.</summary>
+    /// <summary>
+    /// A <c>reconfig</c> has changed the ensemble configuration; the text has the new one, and the value its version.
+    /// </summary>
     MembersChanged,
 
     /// <summary>No quorum has confirmed the server for as many milliseconds as the value says: it reads no requests.</summary>

@@ -13,7 +13,9 @@ public sealed record PeerOptions
     /// <summary>The seed of all random numbers in the peer.</summary>
     public ulong Seed { get; init; } = 1;
 
-    /// <summary>This server's id; its lowest byte is the highest of the session ids made here (1 for a standalone server).</summary>
+    /// <summary>
+    /// This server's id; its lowest byte is the highest of the session ids made here (1 for a standalone server).
+    /// </summary>
     public long ServerId { get; init; } = 1;
 
     /// <summary>The servers of the ensemble, this one among them; null for a server that stands alone.</summary>

@@ -65,7 +65,9 @@ public sealed class RecoveredState
     /// <summary>Describes missing files; null if none are missing.</summary>
     internal string? MissingLog { get; set; }
 
-    /// <summary>The ensemble configuration that this server last used in its ensemble; null if it is not known.</summary>
+    /// <summary>
+    /// The ensemble configuration that this server last used in its ensemble; null if it is not known.
+    /// </summary>
     public EnsembleConfig? Members { get; set; }
 
     /// <summary>The list of a <c>reconfig</c> that was logged and not known to be committed; null without one.</summary>

@@ -278,7 +278,9 @@ internal sealed class Replica
         Outbox.Notices.Add(new Notice(NoticeKind.ServingReads, _options.ServerId, 0, $"as of {Database.LastProcessed}"));
     }
 
-    /// <summary>Writes the ensemble configuration to <c>/zookeeper/config</c>, for a list that no transaction has written there.</summary>
+    /// <summary>
+    /// Writes the ensemble configuration to <c>/zookeeper/config</c>, for a list that no transaction has written there.
+    /// </summary>
     public void NotifyMembers(EnsembleConfig members)
     {
         _members = members;

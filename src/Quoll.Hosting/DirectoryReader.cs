@@ -65,7 +65,8 @@ internal static class DirectoryReader
         if (text is null)
             return null;
         return EnsembleConfig.Parse(text) ?? throw new StorageException(
-            $"{Path.Combine(files.Snapshots, name)} is not a valid ensemble configuration. Restore it from a copy, or delete "
+            $"{Path.Combine(files.Snapshots, name)} is not a valid ensemble configuration. "
+            + "Restore it from a copy, or delete "
             + "it if the configuration still lists the servers with which this one last ran");
     }
 

@@ -5,8 +5,9 @@ namespace Quoll.Hosting;
 
 /// <summary>
 /// Decides which connections there are between election ports, as in Apache's <c>QuorumCnxManager</c>: one between any two servers, made by
-/// the one with the larger id. The server with the smaller id knocks: it connects, sends its initial message and disconnects, so
-/// that the other one connects to it. There is no socket, clock or task here: the host reports events, and then carries out the orders.
+/// the one with the larger id. The server with the smaller id knocks: it connects, sends its initial message and
+/// disconnects, so that the other one connects to it. There is no socket, clock or task here: the host reports events,
+/// and then carries out the orders.
 /// </summary>
 /// <typeparam name="TConnection">The host's connection.</typeparam>
 /// <param name="self">This server's id.</param>
@@ -123,8 +124,8 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     /// <summary>A server with a smaller id has connected, so that this one connects to it.</summary>
     /// <param name="server">Its id.</param>
     /// <param name="announced">
-    /// Its own election addresses. A machine that replaced another one has the same id, but an address that is not in this server's
-    /// list yet.
+    /// Its own election addresses. A machine that replaced another one has the same id, but an address that is not in
+    /// this server's list yet.
     /// </param>
     /// <param name="now">The time.</param>
     public void OnKnock(long server, IReadOnlyList<(string Host, int Port)> announced, Instant now)
@@ -219,8 +220,9 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
     {
         contact.IsDialed = false;
 
-        // If two servers have the same id, each closes the other's connection. The pause keeps them from a busy loop, and a knock does
-        // not end it. After a mere knock, too, the pause grows: the other server may not want to connect.
+        // If two servers have the same id, each closes the other's connection. The pause keeps them from a busy loop,
+        // and a knock does not end it. After a mere knock, too, the pause grows: the other server may not want to
+        // connect.
         var wasUsed = Calls(server) && contact.ConnectedAt is not null;
         if (wasUsed && now - contact.ConnectedAt!.Value > MaxPause)
             contact.Pause = FirstPause;

@@ -35,6 +35,9 @@ internal static partial class ServerLogMessages
     [LoggerMessage(220, LogLevel.Warning, "metrics are not sent: {Reason}")]
     public static partial void MetricsOff(this ILogger logger, string reason);
 
+    [LoggerMessage(441, LogLevel.Warning, "these variables of OpenTelemetry have no effect: {Names}")]
+    public static partial void VariablesIgnored(this ILogger logger, string names);
+
     [LoggerMessage(221, LogLevel.Warning, "metrics could not be sent to {Address}: {Reason}. The server tries again")]
     public static partial void MetricsNotSent(this ILogger logger, Uri address, string reason);
 
@@ -75,7 +78,8 @@ internal static partial class ServerLogMessages
     public static partial void AddressMissing(this ILogger logger, string why);
 
     [LoggerMessage(206, LogLevel.Error,
-        "the new ensemble configuration has {Line} for this one, but a port can't be opened: {Why}. The old ports stay open until it can")]
+        "the new ensemble configuration has {Line} for this one, but a port can't be opened: {Why}. "
+        + "The old ports stay open until it can")]
     public static partial void PortsNotMoved(this ILogger logger, string line, string why);
 
     [LoggerMessage(207, LogLevel.Warning,

@@ -1,9 +1,9 @@
 namespace Quoll.Storage;
 
 /// <summary>
-/// The file <c>quoll.members</c> beside the snapshots: this server's ensemble configuration, in the lines of <c>zoo.cfg</c>. It
-/// also shows that the server is not new. <c>quoll.members.next</c> has the list of a <c>reconfig</c> that was not known to
-/// be committed. Apache's server ignores both files.
+/// The file <c>quoll.members</c> beside the snapshots: this server's ensemble configuration, in the lines of
+/// <c>zoo.cfg</c>. It also shows that the server is not new. <c>quoll.members.next</c> has the list of a
+/// <c>reconfig</c> that was not known to be committed. Apache's server ignores both files.
 /// </summary>
 internal sealed class MembersFile(IDisk disk, string directory)
 {

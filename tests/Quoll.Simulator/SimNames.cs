@@ -29,7 +29,8 @@ internal sealed class SimNames(Simulation simulation)
     }
 
     /// <summary>
-    /// A stopped server gets a new address, which only its own ensemble configuration has. The name servers still give the old one.
+    /// A stopped server gets a new address, which only its own ensemble configuration has. The name servers still give
+    /// the old one.
     /// </summary>
     public void Move(SimServer server)
     {

@@ -118,7 +118,8 @@ internal sealed class Overview(
         if (server.EndedSessions >= FewEnded && server.EndedSessions > server.Connections / 10)
         {
             yield return (server.Name, Finding.Warn(
-                $"{server.Name}: {server.EndedSessions} sessions have ended in the last minute, because their clients sent nothing.",
+                $"{server.Name}: {server.EndedSessions} sessions have ended in the last minute, "
+                + "because their clients sent nothing.",
                 "A network or a machine with many clients may be down."));
         }
 

@@ -146,7 +146,8 @@ internal sealed class HttpPort(
         _kestrel = kestrel;
         var opened = kestrel.Features.Get<IServerAddressesFeature>()!.Addresses.First();
         Number = BindingAddress.Parse(opened).Port;
-        logger.HttpPortOpen(purpose, Https is null ? opened : opened.Replace("http:", "https:", StringComparison.Ordinal));
+        var url = Https is null ? opened : opened.Replace("http:", "https:", StringComparison.Ordinal);
+        logger.HttpPortOpen(purpose, url);
         return null;
     }
 

@@ -10,6 +10,18 @@ internal sealed record OtlpSettings(Uri Address, string Service, TimeSpan Interv
 {
     private const string DefaultInterval = "60000";
 
+    private static readonly string[] Supported =
+    [
+        "OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_PROTOCOL", "OTEL_METRICS_EXPORTER",
+        "OTEL_METRIC_EXPORT_INTERVAL", "OTEL_SERVICE_NAME",
+    ];
+
+    /// <summary>The variables of OpenTelemetry among these that the server does not read, in order.</summary>
+    public static IEnumerable<string> Ignored(IEnumerable<string> variables) => variables
+        .Where(name => name.StartsWith("OTEL_", StringComparison.Ordinal))
+        .Except(Supported)
+        .Order(StringComparer.Ordinal);
+
     /// <summary>Returns null if no metrics are to be sent, with the reason if the variables ask for what there is not.</summary>
     public static (OtlpSettings? Settings, string? Fault) Read(Func<string, string?> variable)
     {

@@ -18,7 +18,11 @@ internal static class EnsembleHeadline
         if (asked is [{ Mode: "standalone" } alone])
             return Headline.Of([ServerAnswer.Of(alone, null)], null);
         if (!asked.Any(server => server.Serves) && asked.Any(server => server.IsMute))
-            return new Headline("fault", "None of these servers has reported its state. A port with TLS needs --client-configuration.");
+        {
+            return new Headline(
+                "fault", "None of these servers has reported its state. A port with TLS needs --client-configuration.");
+        }
+
         if (!asked.Any(server => server.Serves))
             return new Headline("fault", "None of these servers serves clients. More than half of the voters must run.");
         if (Headline.OfSeveralLeaders(asked.Count(server => server.Mode == "leader")) is { } several)

@@ -2,7 +2,9 @@ using Quoll.Core.Quorum;
 
 namespace Quoll.Cli.Members;
 
-/// <summary>The steps of a change to an ensemble's configuration: who votes, and how many voters may fail at each step.</summary>
+/// <summary>
+/// The steps of a change to an ensemble's configuration: who votes, and how many voters may fail at each step.
+/// </summary>
 /// <param name="before">The current list.</param>
 /// <param name="after">The new list.</param>
 /// <param name="silent">The servers that are known not to serve.</param>

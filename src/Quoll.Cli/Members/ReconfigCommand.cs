@@ -17,7 +17,10 @@ internal static class ReconfigCommand
         var version = new Option<string?>("-v") { Description = "Only if the configuration has this version.", HelpName = "version" };
         var (add, remove) = (AddOption(), RemoveOption());
         var members = List("-members", "The complete new ensemble configuration, instead of changes.", "servers");
-        var file = new Option<FileInfo?>("-file", "--file") { Description = "A file with the complete new ensemble configuration." };
+        var file = new Option<FileInfo?>("-file", "--file")
+        {
+            Description = "A file with the complete new ensemble configuration.",
+        };
         var wait = ShellCommands.Time("--wait", "How long to wait until new voters are in sync; by default 1m.");
         var force = new Option<bool>("--force") { Description = "Do not wait for new voters, nor check that a quorum remains." };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only show who votes, and how many servers may fail, at each step." };

@@ -190,7 +190,8 @@ internal static class FileCommands
         public void OnZnode(JuteBytes path, JuteBytes data, long aclKey, in StatPersisted stat)
         {
             (Znodes, Bytes) = (Znodes + 1, Bytes + data.Length);
-            print(path.Length == 0 ? "/" : path.ToString(), data.Span.ToArray(), _acls.GetValueOrDefault(aclKey, []), stat);
+            var shown = path.Length == 0 ? "/" : path.ToString();
+            print(shown, data.Span.ToArray(), _acls.GetValueOrDefault(aclKey, []), stat);
         }
 
         public void OnDigest(Zxid zxid, int version, long digest)

@@ -48,10 +48,12 @@ internal static class TreeCommands
             await foreach (var visited in Subtree.WalkAsync(client, invocation.Get(path), SubtreeParts.None, invocation.Stop))
             {
                 var (stat, last) = (visited.Stat, visited.Path[(visited.Path.LastIndexOf('/') + 1)..]);
-                if ((pattern?.IsMatch(last) ?? true)
-                    && (bytes is null || stat.DataLength > bytes)
-                    && (max is null || stat.Mtime < max) && (least is null || stat.Mtime >= least)
-                    && (session is null || (session == 0 ? visited.IsEphemeral : stat.EphemeralOwner == session)))
+                var nameFits = pattern?.IsMatch(last) ?? true;
+                var sizeFits = bytes is null || stat.DataLength > bytes;
+                var ageFits = (max is null || stat.Mtime < max) && (least is null || stat.Mtime >= least);
+                var ownerFits = session is null
+                    || (session == 0 ? visited.IsEphemeral : stat.EphemeralOwner == session);
+                if (nameFits && sizeFits && ageFits && ownerFits)
                 {
                     invocation.Show(() => visited.Path, () => ToJson(visited));
                 }

@@ -49,7 +49,9 @@ internal abstract class Request(OpCode opCode, string root, string? path) : IThr
     /// <summary>The request's size in bytes, once it was sent.</summary>
     public int Length { get; set; }
 
-    /// <summary>The answer's size in bytes, which counts in <see cref="AnswerBudget"/> until the caller continues.</summary>
+    /// <summary>
+    /// The answer's size in bytes, which counts in <see cref="AnswerBudget"/> until the caller continues.
+    /// </summary>
     public int AnswerLength { get; set; }
 
     /// <summary>True if the request makes a change. The client never repeats such a request.</summary>

@@ -197,7 +197,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
 
         _wakeAt = _now + _pause;
         if (_pause < LastPause && _pause * 2 >= LastPause && _answers.Count < _asked.Count)
-            ensemble.Notice(NoticeKind.NoAnswer, ensemble.Self, string.Join(", ", _asked.Values.Except(_answers.Keys).Order()));
+            ensemble.Notice(NoticeKind.NoAnswer, ensemble.Self, string.Join(", ", Silent().Order()));
         _pause = Math.Min(_pause * 2, LastPause);
     }
 
@@ -276,4 +276,6 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         _noticeAt = _now + NoticePause;
         _dropped = 0;
     }
+
+    private IEnumerable<long> Silent() => _asked.Values.Except(_answers.Keys);
 }

@@ -56,7 +56,8 @@ internal sealed class ConfigComparison
 
     /// <summary>The line of a server's leader, from that server's file or its vote; null if it has sent none.</summary>
     public Member? LineOfLeader(long server, long leader) => FileOf(server) is { } list
-        ? list.Members.GetValueOrDefault(leader) ?? Marked(ConfigMarkers.Leader, server)?.Members.GetValueOrDefault(leader)
+        ? list.Members.GetValueOrDefault(leader)
+            ?? Marked(ConfigMarkers.Leader, server)?.Members.GetValueOrDefault(leader)
         : null;
 
     /// <summary>True if a list has none of this server's hosts. It may be that of another ensemble at a reused address.</summary>
@@ -89,10 +90,13 @@ internal sealed class ConfigComparison
         return 0;
     }
 
-    private EnsembleConfig? FileOf(long server) => Own.IsFromFile && ConfigOf(server) is { IsFromFile: true } list ? list : null;
+    private EnsembleConfig? FileOf(long server) =>
+        Own.IsFromFile && ConfigOf(server) is { IsFromFile: true } list ? list : null;
 
     private EnsembleConfig? Marked(string marker, long server) =>
-        _received.TryGetValue(server, out var sent) ? ConfigMarkers.Read(marker, Encoding.UTF8.GetString(sent.Text)) : null;
+        _received.TryGetValue(server, out var sent)
+            ? ConfigMarkers.Read(marker, Encoding.UTF8.GetString(sent.Text))
+            : null;
 
     private static IEnumerable<string> HostsOf(IEnumerable<Member?> members) =>
         members.SelectMany(member => member?.Addresses ?? []).Select(address => address.Host.ToLowerInvariant());

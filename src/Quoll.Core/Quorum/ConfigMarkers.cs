@@ -1,6 +1,8 @@
 namespace Quoll.Core.Quorum;
 
-/// <summary>Writes and reads the lines that Quoll adds to an ensemble configuration. Apache's servers take them for comments.</summary>
+/// <summary>
+/// Writes and reads the lines that Quoll adds to an ensemble configuration. Apache's servers take them for comments.
+/// </summary>
 internal static class ConfigMarkers
 {
     /// <summary>In votes: a server that votes only in the sender's next list.</summary>

@@ -122,7 +122,8 @@ internal sealed class Membership
     /// </summary>
     public void TakeNomineesOf(long voter)
     {
-        if (!MayChange || Others.NewVotersOf(voter) is not { } list || Others.ConfigOf(voter)?.Version != Current.Version)
+        if (!MayChange || Others.NewVotersOf(voter) is not { } list
+            || Others.ConfigOf(voter)?.Version != Current.Version)
             return;
         var known = _nominees.Count;
         foreach (var member in list.Members.Values.Where(member => member.Id != _self && !_voters.Contains(member.Id)))
@@ -230,7 +231,8 @@ internal sealed class Membership
         _voters = [.. Current.Voters, .. Next?.Voters ?? new HashSet<long>()];
         Member[] leader = _outsideLeader is null ? [] : [_outsideLeader];
         var newVoters = _voters.Except(Current.Voters).Order().Select(server => Next!.Members[server]);
-        var text = Current + ConfigMarkers.Marked(ConfigMarkers.NewVoter, newVoters) + ConfigMarkers.Marked(ConfigMarkers.Leader, leader);
+        var text = Current + ConfigMarkers.Marked(ConfigMarkers.NewVoter, newVoters)
+            + ConfigMarkers.Marked(ConfigMarkers.Leader, leader);
         Member[] further = [.. Next?.Members.Values ?? [], .. _nominees.Values, .. leader];
         _outbox.Peers.SetMembers(Current, further, Encoding.UTF8.GetBytes(text));
         Changed();

@@ -13,8 +13,8 @@ internal enum ConfigState
 }
 
 /// <summary>
-/// The current ensemble configuration, and that of an unfinished <c>reconfig</c>. Each change is saved before the server
-/// acknowledges anything that depends on it, so that it has the same lists after a restart.
+/// The current ensemble configuration, and that of an unfinished <c>reconfig</c>. Each change is saved before the
+/// server acknowledges anything that depends on it, so that it has the same lists after a restart.
 /// </summary>
 /// <param name="current">The list at the start.</param>
 /// <param name="disk">Saves the lists.</param>
@@ -80,7 +80,8 @@ internal sealed class SavedConfigs(EnsembleConfig current, DiskLane disk)
         if (next?.Version == Next?.Version)
             return;
         (Next, _displaced) = (next, displaced);
-        var text = (next ?? Current) + ConfigMarkers.Marked(ConfigMarkers.Displaced, displaced?.ToString().Split('\n') ?? []);
+        var text = (next ?? Current)
+            + ConfigMarkers.Marked(ConfigMarkers.Displaced, displaced?.ToString().Split('\n') ?? []);
         disk.Add(DiskEffectKind.SaveNextMembers, default, (next ?? displaced) is null ? [] : Encoding.UTF8.GetBytes(text));
     }
 }

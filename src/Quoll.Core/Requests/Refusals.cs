@@ -8,7 +8,9 @@ namespace Quoll.Core.Requests;
 /// <summary>Decides which changes this server refuses by itself. The leader receives all others.</summary>
 /// <param name="database">The data, with the permissions.</param>
 /// <param name="access">Checks them.</param>
-/// <param name="reconfig">Checks requests for another ensemble configuration; null without a leader, when all changes are refused.</param>
+/// <param name="reconfig">
+/// Checks requests for another ensemble configuration; null without a leader, when all changes are refused.
+/// </param>
 internal sealed class Refusals(Database database, AccessControl access, ReconfigPrep? reconfig)
 {
     /// <summary>False while the disk is full: the server refuses changes and still answers reads.</summary>

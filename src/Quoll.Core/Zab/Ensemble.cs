@@ -48,7 +48,9 @@ internal sealed record Ensemble(
     /// </summary>
     public Instant Awake { get; private set; }
 
-    /// <summary>True if this server can truncate its log exactly. Below its oldest snapshot it cannot, and needs a snapshot.</summary>
+    /// <summary>
+    /// True if this server can truncate its log exactly. Below its oldest snapshot it cannot, and needs a snapshot.
+    /// </summary>
     public bool TruncatesExactly { get; set; } = true;
 
     /// <summary>The newest epoch that another server is known to have promised. That server follows no leader of an older epoch.</summary>

@@ -181,7 +181,7 @@ internal abstract class LearnerMaster
     {
         if (learner.ConfigVersion < Ensemble.Config.Version)
         {
-            Refuse(learner, "the ensemble was changed while it synchronized: it must reconnect for the new ensemble configuration");
+            Refuse(learner, "the ensemble was changed while it synchronized: it must reconnect");
             return;
         }
 

@@ -51,7 +51,8 @@ internal sealed class LearnerSet(long self, Membership members)
     {
         foreach (var learner in _learners)
         {
-            if (learner is { State: HandlerState.Active, TruncatesExactly: true } && awake - learner.ReceivedAt >= timeout)
+            if (learner is { State: HandlerState.Active, TruncatesExactly: true }
+                && awake - learner.ReceivedAt >= timeout)
                 return HasQuorumSince(awake + (-timeout / 2)) ? learner : null;
         }
 

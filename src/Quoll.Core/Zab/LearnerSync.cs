@@ -67,8 +67,9 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
         return cutsExactly ? new SyncPlan(SyncKind.Truncate, committed) : new SyncPlan(SyncKind.SnapshotOfEpoch);
     }
 
-    // A snapshot replaces the learner's history. Some of that may be committed only because the learner has it, while this disk does not
-    // have it yet. A learner that sends -1 does not know its own history, which may have had any transaction.
+    // A snapshot replaces the learner's history. Some of that may be committed only because the learner has it, while
+    // this disk does not have it yet. A learner that sends -1 does not know its own history, which may have had any
+    // transaction.
     private bool SnapshotWouldLoseCommits(LearnerHandler learner) => !learner.IsObserver && Sendable < master.Proposals.Committed
         && (Sendable < learner.LastZxid || learner.LastZxid < default(Zxid));
 

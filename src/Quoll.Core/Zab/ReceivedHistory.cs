@@ -4,8 +4,8 @@ using Quoll.Protocol.Records;
 namespace Quoll.Core.Zab;
 
 /// <summary>
-/// The transactions that a learner receives. They are logged at once. While a snapshot is received and saved, they are only in memory,
-/// and are logged after the tree.
+/// The transactions that a learner receives. They are logged at once. While a snapshot is received and saved, they are
+/// only in memory, and are logged after the tree.
 /// </summary>
 internal sealed class ReceivedHistory(Ensemble ensemble)
 {

@@ -13,7 +13,9 @@ internal enum SyncKind
     /// <summary>The leader sends a snapshot, and then the log after it.</summary>
     Snapshot,
 
-    /// <summary>A snapshot of this epoch: newer than all that is on the learner's disk, so that no restart loads that again.</summary>
+    /// <summary>
+    /// A snapshot of this epoch: newer than all that is on the learner's disk, so that no restart loads that again.
+    /// </summary>
     SnapshotOfEpoch,
 }
 

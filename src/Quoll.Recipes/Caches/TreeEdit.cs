@@ -82,5 +82,6 @@ internal sealed class TreeEdit(string path, CachedZnode? root)
         }
     }
 
-    private void Add(TreeChangeKind kind, string at, CachedZnode? old, CachedZnode? next) => Changes.Add(new(kind, at, old, next));
+    private void Add(TreeChangeKind kind, string at, CachedZnode? old, CachedZnode? next) =>
+        Changes.Add(new(kind, at, old, next));
 }

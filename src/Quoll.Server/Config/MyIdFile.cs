@@ -5,12 +5,16 @@ using Quoll.Core.Quorum;
 
 namespace Quoll.Server.Config;
 
-/// <summary>The file <c>myid</c> in dataDir: the number by which a server finds itself in the ensemble configuration.</summary>
+/// <summary>
+/// The file <c>myid</c> in dataDir: the number by which a server finds itself in the ensemble configuration.
+/// </summary>
 internal static class MyIdFile
 {
     public const string Name = "myid";
 
-    /// <summary>A server's id is the top byte of its session ids, and with extended types 0xff has another meaning there.</summary>
+    /// <summary>
+    /// A server's id is the top byte of its session ids, and with extended types 0xff has another meaning there.
+    /// </summary>
     private const int MaxWithExtendedTypes = 0xfe;
 
     private const int MaxNumber = 64;

@@ -31,7 +31,9 @@ internal sealed record PeerLoginSettings
     /// <summary>The name of the others' service; <c>_HOST</c> stands for the host in their line <c>server.N</c>.</summary>
     public string ServicePrincipal { get; init; } = "";
 
-    /// <summary>The hosts in the ensemble configuration are aliases: Kerberos knows them by the names of their addresses.</summary>
+    /// <summary>
+    /// The hosts in the ensemble configuration are aliases: Kerberos knows them by the names of their addresses.
+    /// </summary>
     public bool UsesCanonicalNames { get; init; }
 
     public string OwnUser { get; init; } = "";

@@ -151,7 +151,8 @@ internal static class ServerConfigReader
         return [.. settings.Where(setting => ReferenceEquals(last[setting.Key], setting))];
     }
 
-    // Each machine may have been given the same id. If only the last line counted, each would be a standalone server with its own tree.
+    // Each machine may have been given the same id. If only the last line counted, each would be a standalone server
+    // with its own tree.
     private static void ReportDuplicate(Setting earlier, int line, ConfigReport report)
     {
         if (earlier.Key.StartsWith("server.", StringComparison.Ordinal))

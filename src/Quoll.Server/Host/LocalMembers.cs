@@ -6,8 +6,8 @@ using Quoll.Server.Config;
 namespace Quoll.Server.Host;
 
 /// <summary>
-/// Carries out on this machine what a new ensemble configuration means: the ports that this server has in it, and the files beside the
-/// configuration. The peer does not wait for that, since the list itself is already on disk.
+/// Carries out on this machine what a new ensemble configuration means: the ports that this server has in it, and the
+/// files beside the configuration. The peer does not wait for that, since the list itself is already on disk.
 /// </summary>
 /// <param name="config">The configuration with which the server started.</param>
 /// <param name="written">The version of the list in the configuration file.</param>

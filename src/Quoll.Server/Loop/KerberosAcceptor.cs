@@ -13,7 +13,7 @@ namespace Quoll.Server.Loop;
 /// Checks the tokens of clients that log in by Kerberos. The library reads and locks files meanwhile, so each check has a thread of its
 /// own. Only a few checks run at a time, and the others wait for a permit.
 /// </summary>
-#pragma warning disable CA1001 // Checks may still wait for a permit when the server stops, and the semaphore has no handle.
+#pragma warning disable CA1001 // Checks may still wait when the server stops, and the semaphore has no handle.
 internal sealed class KerberosAcceptor
 #pragma warning restore CA1001
 {

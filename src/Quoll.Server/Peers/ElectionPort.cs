@@ -189,7 +189,8 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             {
                 if (await ReadInitialMessageAsync(connection) is not { } message)
                     return null;
-                if ((_links.CheckServerId(connection, message.Server) ?? await _links.AcceptLoginAsync(connection)) is not { } doubt)
+                if ((_links.CheckServerId(connection, message.Server) ?? await _links.AcceptLoginAsync(connection))
+                    is not { } doubt)
                     return message;
                 _logger.PeerRefused(RemoteOf(connection), doubt);
                 return null;

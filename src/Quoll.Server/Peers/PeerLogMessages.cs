@@ -36,7 +36,8 @@ internal static partial class PeerLogMessages
         this ILogger logger, long own, long other, string otherHost, string ownHost);
 
     [LoggerMessage(211, LogLevel.Warning,
-        "the ensemble configuration in the file is not that of the last reconfig, and does not count: {Difference}. If it is right, "
+        "the ensemble configuration in the file is not that of the last reconfig, and does not count: {Difference}. "
+        + "If it is right, "
         + "stop all servers, give all of them this list, delete {File} on each, and start them")]
     public static partial void ConfigNotUsed(this ILogger logger, string difference, string file);
 
@@ -73,7 +74,8 @@ internal static partial class PeerLogMessages
     public static partial void RecordFailed(this ILogger logger, string why);
 
     [LoggerMessage(58, LogLevel.Warning,
-        "cannot truncate the history after {Zxid}, as the leader requires: all snapshots here are newer. The server requests a snapshot")]
+        "cannot truncate the history after {Zxid}, as the leader requires: all snapshots here are newer. "
+        + "The server requests a snapshot")]
     public static partial void HistoryNotTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(61, LogLevel.Information,

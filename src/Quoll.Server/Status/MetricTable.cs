@@ -150,7 +150,7 @@ internal static class MetricTable
         // The ensemble
         TurnRow.Gauge("quorum_size", "", "Voters of the ensemble.", s => s.Ensemble?.Voters.Count),
         TurnRow.OwnGauge(
-            "quoll_is_member", "", "1 if the configuration of the ensemble has this server, else 0.",
+            "quoll_is_member", "", "1 if the ensemble configuration has this server, else 0.",
             s => s.Ensemble is null ? null : s.Ensemble.Members.ContainsKey(s.Quorum.ServerId) ? 1 : 0),
         TurnRow.OwnGauge("quoll_config_version", "", "Version of that configuration.", s => s.Ensemble?.Version),
         TurnRow.OwnGauge(

@@ -43,7 +43,9 @@ internal static class CertificateFacts
         certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
             .SelectMany(extension => extension.EnumerateDnsNames().Concat(extension.EnumerateIPAddresses().Select(ip => ip.ToString())));
 
-    /// <summary>Returns what builds chains to these certificates, without the system's CAs and without the network.</summary>
+    /// <summary>
+    /// Returns what builds chains to these certificates, without the system's CAs and without the network.
+    /// </summary>
     public static X509Chain Chain(X509Certificate2Collection trusted, X509Certificate2Collection others, DateTimeOffset now)
     {
         var chain = new X509Chain();

@@ -14,7 +14,9 @@ internal static class CertificateStrength
     private const string NetscapeType = "2.16.840.1.113730.1.1";
 
     /// <summary>Returns why a certificate is refused, or null.</summary>
-    /// <param name="path">The certificate and its CAs. The last one is trusted as it is, so its signature does not count.</param>
+    /// <param name="path">
+    /// The certificate and its CAs. The last one is trusted as it is, so its signature does not count.
+    /// </param>
     /// <param name="use">The use of the certificate by the other side.</param>
     public static string? WhyRefused(IReadOnlyList<X509Certificate2> path, string use)
     {

@@ -46,7 +46,8 @@ internal sealed class HandshakeLimiter(int free)
             GrantPermits();
         }
 
-        await using var _ = gone.UnsafeRegister(_ => permit.TrySetException(new IOException("it did not wait for its permit")), null);
+        await using var _ = gone.UnsafeRegister(
+            _ => permit.TrySetException(new IOException("it did not wait for its permit")), null);
         await permit.Task;
     }
 

@@ -4,8 +4,9 @@ using System.IO.Pipelines;
 namespace Quoll.Server.Tls;
 
 /// <summary>
-/// The permit of one handshake. Only a few handshakes compute at a time. After an election thousands of clients return at once: each then
-/// gets its answer in time, instead of all getting theirs too late. A handshake has no permit while it waits for the other side.
+/// The permit of one handshake. Only a few handshakes compute at a time. After an election thousands of clients return
+/// at once: each then gets its answer in time, instead of all getting theirs too late. A handshake has no permit while
+/// it waits for the other side.
 /// </summary>
 /// <param name="limiter">Grants the permits. Handshakes between servers do not wait for those of clients.</param>
 /// <param name="timeout">The longest time for which the other side may be silent, in total.</param>

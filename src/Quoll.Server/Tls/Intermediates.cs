@@ -5,8 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quoll.Server.Tls;
 
 /// <summary>
-/// The certificates of the CAs between the trust store and the clients. A client sends them with its own certificate, but not again
-/// when it resumes its TLS session, so the server remembers them.
+/// The certificates of the CAs between the trust store and the clients. A client sends them with its own certificate,
+/// but not again when it resumes its TLS session, so the server remembers them.
 /// </summary>
 internal sealed class Intermediates
 {

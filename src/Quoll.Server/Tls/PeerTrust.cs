@@ -40,7 +40,8 @@ internal static class PeerTrust
 
             var best = Check(certificate, sent, trusted, now);
 
-            // Of several CAs with one name, the framework may take a wrong one, if their certificates have no key identifiers.
+            // Of several CAs with one name, the framework may take a wrong one, if their certificates have no key
+            // identifiers.
             if (best.Flags.HasFlag(X509ChainStatusFlags.NotSignatureValid))
                 best = WithoutNamesakes(trusted).Select(some => Check(certificate, sent, some, now)).Prepend(best).MinBy(one => one.Flags);
             path = best.Path;
@@ -90,7 +91,8 @@ internal static class PeerTrust
         X509ChainStatusFlags.NoError => null,
         _ when flags.HasFlag(X509ChainStatusFlags.NotSignatureValid) => "its certificate has a wrong signature",
         _ when (flags & NoRoot) != 0 => "its certificate was not issued by a trusted CA",
-        _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) => "its certificate, or that of its CA, expired or is not valid yet",
+        _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) =>
+            "its certificate, or that of its CA, expired or is not valid yet",
         _ => $"its certificate is refused: {flags}",
     };
 }

@@ -15,7 +15,9 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
     private readonly TlsMaterial _old = security.Stores.Current;
     private readonly DateTimeOffset _now = security.Stores.Clock.GetUtcNow();
 
-    /// <summary>Returns why the new content must not be used, or null. It may wait for a CA's revocation list.</summary>
+    /// <summary>
+    /// Returns why the new content must not be used, or null. It may wait for a CA's revocation list.
+    /// </summary>
     public string? Fault()
     {
         Func<TlsMaterial, string?>[] checks = _options.Stores.IsBetweenServers

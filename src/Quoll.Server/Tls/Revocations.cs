@@ -6,8 +6,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Quoll.Server.Tls;
 
 /// <summary>
-/// Asks CAs whether they have revoked certificates. The framework's own check is of no use for a server: it blocks the thread of
-/// the handshake, and keeps each list on disk until it expires, which takes days.
+/// Asks CAs whether they have revoked certificates. The framework's own check is of no use for a server: it blocks the
+/// thread of the handshake, and keeps each list on disk until it expires, which takes days.
 /// </summary>
 /// <param name="prefersOcsp">Ask responders before lists, as Java does if OCSP is on.</param>
 /// <param name="clock">The clock.</param>

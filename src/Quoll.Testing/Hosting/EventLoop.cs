@@ -22,7 +22,9 @@ internal sealed class EventLoop : IDisposable
 
     /// <param name="time">The clock.</param>
     /// <param name="tick">The interval at which the loop calls <see cref="OnTick"/>.</param>
-    /// <param name="maxStep">The longest step of the clock. Time beyond it does not count: the process was suspended.</param>
+    /// <param name="maxStep">
+    /// The longest step of the clock. Time beyond it does not count: the process was suspended.
+    /// </param>
     public EventLoop(TimeProvider time, TimeSpan tick, TimeSpan maxStep)
     {
         _time = time;

@@ -46,7 +46,9 @@ internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")]
 
     /// <summary>Null unless more than one server leads.</summary>
     public static Headline? OfSeveralLeaders(int count) =>
-        count > 1 ? new("fault", $"{count} servers lead. If that lasts, their ensemble configurations and their data differ.") : null;
+        count > 1
+            ? new("fault", $"{count} servers lead. If that lasts, their ensemble configurations and their data differ.")
+            : null;
 
     // The largest number of voters of which any may fail. -1 if these are no quorum.
     private static int CountSpare(EnsembleConfig ensemble, long[] there)

@@ -44,7 +44,9 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
 
     public int NumberOf(ServerProcess server) => _servers.IndexOf(server) + 1;
 
-    /// <summary>Creates a second server with the same id, but with its own ports and an empty disk. Does not start it.</summary>
+    /// <summary>
+    /// Creates a second server with the same id, but with its own ports and an empty disk. Does not start it.
+    /// </summary>
     public ServerProcess CreateDouble(int number)
     {
         var server = _plan.Create(number);

@@ -119,7 +119,8 @@ public sealed class StrangerTests
         await UntilSaidOfAsync(leader, first, $"it says it is server {own}, which is this one: two servers have one number");
 
         using var second = await DialAsync(ensemble, leader, PeerWords.Introduction(connected, 1));
-        await leader.UntilSaidAsync($"server {connected} was disconnected: it has reconnected, or another server has its id");
+        await leader.UntilSaidAsync(
+            $"server {connected} was disconnected: it has reconnected, or another server has its id");
         await ensemble.AgreeAsync();
 
         using var third = await DialAsync(ensemble, leader, PeerWords.Introduction(77, 1));

@@ -15,8 +15,8 @@ public sealed class WrongServerTests
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "snapCount=20000") with { Leader = 2 });
         await ensemble.ExplainAsync(async () =>
         {
-            // The server with the larger id opens the election connection. So the double of server 3 connects to this leader, while a
-            // connection to server 3 reaches the real one.
+            // The server with the larger id opens the election connection. So the double of server 3 connects to this
+            // leader, while a connection to server 3 reaches the real one.
             await ensemble.MakeLeadAsync(ensemble.Servers[1]);
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
             await load.UntilAcknowledgedAsync(Writes);
@@ -24,7 +24,8 @@ public sealed class WrongServerTests
             await using (var other = ensemble.CreateDouble(3))
             {
                 other.Begin();
-                await leader.UntilSaidAsync("server 3 was disconnected: it has reconnected, or another server has its id");
+                await leader.UntilSaidAsync(
+                    "server 3 was disconnected: it has reconnected, or another server has its id");
                 await leader.UntilSaidAsync("If this goes on, two servers have one number");
                 await load.UntilAcknowledgedAsync(Writes);
             }

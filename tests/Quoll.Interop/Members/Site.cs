@@ -23,7 +23,9 @@ internal sealed record ServerList(params int[] Voters)
     public static ServerList Of(int count) => new([.. Enumerable.Range(1, count)]);
 }
 
-/// <summary>Servers that an operator starts, stops and configures one by one. Each has its own ensemble configuration.</summary>
+/// <summary>
+/// Servers that an operator starts, stops and configures one by one. Each has its own ensemble configuration.
+/// </summary>
 internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);

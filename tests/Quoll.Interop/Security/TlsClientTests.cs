@@ -75,8 +75,10 @@ public sealed class TlsClientTests : IDisposable
         (string? Key, string Why)[] all =
         [
             (null, "it has shown no certificate"),
-            (_authority.Issue("CN=old", [], from: -10, to: -2), "its certificate, or that of its CA, expired or is not valid yet"),
-            (_authority.Issue("CN=early", [], from: 2, to: 9), "its certificate, or that of its CA, expired or is not valid yet"),
+            (_authority.Issue("CN=old", [], from: -10, to: -2),
+                "its certificate, or that of its CA, expired or is not valid yet"),
+            (_authority.Issue("CN=early", [], from: 2, to: 9),
+                "its certificate, or that of its CA, expired or is not valid yet"),
             (strangers.Issue("CN=mallory", []), "its certificate was not issued by a trusted CA"),
         ];
         foreach (var (key, why) in all)

@@ -113,7 +113,8 @@ public sealed class TlsEnsembleTests : IDisposable
             {
                 await using var stranger = await TlsSocket.ConnectAsync(port, key);
                 await stranger.WriteAsync(introduce(number), TestContext.Current.CancellationToken);
-                await server.UntilSaidAsync($"it says it is server {number}, which is not in the ensemble configuration");
+                await server.UntilSaidAsync(
+                    $"it says it is server {number}, which is not in the ensemble configuration");
 
                 using var plain = await WireClient.DialAsync(port);
                 await plain.SendAsync(introduce(1));

@@ -56,7 +56,8 @@ public sealed class OperatorRun
         return _simulation.Violations;
     }
 
-    private static EnsembleConfig ConfigOf(IEnumerable<long> voters, IEnumerable<long> observers, string host = "host") =>
+    private static EnsembleConfig ConfigOf(
+        IEnumerable<long> voters, IEnumerable<long> observers, string host = "host") =>
         new([.. voters.Select(id => LineOf(id, host, false)), .. observers.Select(id => LineOf(id, host, true))]);
 
     private static Member LineOf(long id, string host, bool observes) =>

@@ -35,6 +35,11 @@ public sealed class OtlpSettingsTests
         Assert.StartsWith(variables.Split(' ')[^1], fault, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Variables_that_have_no_effect_are_named() => Assert.Equal(
+        ["OTEL_EXPORTER_OTLP_HEADERS", "OTEL_SDK_DISABLED"],
+        OtlpSettings.Ignored(["PATH", "OTEL_SDK_DISABLED", "OTEL_SERVICE_NAME", "OTEL_EXPORTER_OTLP_HEADERS"]));
+
     private static (OtlpSettings? Settings, string? Fault) Read(string variables)
     {
         var given = variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(each => each.Split('=', 2))

@@ -12,7 +12,9 @@ public class OverviewTests
     [InlineData("none silent silent", "fault Nobody leads, so nothing can be changed. 1 of 3 voters answer.")]
     [InlineData("leader follower follower follower follower", "ok Serving, and can lose 2 more servers.")]
     [InlineData("leader silent silent", "fault A server leads, but not all that it needs answer here.")]
-    [InlineData("leader follower leader", "fault 2 servers lead. If that lasts, their ensemble configurations and their data differ.")]
+    [InlineData(
+        "leader follower leader",
+        "fault 2 servers lead. If that lasts, their ensemble configurations and their data differ.")]
     public void A_sentence_says_whether_the_ensemble_works(string roles, string expected)
     {
         var servers = roles.Split(' ')

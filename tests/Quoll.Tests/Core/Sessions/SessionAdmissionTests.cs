@@ -48,7 +48,8 @@ public sealed class SessionAdmissionTests
         second.SendConnect();
 
         Assert.True(second.IsClosed);
-        Assert.Contains(new Notice(NoticeKind.SessionRefused, 0, 1, "127.0.0.1") { IsThrottled = true }, driver.Notices);
+        Assert.Contains(
+            new Notice(NoticeKind.SessionRefused, 0, 1, "127.0.0.1") { IsThrottled = true }, driver.Notices);
         first.Do(Ask.GetData("/"));
     }
 

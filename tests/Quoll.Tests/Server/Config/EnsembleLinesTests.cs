@@ -25,7 +25,8 @@ public sealed class EnsembleLinesTests : ConfigScratch
     {
         var error = OnlyError("server.1=a:2888:3888", "server.1=b:2888:3888");
 
-        Assert.Equal(("server.1 is another server on line 4: each server needs its own id", 3), (error.Message, error.Line));
+        Assert.Equal(
+            ("server.1 is another server on line 4: each server needs its own id", 3), (error.Message, error.Line));
     }
 
     [Theory]

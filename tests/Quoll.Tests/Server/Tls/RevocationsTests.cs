@@ -111,7 +111,8 @@ public sealed class RevocationsTests : SecurityScratch
         Start("ssl.crl=true");
         _lists.List = ListOf(Maker.Authority("CA"));
 
-        Assert.EndsWith("the list is not signed by the certificate's CA", await RefusalOfAsync(_alice), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "the list is not signed by the certificate's CA", await RefusalOfAsync(_alice), StringComparison.Ordinal);
     }
 
     [Fact]
