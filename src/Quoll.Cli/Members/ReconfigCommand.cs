@@ -63,7 +63,7 @@ internal static class ReconfigCommand
         List("-add", "Servers to add, as server.4=host:2888:3888;2181, separated by commas.", "servers");
 
     public static Option<string?> RemoveOption() =>
-        List("-remove", "Numbers of the servers to remove, separated by commas.", "numbers");
+        List("-remove", "Ids of the servers to remove, separated by commas.", "ids");
 
     public static string[] Items(string? list) =>
         list?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];

@@ -17,7 +17,7 @@ internal static class RejoinCommand
         var from = new Option<long>("--from")
         {
             Description = "The id of the server whose history wins.",
-            HelpName = "number",
+            HelpName = "id",
             Required = true,
         };
         var wait = new Option<TimeSpan?>("--wait")
