@@ -26,8 +26,8 @@ public sealed class BarrierTimeoutTests
 
         // The next two members need each other.
         var entering = new DoubleBarrier(other, Path, 2).EnterAsync(Token).AsTask();
+        await UntilOneWaitsAsync(barrier);
         _clock.Advance(Wait);
-        Assert.Equal(1, await barrier.CountAsync(Token));
         Assert.False(entering.IsCompleted);
         await using var ticket = await Within(barrier.TryEnterAsync(Wait, Token).AsTask());
         Assert.NotNull(ticket);
@@ -63,10 +63,19 @@ public sealed class BarrierTimeoutTests
 
     private static Task<T> Within<T>(Task<T> task) => task.WaitAsync(Timeout, Token);
 
+    // The clock does not wait for a caller that has its answer before it awaits it.
+    private static async Task UntilOneWaitsAsync(DoubleBarrier barrier)
+    {
+        using var timeout = new CancellationTokenSource(Timeout);
+        while (await barrier.CountAsync(timeout.Token) != 1)
+            await Task.Yield();
+    }
+
     // The member counts until the last moment of its time, and no longer.
     private async Task WaitInVainAsync(DoubleBarrier barrier)
     {
         var trying = barrier.TryEnterAsync(Wait, Token).AsTask();
+        await UntilOneWaitsAsync(barrier);
         _clock.Advance(Wait - Moment);
         Assert.Equal(1, await barrier.CountAsync(Token));
         Assert.False(trying.IsCompleted);
