@@ -2,8 +2,8 @@
 # Compares three servers of Quoll with three of Apache ZooKeeper (Debian's package), on one machine: speed under load, the time without a
 # leader, and the time until a restarted follower is in sync. Prints Markdown.
 #   bench/ensemble.sh [--quick] [--write] [--rounds N] [part...]
-# Parts: load failover failover-silent failover-large rejoin; all these by default. The part steady takes an hour, and runs only if you
-# name it. --write updates the tables in docs/benchmarks.md.
+# Parts: load failover failover-silent failover-large disturbance rejoin; all these by default. The part steady takes an hour, and runs
+# only if you name it. --write updates the tables in docs/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 kinds=(apache quoll)
@@ -18,7 +18,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-[ ${#parts[@]} -gt 0 ] || parts=(load failover failover-silent failover-large rejoin)
+[ ${#parts[@]} -gt 0 ] || parts=(load failover failover-silent failover-large disturbance rejoin)
 million=1000000
 failures=10
 [ -z "$quick" ] || million=100000 failures=3
@@ -41,6 +41,7 @@ configure_all() { # kind
     {
       echo "initLimit=30"
       echo "syncLimit=5"
+      echo "${extra_setting:-}"
       for j in "${servers[@]}"; do echo "server.$j=127.0.0.1:$(($(base_of "$1") + 100 + j)):$(($(base_of "$1") + 200 + j))"; done
     } >> "$(home_of "$1" "$i")/zoo.cfg"
   done
@@ -185,6 +186,51 @@ failover() { # znodes [freeze]
   done
 }
 
+disturb() { # kind event: prints what Curator's applications notice
+  local kind=$1 leader victim seconds=3 ports command jar jars=
+  for jar in zookeeper zookeeper-jute curator-{client,framework,recipes} guava slf4j-{api,nop} netty-all; do
+    jars+=/usr/share/java/$jar.jar:
+  done
+  ports=$(for i in "${servers[@]}"; do client_port "$kind" "$i"; done | paste -sd,)
+  leader=$(leader_of "$kind")
+  victim=$leader
+  [ "$2" != "follower stopped" ] || victim=$((leader % 3 + 1))
+  case $2 in
+    "no fault") command=(true) victim= ;;
+    "leader killed") command=(kill -KILL "${pid[$kind-$victim]}") ;;
+    "leader frozen") command=(kill -STOP "${pid[$kind-$victim]}") seconds=13 ;;
+    *stopped) command=(kill -TERM "${pid[$kind-$victim]}") ;;
+    handover)
+      command=(artifacts/publish/Quoll.Cli/release/quoll leader $((leader % 3 + 1)) --server "127.0.0.1:${ports//,/,127.0.0.1:}")
+      victim= ;;
+  esac
+  java -XX:TieredStopAtLevel=1 -cp "$jars" bench/Disturbance.java "$ports" "$(client_port "$kind" "${victim:-0}")" "$seconds" "${command[@]}"
+}
+
+disturbance() {
+  local event kind round name cell
+  echo "| Apache / Quoll, medians of $rounds | applications deposed | their failed writes | their longest write, ms" \
+    "| disturbed server: changes made, but not answered |"
+  echo "|---|---|---|---|---|"
+  for event in "no fault" "leader killed" "leader frozen" "leader stopped" "follower stopped" handover; do
+    for round in $(seq "$rounds"); do
+      for kind in "${kinds[@]}"; do
+        [ "$kind $event" != "apache handover" ] || continue
+        extra_setting=skipACL=yes begin_all "$kind"
+        disturb "$kind" "$event" | sed 's/^/ /' | tee -a "$work/$event.$kind.lines" | sed "s/^/$kind $event/" >&2
+        end_all "$kind"
+      done
+    done
+    echo -n "| $event |"
+    for name in deposed failed longest_ms unanswered; do
+      cell=-
+      [ "$event" = handover ] || cell=$(of apache "$event" "$name")
+      echo -n " $cell / $(of quoll "$event" "$name") |"
+    done
+    echo
+  done
+}
+
 timed_begin() { # kind server: sets $took to the milliseconds until it is in sync
   local began
   began=$(date +%s%N)
@@ -270,6 +316,7 @@ for part in "${parts[@]}"; do
     failover) failover 0 | publish failover ;;
     failover-silent) failover 0 freeze | publish failover-silent ;;
     failover-large) failover "$million" | publish failover-large ;;
+    disturbance) disturbance | publish disturbance ;;
     rejoin) rejoin | publish rejoin ;;
     steady) steady | publish steady ;;
     *) echo "no such part: $part" >&2; exit 2 ;;

@@ -34,13 +34,14 @@ internal sealed class AdminPorts : IAsyncDisposable
         var settings = subject.Configuration().Admin;
         _snapshot = new SnapshotCommand(subject);
         _api = new ApiServer(subject);
-        var admin = new AdminServer(subject.Configuration, new AdminCommands(subject), _snapshot, _api, subject.Loop);
+        var admin = new AdminServer(
+            subject.Configuration, new AdminCommands(subject), _snapshot, new ShedCommand(subject), _api, subject.Loop);
         if (settings.Http.IsOn)
         {
             _ports.Add(new HttpPort(settings.Http, "operators and the console (admin.serverPort)", admin.AnswerAsync, loggers, logger)
             {
-                TakesChanges = path =>
-                    path.StartsWithSegments(ApiServer.Root.TrimEnd('/')) || admin.CommandOf(path) == SnapshotCommand.Restore,
+                TakesChanges = path => path.StartsWithSegments(ApiServer.Root.TrimEnd('/'))
+                    || admin.CommandOf(path) is SnapshotCommand.Restore or ShedCommand.Name,
                 Https = HttpsOf("admin", settings.Http),
             });
         }
@@ -63,7 +64,7 @@ internal sealed class AdminPorts : IAsyncDisposable
 
         HttpsLayer? HttpsOf(string name, HttpSettings port) => port.Tls is { } tls
             ? new HttpsLayer(certificates.Add(name, tls), port.AllowsPlain, refusals)
-                { OfClients = certificates.ForClients }
+            { OfClients = certificates.ForClients }
             : null;
     }
 

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Api;
 using Quoll.Admin.Commands;
 using Quoll.Admin.Http;
+using Quoll.Core;
 using Quoll.Server.Config;
 using Quoll.Server.Loop;
 
@@ -10,7 +11,8 @@ namespace Quoll.Admin;
 
 /// <summary>The pages of the admin server and of the port for metrics.</summary>
 internal sealed class AdminServer(
-    Func<ServerConfig> configuration, AdminCommands commands, SnapshotCommand snapshot, ApiServer api, PeerLoop loop)
+    Func<ServerConfig> configuration, AdminCommands commands, SnapshotCommand snapshot, ShedCommand shed,
+    ApiServer api, PeerLoop loop)
 {
     private const string MetricsPath = "/metrics";
     private readonly AdminSettings _settings = configuration().Admin;
@@ -28,7 +30,8 @@ internal sealed class AdminServer(
 
         if (path.TrimEnd('/') == _settings.Commands)
         {
-            var names = AdminCommands.Names.Append(SnapshotCommand.Name).Append(SnapshotCommand.Restore).Order(StringComparer.Ordinal);
+            var names = AdminCommands.Names.Concat([SnapshotCommand.Name, SnapshotCommand.Restore, ShedCommand.Name])
+                .Order(StringComparer.Ordinal);
             return new HttpAnswer(StatusCodes.Status200OK, null, string.Concat(names.Select(LinkTo)));
         }
 
@@ -39,9 +42,9 @@ internal sealed class AdminServer(
         return path switch
         {
             "/livez" or "/startupz" => HttpAnswer.Of(StatusCodes.Status200OK, await loop.AskAsync(_ => "ok\n")),
-            "/readyz" => await loop.AskAsync(peer => peer.Serves)
-                ? HttpAnswer.Of(StatusCodes.Status200OK, "ok\n")
-                : HttpAnswer.Of(StatusCodes.Status503ServiceUnavailable, "This server serves no clients: it has no quorum.\n"),
+            "/readyz" => await loop.AskAsync(WhyNotReady) is { } why
+                ? HttpAnswer.Of(StatusCodes.Status503ServiceUnavailable, $"This server serves no clients: {why}.\n")
+                : HttpAnswer.Of(StatusCodes.Status200OK, "ok\n"),
             MetricsPath => await MeasureAsync(),
             _ => HttpAnswer.Of(StatusCodes.Status404NotFound, $"There is nothing here. The commands are at {_settings.Commands}.\n"),
         };
@@ -53,6 +56,7 @@ internal sealed class AdminServer(
         {
             "snap" => SnapshotCommand.Name,
             "rest" => SnapshotCommand.Restore,
+            "shed" => ShedCommand.Name,
             var name => name,
         };
 
@@ -60,6 +64,9 @@ internal sealed class AdminServer(
     public async Task<HttpAnswer> AnswerMetricsAsync(HttpRequest request) => request.Path == MetricsPath
         ? await MeasureAsync()
         : HttpAnswer.Of(StatusCodes.Status404NotFound, $"There is only {MetricsPath} here.\n");
+
+    private static string? WhyNotReady(QuorumPeer peer) =>
+        peer.IsStopping ? "it stops" : peer.Serves ? null : "it has no quorum";
 
     private async Task<HttpAnswer> RunAsync(string name, HttpRequest request)
     {
@@ -69,6 +76,7 @@ internal sealed class AdminServer(
             {
                 SnapshotCommand.Name => await snapshot.AnswerAsync(request),
                 SnapshotCommand.Restore => await snapshot.RestoreAsync(request),
+                ShedCommand.Name => await shed.AnswerAsync(request),
                 _ => new HttpAnswer(StatusCodes.Status200OK, "application/json", await commands.AnswerAsync(name, request)),
             };
         }

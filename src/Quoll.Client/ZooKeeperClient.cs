@@ -267,6 +267,10 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     public ValueTask<Identity[]> WhoAmIAsync(CancellationToken cancellationToken = default) =>
         Send(new WhoAmIRequest(), cancellationToken).Task;
 
+    internal ValueTask<Maintained> MaintainAsync(
+        Protocol.Records.MaintenanceAction action, long argument, CancellationToken stop) =>
+        Send(new MaintainRequest(action, argument), stop).Task;
+
     /// <summary>Reads the ensemble's configuration: a line for each server, and the version. The client's root does not apply.</summary>
     public ValueTask<Znode> GetConfigAsync(CancellationToken cancellationToken = default) =>
         Send(new GetRequest("", ConfigPath), cancellationToken).Certain;

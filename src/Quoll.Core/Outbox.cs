@@ -2,8 +2,6 @@ using Quoll.Core.Clients;
 using Quoll.Core.Requests;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
-using Quoll.Protocol.Jute;
-using Quoll.Protocol.Records;
 
 namespace Quoll.Core;
 
@@ -37,105 +35,6 @@ public sealed class Outbox
         Tickets.Clear();
         Notices.Clear();
         Audited.Clear();
-    }
-}
-
-public enum ClientEffectKind
-{
-    /// <summary>Send bytes: whole frames, each with its length.</summary>
-    Send,
-
-    /// <summary>Close the connection after all earlier bytes have been sent.</summary>
-    Close,
-}
-
-/// <summary>An effect for one connection; its bytes are a range of the lane's.</summary>
-public readonly record struct ClientEffect(ClientEffectKind Kind, Client Client, int Offset, int Length);
-
-/// <summary>Replies, events and closes, in the order in which each connection must see them.</summary>
-public sealed class ClientLane
-{
-    /// <summary>Once a step has produced this many bytes, all that can wait is left for the next step.</summary>
-    private const int FullAt = 4 * 1024 * 1024;
-
-    private int _frame;
-
-    /// <summary>True if the host has enough to send: all that can wait must wait.</summary>
-    public bool IsFull => Bytes.Length >= FullAt;
-
-    public List<ClientEffect> Effects { get; } = [];
-
-    public LaneBuffer Bytes { get; private set; } = new();
-
-    internal RequestStats Stats { get; } = new();
-
-    public void Close(Client client) => Effects.Add(new ClientEffect(ClientEffectKind.Close, client, 0, 0));
-
-    /// <summary>Returns the bytes to a host that sends them later, and goes on with an empty buffer.</summary>
-    internal LaneBuffer Exchange(LaneBuffer empty)
-    {
-        var full = Bytes;
-        Bytes = empty;
-        return full;
-    }
-
-    internal void Clear()
-    {
-        Effects.Clear();
-        Bytes.Clear();
-    }
-
-    /// <summary>Begins a frame; all bytes written next belong to it.</summary>
-    internal JuteWriter BeginFrame()
-    {
-        _frame = Bytes.Length;
-        var writer = new JuteWriter(Bytes);
-        writer.WriteInt(0);
-        return writer;
-    }
-
-    internal JuteWriter BeginReply(int xid, long zxid, ErrorCode error)
-    {
-        var writer = BeginFrame();
-        writer.Write(new ReplyHeader(xid, zxid, (int)error));
-        return writer;
-    }
-
-    /// <summary>Ends the frame. Frames of one connection that follow each other become one effect.</summary>
-    internal void EndFrame(ref JuteWriter writer, Client client)
-    {
-        var offset = EndFrame(ref writer);
-        Send(client, offset);
-    }
-
-    /// <summary>Ends a frame that may go to several connections; returns where it begins.</summary>
-    internal int EndFrame(ref JuteWriter writer)
-    {
-        writer.Commit();
-        Bytes.Patch(_frame, Bytes.Length - _frame - 4);
-        return _frame;
-    }
-
-    /// <summary>Sends the frame that ended last.</summary>
-    internal void Send(Client client, int offset)
-    {
-        var length = Bytes.Length - offset;
-        client.Stats.OnSent();
-        Stats.OnSent(length - 4);
-        if (Effects.Count > 0 && Effects[^1] is { Kind: ClientEffectKind.Send } last && last.Client == client
-            && last.Offset + last.Length == offset)
-            Effects[^1] = last with { Length = last.Length + length };
-        else
-            Effects.Add(new ClientEffect(ClientEffectKind.Send, client, offset, length));
-    }
-
-    /// <summary>Discards the frame that was begun.</summary>
-    internal void DropFrame() => Bytes.TruncateTo(_frame);
-
-    internal void Reply(Client client, int xid, long zxid, ErrorCode error)
-    {
-        var writer = BeginReply(xid, zxid, error);
-        EndFrame(ref writer, client);
     }
 }
 
@@ -315,6 +214,17 @@ public enum NoticeKind
 
     /// <summary>The server's tree differs from that of its leader, which has this id, and will not be repaired.</summary>
     TreesDiffer,
+
+    /// <summary>So many connections as the value says have outlived an election.</summary>
+    ConnectionsKept,
+
+    /// <summary>So many connections as the value says were closed because of an election.</summary>
+    ConnectionsNotKept,
+
+    /// <summary>
+    /// The server closes so many connections as the value says, because an operator has asked for it.
+    /// </summary>
+    ConnectionsShed,
 }
 
 /// <summary>A state change for the host to log.</summary>
@@ -325,4 +235,10 @@ public readonly record struct Notice(NoticeKind Kind, long Id, long Value, strin
 
     /// <summary>For <see cref="NoticeKind.SessionRefused"/>: too many sessions begin at once.</summary>
     internal bool IsThrottled { get; init; }
+
+    /// <summary>For <see cref="NoticeKind.RoleEnded"/>: the leader has ended its epoch on purpose.</summary>
+    internal bool IsPlanned { get; init; }
+
+    /// <summary>The reason for <see cref="NoticeKind.ConnectionsNotKept"/>.</summary>
+    internal Fallback Fallback { get; init; }
 }

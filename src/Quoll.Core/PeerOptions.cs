@@ -39,6 +39,19 @@ public sealed record PeerOptions
     /// </summary>
     internal int LeaderTimeout { get; init; }
 
+    /// <summary>Connections outlive an election (<c>keepConnections</c>). This needs leases.</summary>
+    internal bool KeepsConnections
+    {
+        get => field && LeaderTimeout > 0;
+        init;
+    }
+
+    /// <summary>Any other leader hands over to one of these servers (<c>preferredLeaders</c>).</summary>
+    internal IReadOnlyList<long> PreferredLeaders { get; init; } = [];
+
+    /// <summary>The time for which such a server must be in sync before that (<c>preferredLeaderDelay</c>).</summary>
+    internal int PreferredLeaderDelay { get; init; } = 60_000;
+
     /// <summary>
     /// Only the server that creates a session knows it, until the session creates an ephemeral znode (<c>localSessionsEnabled</c>).
     /// </summary>

@@ -16,6 +16,7 @@ public sealed class QuorumPeer
     private readonly Replica _replica;
     private readonly Leader? _alone;
     private readonly Participant? _member;
+    private OrderlyStop? _stop;
 
     /// <param name="options">The configuration of the peer.</param>
     /// <param name="recovered">The state that was read from disk.</param>
@@ -75,6 +76,7 @@ public sealed class QuorumPeer
     {
         _replica.Advance(now, wallClock);
         _member?.Advance(now);
+        _stop?.Advance(now);
     }
 
     /// <summary>A client has connected. The host passes the returned object with its frames.</summary>
@@ -84,10 +86,10 @@ public sealed class QuorumPeer
     internal Client OnConnected(string address, object? host, string? subject) => _replica.OnConnected(address, host, subject);
 
     /// <summary>
-    /// False while the host must not read the connection: its session is being created, or too much is outstanding or on the client lane.
-    /// The data stays in the socket, and TCP slows the client.
+    /// False while the host must not read the connection: its session is being created, too much is outstanding or on
+    /// the client lane, or the server waits for a leader. The data stays in the socket, and TCP slows the client.
     /// </summary>
-    public bool Accepts(Client client) => !_replica.Serves || _replica.Service!.Accepts(client);
+    public bool Accepts(Client client) => _replica.Accepts(client);
 
     /// <summary>A client has sent a whole frame; its length is left out. The bytes are not kept.</summary>
     public void OnFrame(Client client, ReadOnlySpan<byte> frame)
@@ -109,7 +111,7 @@ public sealed class QuorumPeer
 
     /// <inheritdoc cref="Connections.ClientService.TryRead"/>
     internal bool TryRead(SharedReads reads, Client client, ReadOnlySpan<byte> frame, Instant now) =>
-        _replica.Serves && _replica.Service!.TryRead(reads, client, frame, now);
+        _replica.Serves && _replica.ReadsRequests && _replica.Service!.TryRead(reads, client, frame, now);
 
     /// <inheritdoc cref="Connections.ClientService.RequireIdentity"/>
     internal bool RequireIdentity(Client client) => _replica.Service?.RequireIdentity(client) ?? true;
@@ -117,8 +119,8 @@ public sealed class QuorumPeer
     /// <summary>The host has checked a token that was in <see cref="Outbox.Tickets"/>.</summary>
     internal void OnTicketChecked(TicketCheck check, TicketAnswer? answer) => _replica.Service?.OnTicketChecked(check, answer);
 
-    /// <summary>A slow client has received some of what it was sent.</summary>
-    internal void OnClientMoved(Client client) => _replica.Service?.OnMoved(client);
+    /// <summary>Bytes were received from a client, or a slow client has received some of what it was sent.</summary>
+    internal void OnClientMoved(Client client) => _replica.Service?.TryRenew(client);
 
     /// <summary>A client that was full accepts data again (<see cref="Client.IsFull"/>).</summary>
     internal void OnClientCapacity(Client client) => _replica.Service?.Pipeline.OnCapacity(client);
@@ -183,17 +185,25 @@ public sealed class QuorumPeer
     /// <inheritdoc cref="Connections.ClientService.OnCrowd"/>
     internal void OnCrowd() => _replica.Service?.OnCrowd();
 
-    /// <summary>
-    /// The host has closed its clients' connections, and wants to stop. False while a follower lacks proposals of this leader: after an
-    /// edit of the list, such followers can be a quorum, and would elect a leader without these writes.
-    /// </summary>
-    internal bool TryLeave()
+    /// <summary>Begins an <see cref="OrderlyStop"/>. The host goes on until <see cref="HasLeft"/>.</summary>
+    internal void BeginStop()
     {
-        if (_member?.Roles.Leader is not { } leader)
-            return true;
-        leader.IsLeaving = true;
-        return leader.AreFollowersLevel;
+        _replica.IsStopping = true;
+        _stop ??= new OrderlyStop(_replica, _member?.Roles);
     }
+
+    internal bool IsStopping => _replica.IsStopping;
+
+    /// <summary>The peer has closed the connections of its clients, and no other server waits for it.</summary>
+    internal bool HasLeft => _stop is { IsDone: true };
+
+    /// <summary>Begins to hand the leadership over to a server. Returns why that is not possible, or null.</summary>
+    internal string? HandOver(long server) => _replica.HandOver(server);
+
+    /// <summary>Closes this share of the connections in order, rounded up. Returns their number.</summary>
+    internal int Shed(int percent) => _replica is { Serves: true, Service.Dismissals: var dismissals }
+        ? dismissals.Shed(((dismissals.Candidates.Count() * percent) + 99) / 100, null)
+        : 0;
 
     /// <summary>The host is about to stop, and first carries out the effects that this leaves.</summary>
     internal void OnStopping() => _member?.Roles.Watch.SaveMark();

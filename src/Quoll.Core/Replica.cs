@@ -33,7 +33,8 @@ internal sealed class Replica
     {
         _options = options;
         _prng = new Prng(options.Seed);
-        _context = new ClientContext(new ClientRegistry(), new SessionIds(options.ServerId, wallClock), outbox);
+        var ids = new SessionIds(options.ServerId, wallClock);
+        _context = new ClientContext(new ClientRegistry(), ids, outbox, HandOver);
         _lastAdvance = now;
         Now = now;
         WallClock = wallClock;
@@ -83,6 +84,18 @@ internal sealed class Replica
     /// <summary>False while the disk is full.</summary>
     public bool DiskHasFreeSpace { get; private set; } = true;
 
+    /// <summary>The server stops, and reads no more requests.</summary>
+    public bool IsStopping { get; set; }
+
+    /// <summary>False during a stop, and while the leader hands over.</summary>
+    public bool ReadsRequests => !IsStopping && Leading?.Leader.Handover is null;
+
+    /// <summary>True if a request that the server has read can still be answered.</summary>
+    public bool HasUnanswered => (Serves || IsHolding) && Service!.HasUnanswered;
+
+    /// <summary>True while connections wait for the end of an election.</summary>
+    public bool IsHolding => Service is { Hold.IsHolding: true };
+
     private bool AuditHasCapacity { get; set; } = true;
 
     private Outbox Outbox => _context.Outbox;
@@ -91,32 +104,36 @@ internal sealed class Replica
     public void Lead(Leader leader)
     {
         var sessions = new ExpiringSessions(_options.TickTime) { EarliestStart = Now + (leader.Lease?.Duration ?? 0) };
-        foreach (var (id, timeout) in Database.Sessions)
+        var route = new LeaderRoute(Database, leader, new AccessControl(_options), Outbox.Notices)
+        {
+            OnSynced = (after, client) => Service!.Pipeline.OnSync(after, client),
+            Moves = new SessionMoves(this, leader),
+        };
+        GiveUpHoldUnlessSafe(leader.Term);
+        Begin(leader.Proposals, route, sessions);
+        foreach (var (id, timeout) in Database.Sessions.Where(session => sessions.Find(session.Key) is null))
             sessions.Add(id, timeout, Now);
 
         // An Apache snapshot may have ephemerals without their session. They are removed after the shortest timeout.
         foreach (var id in Database.Tree.Owned.Sessions.Where(id => sessions.Find(id) is null && id >> 56 != -1).ToList())
             sessions.Add(id, _options.MinSessionTimeout, Now);
-        var route = new LeaderRoute(Database, leader, new AccessControl(_options), Outbox.Notices)
-        {
-            OnSynced = (after, client) => Service!.Pipeline.OnSync(after, client),
-        };
-        Begin(leader.Proposals, route, sessions);
-        Service!.EpochStart = Zxid.OfEpoch(leader.Epoch);
-        Service.Require(leader.Lease);
         _reaper = new ContainerReaper(Database, route);
         Serves = true;
         Leading = route;
+        Service!.Hold.OnServing(leader.Term);
     }
 
     /// <summary>Applies the commits of another server; clients are served after <see cref="Serve"/>.</summary>
     public void Learn(Proposals proposals, IChangeRoute route) => Begin(proposals, route, new TouchedSessions(_options.TickTime));
 
-    public void Serve(long epoch, Lease? lease)
+    /// <summary>Serves clients as a learner.</summary>
+    public void Serve(Term term)
     {
-        Service!.Require(lease);
-        Service.EpochStart = Zxid.OfEpoch(epoch);
+        GiveUpHoldUnlessSafe(term);
+        if (Service is { Hold.State: HoldState.Ended, Pipeline: var ended })
+            Learn(ended.Proposals, ended.Route!);
         Serves = true;
+        Service!.Hold.OnServing(term);
     }
 
     /// <summary>There is no leader. After a while, clients that allow it are served reads, if the options permit that.</summary>
@@ -127,23 +144,30 @@ internal sealed class Replica
     {
         _aloneSince = null;
         if (Serves)
-            StopServing();
+            StopServing(keepsConnections: false);
     }
 
-    /// <summary>Closes all client connections. Logged transactions can still be applied.</summary>
-    public void StopServing()
+    /// <summary>Holds or closes the connections of clients. Logged transactions can still be applied.</summary>
+    public void OnRoleEnded() => StopServing(_options.KeepsConnections);
+
+    /// <summary>Closes all connections of clients in order, because the server stops.</summary>
+    public void DismissClients()
     {
-        Serves = false;
-        Leading = null;
-        _reaper = null;
-        Service?.Pipeline.HasEnded = true;
-        foreach (var client in Clients.All)
-            Disconnect(client);
+        Service?.Dismissals.CloseAll();
+        DisconnectAll();
     }
+
+    /// <inheritdoc cref="QuorumPeer.HandOver"/>
+    public string? HandOver(long server) =>
+        Leading is { } route ? route.Leader.HandOverTo(server) : "this server does not lead";
+
+    /// <inheritdoc cref="QuorumPeer.Accepts"/>
+    public bool Accepts(Client client) => ReadsRequests && (Serves ? Service!.Accepts(client) : !IsHolding);
 
     /// <summary>Replaces the state by one that was read from disk or sent by a leader.</summary>
     public void Replace(RecoveredState state)
     {
+        GiveUpHold(Fallback.HistoryReplaced);
         Database = state.Database;
         Shared.ForEach(reads => reads.Forget());
         NewestSnapshot = state.Snapshot ?? NewestSnapshot;
@@ -206,12 +230,14 @@ internal sealed class Replica
         service.Sessions.Shared.RealTime = now;
         foreach (var reads in Shared)
             service.Settle(reads);
+        if (Serves || IsHolding)
+            service.LimitHold();
         ApplyCommitted();
 
         // A role that has ended must not propose anything, although its sessions are still in memory.
         if (!Serves)
             return;
-        service.CheckLeases();
+        service.CheckGrantedLeases();
         service.ExpireSessions();
         if (DiskHasFreeSpace)
             _reaper?.Advance(Now, wallClock);
@@ -230,7 +256,7 @@ internal sealed class Replica
 
     public void OnFrame(Client client, ReadOnlySpan<byte> frame)
     {
-        if (Serves)
+        if (Serves && !IsHolding)
             Service!.OnFrame(client, frame);
         else
             Disconnect(client);
@@ -267,12 +293,14 @@ internal sealed class Replica
             Detach(client);
         }
 
+        Outbox.Clients.Withheld?.Remove(client);
         Clients.Remove(client);
     }
 
     private void ServeReadOnly()
     {
         _aloneSince = null;
+        GiveUpHold(Fallback.Timeout);
         Begin(new Proposals(History.Last), null, new TouchedSessions(_options.TickTime));
         Serves = true;
         Outbox.Notices.Add(new Notice(NoticeKind.ServingReads, _options.ServerId, 0, $"as of {Database.LastProcessed}"));
@@ -284,13 +312,52 @@ internal sealed class Replica
     public void NotifyMembers(EnsembleConfig members)
     {
         _members = members;
-        Database.SetConfig(System.Text.Encoding.UTF8.GetBytes(members.ToString()), members.Version, WallClock);
+        var text = System.Text.Encoding.UTF8.GetBytes(members.ToString());
+        if (IsHolding && !Database.Tree.DataOf(Database.Tree.Find(Database.ConfigPath)).SequenceEqual(text))
+            GiveUpHold(Fallback.ConfigChanged);
+        Database.SetConfig(text, members.Version, WallClock);
+    }
+
+    private void StopServing(bool keepsConnections)
+    {
+        // A service that has never served has no connections to keep.
+        Service?.Hold.OnRoleEnded(keepsConnections && Serves, _lastAdvance);
+        Serves = false;
+        Leading = null;
+        _reaper = null;
+        if (!IsHolding)
+            DisconnectAll();
+    }
+
+    private void GiveUpHoldUnlessSafe(Term next)
+    {
+        if (IsHolding && Service!.Hold.ObjectionTo(next) is { } objection)
+            GiveUpHold(objection);
+    }
+
+    private void GiveUpHold(Fallback why)
+    {
+        if (IsHolding)
+            Service!.Hold.GiveUp(why);
+    }
+
+    private void DisconnectAll()
+    {
+        foreach (var client in Clients.All)
+            Disconnect(client);
     }
 
     private void Begin(Proposals proposals, IChangeRoute? route, SessionTracker sessions)
     {
         sessions.RealTime = _lastAdvance;
-        Service = new ClientService(Database, proposals, route, sessions, _context) { AuditHasCapacity = AuditHasCapacity };
+        if (IsHolding)
+        {
+            Service!.ContinueWith(proposals, route!, sessions);
+            return;
+        }
+
+        Service = new ClientService(Database, proposals, route, sessions, _context);
+        Service.AuditHasCapacity = AuditHasCapacity;
         Service.Pipeline.Now = Now;
         Service.Pipeline.WallClock = WallClock;
         Service.Pipeline.DiskHasFreeSpace = DiskHasFreeSpace;

@@ -50,4 +50,7 @@ public static class ReservedXid
     public const int Notification = -1;
     public const int Ping = -2;
     public const int Auth = -4;
+
+    /// <summary>In the log: an error transaction with this xid records that its session was resumed.</summary>
+    internal const int Move = -64;
 }

@@ -36,4 +36,7 @@ public enum OpCode
     SetWatches2 = 105,
     AddWatch = 106,
     WhoAmI = 107,
+
+    /// <summary>Quoll's own request for operators. Other servers close the connection.</summary>
+    Maintain = 1001,
 }

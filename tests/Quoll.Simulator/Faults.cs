@@ -33,11 +33,41 @@ internal sealed class Faults(Simulation simulation, IReadOnlyList<IInterruptible
             return;
         }
 
+        if (simulation.Chance(0.15))
+        {
+            Maintain(server, leader);
+            return;
+        }
+
         var roll = simulation.Random.Next(33);
         if (roll <= 18)
             Harm(server, leader, roll);
         else
             HarmAtMoment(server, roll);
+    }
+
+    // Half of these steps run into an ambush.
+    private void Maintain(SimServer server, SimServer? leader)
+    {
+        if (simulation.Chance(0.5))
+            _ambushes.LieInWait();
+        switch (simulation.Random.Next(5))
+        {
+            case 0 or 1:
+                Count("orderly stop");
+                server.Stop(() => Restart(server, 1, 1_000));
+                break;
+            case 2 or 3:
+                Count("handover");
+                var next = Any().Id;
+                leader?.Do(
+                    peer => simulation.Say($"{leader.Id} hands over to {next}: {peer.HandOver(next) ?? "begun"}"));
+                break;
+            default:
+                Count("connections shed");
+                server.Do(peer => peer.Shed(50));
+                break;
+        }
     }
 
     private void Harm(SimServer server, SimServer? leader, int roll)

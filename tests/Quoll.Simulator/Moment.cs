@@ -22,6 +22,9 @@ internal enum Moment
     Cut,
     Adopted,
     RoleEnded,
+
+    /// <summary>The server has sent the replies that it kept back, and its clients' changes again.</summary>
+    ConnectionsKept,
 }
 
 internal static class Moments
@@ -33,6 +36,7 @@ internal static class Moments
         NoticeKind.Leading => Moment.Leads,
         NoticeKind.Following => Moment.Follows,
         NoticeKind.RoleEnded => Moment.RoleEnded,
+        NoticeKind.ConnectionsKept => Moment.ConnectionsKept,
         _ => null,
     };
 }

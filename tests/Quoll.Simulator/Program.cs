@@ -55,7 +55,16 @@ SeedLoop.Define(sessions, (_, seed) =>
     return new SeedResult($"{run.Checked} expiries", violations, run.Trace);
 });
 
-foreach (var command in (Command[])[programs, operators, silence, sessions, MutantCommand.Create()])
+var elections = new Command(
+    "elections", "Changes the leader under clients that keep their connections, or move.") { seconds };
+SeedLoop.Define(elections, (_, seed) =>
+{
+    var run = new ElectionRun(seed);
+    var violations = run.Run();
+    return new SeedResult($"{run.Kept} connections kept", violations, run.Trace);
+});
+
+foreach (var command in (Command[])[programs, operators, silence, sessions, elections, MutantCommand.Create()])
     root.Subcommands.Add(command);
 return await root.Parse(args).InvokeAsync();
 

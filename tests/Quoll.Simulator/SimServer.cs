@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Core.Election;
+using Quoll.Core.Requests;
 using Quoll.Hosting;
 using Quoll.Simulator.Checks;
 using Quoll.Simulator.Clients;
@@ -47,6 +48,10 @@ internal sealed class SimServer
             SkipAcl = simulation.MembersChange,
             TickTime = 200,
             LeaderTimeout = simulation.Traits.LeaderTimeout,
+            KeepsConnections = id != simulation.Traits.ServerWithoutKeeping,
+            PreferredLeaders = simulation.Traits.PreferredLeaders,
+            PreferredLeaderDelay = 3_000,
+            Throttle = new ThrottleOptions { MaxRequests = simulation.Traits.MaxChangesAtOnce },
             MinSessionTimeout = 2000,
             MaxSessionTimeout = 20_000,
             SnapCount = simulation.Traits.SnapCount,
@@ -142,6 +147,33 @@ internal sealed class SimServer
         EndProcess();
         _simulation.Network.OnStopped(this);
     }
+
+    /// <summary>Stops the server in order, as SIGTERM does.</summary>
+    /// <param name="then">Called when the process has ended, unless a fault has ended it before.</param>
+    public void Stop(Action then)
+    {
+        if (Peer is null)
+            return;
+        _simulation.Say($"{Id} begins to stop");
+        Do(peer => peer.BeginStop());
+        EndWhenLeft(Life, then);
+    }
+
+    private void EndWhenLeft(int life, Action then) => _simulation.After(2_000, () =>
+    {
+        if (life != Life)
+            return;
+        Do(_ => { });
+        if (Peer is { HasLeft: true })
+        {
+            Kill();
+            then();
+        }
+        else
+        {
+            EndWhenLeft(life, then);
+        }
+    });
 
     /// <summary>Passes an input to the peer, and carries out its effects.</summary>
     public void Do(Action<QuorumPeer> input)
@@ -308,7 +340,7 @@ internal sealed class SimServer
     {
         foreach (var notice in outbox.Notices)
         {
-            _simulation.Say($"{Id} {notice.Kind} {notice.Id:x} {notice.Text}");
+            _simulation.Say($"{Id} {notice.Kind} {notice.Id:x} {notice.Text}{DetailOf(notice)}");
             if (notice.Kind is NoticeKind.TreesDiffer or NoticeKind.Looking)
                 HasOtherTreeThan = notice.Kind == NoticeKind.TreesDiffer ? notice.Id : null;
             HasSeenWrongDigest |= notice.Kind == NoticeKind.DigestMismatch;
@@ -327,6 +359,12 @@ internal sealed class SimServer
         foreach (var effect in outbox.Disk.Effects)
             Lanes.Take(effect);
         Rules.AfterStep();
+        if (outbox.Peers.Members is var (_, reachable))
+            _simulation.Network.OnMembers(this, reachable.Values);
+        foreach (var effect in outbox.Peers.Effects)
+            Send(effect, outbox.Peers.Bytes.Written.Slice(effect.Offset, effect.Length));
+
+        // The checks know the commits of this step by now.
         foreach (var effect in outbox.Clients.Effects)
         {
             var connection = (SimConnection)effect.Client.Host!;
@@ -336,13 +374,12 @@ internal sealed class SimServer
                 connection.OnSent(outbox.Clients.Bytes.Written.Slice(effect.Offset, effect.Length).ToArray());
         }
 
-        if (outbox.Peers.Members is var (_, reachable))
-            _simulation.Network.OnMembers(this, reachable.Values);
-        foreach (var effect in outbox.Peers.Effects)
-            Send(effect, outbox.Peers.Bytes.Written.Slice(effect.Offset, effect.Length));
         outbox.Clear();
         Lanes.Wake();
     }
+
+    private static string DetailOf(Notice notice) =>
+        notice.Kind == NoticeKind.ConnectionsNotKept ? $"{notice.Value}: {notice.Fallback}" : "";
 
     private void Send(in PeerEffect effect, ReadOnlySpan<byte> bytes)
     {

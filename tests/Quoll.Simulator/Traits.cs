@@ -37,6 +37,9 @@ internal sealed class Traits
         LosesLog = LosesDisk && random.Next(2) == 0;
         ReadsAreShared = random.Next(2) == 0;
         LeaderTimeout = random.Next(4) == 0 ? 0 : LeaderTimeout;
+        ServerWithoutKeeping = random.Next(4) == 0 ? 1 + random.Next(3) : 0;
+        PreferredLeaders = random.Next(8) == 0 ? [1] : [];
+        MaxChangesAtOnce = random.Next(8) == 0 ? 2 : 0;
     }
 
     /// <summary>Observers connect to followers, not to the leader. This is so in half of the runs with observers.</summary>
@@ -105,6 +108,17 @@ internal sealed class Traits
     /// The silence (ms) after which followers ask each other about their leader; 0 if only <c>syncLimit</c> counts, as on Apache's servers.
     /// </summary>
     public int LeaderTimeout { get; } = 180;
+
+    /// <summary>The server with <c>keepConnections=false</c>, which leads as Apache's do; 0 if there is none.</summary>
+    public int ServerWithoutKeeping { get; }
+
+    /// <summary>Each leader logs the resumptions of sessions.</summary>
+    public bool AllLogMoves => ServerWithoutKeeping == 0 && LeaderTimeout > 0;
+
+    public long[] PreferredLeaders { get; } = [];
+
+    /// <summary>Further changes wait in the throttle; 0 if there is no limit.</summary>
+    public int MaxChangesAtOnce { get; }
 
     /// <summary>With more requests under way, a server does not read from clients that have some.</summary>
     public int OutstandingLimit { get; } = 1000;

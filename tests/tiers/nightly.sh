@@ -28,6 +28,7 @@ simulations=(
   "operator"
   "silence"
   "sessions"
+  "elections"
   "program each"
   "program chaos"
 )

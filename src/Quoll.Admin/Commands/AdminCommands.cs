@@ -15,7 +15,7 @@ namespace Quoll.Admin.Commands;
 /// <summary>The commands of Apache's admin server, with its names and fields.</summary>
 internal sealed class AdminCommands(AdminSubject subject)
 {
-    private const string NotServing = "This ZooKeeper instance is not currently serving requests";
+    public const string NotServing = "This ZooKeeper instance is not currently serving requests";
 
     /// <summary>
     /// Each command. Its function runs on the peer's turn, and only copies what the answer needs. The function that it returns writes the

@@ -88,26 +88,9 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
 
     public void Dispose() => _one.Dispose();
 
-    private async Task CheckAsync(HttpRequest request)
-    {
-        if (request.Headers.Authorization.ToString().Split(' ')[0] is not { Length: > 0 } scheme)
-            throw new ApiException(StatusCodes.Status401Unauthorized, "no-auth", "Auth info is missing for the command");
-        var (gate, loop) = (subject.Gate, subject.Loop);
-        var caller = gate.Identify(request);
-        gate.Admit(caller);
-        var identities = caller.Identities;
-        var isOwner = await loop.AskAsync(peer =>
-            scheme == "ip" ? peer.Introspection.AddressOwnsRoot(identities) : peer.Introspection.OwnsRoot(identities));
-        if (isOwner)
-            return;
-
-        // A wrong digest password shows only here.
-        if (scheme == "digest")
-            gate.OnFailed(caller, scheme, caller.User, "it may not have a snapshot");
-        throw ApiException.NoAuth(
-            "A snapshot has the data of all znodes: only the superuser may read or restore it, and users or addresses to which the ACL "
-            + "of / grants everything by name.");
-    }
+    private Task CheckAsync(HttpRequest request) => RootOwner.CheckAsync(
+        subject, request, "have a snapshot",
+        "A snapshot has the data of all znodes: only the superuser may read or restore it");
 
     private async Task<(string Last, string Path)?> FindAsync(CancellationToken stop)
     {

@@ -18,6 +18,7 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
         {
             var next = left[0];
             guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Server} ({next.Mode}, {next.Version}). "
+                + (next.IsQuoll ? "Use SIGTERM, so that it answers its clients and hands over. " : "")
                 + $"Then start {Name} on the same files, as the same user:\n"
                 + (toQuoll ? "  quoll serve /etc/zookeeper/conf/zoo.cfg" : "  zkServer.sh start /etc/zookeeper/conf/zoo.cfg"));
             await guide.AwaitRestartAsync(next.Server, servers, answer => Task.FromResult(answer.IsQuoll == toQuoll));

@@ -9,7 +9,10 @@ namespace Quoll.Cli.Shell;
 internal static class EnsembleCommands
 {
     public static IEnumerable<Command> All(ShellContext shell) =>
-        [Config(shell), ReconfigCommand.Create(shell), ReplaceCommand.Create(shell)];
+    [
+        Config(shell), ReconfigCommand.Create(shell), ReplaceCommand.Create(shell), LeaderCommand.Create(shell),
+        BalanceCommand.Create(shell),
+    ];
 
     private static Command Config(ShellContext shell)
     {

@@ -13,15 +13,23 @@ internal static class StatusCommands
     private static Command Status(ShellContext shell)
     {
         var help = "Show the role and load of each server; the exit code is 1 if none serves.\nquoll status --server zk1:2181,zk2:2181";
+        var canStop = ShellCommands.Value<long?>(
+            "--can-stop", "Only check that there is a quorum without this server; the exit code is 1 if not.", "id");
         return shell.Define("status", help, async invocation =>
         {
+            if (invocation.Get(canStop) is { } id)
+            {
+                await StopCheck.RunAsync(invocation, id);
+                return;
+            }
+
             var servers = await AskAllAsync(invocation);
             if (invocation.Format == OutputFormat.Text && await EnsembleHeadline.ReadAsync(invocation, servers) is { } headline)
                 invocation.Console.Note(headline.Text);
             invocation.Show(() => Table(servers), () => JsonAnswer.Array(servers, ToJson));
             if (!servers.Any(server => server.Serves))
                 invocation.ExitCode = ExitCode.Refused;
-        });
+        }, canStop);
     }
 
     private static Command Sessions(ShellContext shell)

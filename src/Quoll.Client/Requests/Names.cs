@@ -25,6 +25,7 @@ internal static class Names
         OpCode.GetEphemerals => "getEphemerals",
         OpCode.GetAllChildrenNumber => "getAllChildrenNumber",
         OpCode.WhoAmI => "whoAmI",
+        OpCode.Maintain => "maintain",
         OpCode.Auth => "addAuth",
         OpCode.CloseSession => "closeSession",
         _ => opCode.ToString(),

@@ -56,7 +56,7 @@ internal abstract class Request(OpCode opCode, string root, string? path) : IThr
 
     /// <summary>True if the request makes a change. The client never repeats such a request.</summary>
     public bool IsChange => OpCode is OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete or OpCode.SetData
-        or OpCode.SetAcl or OpCode.Multi or OpCode.Reconfig;
+        or OpCode.SetAcl or OpCode.Multi or OpCode.Reconfig or OpCode.Maintain;
 
     /// <summary>The watch that the server sets when it answers this request.</summary>
     public Watch? Watch { get; init; }

@@ -29,6 +29,9 @@ internal sealed class ReplyReader(
                 if (!reader.Malformed)
                     watches.OnEvent((EventType)fired.Type, fired.Path.ToString(), header.Zxid);
                 break;
+            case ReservedXid.Ping when header.Zxid == Farewell.Zxid:
+                requests.OnFarewell();
+                return "it has asked the client to move";
             case ReservedXid.Ping:
                 life.OnPong();
                 break;

@@ -144,6 +144,11 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
         }
     }
 
+    /// <summary>
+    /// The server has executed none of the requests that it has not answered: they count as not sent.
+    /// </summary>
+    public void OnFarewell() => (_sent, _waiting) = (new(), new Queue<Request>(_sent.Concat(_waiting)));
+
     /// <summary>The connection was lost: fails or requeues the requests that were sent.</summary>
     public void OnConnectionLost(string server, string why)
     {

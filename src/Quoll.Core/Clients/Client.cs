@@ -66,6 +66,9 @@ public sealed class Client
     /// <summary>The progress of the client's login by Kerberos.</summary>
     internal TicketState Tickets { get; set; }
 
+    /// <summary>The server reads no more requests, and closes the connection when it has answered the others.</summary>
+    internal bool IsDismissed { get; set; }
+
     internal bool SentReadOnlyFlag { get; set; }
 
     /// <summary>Set by the host while the client does not accept data: its waiting reads are not answered.</summary>

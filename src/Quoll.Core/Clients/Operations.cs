@@ -19,7 +19,9 @@ internal enum OperationKind
 internal static class Operations
 {
     private const int Lowest = (int)OpCode.CloseSession;
-    private static readonly (OperationKind Kind, string Name)[] All = new (OperationKind, string)[(int)OpCode.WhoAmI - Lowest + 1];
+    private const int Highest = (int)OpCode.Maintain;
+    private static readonly (OperationKind Kind, string Name)[] All =
+        new (OperationKind, string)[Highest - Lowest + 1];
 
     static Operations()
     {
@@ -30,7 +32,7 @@ internal static class Operations
             (OpCode.GetChildren2, "GETC"), (OpCode.Sync, "SYNC"), (OpCode.Ping, "PING"), (OpCode.MultiRead, "MLTR"),
             (OpCode.SetWatches, "SETW"), (OpCode.SetWatches2, "STW2"), (OpCode.AddWatch, "ADDW"), (OpCode.CheckWatches, "CHKW"),
             (OpCode.RemoveWatches, "REMW"), (OpCode.GetEphemerals, "GETE"), (OpCode.GetAllChildrenNumber, "GETACN"),
-            (OpCode.WhoAmI, "HOMI"));
+            (OpCode.WhoAmI, "HOMI"), (OpCode.Maintain, "MAIN"));
         Add(
             OperationKind.Change, (OpCode.Create, "CREA"), (OpCode.Create2, "CREA"), (OpCode.CreateContainer, "CREA"),
             (OpCode.CreateTtl, "CREA"), (OpCode.Delete, "DELE"), (OpCode.SetData, "SETD"), (OpCode.SetAcl, "SETA"), (OpCode.Multi, "MULT"),

@@ -1,4 +1,5 @@
 using Quoll.Core.Requests;
+using Quoll.Protocol;
 
 namespace Quoll.Core.Clients;
 
@@ -24,6 +25,9 @@ internal sealed class Session(long id, int timeout)
     /// that is not known.
     /// </summary>
     public object? Owner { get; set; }
+
+    /// <summary>A logged move of the session after this transaction ends its connection at this server.</summary>
+    public Zxid MovedAt { get; set; }
 
     /// <summary>On a leader: the identities of a learner's client, as sent with its last change; null before the first.</summary>
     public ForwardedIdentities? Identities { get; set; }

@@ -11,11 +11,17 @@ using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Connections;
 
-/// <summary>The state of clients that outlives a role.</summary>
-internal sealed record ClientContext(ClientRegistry Clients, SessionIds Ids, Outbox Outbox);
+/// <summary>What outlives a <see cref="ClientService"/>.</summary>
+/// <param name="Clients">The connections.</param>
+/// <param name="Ids">The source of session ids.</param>
+/// <param name="Outbox">Receives the replies.</param>
+/// <param name="HandOver">Begins to hand the leadership over to a server. Returns why it cannot, or null.</param>
+internal sealed record ClientContext(
+    ClientRegistry Clients, SessionIds Ids, Outbox Outbox, Func<long, string?> HandOver);
 
 /// <summary>
-/// Serves clients during one role of this server: their connections, sessions and requests. Connections do not outlive the role.
+/// Serves clients: their connections, sessions and requests. It ends with its role, unless the connections outlive that
+/// (<see cref="ElectionHold"/>).
 /// </summary>
 internal sealed class ClientService : ISessionEvents
 {
@@ -31,8 +37,8 @@ internal sealed class ClientService : ISessionEvents
     private readonly Handshake _handshake;
     private readonly Authentication _authentication;
     private readonly RequestThrottle _throttle;
-    private readonly ClientContext _context;
-    private LeaseGuard? _guard;
+    private readonly LeaseGuard _guard;
+    private readonly Maintenance _maintenance;
     private Instant? _began;
     private Instant _crowdEnds;
 
@@ -40,12 +46,12 @@ internal sealed class ClientService : ISessionEvents
     /// <param name="proposals">The transactions under way.</param>
     /// <param name="route">The route of changes to the leader; null if there is none.</param>
     /// <param name="sessions">The sessions of this server's clients or, on a leader, of all servers' clients.</param>
-    /// <param name="context">The state that outlives a role: connections, session ids, and where replies go.</param>
-    public ClientService(Database database, Proposals proposals, IChangeRoute? route, SessionTracker sessions, ClientContext context)
+    /// <param name="context">The connections, session ids, and where replies go.</param>
+    public ClientService(
+        Database database, Proposals proposals, IChangeRoute? route, SessionTracker sessions, ClientContext context)
     {
         _options = database.Options;
         _database = database;
-        _context = context;
         _outbox = context.Outbox;
         Sessions = new ServedSessions(sessions, _options.TickTime);
         var access = new AccessControl(_options);
@@ -53,8 +59,16 @@ internal sealed class ClientService : ISessionEvents
         Pipeline = new RequestPipeline(database, proposals, route, watches, _outbox, this) { Sessions = Sessions };
         _throttle = new RequestThrottle(_options.Throttle, Pipeline, _outbox.Clients);
         _authentication = new Authentication(_options, access, _outbox);
-        _handshake = new Handshake(database, this, route, context.Ids, _outbox);
+        _handshake = new Handshake(database, this, context.Ids, _outbox);
+        Hold = new ElectionHold(this, _throttle, context);
+        _guard = new LeaseGuard(context, Hold);
+        Dismissals = new Dismissals(this, database, context);
+        _maintenance = new Maintenance(database, access, Dismissals, context);
     }
+
+    public ElectionHold Hold { get; }
+
+    public Dismissals Dismissals { get; }
 
     public ServedSessions Sessions { get; }
 
@@ -64,7 +78,7 @@ internal sealed class ClientService : ISessionEvents
     /// The first zxid of the epoch; 0 without a leader. Until the epoch's first change, an Apache server answers with this zxid, although
     /// no transaction has it. A client that has seen it is therefore not ahead of this server.
     /// </summary>
-    public Zxid EpochStart { get; set; }
+    public Zxid EpochStart => Zxid.OfEpoch(Hold.Term.Epoch);
 
     /// <summary>False while the audit log takes no more records: then the server reads no requests.</summary>
     public bool AuditHasCapacity { get; set; } = true;
@@ -73,16 +87,28 @@ internal sealed class ClientService : ISessionEvents
     /// False while the server must not read from the connection: its session is being created, too much is under way,
     /// the client lane is full, or the lease has ended. Unread data waits in the socket, and TCP slows the client down.
     /// </summary>
-    public bool Accepts(Client client) => !_outbox.Clients.IsFull && !IsHeld(client) && HasLease(RealTime);
+    public bool Accepts(Client client) =>
+        !_outbox.Clients.IsFull && !IsHeld(client) && !client.IsDismissed && Hold.HasLease(RealTime);
 
-    /// <summary>From now on, requests are read only while this lease is valid; always if it is null.</summary>
-    public void Require(Lease? lease) => _guard = lease is null ? null : new LeaseGuard(lease, _context, Disconnect);
+    /// <summary>True if a request that the server has read is not answered yet.</summary>
+    public bool HasUnanswered => Hold.IsHolding || Pipeline.Outstanding + _throttle.Count > 0;
 
-    /// <summary>Renews the sessions of learners whose leases have ended, and releases clients if the own one has.</summary>
-    public void CheckLeases()
+    /// <summary>The connections are held, and go on with the parts of the next role.</summary>
+    public void ContinueWith(Proposals proposals, IChangeRoute route, SessionTracker sessions)
     {
-        _guard?.Advance(RealTime);
-        while (_guard?.Lease.TakeEnded(RealTime) is { } ended)
+        Invariant.Holds(Hold.State == HoldState.Waiting);
+        Pipeline.ContinueWith(proposals, route);
+        Sessions.ContinueWith(sessions, Pipeline.Now);
+        _began = null;
+    }
+
+    /// <summary>Releases the clients that are held for too long.</summary>
+    public void LimitHold() => _guard.Advance(RealTime);
+
+    /// <summary>Renews the sessions of learners whose leases have ended.</summary>
+    public void CheckGrantedLeases()
+    {
+        while (Lease?.TakeEnded(RealTime) is { } ended)
         {
             foreach (var session in ended.Sessions.Select(Sessions.Shared.Find).OfType<Session>())
                 Touch(session);
@@ -91,7 +117,7 @@ internal sealed class ClientService : ISessionEvents
 
     private Instant RealTime => Sessions.Shared.RealTime;
 
-    private bool HasLease(Instant now) => _guard?.Lease.IsValid(now) != false;
+    private Lease? Lease => Hold.Term.Lease;
 
     public bool IsHeld(Client client) => client.State switch
     {
@@ -111,7 +137,9 @@ internal sealed class ClientService : ISessionEvents
     public void ApplyCommitted()
     {
         Pipeline.ApplyCommitted();
+        Hold.OnApplied();
         _throttle.Release();
+        Dismissals.CloseAnswered();
     }
 
     public void OnFrame(Client client, ReadOnlySpan<byte> frame)
@@ -131,7 +159,7 @@ internal sealed class ClientService : ISessionEvents
         var header = RequestHeader.Read(ref reader);
         if (reader.Malformed || !SharedReads.MayAnswer((OpCode)header.Type) || !MayRead(client) || !reads.HasCapacity)
             return false;
-        if (!HasLease(now) || IsOverdue(client.Session!, now))
+        if (client.IsDismissed || !Hold.HasLease(now) || IsOverdue(client.Session!, now))
             return false;
         client.Stats.OnReceived();
         reads.Lane.Stats.OnReceived(frame.Length + 4);
@@ -150,8 +178,19 @@ internal sealed class ClientService : ISessionEvents
         && _authentication.HasEnforcedIdentity(client);
 
     /// <summary>The leader has answered whether the session of a reconnecting client is alive.</summary>
-    public void OnRevalidated(Client client, long sessionId, int timeout, bool lives) =>
-        _handshake.OnRevalidated(client, sessionId, timeout, lives);
+    /// <param name="client">The client.</param>
+    /// <param name="sessionId">Its session.</param>
+    /// <param name="timeout">The session's new timeout.</param>
+    /// <param name="movedAt">The newest commit at the time of the answer; null if the session has ended.</param>
+    public void OnRevalidated(Client client, long sessionId, int timeout, Zxid? movedAt) =>
+        _handshake.OnRevalidated(client, sessionId, timeout, movedAt);
+
+    /// <summary>
+    /// Returns a session of the ensemble, and tracks it from now on; null if there is none. A follower has never heard
+    /// of the sessions that its observers have kept through an election.
+    /// </summary>
+    public Session? Track(long id, int timeout) => Sessions.Shared.Find(id)
+        ?? (_database.Sessions.ContainsKey(id) ? Sessions.Shared.Add(id, timeout, Pipeline.Now) : null);
 
     /// <summary>The host has checked a token of a client that logs in by Kerberos; null if it has not in time.</summary>
     public void OnTicketChecked(TicketCheck check, TicketAnswer? answer)
@@ -177,12 +216,11 @@ internal sealed class ClientService : ISessionEvents
         return client.State != ClientState.CreatingSession;
     }
 
-    /// <summary>Bytes were received from or sent to a client, so its session is alive.</summary>
-    public void OnMoved(Client client)
-    {
-        if (client is { State: ClientState.Open, Session: { Closing: false } session })
-            TryTouch(client, session);
-    }
+    /// <summary>
+    /// Restarts the timeout of a client's session. False if this server cannot promise that it lives.
+    /// </summary>
+    public bool TryRenew(Client client) => client is { State: ClientState.Open, Session: { Closing: false } session }
+        && Hold.HasLease(RealTime) && TryTouch(client, session);
 
     /// <inheritdoc cref="ServedSessions.Touch"/>
     public void Touch(Session session) => Sessions.Touch(session, Pipeline.Now);
@@ -238,7 +276,7 @@ internal sealed class ClientService : ISessionEvents
             return;
         }
 
-        var reported = Pipeline.Now + -(_guard?.Lease.UnreportedTime(RealTime) ?? 0);
+        var reported = Pipeline.Now + -(Lease?.UnreportedTime(RealTime) ?? 0);
         while (Pipeline.DiskHasFreeSpace && Pipeline.Now >= _crowdEnds && Sessions.Shared.TakeExpired(reported) is { } session)
         {
             if (IsExpired(session))
@@ -320,7 +358,7 @@ internal sealed class ClientService : ISessionEvents
     }
 
     // The leader may be expiring a session that was silent for its timeout. The hundredth is for clocks that differ.
-    private bool IsOverdue(Session session, Instant now) => _guard is not null && Sessions.Shared is TouchedSessions
+    private bool IsOverdue(Session session, Instant now) => Lease is not null && Sessions.Shared is TouchedSessions
         && !session.IsLocal && now - session.ActiveAt >= session.Timeout - (session.Timeout / 100);
 
     private void EndSilentConnections()
@@ -354,6 +392,14 @@ internal sealed class ClientService : ISessionEvents
     }
 
     void ISessionEvents.OnSessionLeft(Client client) => Disconnect(client);
+
+    void ISessionEvents.OnSessionMoved(long id, Zxid move)
+    {
+        if (Sessions.Shared.Find(id) is { Client: { } client } session && move > session.MovedAt)
+            Disconnect(client);
+    }
+
+    void ISessionEvents.OnMaintenance(in ClientRequest request) => _maintenance.Answer(request);
 
     void ISessionEvents.OnSessionClosed(long id, Client? askedFor) => OnSessionClosed(id, askedFor);
 

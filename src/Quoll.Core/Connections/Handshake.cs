@@ -2,6 +2,7 @@ using Quoll.Core.Clients;
 using Quoll.Core.Requests;
 using Quoll.Core.Sessions;
 using Quoll.Core.Tree;
+using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 
@@ -15,24 +16,24 @@ internal sealed class Handshake
 {
     private readonly Database _database;
     private readonly ClientService _service;
-    private readonly IChangeRoute? _route;
     private readonly Outbox _outbox;
     private readonly SessionIds _ids;
     private readonly SessionAdmission _admission;
     private readonly SessionPasswords _passwords;
 
-    public Handshake(Database database, ClientService service, IChangeRoute? route, SessionIds ids, Outbox outbox)
+    public Handshake(Database database, ClientService service, SessionIds ids, Outbox outbox)
     {
         _database = database;
         _service = service;
-        _route = route;
         _ids = ids;
         _admission = new SessionAdmission(database.Options.Admission);
         _passwords = new SessionPasswords(database.Options.SessionSecret);
         _outbox = outbox;
     }
 
-    private bool IsReadOnly => _route is null;
+    private IChangeRoute? Route => _service.Pipeline.Route;
+
+    private bool IsReadOnly => _service.Pipeline.IsReadOnly;
 
     public void OnConnectRequest(Client client, ReadOnlySpan<byte> frame)
     {
@@ -84,8 +85,8 @@ internal sealed class Handshake
         Respond(client, client.Session!.Timeout, client.Session.Id);
     }
 
-    /// <summary>The leader has answered whether the session of a reconnecting client is alive.</summary>
-    public void OnRevalidated(Client client, long sessionId, int timeout, bool lives)
+    /// <inheritdoc cref="ClientService.OnRevalidated"/>
+    public void OnRevalidated(Client client, long sessionId, int timeout, Zxid? movedAt)
     {
         if (client.State != ClientState.CreatingSession)
             return;
@@ -94,19 +95,16 @@ internal sealed class Handshake
         var sessions = _service.Sessions.Shared;
         if (sessions.Find(sessionId)?.Client is { } old)
             _service.Disconnect(old);
-        if (!lives)
-            Refuse(client, sessionId);
-        else
-            Attach(client, Living(sessionId, timeout), sessionId, timeout);
+        Attach(client, movedAt is { } move ? Living(sessionId, timeout, move) : null, sessionId, timeout);
     }
 
     // Clears Closing: the leader may have refused a close from here because the session had moved to another server.
-    private Session Living(long sessionId, int timeout)
+    private Session Living(long sessionId, int timeout, Zxid movedAt)
     {
-        if (_service.Sessions.Shared.Find(sessionId) is not { } known)
-            return _service.Sessions.Shared.Add(sessionId, timeout, _service.Pipeline.Now);
-        known.Closing = false;
-        return known;
+        var sessions = _service.Sessions.Shared;
+        var session = sessions.Find(sessionId) ?? sessions.Add(sessionId, timeout, _service.Pipeline.Now);
+        (session.Closing, session.MovedAt) = (false, movedAt);
+        return session;
     }
 
     private void Create(Client client, int timeout)
@@ -158,8 +156,8 @@ internal sealed class Handshake
             Refuse(client, sessionId);
         else if (IsReadOnly && _database.Sessions.ContainsKey(sessionId))
             _service.Disconnect(client);   // it may be alive, but there is no leader to ask
-        else if (session is not { IsLocal: true } && _route?.TryRevalidate(client, sessionId, timeout) == true)
-            AwaitRevalidated(client, session);
+        else if (session is not { IsLocal: true } && Route?.TryRevalidate(client, sessionId, timeout) == true)
+            AwaitRevalidated(client, _service.Track(sessionId, timeout));
         else
             Attach(client, session, sessionId, timeout);
     }
@@ -192,7 +190,7 @@ internal sealed class Handshake
         client.Session = session;
         client.State = ClientState.Open;
         _service.Touch(session);
-        _service.Pipeline.Awaited.OnAttached(session);
+        _service.Pipeline.Awaited.OnAttached(session, _service.Pipeline.Proposals);
         _outbox.Notices.Add(new Notice(NoticeKind.SessionReattached, sessionId, timeout, client.Address));
         Respond(client, timeout, sessionId);
     }

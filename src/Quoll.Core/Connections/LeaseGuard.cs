@@ -1,16 +1,15 @@
 using Quoll.Core.Requests;
-using Quoll.Core.Zab;
 
 namespace Quoll.Core.Connections;
 
 /// <summary>
-/// Holds all requests while the server's lease is not valid. If that lasts, it closes each connection while its client
-/// still has most of its session's timeout to find another server.
+/// Limits the time for which a server without a valid lease holds its clients' requests. It closes each connection
+/// while the client still has most of its session's timeout to find another server. An election does not restart that
+/// time.
 /// </summary>
-/// <param name="lease">The server's lease.</param>
 /// <param name="context">The clients, and the notices.</param>
-/// <param name="disconnect">Closes a connection.</param>
-internal sealed class LeaseGuard(Lease lease, ClientContext context, Action<Client> disconnect)
+/// <param name="hold">Closes connections.</param>
+internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
 {
     /// <summary>A shorter hold closes no connection, and is not logged: it ends with the next answer to a ping.</summary>
     private const int MinHoldMs = 200;
@@ -26,11 +25,9 @@ internal sealed class LeaseGuard(Lease lease, ClientContext context, Action<Clie
     private Instant _nextLook;
     private bool _isLogged;
 
-    public Lease Lease => lease;
-
     public void Advance(Instant now)
     {
-        if (lease.IsValid(now))
+        if (hold.HasLease(now))
         {
             EndHold();
             return;
@@ -41,15 +38,20 @@ internal sealed class LeaseGuard(Lease lease, ClientContext context, Action<Clie
         if (held < MinHoldMs || now < _nextLook)
             return;
         _nextLook = now + LookEveryMs;
-        if (!_isLogged)
-            context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseEnded, 0, lease.Duration));
-        _isLogged = true;
-        foreach (var client in context.Clients.All)
+        if (!_isLogged && !hold.IsHolding)
         {
-            if (held >= Math.Min(client.SessionTimeout / HoldsInTimeout, MaxHoldMs))
-                disconnect(client);
+            context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseEnded, 0, hold.Term.Lease!.Duration));
+            _isLogged = true;
         }
+
+        if (held >= MaxHoldMs && hold.IsHolding)
+            hold.GiveUp(Fallback.Timeout);
+        else
+            hold.Close(Overdue(held), Fallback.Timeout);
     }
+
+    private IEnumerable<Client> Overdue(long held) =>
+        context.Clients.All.Where(client => held >= Math.Min(client.SessionTimeout / HoldsInTimeout, MaxHoldMs));
 
     private void EndHold()
     {

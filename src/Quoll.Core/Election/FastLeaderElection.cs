@@ -111,13 +111,18 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     public void Settle(ServerState state, Vote vote)
     {
         Invariant.Holds(state != ServerState.Looking);
+
+        // Observers that hold their clients would ask again only after 200 ms.
+        var observers = _hasHadLeader && members.Votes ? _reachable.Connected.Except(members.Voters) : [];
         (State, _phase, _vote, _hasHadLeader) = (state, ElectionPhase.Settled, vote, true);
         _elsewhere.Clear();
-        foreach (var server in members.Others.WithOtherVoters)
+        foreach (var server in members.Others.WithOtherVoters.Union(observers))
             _sender.Send(server, Message);
     }
 
-    /// <summary>Takes a leader without an election: one that a <c>reconfig</c> has named, or the same one again.</summary>
+    /// <summary>
+    /// Takes a leader without an election: one that the last leader has named, or the same one again.
+    /// </summary>
     public void Appoint(Vote vote)
     {
         (State, _phase, _vote, _wasDeserted) = (ServerState.Looking, ElectionPhase.Decided, vote, false);

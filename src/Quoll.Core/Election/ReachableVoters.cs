@@ -11,6 +11,9 @@ internal sealed class ReachableVoters(long self, Membership members)
     private readonly Dictionary<long, Instant> _avoided = [];
     private long? _vanished;
 
+    /// <summary>All servers with a connection to the election port, also those without a vote.</summary>
+    public IEnumerable<long> Connected => _connected;
+
     /// <summary>The connection to a server was made or lost. Returns false if that is no news.</summary>
     public bool OnReachable(long server, bool reachable) => reachable ? _connected.Add(server) : _connected.Remove(server);
 

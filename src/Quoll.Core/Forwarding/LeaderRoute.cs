@@ -35,6 +35,10 @@ internal sealed class LeaderRoute : IChangeRoute
     /// <summary>Called when a sync is confirmed. The client is answered once the transaction is applied.</summary>
     public required Action<Zxid, Client> OnSynced { get; init; }
 
+    public required SessionMoves Moves { get; init; }
+
+    public Leader Leader => _leader;
+
     /// <summary>The transaction that was proposed last.</summary>
     public Zxid Newest => _leader.Proposals.Last;
 
@@ -86,7 +90,8 @@ internal sealed class LeaderRoute : IChangeRoute
         return true;
     }
 
-    public bool TryRevalidate(Client client, long sessionId, int timeout) => false;
+    public bool TryRevalidate(Client client, long sessionId, int timeout) =>
+        Moves.TryResume(client, sessionId, timeout);
 
     public void OnApplied(long zxid) => _pending.OnApplied(zxid);
 

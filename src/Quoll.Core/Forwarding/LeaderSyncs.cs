@@ -5,7 +5,7 @@ namespace Quoll.Core.Forwarding;
 
 /// <summary>
 /// Syncs that the leader has received. It answers a sync once every earlier proposal is committed and a quorum has confirmed, after the
-/// sync arrived, that this server still leads.
+/// sync arrived, that this server still leads. Resumptions of sessions wait in the same order, but only for the commit.
 /// </summary>
 internal sealed class LeaderSyncs
 {
@@ -19,7 +19,7 @@ internal sealed class LeaderSyncs
         leader.Committing = AnswerLearnersBefore;
     }
 
-    public int Count => _own.Count + _learners.Count;
+    public int Count => _own.Concat(_learners).Count(waiting => waiting.Round > 0);
 
     /// <param name="answer">Called with the last transaction that later reads must see.</param>
     public void Add(Action<Zxid> answer) => _own.Enqueue(Ask(answer));
@@ -27,6 +27,13 @@ internal sealed class LeaderSyncs
     /// <summary>Adds the sync of a learner's client.</summary>
     /// <param name="answer">Called during a commit; must only send the answer to the learner.</param>
     public void AddOfLearner(Action<Zxid> answer) => _learners.Enqueue(Ask(answer));
+
+    /// <summary>As <see cref="Add"/>, without a question to the quorum.</summary>
+    public void AddAfterCommit(Action<Zxid> answer) => _own.Enqueue(new(_leader.Proposals.Last, 0, answer));
+
+    /// <summary>As <see cref="AddOfLearner"/>, without a question to the quorum.</summary>
+    public void AddOfLearnerAfterCommit(Action<Zxid> answer) =>
+        _learners.Enqueue(new(_leader.Proposals.Last, 0, answer));
 
     public void Answer()
     {

@@ -56,7 +56,7 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
 
         // Closing the old connection sends its held changes to the leader before this question. Requests that still arrive from there are
         // refused.
-        if (Service.Sessions.Shared.Find(asked.SessionId) is { } session)
+        if (Service.Track(asked.SessionId, asked.Timeout) is { } session)
             Take(session, learner);
         Route!.RelayRevalidation(learner, packet, asked);
         return true;
@@ -74,7 +74,7 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
             return;
         if (asked.Client is { } client)
         {
-            Service.OnRevalidated(client, id, asked.Timeout, lives);
+            Service.OnRevalidated(client, id, asked.Timeout, lives ? Route.Committed : null);
             return;
         }
 

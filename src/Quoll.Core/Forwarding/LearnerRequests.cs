@@ -42,24 +42,15 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
         if (reader.Malformed)
             return false;
         peers.Stats.Revalidations++;
-        var session = Service.Sessions.Shared.Find(asked.SessionId);
-        var lives = session is { Closing: false };
-        if (lives)
+        Route.Moves.Resume(learner, asked.SessionId, asked.Timeout, lives =>
         {
-            // The client has moved to another server and will not use its old connection again.
-            if (session!.Client is { } old)
-                Service.Disconnect(old);
-            session.Owner = learner;
-            session.Timeout = asked.Timeout;
-            Service.TouchAt(learner, session);
-        }
-
-        var answer = new LaneBuffer();
-        var writer = new JuteWriter(answer);
-        writer.WriteLong(asked.SessionId);
-        writer.WriteBool(lives);
-        writer.Commit();
-        peers.Send(learner.Link, PacketType.Revalidate, NoZxid, answer.Written);
+            var answer = new LaneBuffer();
+            var writer = new JuteWriter(answer);
+            writer.WriteLong(asked.SessionId);
+            writer.WriteBool(lives);
+            writer.Commit();
+            peers.Send(learner.Link, PacketType.Revalidate, NoZxid, answer.Written);
+        });
         return true;
     }
 
@@ -75,7 +66,7 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
             var touched = SessionTimeout.Read(ref reader);
             if (reader.Malformed)
                 return false;
-            if (service.Sessions.Shared.Find(touched.SessionId) is { } session)
+            if (service.Track(touched.SessionId, touched.Timeout) is { } session)
                 service.TouchAt(learner, session);
         }
 
@@ -95,13 +86,13 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
     private void OnChange(LearnerHandler learner, in ForwardedHeader header, ReadOnlySpan<byte> body, JuteVector<Id> authInfo)
     {
         var wallClock = Service.Pipeline.WallClock;
-        var session = Service.Sessions.Shared.Find(header.SessionId);
+        var (op, session) = ((OpCode)header.Type, Service.Sessions.Shared.Find(header.SessionId));
 
         // A local session is upgraded before it creates an ephemeral znode. If the session is unknown here all the same, it has ended, and
         // nothing would delete the znode.
-        if (session is null && IsLocalElsewhere(header) && !EphemeralChange.IsOne((OpCode)header.Type, body))
+        if (session is null && IsLocalElsewhere(header) && !EphemeralChange.IsOne(op, body))
         {
-            Route.Change((OpCode)header.Type, body, header.SessionId, ForwardedIdentities.Read(authInfo).List, header.Cxid, wallClock);
+            Route.Change(op, body, header.SessionId, ForwardedIdentities.Read(authInfo).List, header.Cxid, wallClock);
             return;
         }
 
@@ -119,18 +110,18 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
 
         session.Owner = learner;
         Service.Sessions.Touch(session, Service.Pipeline.Now);
-        if ((OpCode)header.Type == OpCode.CloseSession)
+        if (op == OpCode.CloseSession)
             Route.CloseSession(session, header.Cxid, wallClock);
-        else if (IsChange((OpCode)header.Type))
-            Route.Change((OpCode)header.Type, body, header.SessionId, IdentitiesOf(session, authInfo), header.Cxid, wallClock);
+        else if (IsChange(op))
+            Route.Change(op, body, header.SessionId, IdentitiesOf(session, authInfo), header.Cxid, wallClock);
         else
             Route.Refuse(ErrorCode.Unimplemented, header.SessionId, header.Cxid, wallClock);
     }
 
     // An unknown session may be local to another server. Its id then names that server.
     private bool IsLocalElsewhere(in ForwardedHeader header) =>
-        options.LocalSessions && header.SessionId >>> 56 != (options.ServerId & 0xff) && !Service.Sessions.Ended.Contains(header.SessionId)
-        && IsChange((OpCode)header.Type);
+        options.LocalSessions && header.SessionId >>> 56 != (options.ServerId & 0xff)
+        && !Service.Sessions.Ended.Contains(header.SessionId) && IsChange((OpCode)header.Type);
 
     private static bool IsChange(OpCode op) => op != OpCode.CloseSession && Operations.IsChange(op);
 

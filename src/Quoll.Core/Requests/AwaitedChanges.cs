@@ -1,8 +1,9 @@
-using System.Buffers.Binary;
 using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
+using Quoll.Protocol.Jute;
+using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Requests;
 
@@ -10,7 +11,7 @@ namespace Quoll.Core.Requests;
 /// The transactions that a session waits for besides its own changes at this server: those before a sync, and those that the session
 /// requested at another server.
 /// </summary>
-internal sealed class AwaitedChanges(Database database, Proposals proposals)
+internal sealed class AwaitedChanges(Database database)
 {
     private readonly PriorityQueue<(Client Client, bool IsSync), (Zxid After, long Place)> _queue = new();
     private long _place;
@@ -21,13 +22,13 @@ internal sealed class AwaitedChanges(Database database, Proposals proposals)
     /// <summary>
     /// A client has moved its session to this server. Its reads wait for the changes that it sent to another server.
     /// </summary>
-    public void OnAttached(Session session)
+    public void OnAttached(Session session, Proposals proposals)
     {
         Zxid? newest = null;
         foreach (var proposal in proposals)
         {
-            // A transaction begins with its session's id.
-            if (BinaryPrimitives.ReadInt64BigEndian(proposal.Txn.Span) == session.Id)
+            var reader = new JuteReader(proposal.Txn.Span);
+            if (TxnHeader.Read(ref reader) is var txn && txn.ClientId == session.Id && !Moves.IsOne(txn))
                 newest = proposal.Zxid;
         }
 

@@ -29,7 +29,8 @@ internal interface IChangeRoute
     bool TrySync(Client client, int xid, ReadOnlySpan<byte> body);
 
     /// <summary>
-    /// Asks the leader whether the session of a reconnecting client is alive; the answer comes later. False if this server leads: it knows.
+    /// Asks the leader to resume the session of a reconnecting client; the answer comes later. False if this server
+    /// leads, and can answer at once.
     /// </summary>
     bool TryRevalidate(Client client, long sessionId, int timeout);
 

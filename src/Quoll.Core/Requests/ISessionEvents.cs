@@ -1,3 +1,5 @@
+using Quoll.Protocol;
+
 namespace Quoll.Core.Requests;
 
 /// <summary>Receives what committed transactions and replies mean for sessions and their connections.</summary>
@@ -12,4 +14,10 @@ internal interface ISessionEvents
 
     /// <summary>The connection's session has moved to another server, or is closing.</summary>
     void OnSessionLeft(Client client);
+
+    /// <summary>A client has resumed a session at any server, by this transaction.</summary>
+    void OnSessionMoved(long id, Zxid move);
+
+    /// <summary>Answers a request of an operator, which may end connections.</summary>
+    void OnMaintenance(in ClientRequest request);
 }

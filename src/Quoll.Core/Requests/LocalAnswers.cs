@@ -29,6 +29,10 @@ internal sealed class LocalAnswers(
             lane.Reply(read.Client, read.Xid, database.LastProcessed.Value, error);
             audit?.OnRefused(read, error);
         }
+        else if (read.Op == OpCode.Maintain)
+        {
+            events.OnMaintenance(read);
+        }
         else
         {
             reads.Answer(read);

@@ -1,3 +1,4 @@
+using Quoll.Core.Access;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 
@@ -14,6 +15,9 @@ internal readonly record struct PendingWrite(long Zxid, Client? Client, long Ses
 {
     /// <summary>Size of a request that was forwarded to the leader; 0 if this server leads.</summary>
     public int Bytes { get; init; }
+
+    /// <summary>The identities that the connection had when the request arrived.</summary>
+    public ProvedIdentity[] Identities { get; init; } = [];
 
     /// <summary>The newest transaction known here when the request was forwarded. The request's own transaction is later.</summary>
     public long After { get; init; }

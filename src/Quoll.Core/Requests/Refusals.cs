@@ -13,6 +13,9 @@ namespace Quoll.Core.Requests;
 /// </param>
 internal sealed class Refusals(Database database, AccessControl access, ReconfigPrep? reconfig)
 {
+    /// <summary>That of the current role.</summary>
+    public ReconfigPrep? Reconfig { get; set; } = reconfig;
+
     /// <summary>False while the disk is full: the server refuses changes and still answers reads.</summary>
     public bool DiskHasFreeSpace { get; set; } = true;
 
@@ -29,9 +32,9 @@ internal sealed class Refusals(Database database, AccessControl access, Reconfig
         : ErrorCode.SystemError;
 
     private ErrorCode ErrorFor(Session session, OpCode op, ReadOnlySpan<byte> body) =>
-        reconfig is null ? ErrorCode.NotReadOnly
+        Reconfig is null ? ErrorCode.NotReadOnly
         : session.IsLocal && !database.Options.UpgradesLocalSessions && EphemeralChange.IsOne(op, body) ? ErrorCode.EphemeralOnLocalSession
         : !DiskHasFreeSpace && op != OpCode.CloseSession ? ErrorCode.SystemError
-        : op == OpCode.Reconfig ? reconfig.RefusalOf(body, database, access, session.Client?.Identities ?? [])
+        : op == OpCode.Reconfig ? Reconfig.RefusalOf(body, database, access, session.Client?.Identities ?? [])
         : ErrorCode.Ok;
 }

@@ -17,8 +17,6 @@ namespace Quoll.Core.Requests;
 internal sealed class RequestPipeline
 {
     private readonly Database _database;
-    private readonly Proposals _proposals;
-    private readonly IChangeRoute? _route;
     private readonly Outbox _outbox;
     private readonly ISessionEvents _events;
     private readonly Reads _reads;
@@ -27,10 +25,11 @@ internal sealed class RequestPipeline
     private readonly Refusals _refusals;
     private readonly AuditTrail? _audit;
     private readonly DigestNotices _digests;
-    private readonly Queue<PendingWrite> _writes = new();
     private readonly Queue<SessionRequests> _ready = new();
     private readonly Backlog _backlog = new();
-    private long _forwardedBytes;
+    private PendingWrites _writes = new();
+    private Proposals _proposals;
+    private IChangeRoute? _route;
 
     /// <param name="database">The database to read, and to apply transactions to.</param>
     /// <param name="proposals">The transactions under way.</param>
@@ -51,7 +50,7 @@ internal sealed class RequestPipeline
         _audit = database.Options.Audits ? new AuditTrail(outbox.Audited) : null;
         _digests = new DigestNotices(database, outbox.Notices);
         Applier = new TxnApplier(database);
-        Awaited = new AwaitedChanges(database, proposals);
+        Awaited = new AwaitedChanges(database);
         _reads = new Reads(database, watches.Access, watches, outbox.Clients);
         _replies = new Replies(outbox.Clients);
         _refusals = new Refusals(database, watches.Access, route?.Reconfig);
@@ -62,6 +61,8 @@ internal sealed class RequestPipeline
     }
 
     public WatchManager Watches { get; }
+
+    private static ReadOnlySpan<byte> SyncOfRoot => "\0\0\0\u0001/"u8;
 
     public TxnApplier Applier { get; }
 
@@ -81,8 +82,16 @@ internal sealed class RequestPipeline
         set => _refusals.DiskHasFreeSpace = value;
     }
 
-    /// <summary>The role has ended: the server applies what is committed, but submits no more changes.</summary>
-    public bool HasEnded { get; set; }
+    /// <summary>
+    /// The role has ended: the server applies transactions, but submits nothing until <see cref="Resume"/>.
+    /// </summary>
+    public bool IsSuspended { get; private set; }
+
+    /// <summary>The transactions under way in the current role.</summary>
+    public Proposals Proposals => _proposals;
+
+    /// <summary>Null if there is no leader.</summary>
+    public IChangeRoute? Route => _route;
 
     /// <summary>There is no leader: clients can only read.</summary>
     public bool IsReadOnly => _route is null;
@@ -93,12 +102,42 @@ internal sealed class RequestPipeline
     /// <summary>Changes not yet applied.</summary>
     public int ChangesUnderWay => _writes.Count;
 
-    public long OutstandingBytes => (_route?.Bytes ?? 0) + _backlog.Bytes + _forwardedBytes;
+    public long OutstandingBytes => (_route?.Bytes ?? 0) + _backlog.Bytes + _writes.Bytes;
 
     /// <summary>The client lane was full before everything committed was applied and answered.</summary>
     public bool HasMore => _ready.Count > 0 || _proposals.TryPeekCommitted(out _);
 
     public RequestStats Stats => _outbox.Clients.Stats;
+
+    public void Suspend() => IsSuspended = true;
+
+    /// <summary>Applies the transactions of the next role from now on.</summary>
+    public void ContinueWith(Proposals proposals, IChangeRoute route)
+    {
+        Invariant.Holds(IsSuspended && _proposals.Count == 0);
+        (_proposals, _route, _refusals.Reconfig) = (proposals, route, route.Reconfig);
+    }
+
+    /// <summary>
+    /// A newer epoch has begun, and all earlier ones are applied. They cannot gain transactions, so the changes that
+    /// still wait never ran. Sends them again, and then the open syncs.
+    /// </summary>
+    /// <param name="clients">The open connections.</param>
+    public void Resume(IReadOnlyList<Client> clients)
+    {
+        Invariant.Holds(IsSuspended && !HasMore);
+        (var unanswered, _writes, IsSuspended) = (_writes, new PendingWrites(), false);
+        for (; unanswered.TryPeek(out var write); unanswered.RemoveFirst())
+            SendAgain(write, unanswered.FirstBody);
+        foreach (var client in clients)
+        {
+            for (var syncs = client.Session!.Requests.Syncs; syncs > 0; syncs--)
+                _route!.TrySync(client, 0, SyncOfRoot);
+        }
+
+        foreach (var client in clients)
+            AnswerWaiting(client.Session!.Requests);
+    }
 
     /// <summary>Processes a request from an open connection. The caller has touched its session.</summary>
     public void Submit(in ClientRequest request)
@@ -219,19 +258,39 @@ internal sealed class RequestPipeline
 
         var partsWithStat = op == OpCode.Multi ? MultiRequest.AskForStat(body) : null;
         var zxid = _route!.Change(change, WallClock);
-        _forwardedBytes += zxid == 0 ? body.Length : 0;
-        Begin(new PendingWrite(zxid, client, session.Id, op, xid, Now)
+        var write = new PendingWrite(zxid, client, session.Id, op, xid, Now)
         {
-            Bytes = zxid == 0 ? body.Length : 0,
+            Identities = change.Identities,
             PartsWithStat = partsWithStat,
             Audited = _audit is null ? null : AuditTrail.Describe(change),
-        });
+        };
+        Begin(write, body);
     }
 
-    private void Begin(in PendingWrite write)
+    private void Begin(in PendingWrite write, ReadOnlySpan<byte> body = default)
     {
         write.Client?.Session!.Requests.OnBegun();
-        _writes.Enqueue(write with { After = write.Zxid == 0 ? _proposals.Last.Value : 0 });
+        _writes.Add(write, body, _proposals.Last);
+    }
+
+    // The client of a closed connection may have looked for its change at another server, so that must not run.
+    private void SendAgain(in PendingWrite write, ReadOnlySpan<byte> body)
+    {
+        Invariant.Holds(write.Zxid == 0);
+        var client = write.Client ?? Sessions.Find(write.SessionId)?.Client;
+        if (client is not { State: ClientState.Open, Session: { } session })
+        {
+            write.Client?.Session!.Requests.OnDone();
+            return;
+        }
+
+        var zxid = write.Op switch
+        {
+            OpCode.CreateSession => _route!.CreateSession(session, WallClock),
+            OpCode.CloseSession => _route!.CloseSession(session, write.Xid, WallClock),
+            _ => _route!.Change(new ClientRequest(client, write.Xid, write.Op, write.Identities, body), WallClock),
+        };
+        _writes.Add(write with { Zxid = zxid }, body, _proposals.Last);
     }
 
     private void Finish(ReadOnlySpan<byte> txn, long zxid)
@@ -240,8 +299,7 @@ internal sealed class RequestPipeline
         Client? askedFor = null;
         if (_writes.TryPeek(out var write) && write.Became(header))
         {
-            _writes.Dequeue();
-            _forwardedBytes -= write.Bytes;
+            _writes.RemoveFirst();
             askedFor = write.Client;
             if (write.Audited is { } audited)
                 _audit!.OnApplied(audited, Applier, txn);
@@ -249,6 +307,9 @@ internal sealed class RequestPipeline
 
         if (header.Type == (int)OpCode.CreateSession)
             _events.OnSessionCreated(header.ClientId);
+        else if (Moves.IsOne(header))
+            _events.OnSessionMoved(header.ClientId, new Zxid(zxid));
+
         // The leader refused the request because the session has moved to another server, where it is alive.
         var hasMoved = header.Type == (int)OpCode.Error && Applier.Error == ErrorCode.SessionMoved;
         if (askedFor is { Session: { } session } client)
@@ -305,7 +366,7 @@ internal sealed class RequestPipeline
                 return;
             }
 
-            if (!isForced && next is { Held: 0, Client.IsFull: true })
+            if (next.Held != 0 ? IsSuspended : !isForced && next.Client.IsFull)
                 return;
             requests.Waiting.Dequeue();
             if (next.Held != 0 && !TrySendOn(next))
@@ -347,7 +408,7 @@ internal sealed class RequestPipeline
         var (client, session) = (held.Client, held.Client.Session!);
         var request = new ClientRequest(client, held.Xid, held.Op, held.Identities, held.Body.AsSpan(0, held.BodyLength));
         session.Requests.Release(isSync: false);
-        if (!HasEnded && !session.Closing && _refusals.GoesToLeader(session, held.Op, request.Body))
+        if (!IsSuspended && !session.Closing && _refusals.GoesToLeader(session, held.Op, request.Body))
         {
             SubmitWrite(request);
             return;

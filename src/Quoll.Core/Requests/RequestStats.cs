@@ -25,6 +25,12 @@ public sealed class RequestStats
     /// <summary>Connections that ended although their client had not closed its session.</summary>
     internal long Dropped { get; set; }
 
+    /// <summary>Connections that have outlived an election.</summary>
+    internal long KeptInElections { get; set; }
+
+    /// <summary>Connections that were closed because of an election, by <see cref="Fallback"/>.</summary>
+    internal long[] Fallbacks { get; } = new long[Enum.GetValues<Fallback>().Length];
+
     public Summary Latency { get; } = new();
 
     public Summary ReadLatency { get; } = new() { Quantiles = new Quantiles() };
@@ -74,7 +80,8 @@ public sealed class RequestStats
     public void Reset()
     {
         Received = Sent = ThrottleWaits = ThrottledRequests = StaleRequests = 0;
-        ReceivedBytes = ConnectRequests = ResumeRequests = Dropped = 0;
+        ReceivedBytes = ConnectRequests = ResumeRequests = Dropped = KeptInElections = 0;
+        Array.Clear(Fallbacks);
         LastResponseSize = -1;
         ResponseSizes.Reset();
         ThrottleTime.Reset();

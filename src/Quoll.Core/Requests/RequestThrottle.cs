@@ -34,7 +34,7 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
     /// </summary>
     public bool HasMore => _waiting.Count > 0 && HasCapacity;
 
-    private bool HasCapacity => pipeline.ChangesUnderWay < options.MaxRequests || pipeline.HasEnded;
+    private bool HasCapacity => pipeline.ChangesUnderWay < options.MaxRequests && !pipeline.IsSuspended;
 
     /// <summary>Processes a request from an open connection, or lets it wait.</summary>
     public void Submit(Client client, in RequestHeader header, ReadOnlySpan<byte> body)
@@ -59,22 +59,40 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
         while (HasMore && !lane.IsFull)
         {
             var request = _waiting.Dequeue();
-            Bytes -= request.Body.Length;
-            request.Client.Session!.Requests.Throttled--;
-            if (MayGoOn(request))
-                Submit(request);
-            else
-                lane.Stats.StaleRequests++;
-            ArrayPool<byte>.Shared.Return(request.Body);
+            Finish(request, MayGoOn(request));
         }
+    }
+
+    /// <summary>Drops the requests of closed connections, of which a new leader must receive none.</summary>
+    public void DropClosed()
+    {
+        for (var left = _waiting.Count; left > 0; left--)
+        {
+            var request = _waiting.Dequeue();
+            if (request.Client.State == ClientState.Closed)
+                Finish(request, goesOn: false);
+            else
+                _waiting.Enqueue(request);
+        }
+    }
+
+    private void Finish(in ThrottledRequest request, bool goesOn)
+    {
+        Bytes -= request.Body.Length;
+        request.Client.Session!.Requests.Throttled--;
+        if (goesOn)
+            Submit(request);
+        else
+            lane.Stats.StaleRequests++;
+        ArrayPool<byte>.Shared.Return(request.Body);
     }
 
     private bool MustWait(SessionRequests requests, OpCode op) =>
         requests.Throttled > 0 || (Operations.IsChange(op) && (_waiting.Count > 0 || !HasCapacity));
 
     // Close a session even if its client has disconnected since.
-    private bool MayGoOn(in ThrottledRequest request) =>
-        !pipeline.HasEnded && request.Client.Session is { Closing: false }
+    private static bool MayGoOn(in ThrottledRequest request) =>
+        request.Client.Session is { Closing: false }
         && (request.Client.State != ClientState.Closed || (OpCode)request.Header.Type == OpCode.CloseSession);
 
     private void Submit(in ThrottledRequest request)

@@ -24,7 +24,10 @@ internal sealed class RoleChanges : ILearnerHost
     private bool _reloading;
     private bool _mustReload;
     private bool _returnsToMaster;
+    private bool _isRetired;   // the server stops
     private bool _isAppointed;   // the next leader was not elected
+    private long? _lastLeader;   // of the last role
+    private long? _servedUnder;   // the leader of the last role that served
     private Zxid _adopted;
     private byte[] _folderForCopy = [];
     private Instant _nextSnapshot;
@@ -44,6 +47,10 @@ internal sealed class RoleChanges : ILearnerHost
             InitTime = options.TickTime * options.InitLimit,
             SyncTime = options.TickTime * options.SyncLimit,
             LeaderTimeout = options.LeaderTimeout,
+            LogsMoves = options.KeepsConnections,
+            CanHandOver = options.LeaderTimeout > 0 && options.ElectionAlg != ElectionAlgorithm.Basic,
+            PreferredLeaders = options.PreferredLeaders,
+            PreferredLeaderDelay = options.PreferredLeaderDelay,
             IsLost = recovered.IsLost,
             Keeper = new HistoryKeeper(recovered.Record, recovered.LoneRun is not null, outbox.Disk),
         };
@@ -86,6 +93,9 @@ internal sealed class RoleChanges : ILearnerHost
     /// <summary>The role that serves learners; null if this server has none.</summary>
     public LearnerMaster? Master => Leader is { } leader ? leader : Observers;
 
+    /// <summary>True from the begin of a handover until the learners have left.</summary>
+    public bool IsHandingOver => Leader?.Handover is { Phase: not HandoverPhase.Done };
+
     private bool IsLooking => Leader is null && Learner is null && !_reloading;
 
     /// <summary>Ends the role, and reads the directory again. The host then carries out the request to rejoin.</summary>
@@ -102,6 +112,21 @@ internal sealed class RoleChanges : ILearnerHost
             Reload();
         }
 
+        UpdateRole();
+    }
+
+    /// <summary>
+    /// The server stops: it begins no other role. A leader dismisses its clients when its epoch ends.
+    /// </summary>
+    public void Retire()
+    {
+        _isRetired = true;
+        if (IsLooking)
+            Election.Pause();
+        if (Leader is { Ended: null } leader)
+            leader.StepDown();
+        else
+            _replica.DismissClients();
         UpdateRole();
     }
 
@@ -127,7 +152,7 @@ internal sealed class RoleChanges : ILearnerHost
     // If the leader is silent, asks the other voters whether they receive anything from it.
     private void AskForLeader()
     {
-        if (Learner is not { Phase: LearnerPhase.Active } || State == ServerState.Looking || Election is not FastLeaderElection election)
+        if (Learner is null || State == ServerState.Looking || Election is not FastLeaderElection election)
             return;
         election.MissesLeader = Learner.Watch.IsSuspicious;
         if (Learner.Ended is null && Learner.Watch.IsQuestionDue())
@@ -213,9 +238,9 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.ApplyCommitted();
         Election.RaiseEpoch(Learner!.Epoch);
         _replica.NotifyMembers(Ensemble.Config);
-        _replica.Serve(Learner.Epoch, Learner.Lease);
+        _replica.Serve(Learner.Term);
         _outbox.Peers.Stats.OnFollowing(_now, Ensemble.Votes);
-        OnServing();
+        OnServing(Learner.Term);
         Observers?.Begin(_replica.NewestSnapshot);
         Ensemble.Notice(NoticeKind.Following, Learner.Master, $"epoch {Learner.Epoch}");
     }
@@ -229,7 +254,7 @@ internal sealed class RoleChanges : ILearnerHost
             Leader.MakeWayForStranded();
         if (Learner is { } learner && Watch.EndsForRepair(learner, _now))
             _returnsToMaster = Election is FastLeaderElection && !Ensemble.Members.Observes;
-        Leader?.HandOver();
+        Leader?.HandOverIfDue();
         if (Leader?.Ended is { } lost)
             EndRole(lost, Leader.Proposals, memoryIsUnknown: false);
         else if (Learner?.Ended is { } left)
@@ -250,8 +275,10 @@ internal sealed class RoleChanges : ILearnerHost
     private bool HasNothingNewer(long server) => Election.HistoryOf(server) is { } history
         && (history.PeerEpoch, history.Zxid.Value).CompareTo((Ensemble.Epochs.Current, Ensemble.History.Last.Value)) <= 0;
 
-    private void OnServing()
+    private void OnServing(Term term)
     {
+        Ensemble.OnServing(term);
+        _servedUnder = _lastLeader;
         Ensemble.Members.OnServing();
         Watch.Conflicts.End();
     }
@@ -275,6 +302,7 @@ internal sealed class RoleChanges : ILearnerHost
             Leader = new Leader(Ensemble, _requests, _replica.NewestSnapshot, _now)
             {
                 DiskHasFreeSpace = _replica.DiskHasFreeSpace,
+                IsAppointed = _isAppointed,
             };
             foreach (var link in _early)
                 Leader.OnLink(link);
@@ -284,7 +312,11 @@ internal sealed class RoleChanges : ILearnerHost
             Election.Settle(Ensemble.Members.Observes ? ServerState.Observing : ServerState.Following, vote);
             foreach (var link in _early)
                 _outbox.Peers.Close(link);
-            Learner = new Learner(Ensemble, this, _relayed, MasterUnder(vote.Leader), _now) { MasterIsAppointed = _isAppointed };
+            Learner = new Learner(Ensemble, this, _relayed, MasterUnder(vote.Leader), _now)
+            {
+                MasterIsAppointed = _isAppointed,
+                EndedEpoch = _replica.IsHolding && vote.Leader != _servedUnder ? Ensemble.LastTerm?.Epoch : null,
+            };
 
             // Also a server that is not in the list: it may get a vote while it follows.
             if (_options.FollowersServeObservers && !Ensemble.Members.Observes)
@@ -293,14 +325,14 @@ internal sealed class RoleChanges : ILearnerHost
         }
 
         _early.Clear();
-        _isAppointed = false;
+        (_isAppointed, _lastLeader) = (false, vote.Leader);
     }
 
     // A leader with an unfinished change may have no quorum without an observer that the change gives a vote. No follower serves before.
     private MasterPort MasterUnder(long leader) =>
         Ensemble.Members.Observes && _options.FollowersServeObservers
         && Ensemble.Members.Others.NewVotersOf(leader)?.Voters.Contains(Ensemble.Self) != true
-            ? (_masters ??= new ObserverMasters(Ensemble, new Prng(_options.Seed))).Next(leader)
+            ? (_masters ??= new ObserverMasters(Ensemble, new Prng(_options.Seed))).Next(leader, _lastLeader)
             : new MasterPort(leader, ForObservers: false);
 
     private void Lead(Leader leader)
@@ -309,7 +341,7 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.Lead(leader);
         _outbox.Peers.Stats.OnLeading(_now);
         Election.RaiseEpoch(leader.Epoch);
-        OnServing();
+        OnServing(leader.Term);
         Ensemble.Notice(NoticeKind.Leading, _options.ServerId, $"epoch {leader.Epoch}");
     }
 
@@ -325,7 +357,7 @@ internal sealed class RoleChanges : ILearnerHost
     {
         if (_replica.Serves || State != ServerState.Looking)
             Leave(why);
-        if (Ensemble.Epochs.Saving || _reloading)
+        if (Ensemble.Epochs.Saving || _reloading || IsHandingOver)
             return;
         if (memoryIsUnknown || _mustReload)
         {
@@ -349,13 +381,18 @@ internal sealed class RoleChanges : ILearnerHost
 
     private void Leave(string why)
     {
-        Ensemble.Notice(NoticeKind.RoleEnded, Learner?.Master ?? _options.ServerId, why);
+        _outbox.Notices.Add(new Notice(NoticeKind.RoleEnded, Learner?.Master ?? _options.ServerId, 0, why)
+        {
+            IsPlanned = Leader?.Handover is not null || Learner?.HandedOverTo is not null,
+        });
         Watch.SaveMark();
         if (Learner?.Refusal is { } refusal)
             Watch.OnRefused(refusal, Learner.Master, (Election as FastLeaderElection)?.JoinedThrough, _now);
-        _replica.StopServing();
+        if (_isRetired)
+            _replica.DismissClients();
+        _replica.OnRoleEnded();
         _outbox.Peers.Stats.OnUnavailable(_now);
-        foreach (var learner in Master?.Learners ?? [])
+        foreach (var learner in IsHandingOver ? [] : Master?.Learners ?? [])
             _outbox.Peers.Close(learner.Link);
         Observers = null;
         Election.Pause();
@@ -371,6 +408,8 @@ internal sealed class RoleChanges : ILearnerHost
         Leader = null;
         Learner = null;
         Ensemble.Epochs.OnLogged(Ensemble.History.Last.Epoch);
+        if (_isRetired)
+            return;
         _replica.OnLeaderLost();
         _outbox.Peers.Stats.OnLooking(_now);
         if (Ensemble.RejoinsFrom is null && successor is { } next && (next != Ensemble.Self || Ensemble.MayLead))

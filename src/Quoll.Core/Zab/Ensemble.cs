@@ -38,6 +38,26 @@ internal sealed record Ensemble(
     /// <summary>The length of the leases under this server as leader; 0 for none.</summary>
     public int LeaseTime => (int)Math.Min(2L * LeaderTimeout, int.MaxValue);
 
+    /// <summary>As the leader, this server logs each resumption of a session.</summary>
+    public bool LogsMoves { get; init; }
+
+    /// <summary>Servers can take a leader that another one names. That needs leases, and the fast election.</summary>
+    public bool CanHandOver { get; init; }
+
+    /// <inheritdoc cref="PeerOptions.PreferredLeaders"/>
+    public IReadOnlyList<long> PreferredLeaders { get; init; } = [];
+
+    /// <inheritdoc cref="PeerOptions.PreferredLeaderDelay"/>
+    public int PreferredLeaderDelay { get; init; }
+
+    /// <summary>
+    /// The newest term that this process has begun as a leader, or has served in; null before the first.
+    /// </summary>
+    public Term? LastTerm { get; private set; }
+
+    /// <summary>The elected servers that this one has given up since it last served.</summary>
+    public int SilentLeaders { get; set; }
+
     public LeaderPauses Pauses { get; } = new();
 
     /// <summary>The interval (ms) of a leader's pings.</summary>
@@ -107,6 +127,19 @@ internal sealed record Ensemble(
         else
             Keeper.OnAmongOthers();
     }
+
+    /// <summary>
+    /// The term of this server as the leader of an epoch that a quorum has promised. No leader has served after its
+    /// current epoch: a server of that quorum would have a newer one.
+    /// </summary>
+    public Term BeginTerm(long epoch, Lease? lease)
+    {
+        var known = LastTerm is { } last && last.Epoch == Epochs.Current ? last.MovesLoggedSince : null;
+        var since = HasEditedVoters ? epoch : known ?? Epochs.Current + 1;
+        return (LastTerm = new Term(epoch, lease, LogsMoves ? since : null)).Value;
+    }
+
+    public void OnServing(Term term) => (LastTerm, SilentLeaders) = (term, 0);
 
     /// <summary>This server has a leader's history on disk.</summary>
     public void OnHistoryReceived()

@@ -24,6 +24,8 @@ internal sealed class Leader : LearnerMaster
     private Instant _nextCheck;
     private EnsembleConfig? _announced;
     private Zxid _change;
+    private long? _successor;
+    private Term? _term;
 
     /// <summary>The leader of a standalone server. It continues the epoch of its log, unless that is an ensemble's.</summary>
     public Leader(RecoveredState recovered, DiskLane disk)
@@ -46,7 +48,7 @@ internal sealed class Leader : LearnerMaster
         Proposals = new Proposals(ensemble.History.Last);
         Sync = new LearnerSync(ensemble, this, snapshot);
         _deadline = now + ensemble.InitTime;
-        _nextPing = now;
+        _nextPing = Stats.Since = now;
         _nextCheck = now + ensemble.TickTime;
         _epoch = Math.Max(ensemble.Epochs.Accepted, ensemble.NewestPromise) + 1;
         if (ensemble.HasEditedVoters)
@@ -60,6 +62,19 @@ internal sealed class Leader : LearnerMaster
     public override long Epoch => _epoch;
 
     public override Proposals Proposals { get; }
+
+    public override Term Term => _term ?? new Term(Epoch, null, null);
+
+    /// <summary>Each resumption of a session is a transaction.</summary>
+    public bool LogsMoves => Term.MovesLoggedSince is not null;
+
+    /// <summary>Null unless this leader ends its epoch on purpose.</summary>
+    public Handover? Handover { get; private set; }
+
+    /// <summary>
+    /// This server was not elected. If its learners do not know that, it must soon make way for an election.
+    /// </summary>
+    public bool IsAppointed { get; init; }
 
     public override bool HasEpoch => Phase >= LeaderPhase.Synchronizing;
 
@@ -80,8 +95,10 @@ internal sealed class Leader : LearnerMaster
     /// <summary>The role ended because this server's disk made no progress. It must not lead again before the disk does.</summary>
     public bool EndedByDisk { get; private set; }
 
-    /// <summary>The server that leads next, because a change of the members has made this one unfit; null if there is none.</summary>
-    public long? Successor { get; private set; }
+    /// <summary>
+    /// The server that leads next, after a handover or a change of the members; null if none was named.
+    /// </summary>
+    public long? Successor => _successor ?? Handover?.Successor;
 
     /// <summary>
     /// Until a quorum has the history, the list with which the epoch begins: the newest that this server knows. One from a file gets the
@@ -90,6 +107,10 @@ internal sealed class Leader : LearnerMaster
     public override EnsembleConfig Announced => _announced ?? base.Announced;
 
     protected override bool IsEstablished => Phase == LeaderPhase.Broadcasting;
+
+    protected override bool TakesRequests => Handover is null;
+
+    protected override bool HasEnded => Ended is not null;
 
     protected override long LeaderAfterChange => Successor ?? Ensemble.Self;
 
@@ -181,6 +202,8 @@ internal sealed class Leader : LearnerMaster
             return;
         }
 
+        if (IsAppointed && Phase == LeaderPhase.Discovery && now - Stats.Since >= Lease?.Duration)
+            Ended = "it was named as the next leader, but no quorum has connected";
         if (Proposals.Last.Counter >= LastCounter && Proposals.Last.Epoch == Epoch)
             Ended = "its epoch has nearly run out of zxids";
         RefuseLate();
@@ -202,7 +225,34 @@ internal sealed class Leader : LearnerMaster
         if (!Set.HasQuorum(learner => learner is { IsLive: true, IsObserver: false }))
             Ended = "it has lost its quorum";
         CheckOwnDisk();
+        if (Handover is null && Ended is null && Successors.Preferred(now) is { } preferred)
+            Handover = new Handover(this, Successors, preferred, "preferredLeaders names it", Ensemble);
     }
+
+    /// <summary>Begins to hand over to a server. Returns why that is not possible, or null.</summary>
+    public string? HandOverTo(long server)
+    {
+        if (IsAlone)
+            return "this server is standalone";
+        if (Handover is not null || Ended is not null)
+            return "the leader is handing over already";
+        var objection = Successors.ObjectionTo(server, Now, isLeaving: false);
+        if (objection is null)
+            Handover = new Handover(this, Successors, server, "an operator has asked for it", Ensemble);
+        return objection;
+    }
+
+    /// <summary>Ends the epoch, because this server stops.</summary>
+    public void StepDown()
+    {
+        const string Why = "this server stops";
+        if (Phase == LeaderPhase.Broadcasting)
+            Handover ??= new Handover(this, Successors, null, Why, Ensemble);
+        else
+            End(Why);
+    }
+
+    private Successors Successors => new(Set, Ensemble);
 
     /// <summary>
     /// Ends the role, so that the stranded server can follow in a newer epoch. Only for a server that has nothing that this leader lacks.
@@ -322,6 +372,7 @@ internal sealed class Leader : LearnerMaster
         if (!Set.HasQuorum(learner => learner is { State: HandlerState.Promised, HasPromised: true }))
             return;
         Phase = LeaderPhase.SavingCurrentEpoch;
+        _term = Ensemble.BeginTerm(Epoch, Lease);
         Ensemble.OnLeadingEpoch();
         Ensemble.Epochs.SaveCurrent(Epoch);
     }
@@ -367,7 +418,7 @@ internal sealed class Leader : LearnerMaster
             Proposals.Commit(committable);
             var isChange = committable.Value == change?.Version;
             if (isChange && change!.QuorumAddressOf(Ensemble.Self) != Ensemble.Config.QuorumAddressOf(Ensemble.Self))
-                (Successor, _change) = (Set.MostUpToDate(change), committable);
+                (_successor, _change) = (Set.MostUpToDate(change), committable);
             SendCommits(before);
             if (!isChange)
                 return;
@@ -376,9 +427,10 @@ internal sealed class Leader : LearnerMaster
     }
 
     /// <summary>Ends the role if another server is to lead. This server's clients get their answers first.</summary>
-    public void HandOver()
+    public void HandOverIfDue()
     {
-        if (Successor is { } next && Proposals.Synced >= _change)
+        if (_successor is { } next && Proposals.Synced >= _change)
             Ended ??= $"the ensemble was changed at {_change}, and server {next} leads from now on";
+        Handover?.Advance(Now);
     }
 }

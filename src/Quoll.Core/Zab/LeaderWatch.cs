@@ -18,9 +18,10 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     private Instant _receivedAt = ensemble.Awake;
     private Instant _askAt;
     private int _interval;
+    private bool _isActive;
 
     /// <summary>The leader is silent for clearly longer than it usually is.</summary>
-    public bool IsSuspicious => Silence >= Timeout;
+    public bool IsSuspicious => Silence >= (_isActive ? Timeout : JoinTimeout);
 
     private long Silence => ensemble.Awake - _receivedAt;
 
@@ -31,6 +32,20 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     private long Timeout => _interval == 0 || ensemble.LeaderTimeout == 0 ? long.MaxValue : Math.Clamp(
         2 * ensemble.Pauses.Max, Math.Max(ensemble.LeaderTimeout, 4 * _interval),
         Math.Max(TimesAlone * ensemble.LeaderTimeout, 4 * _interval));
+
+    /// <summary>
+    /// The silence allowed to a server that was just elected. It doubles with each attempt, so that slow servers
+    /// succeed in the end. A server that has not served yet may lack the data, and does not hurry.
+    /// </summary>
+    private long JoinTimeout => ensemble.LeaseTime == 0 || ensemble.LastTerm is null
+        ? long.MaxValue
+        : (long)ensemble.LeaseTime << Math.Min(ensemble.SilentLeaders, 16);
+
+    /// <summary>The learner serves clients.</summary>
+    public void OnActive() => _isActive = true;
+
+    /// <summary>The learner reads no packets, so it cannot tell whether the leader is silent.</summary>
+    public void OnWaitingForDisk() => _receivedAt = ensemble.Awake;
 
     /// <summary>The leader has sent something.</summary>
     public void OnReceived(Instant at, LearnerPhase phase)
@@ -61,16 +76,20 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     {
         if (at >= _deadline)
             return phase == LearnerPhase.Active ? "it sent nothing in time" : $"not in sync with it in time ({phase})";
-        if (phase != LearnerPhase.Active || !IsSuspicious)
+        if (!IsSuspicious)
             return null;
         if (IsQuorum(hears: false, ensemble.Self))
         {
-            ensemble.Pauses.OnGivenUp(leader, _receivedAt);
+            if (_isActive)
+                ensemble.Pauses.OnGivenUp(leader, _receivedAt);
+            else
+                ensemble.SilentLeaders++;
             return $"a quorum has received nothing from it for {Silence} ms";
         }
 
         // The others can go on without this server, so only its own clients have to move.
-        return ensemble.Votes && Silence >= TimesAlone * Timeout && IsQuorum(hears: true, leader)
+        var isAlone = _isActive && ensemble.Votes && Silence >= TimesAlone * Timeout;
+        return isAlone && IsQuorum(hears: true, leader)
             ? $"only this server has received nothing from it for {Silence} ms"
             : null;
     }

@@ -42,6 +42,12 @@ internal sealed class Learner
     /// <summary>Null before the learner is active, and under a master that grants none.</summary>
     public Lease? Lease => _pings?.Lease;
 
+    /// <summary>Known once the learner is active.</summary>
+    public Term Term { get; private set; }
+
+    /// <summary>The server to which the leader has handed over; null if it has not.</summary>
+    public long? HandedOverTo { get; private set; }
+
     /// <summary>The leader, or the follower that an observer learns from.</summary>
     public long Master => _master.Server;
 
@@ -63,9 +69,14 @@ internal sealed class Learner
     public bool WasReached => Phase != LearnerPhase.Connecting;
 
     /// <summary>
-    /// The leader was named by a change of the members, and not elected. It refuses connections until it knows that itself.
+    /// The leader was named, and not elected. It refuses connections until it knows that itself.
     /// </summary>
     public bool MasterIsAppointed { get; init; }
+
+    /// <summary>
+    /// An epoch that is known to have ended. An observer does not join a follower that is still in it.
+    /// </summary>
+    public long? EndedEpoch { get; init; }
 
     /// <summary>
     /// Until this time, the server takes no part in elections: another attempt to follow would fail for the same reason. Null if not.
@@ -80,8 +91,10 @@ internal sealed class Learner
         && Phase is not (LearnerPhase.SavingAcceptedEpoch or LearnerPhase.Truncating or LearnerPhase.SavingHistory
             or LearnerPhase.SavingCurrentEpoch);
 
-    /// <summary>The server that leads next, because the members of the ensemble were changed; null if an election decides that.</summary>
-    public long? Successor => _changes.Successor;
+    /// <summary>
+    /// The server that leads next, after a handover or a change of the members; null if an election decides.
+    /// </summary>
+    public long? Successor => HandedOverTo ?? _changes.Successor;
 
     private bool NeedsSnapshot => _ensemble.IsLost || History!.AsksForSnapshot;
 
@@ -110,6 +123,8 @@ internal sealed class Learner
         _now = now;
         if (Ended is not null)
             return;
+        if (!Accepts)
+            Watch.OnWaitingForDisk();
         if (Watch.WhyLeave(now, Phase) is { } why)
             End(why);
         else if (_attempts.IsNextDue(now))
@@ -138,6 +153,7 @@ internal sealed class Learner
             (PacketType.Ping, LearnerPhase.Syncing or LearnerPhase.Synced) => true,   // only active learners answer
             (PacketType.Ping, LearnerPhase.Active) => OnPing(packet),
             (PacketType.Revalidate or PacketType.Sync, LearnerPhase.Active) => OnReply(packet),
+            (PacketType.HandOver, LearnerPhase.Active) => OnHandOver(MemberChanges.LeaderIn(packet.Data.Span)),
             _ => false,
         };
         if (!fits && Ended is null)
@@ -236,6 +252,12 @@ internal sealed class Learner
     private bool OnLeaderInfo(Zxid zxid, ReadOnlySpan<byte> data)
     {
         Epoch = zxid.Epoch;
+        if (Epoch == EndedEpoch)
+        {
+            End($"it has not left epoch {Epoch} yet");
+            return true;
+        }
+
         History = new HistoryCheck(_ensemble, _master, Epoch, LeaderInfo.Read(data));
         if (Refuses(History.BeforePromise(_now)))
             return true;
@@ -352,7 +374,9 @@ internal sealed class Learner
     private bool OnUpToDate(ReadOnlySpan<byte> data)
     {
         _pings = new PingAnswers(PingData.DurationIn(data));
+        Term = new Term(Epoch, Lease, PingData.MovesLoggedSinceIn(data));
         Phase = LearnerPhase.Active;
+        Watch.OnActive();
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
         _changes.OnUpToDate(Proposals.Committed);
         if (_changes.Why is null)
@@ -367,6 +391,15 @@ internal sealed class Learner
         Watch.OnPing(PingData.DurationIn(packet.Data.Span));
         var answer = _pings!.Answer(packet.Data.Span, _replies.TakeTouched(), _now);
         _ensemble.Peers.Send(Link, PacketType.Ping, new Zxid(packet.Zxid), answer);
+        return true;
+    }
+
+    private bool OnHandOver(long? successor)
+    {
+        if (successor is not { } next || !_ensemble.Config.Voters.Contains(next))
+            return false;
+        HandedOverTo = _ensemble.CanHandOver ? next : null;
+        End($"it has handed over to server {next}");
         return true;
     }
 

@@ -66,6 +66,13 @@ internal sealed class LearnerHandler(Link link)
     /// <summary>The learner has all transactions up to this one on disk.</summary>
     public Zxid Acked { get; set; }
 
+    public Instant ActiveSince { get; set; }
+
+    /// <summary>
+    /// True for a Quoll server that serves clients under a lease. It follows a leader that this one names.
+    /// </summary>
+    public bool TakesSuccessor => State == HandlerState.Active && Lease is not null;
+
     public PingLog Pings { get; } = new();
 
     /// <summary>Null for a learner that has not answered as one with a lease, such as Apache's.</summary>
@@ -104,6 +111,9 @@ internal sealed class LearnerHandler(Link link)
 
     /// <summary>The learner was sent a proposal. If no other one is being timed, this one is.</summary>
     public void OnProposed(Zxid zxid, Instant now) => _timed ??= (zxid, now);
+
+    /// <summary>True if the learner has not acknowledged a proposal that it was sent before this time.</summary>
+    public bool LagsSince(Instant time) => _timed?.Sent < time;
 
     /// <summary>The time (ms) in which the learner has acknowledged the proposal that is being timed; null if it has not yet.</summary>
     public long? TakeTimeToAck(Instant now)

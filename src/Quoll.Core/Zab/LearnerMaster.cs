@@ -58,12 +58,16 @@ internal abstract class LearnerMaster
     public bool NeedsHistory => Learners.Exists(learner => learner.State is HandlerState.Syncing or HandlerState.Synced
         || (learner is { State: HandlerState.Active, IsObserver: false } && learner.Acked < learner.Sent));
 
-    /// <summary>Each follower that serves has all proposals on its disk.</summary>
-    public bool AreFollowersLevel =>
-        !Learners.Exists(learner => learner is { State: HandlerState.Active, IsObserver: false } && learner.Acked < Proposals.Last);
+    /// <summary>The conditions under which its learners serve clients; known once it has an epoch.</summary>
+    public abstract Term Term { get; }
 
-    /// <summary>The server is about to stop, and drops forwarded requests. Their clients lose their connections with it.</summary>
-    public bool IsLeaving { get; set; }
+    /// <summary>
+    /// False once the epoch is about to end. The learners send their requests again to the next leader.
+    /// </summary>
+    protected virtual bool TakesRequests => true;
+
+    /// <summary>The role has ended, although links may still be open.</summary>
+    protected virtual bool HasEnded => false;
 
     /// <summary>A learner needs a snapshot that does not exist: the peer must begin one.</summary>
     public bool WantsSnapshot => Learners.Exists(learner => learner.State == HandlerState.AwaitingSnapshot);
@@ -125,7 +129,7 @@ internal abstract class LearnerMaster
 
     public void OnPacket(Link link, scoped in QuorumPacket packet)
     {
-        if (Set.Find(link) is not { } learner)
+        if (HasEnded || Set.Find(link) is not { } learner)
             return;
         learner.Deadline = Now + (learner.State == HandlerState.Active ? Ensemble.SyncTime : Ensemble.InitTime);
         learner.ReceivedAt = Ensemble.Awake;
@@ -135,7 +139,7 @@ internal abstract class LearnerMaster
             (PacketType.AckEpoch, HandlerState.Asked) => OnPromise(learner, packet),
             (PacketType.Ack, _) => OnAck(learner, new Zxid(packet.Zxid)),
             (PacketType.Ping, >= HandlerState.Syncing) => OnPong(learner, packet),
-            (PacketType.Request, HandlerState.Active) => IsLeaving || _requests!.OnRequest(learner, packet),
+            (PacketType.Request, HandlerState.Active) => !TakesRequests || _requests!.OnRequest(learner, packet),
             (PacketType.Revalidate, HandlerState.Active) => _requests!.OnRevalidate(learner, packet),
             _ => false,
         };
@@ -188,8 +192,8 @@ internal abstract class LearnerMaster
         learner.State = HandlerState.Active;
         Ensemble.Notice(NoticeKind.LearnerInSync, learner.Server, $"it had {learner.LastZxid} and was sent up to {learner.Sent}");
         learner.Deadline = Now + Ensemble.SyncTime;
-        learner.Acked = learner.Sent;
-        Ensemble.Peers.Send(learner.Link, PacketType.UpToDate, new Zxid(-1), PingData.Of(Lease?.Duration ?? 0));
+        (learner.Acked, learner.ActiveSince) = (learner.Sent, Now);
+        Ensemble.Peers.Send(learner.Link, PacketType.UpToDate, new Zxid(-1), PingData.Of(Term));
         if (Lease is not null)
             Ping(learner);
         Sync.SendLog(learner, asInforms: learner.IsObserver);

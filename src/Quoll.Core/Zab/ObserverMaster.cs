@@ -22,6 +22,8 @@ internal sealed class ObserverMaster : LearnerMaster
 
     public override Proposals Proposals => _learner.Proposals;
 
+    public override Term Term => _learner.Term;
+
     public override bool HasEpoch => true;
 
     protected override long LeaderAfterChange => _learner.Successor ?? _learner.Master;

@@ -25,12 +25,15 @@ internal sealed class ObserverMasters
     }
 
     /// <summary>The next follower; the leader, at its port for all learners, if there is no other voter.</summary>
-    public MasterPort Next(long leader)
+    /// <param name="leader">The leader.</param>
+    /// <param name="former">The leader before. It has probably failed, so any other follower comes first.</param>
+    public MasterPort Next(long leader, long? former = null)
     {
+        var skipped = _voters.Exists(voter => voter != leader && voter != former) ? former : null;
         for (var tried = 0; tried < _voters.Count; tried++)
         {
             var voter = _voters[_next++ % _voters.Count];
-            if (voter != leader)
+            if (voter != leader && voter != skipped)
                 return new MasterPort(voter, ForObservers: true);
         }
 

@@ -12,6 +12,8 @@ internal static class PingData
 {
     private const int WithGrant = sizeof(int) + sizeof(long) + sizeof(int);
 
+    private const int WithEpoch = 2 * sizeof(int);
+
     /// <summary>The bytes of one session in an answer: its id and its timeout.</summary>
     private const int SessionLength = sizeof(long) + sizeof(int);
 
@@ -25,6 +27,25 @@ internal static class PingData
         return bytes;
     }
 
+    /// <summary>
+    /// UPTODATE: the length of a lease and, if the leader logs moves, the epoch since which leaders have.
+    /// </summary>
+    public static byte[]? Of(Term term)
+    {
+        if (term is not { Lease: { } lease, MovesLoggedSince: { } since })
+            return Of(term.Lease?.Duration ?? 0);
+        var bytes = new byte[WithEpoch];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, lease.Duration);
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(sizeof(int)), (int)since);
+        return bytes;
+    }
+
+    /// <summary>Reads <see cref="Term.MovesLoggedSince"/> from UPTODATE.</summary>
+    public static long? MovesLoggedSinceIn(ReadOnlySpan<byte> data) =>
+        data.Length == WithEpoch && DurationIn(data) > 0
+            ? BinaryPrimitives.ReadInt32BigEndian(data[sizeof(int)..])
+            : null;
+
     /// <summary>A ping: the time within which the next one follows, and a grant.</summary>
     public static byte[] Of(int interval, Grant grant)
     {
@@ -37,7 +58,9 @@ internal static class PingData
 
     /// <summary>The duration at the start of UPTODATE or of a ping; 0 if there is none.</summary>
     public static int DurationIn(ReadOnlySpan<byte> data) =>
-        data.Length is sizeof(int) or WithGrant ? Math.Max(BinaryPrimitives.ReadInt32BigEndian(data), 0) : 0;
+        data.Length is sizeof(int) or WithEpoch or WithGrant
+            ? Math.Max(BinaryPrimitives.ReadInt32BigEndian(data), 0)
+            : 0;
 
     public static Grant GrantIn(ReadOnlySpan<byte> data)
     {

@@ -56,6 +56,9 @@ public enum PacketType
     AckEpoch = 18,
 
     InformAndActivate = 19,
+
+    /// <summary>Between Quoll's servers: the leader has ended its epoch, and names the next leader.</summary>
+    HandOver = 1001,
 }
 
 /// <summary>A packet of the quorum port, without a length before it.</summary>

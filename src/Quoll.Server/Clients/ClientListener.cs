@@ -64,6 +64,9 @@ internal sealed class ClientListener(
         }
     }
 
+    /// <summary>The server stops, and serves no further connection.</summary>
+    public void RefuseNew() => _isStopping = true;
+
     /// <summary>Ends all connections, also later ones: a server that stops must confirm nothing that the others would lack.</summary>
     public void AbortAll()
     {
@@ -237,6 +240,8 @@ internal sealed class ClientListener(
             return;
         }
 
+        if (_isStopping)
+            return;
         (connection as SecureConnection)?.EndRecordsWithFrames();
         await new ClientConnection(connection, loop, address, config.Limits.MaxFrame).RunAsync(first);
     }

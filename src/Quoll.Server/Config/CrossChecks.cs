@@ -24,6 +24,7 @@ internal static class CrossChecks
         DirectoryChecks.Check(config.Storage, report);
         if (config.Peer.Throttle is { MaxRequests: 0, MaxWait: > 0 } && report.Find("throttled_op_wait_time") is { } wait)
             report.Warn(wait, $"{wait.Key} has no effect without request_throttle_max_requests: no request waits");
+        WarnOfPreferredLeaders(config, report);
         if (config.Quorum.HasOthers)
         {
             WarnOfJavaOptions(report);
@@ -31,6 +32,16 @@ internal static class CrossChecks
         }
 
         return config;
+    }
+
+    private static void WarnOfPreferredLeaders(ServerConfig config, ConfigReport report)
+    {
+        if (report.Find("preferredLeaders") is not { } at)
+            return;
+        if (config.Peer.LeaderTimeout == 0 || config.Quorum.ElectionAlg == Core.Election.ElectionAlgorithm.Basic)
+            report.Warn(at, $"{at.Key} has no effect with leaderTimeout=0 or electionAlg=0");
+        foreach (var server in config.Peer.PreferredLeaders.Except(config.Quorum.Ensemble?.Voters.ToList() ?? []))
+            report.Warn(at, $"{at.Key} names server {server}, which is not a voter");
     }
 
     private static void WarnOfSkippedAcls(ServerConfig config, ConfigReport report)

@@ -71,6 +71,14 @@ internal static class KeyKinds
     public static ConfigKey Text(string name, string? byDefault, string expected, Func<ServerConfig, string, ServerConfig?> set) =>
         new(name, KeySupport.Supported) { Default = byDefault, Expected = expected, Apply = set };
 
+    /// <summary>Reads a comma-separated list of server ids; null if the text is something else.</summary>
+    public static long[]? ServerIds(string text)
+    {
+        var words = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        long[] ids = [.. words.Select(word => TryReadNumber(word, out var id) ? id : -1)];
+        return Array.TrueForAll(ids, id => id >= 0) ? ids : null;
+    }
+
     /// <summary>A comma-separated list.</summary>
     public static ConfigKey Words(string name, string byDefault, Func<ServerConfig, string[], ServerConfig> set) =>
         Text(name, byDefault, "a comma-separated list of words", (config, text) =>

@@ -46,6 +46,10 @@ internal static class SupportedKeys
             int.TryParse(v, NumberStyles.None, CultureInfo.InvariantCulture, out var timeout) && timeout is 0 or >= 100
                 ? c with { Peer = c.Peer with { LeaderTimeout = timeout } }
                 : null),
+        Flag("keepConnections", "true", (c, v) => c with { Peer = c.Peer with { KeepsConnections = v } }),
+        Text("preferredLeaders", null, "server ids, separated by commas", (c, v) =>
+            ServerIds(v) is { } ids ? c with { Peer = c.Peer with { PreferredLeaders = ids } } : null),
+        Int("preferredLeaderDelay", "60000", 0, (c, v) => c with { Peer = c.Peer with { PreferredLeaderDelay = v } }),
         Text("dynamicConfigFile", null, "a file", (c, v) =>
             FullPath(v) is { } file ? c with { Quorum = c.Quorum with { DynamicFile = file } } : null),
         Flag("reconfigEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { ReconfigEnabled = v } }),

@@ -45,7 +45,8 @@ internal static class TlsChecks
             report.Error(reason, $"{reason.Key}={reason.Value} needs {options.Prefix}keyStore.location, the server's certificate and key");
         if (options.Stores.TrustPath is null && needsTrust)
         {
-            report.Error(reason, $"{reason.Key}={reason.Value} needs {options.Prefix}trustStore.location, the accepted CAs");
+            report.Error(
+                reason, $"{reason.Key}={reason.Value} needs {options.Prefix}trustStore.location, the accepted CAs");
         }
     }
 }

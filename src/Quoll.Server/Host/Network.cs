@@ -67,16 +67,19 @@ internal sealed class Network : IDisposable
         _ensemble?.Rejoin.Look();
     }
 
+    /// <summary>Answers the clients, hands over, and closes all connections and ports.</summary>
     public async Task CloseAsync()
     {
-        Clients.AbortAll();
+        Clients.RefuseNew();
+        await Departure.LeaveAsync(_loop);
         if (_ensemble is var (ports, members, _))
         {
-            await Departure.UntilFollowersAreLevelAsync(_loop);
             await ports.DisposeAsync();
             await members.StopAsync();
         }
 
+        await Departure.UntilClientsHaveLeftAsync(_loop);
+        Clients.AbortAll();
         await _open.CloseAsync();
     }
 

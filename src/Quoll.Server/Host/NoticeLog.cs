@@ -44,6 +44,7 @@ internal static class NoticeLog
             NoticeKind.Elected => new(41, Information, $"server {id} was elected, {text}"),
             NoticeKind.Leading => new(42, Information, $"this server leads, {text}"),
             NoticeKind.Following => new(43, Information, $"this server follows server {id}, {text}"),
+            NoticeKind.RoleEnded when notice.IsPlanned => new(450, Information, $"leader {id} steps down: {text}"),
             NoticeKind.RoleEnded => new(44, Warning, $"lost leader {id}: {text}"),
             NoticeKind.LearnerInSync => new(45, Information, $"server {id} is in sync: {text}"),
             NoticeKind.LearnerRefused => new(46, Warning, $"server {id} was disconnected: {text}"),
@@ -75,6 +76,11 @@ internal static class NoticeLog
             NoticeKind.WritesMissing => new(405, Warning,
                 $"the history ends at {text}, before the confirmed write 0x{value:x}: files were lost, or "
                 + $"replaced by older ones"),
+            NoticeKind.ConnectionsKept => new(451, Information, $"{value} connections have outlived the election"),
+            NoticeKind.ConnectionsNotKept =>
+                new(452, Information, $"closed {value} connections of clients: {Fallbacks.Explain(notice.Fallback)}"),
+            NoticeKind.ConnectionsShed =>
+                new(453, Information, $"closing {value} connections of clients, as an operator has asked"),
 
             // A failed login is logged from its audit record. The peer does not send the other kinds.
             NoticeKind.AuthenticationFailed => null,

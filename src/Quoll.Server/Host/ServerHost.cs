@@ -47,7 +47,7 @@ internal sealed class ServerHost : IAsyncDisposable
         _logger.Describes(status.Mode, status.ToString(), files.Open, files.Max, ThreadPool.ThreadCount, megabytes);
     }
 
-    /// <summary>Closes all connections, and returns once all received changes are on disk.</summary>
+    /// <summary>Closes all connections in order, and returns once all received changes are on disk.</summary>
     public async Task StopAsync()
     {
         _logger.Stopping();
@@ -55,8 +55,8 @@ internal sealed class ServerHost : IAsyncDisposable
             _service?.OnStopping();
         _service?.Dispose();
         await DisposeAsync();
-        await _admin.DisposeAsync();
         await _parts.Network.CloseAsync();
+        await _admin.DisposeAsync();
         await _parts.Peer.StopAsync();
     }
 

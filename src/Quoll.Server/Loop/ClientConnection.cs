@@ -53,6 +53,7 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
     private int _used;   // bytes of the first segment that the peer has taken
     private bool _closing;
     private bool _closed;
+    private HalfClose? _halfClose;   // the client closes last
     private bool _endsWhenSent;   // a thread still sends, so the pipes must exist
 
     public string Address { get; } = address;
@@ -198,9 +199,11 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
     }
 
     /// <summary>On the loop: closes the connection once all replies are sent.</summary>
-    public void CloseWhenSent()
+    /// <param name="lingers">The client may still send. A reset would make it drop replies that have arrived.</param>
+    public void CloseWhenSent(bool lingers)
     {
         _closing = true;
+        _halfClose ??= lingers ? HalfClose.Of(context) : null;
         ClosingSince = PeerLoop.Now;
     }
 
@@ -211,8 +214,12 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
         if (_closed)
             Replies.Drop();
         Replies.Complete(batch, isAwaited: _closing && !_closed);
-        if (_closing && !_closed && Replies.IsIdle)
+        if (!_closing || _closed || !Replies.IsIdle)
+            return;
+        if (_halfClose is null)
             Finish();
+        else
+            _halfClose.Begin();
     }
 
     /// <summary>On the loop: the connection has ended.</summary>

@@ -380,7 +380,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     private void Close(ClientConnection connection)
     {
-        connection.CloseWhenSent();
+        connection.CloseWhenSent(lingers: _peer.IsStopping || connection.Client!.IsDismissed);
         SlowClients.OnClosing(connection);
     }
 

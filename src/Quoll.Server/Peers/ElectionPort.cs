@@ -111,7 +111,8 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         contacts.TakeMembers(list, now);
     }
 
-    private void WithContacts(Action<ElectionContacts<ElectionConnection>, Instant> what) => WithContacts((contacts, now) =>
+    private void WithContacts(Action<ElectionContacts<ElectionConnection>, Instant> what) =>
+        WithContacts((contacts, now) =>
     {
         what(contacts, now);
         return true;

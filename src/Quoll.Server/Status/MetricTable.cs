@@ -23,25 +23,28 @@ internal static class MetricTable
         TurnRow.Text(
             "peer_state", "In an ensemble: the role, and the phase of Zab.",
             s => s.Ensemble is null ? null : MonitorReport.PeerState(s.Status)),
-        TurnRow.Gauge(
-            "uptime", "ms", "Time since the start.",
-            s => (long)(DateTimeOffset.UtcNow - s.Counters.Started).TotalMilliseconds),
-        TurnRow.OwnGauge(
-            "quoll_has_quorum", "", "1 if the server serves changes, else 0.",
-            s => s.Status is { Serves: true, IsReadOnly: false } ? 1 : 0),
 
-        // Requests
+        // Scripts read these by their position in mntr.
         TurnRow.Gauge(
             "avg_latency", "ms", "Average time of a request.",
             s => (decimal)s.Status.Latency.Average) with { Format = Metric.Average },
         TurnRow.Gauge("max_latency", "ms", "Longest time of a request.", s => s.Status.Latency.Max),
         TurnRow.Gauge("min_latency", "ms", "Shortest time of a request.", s => s.Status.Latency.Min),
-        TurnRow.Latency("readlatency", "Time of reads.", s => s.Requests.ReadLatency),
-        TurnRow.Latency("updatelatency", "Time of changes.", s => s.Requests.UpdateLatency),
         TurnRow.Gauge("packets_received", "", "Frames and four-letter words received.", s => s.Status.Received),
         TurnRow.Gauge("packets_sent", "", "Frames sent to clients.", s => s.Status.Sent),
-        TurnRow.Counter("bytes_received_count", "bytes", "Received from clients.", s => s.Requests.ReceivedBytes),
-        TurnRow.Counter("response_bytes", "bytes", "Sent to clients.", s => s.Requests.ResponseSizes.Sum),
+        TurnRow.Gauge("num_alive_connections", "", "Open connections of clients.", s => s.Status.Connections),
+        TurnRow.Gauge("outstanding_requests", "", "Requests that are not answered yet.", s => s.Status.Outstanding),
+        TurnRow.Gauge(
+            "uptime", "ms", "Time since the start.",
+            s => (long)(DateTimeOffset.UtcNow - s.Counters.Started).TotalMilliseconds),
+        TurnRow.Gauge("znode_count", "", "Znodes.", s => s.Status.Znodes),
+        TurnRow.Gauge("watch_count", "", "Watches.", s => s.Status.Watches),
+        TurnRow.Gauge("ephemerals_count", "", "Ephemeral znodes.", s => s.Status.Ephemerals),
+        TurnRow.Gauge("approximate_data_size", "bytes", "Paths and data of all znodes.", s => s.Status.DataSize),
+        TurnRow.Gauge(
+            "global_sessions", "", "On the leader, all sessions; on other servers, those that were used there.",
+            s => s.Status.GlobalSessions),
+        TurnRow.Gauge("local_sessions", "", "Sessions that only this server knows.", s => s.Status.LocalSessions),
         TurnRow.Gauge(
             "last_client_response_size", "bytes", "The last response; -1 before the first.",
             s => s.Status.LastResponseSize),
@@ -51,7 +54,17 @@ internal static class MetricTable
         TurnRow.Gauge(
             "min_client_response_size", "bytes", "The smallest response; -1 before the first.",
             s => s.Status.ResponseSizes.MinOrNone),
-        TurnRow.Gauge("outstanding_requests", "", "Requests that are not answered yet.", s => s.Status.Outstanding),
+
+        // The server
+        TurnRow.OwnGauge(
+            "quoll_has_quorum", "", "1 if the server serves changes, else 0.",
+            s => s.Status is { Serves: true, IsReadOnly: false } ? 1 : 0),
+
+        // Requests
+        TurnRow.Latency("readlatency", "Time of reads.", s => s.Requests.ReadLatency),
+        TurnRow.Latency("updatelatency", "Time of changes.", s => s.Requests.UpdateLatency),
+        TurnRow.Counter("bytes_received_count", "bytes", "Received from clients.", s => s.Requests.ReceivedBytes),
+        TurnRow.Counter("response_bytes", "bytes", "Sent to clients.", s => s.Requests.ResponseSizes.Sum),
         TurnRow.Counter(
             "request_throttle_wait_count", "", "Requests that had to wait in the throttle.",
             s => s.Requests.ThrottleWaits),
@@ -71,7 +84,6 @@ internal static class MetricTable
             s => s.Counters.QuotaRefusals.Select(each => (each.Key, each.Value))),
 
         // Connections and sessions
-        TurnRow.Gauge("num_alive_connections", "", "Open connections of clients.", s => s.Status.Connections),
         TurnRow.Counter(
             "connection_request_count", "", "Requests to begin or to resume a session.",
             s => s.Requests.ConnectRequests),
@@ -99,10 +111,6 @@ internal static class MetricTable
         TurnRow.Counter(
             "ensemble_auth_fail", "", "Always 0: there is no authentication by the ensemble's name.",
             _ => 0),
-        TurnRow.Gauge(
-            "global_sessions", "", "On the leader, all sessions; on other servers, those that were used there.",
-            s => s.Status.GlobalSessions),
-        TurnRow.Gauge("local_sessions", "", "Sessions that only this server knows.", s => s.Status.LocalSessions),
         TurnRow.Counter(
             "stale_sessions_expired", "", "Sessions that expired.",
             s => s.Counters.CountOf(NoticeKind.SessionExpired)),
@@ -111,10 +119,6 @@ internal static class MetricTable
             s => s.Protocol.Revalidations),
 
         // The tree
-        TurnRow.Gauge("znode_count", "", "Znodes.", s => s.Status.Znodes),
-        TurnRow.Gauge("ephemerals_count", "", "Ephemeral znodes.", s => s.Status.Ephemerals),
-        TurnRow.Gauge("approximate_data_size", "bytes", "Paths and data of all znodes.", s => s.Status.DataSize),
-        TurnRow.Gauge("watch_count", "", "Watches.", s => s.Status.Watches),
         TurnRow.Summary(
             "node_created_watch_count", "", "Watches fired by each creation.",
             s => s.About.WatchEvents(EventType.NodeCreated)),
@@ -168,6 +172,13 @@ internal static class MetricTable
         TurnRow.Counter(
             "looking_count", "", "Times that the server began to look for a leader.",
             s => s.Counters.CountOf(NoticeKind.Looking)),
+        TurnRow.Counter(
+            "election_connections_kept", "", "Connections of clients that have outlived an election.",
+            s => s.Requests.KeptInElections),
+        TurnRow.Labelled(
+            "election_connections_closed", MetricKind.Counter, "",
+            "Connections of clients that could not outlive an election, by the reason.",
+            s => Fallbacks.Labelled(s.Requests.Fallbacks)),
         TurnRow.Summary("election_time", "ms", "Time of each election.", s => s.Protocol.Elections),
         TurnRow.Summary(
             "unavailable_time", "ms", "Each time without service for clients.",

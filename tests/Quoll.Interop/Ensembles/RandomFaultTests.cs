@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Quoll.Interop.Shell;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -30,7 +31,7 @@ public sealed class RandomFaultTests
                 await load.UntilAcknowledgedAsync(random.Next(1, 500));
                 var fault = await FaultAsync(ensemble, lan, random);
                 faults[fault.Name] = faults.GetValueOrDefault(fault.Name) + 1;
-                fault.Begin();
+                await fault.Begin();
                 await load.UntilAcknowledgedAsync(random.Next(1, 1000));
                 fault.End();
                 await ensemble.AgreeAsync();
@@ -52,16 +53,24 @@ public sealed class RandomFaultTests
         var number = ensemble.NumberOf(victim);
         var other = ensemble.NumberOf(hitsLeader ? followers[random.Next(followers.Count)] : leader);
         var of = hitsLeader ? "leader" : "follower";
-        return random.Next(6) switch
+        var next = $"{random.Next(ensemble.Servers.Count) + 1}";
+        return random.Next(9) switch
         {
             0 => new Fault($"kills of a {of}", victim.Kill, victim.Begin),
             1 => new Fault($"stops of a {of}", victim.Suspend, victim.Resume),
             2 => new Fault($"isolations of a {of}", () => lan.Split(number), () => lan.Heal(number)),
             3 => new Fault($"cables of a {of} pulled", () => lan.Unplug(number), () => lan.Plug(number)),
             4 => new Fault($"ways from a {of} cut", () => lan.CutWay(number, other), () => lan.HealWay(number, other)),
+            5 or 6 => new Fault(
+                $"orderly stops of a {of}", async () => Assert.Equal(0, await victim.StopAsync()), victim.Begin),
+            7 => new Fault("handovers", () => HandOverAsync(ensemble, next), () => { }),
             _ => new Fault("kills of all", () => KillAll(ensemble), () => { }),
         };
     }
+
+    // A server that has just returned may not be in sync yet, and is refused.
+    private static async Task HandOverAsync(EnsembleRun ensemble, string next) =>
+        await new QuollShell(ensemble.Addresses).RunAsync(["leader", next, .. MachineSet.Super]);
 
     private static void KillAll(EnsembleRun ensemble)
     {
@@ -74,5 +83,11 @@ public sealed class RandomFaultTests
     private static int Number(string variable, int byDefault) =>
         int.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var number) ? number : byDefault;
 
-    private sealed record Fault(string Name, Action Begin, Action End);
+    private sealed record Fault(string Name, Func<Task> Begin, Action End)
+    {
+        public Fault(string name, Action begin, Action end)
+            : this(name, () => Task.Run(begin), end)
+        {
+        }
+    }
 }

@@ -19,6 +19,12 @@ internal static class EndChecker
         var places = PlacesOf(simulation.Ledger);
         foreach (var client in clients)
             CheckOwnChanges(simulation, client.History, places);
+        foreach (var change in clients.SelectMany(client => client.History).Where(operation => operation.IsChange))
+        {
+            if (places.TryGetValue((change.Session, change.Xid), out var zxid))
+                LateChanges.Check(simulation, change, zxid, simulation.Traits.LocalSessions);
+        }
+
         var placed = clients.SelectMany(client => client.History).Where(operation => !operation.FoundNoRoom);
         foreach (var znode in Linearizability.StepsOf(placed))
         {

@@ -44,6 +44,17 @@ internal sealed class Operation(OpCode op, string path)
     /// <summary>The time of the reply; null if there was none, so that the outcome is unknown.</summary>
     public long? Returned { get; set; }
 
+    /// <summary>The epoch of the server when it accepted the request.</summary>
+    public long Epoch { get; set; }
+
+    /// <summary>For a request without a reply: the first later resumption of its session.</summary>
+    public Greeting? Resumed { get; set; }
+
+    /// <summary>
+    /// The server has said farewell without a reply, and so claims that it has not executed the request.
+    /// </summary>
+    public bool IsDisowned { get; set; }
+
     public ErrorCode Error { get; set; }
 
     /// <summary>The zxid in the reply's header.</summary>
@@ -60,6 +71,9 @@ internal sealed class Operation(OpCode op, string path)
 
     /// <summary>The server refused the request because its disk was full. The request has no place in the order of changes.</summary>
     public bool FoundNoRoom => Error == ErrorCode.SystemError;
+
+    public void OnTaken(SimServer server, int place) =>
+        (Taken, Epoch) = ((server.Id, server.Tenure, place), server.Mirror.Epoch);
 
     public override string ToString() => $"client {Client}, session 0x{Session:x}, request {Xid}: {Op} {Path} {Value}, "
         + $"{Invoked / 1000.0:F3} to {Returned / 1000.0:F3}";

@@ -22,6 +22,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
     private readonly Workload _workload;
     private readonly int _number;
     private readonly Queue<Operation> _outstanding = new();
+    private readonly List<Operation> _unanswered = [];   // on earlier connections of the session
     private long _repliedAt;
     private readonly int _timeout;
     private SimConnection? _connection;
@@ -90,12 +91,15 @@ internal sealed class SimClient : ISimClient, IInterruptible
         _connection = null;
     }
 
-    /// <summary>Breaks the connection. Requests under way may still arrive; replies under way are lost.</summary>
+    /// <summary>Breaks the connection, which the server may not notice. Requests under way may still arrive.</summary>
     public void Interrupt()
     {
         if (_connection is not { } connection)
             return;
-        connection.Close();
+        if (_simulation.Chance(0.3))
+            connection.Abandon();
+        else
+            connection.Close();
         OnLost(connection);
     }
 
@@ -119,6 +123,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
             return;
         _connection = null;
         _open = false;
+        _unanswered.AddRange(_outstanding);
         _outstanding.Clear();
         _simulation.After(_simulation.Chance(0.5) ? _simulation.Between(10, 500) : _simulation.Between(1_000, 50_000), Connect);
     }
@@ -143,7 +148,12 @@ internal sealed class SimClient : ISimClient, IInterruptible
         }
 
         if (header.Xid == ReservedXid.Ping)
+        {
+            foreach (var unanswered in _outstanding)
+                unanswered.IsDisowned |= header.Zxid == Wire.FarewellZxid;
             return;
+        }
+
         if (!_outstanding.TryDequeue(out var operation) || operation.Xid != header.Xid)
         {
             _simulation.Report($"client {_number} receives the reply to {header.Xid}, but waits for [{operation}]");
@@ -179,6 +189,8 @@ internal sealed class SimClient : ISimClient, IInterruptible
         else if (_asked != 0)
             CheckLives(session);
         (_session, _password, _open) = (session, password, true);
+        _unanswered.FindAll(each => each.Session == session).ForEach(each => each.Resumed = _connection!.Greeted);
+        _unanswered.Clear();
         Heard.Add(new Heard.Connected(_asked == 0, session, _lastZxid));
         if (!Watches.IsEmpty)
             Send(new Operation(OpCode.SetWatches, ""));
@@ -371,7 +383,7 @@ internal sealed class SimClient : ISimClient, IInterruptible
         History.Add(operation);
         SendFrame(
             operation.Op == OpCode.SetWatches ? Wire.SetWatches(operation.Xid, _lastZxid, Watches.All) : Wire.Request(operation),
-            server => operation.Taken = (server.Id, server.Tenure, ++_simulation.Taken));
+            server => operation.OnTaken(server, ++_simulation.Taken));
     }
 
     private void SendFrame(byte[] frame, Action<SimServer> onTaken)

@@ -3,6 +3,9 @@ using Quoll.Protocol;
 
 namespace Quoll.Simulator.Clients;
 
+/// <summary>The state of a server and of the ensemble when the server answered a ConnectRequest.</summary>
+internal sealed record Greeting(long Epoch, long Committed, bool IsReadOnly);
+
 /// <summary>
 /// A client's connection to a server. Bytes take time, and arrive in order each way. On a slow line they go one after the other, and the
 /// server reads no more requests while too many of its bytes wait, as the real host does.
@@ -35,6 +38,9 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     public bool IsIdle => _waiting == 0;
 
     public long Server => server.Id;
+
+    /// <summary>Null until the server has answered the ConnectRequest.</summary>
+    public Greeting? Greeted { get; private set; }
 
     private bool IsFull => _waiting > MaxWaiting && !_left;
 
@@ -78,6 +84,9 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         _closed = true;
     }
 
+    /// <summary>The client gives the connection up, and the server does not learn of that.</summary>
+    public void Abandon() => _closed = true;
+
     /// <summary>Passes received requests to the server while it accepts them. The others wait.</summary>
     public void Feed()
     {
@@ -103,11 +112,28 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     /// <summary>The server sends bytes to the client.</summary>
     public void OnSent(byte[] bytes)
     {
+        CheckCommitted(bytes);
+
         // Before the first change of its epoch, an Apache leader has the zxid E|0 in its replies.
-        var epoch = simulation.Traits.NumbersAsApache ? server.Peer?.LeadsInEpoch : null;
+        // It keeps no connection of an earlier epoch.
+        var actsAsApache = simulation.Traits.NumbersAsApache && Greeted!.Epoch == server.Mirror.Epoch;
+        var epoch = actsAsApache ? server.Peer?.LeadsInEpoch : null;
         if (_rate > 0)
             Wait(bytes.Length);
         Down(() => Take(bytes, epoch is { } known ? Zxid.OfEpoch(known).Value : 0));
+    }
+
+    // Each reply and event shows a committed transaction (I12), except those of a server without a leader.
+    private void CheckCommitted(ReadOnlySpan<byte> bytes)
+    {
+        for (int length; !bytes.IsEmpty; bytes = bytes[(4 + length)..])
+        {
+            length = BinaryPrimitives.ReadInt32BigEndian(bytes);
+            if (Greeted is null)
+                Greeted = new Greeting(server.Mirror.Epoch, simulation.Ledger.LastCommitted, bytes[3 + length] == 1);
+            else if (!Greeted.IsReadOnly && BinaryPrimitives.ReadInt64BigEndian(bytes[8..]) is > 0 and var zxid)
+                simulation.Ledger.OnCommitted(server.Id, zxid, "shows a client");
+        }
     }
 
     private bool TryRead(byte[] frame, Action<SimServer> onArrival, Action<SimServer> onTaken)

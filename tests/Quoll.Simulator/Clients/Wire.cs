@@ -9,6 +9,9 @@ namespace Quoll.Simulator.Clients;
 /// <summary>Encodes requests, and decodes replies.</summary>
 internal static class Wire
 {
+    /// <summary>In the answer to a ping: the server has executed no request that it has not answered.</summary>
+    public const long FarewellZxid = -2;
+
     private const int EphemeralFlag = 1;
     private const int SequentialFlag = 2;
     private static readonly byte[] OpenAcl = Encode((ref writer) => writer.Write(new Acl(31, new Id("world"u8, "anyone"u8))));

@@ -105,6 +105,21 @@ public sealed class SimulationTests
         Assert.InRange(expiries, 50, int.MaxValue);
     }
 
+    [Fact]
+    public void Connections_outlive_elections_and_no_change_runs_twice_or_late()
+    {
+        var kept = 0;
+        foreach (var seed in Enumerable.Range(1, 10))
+        {
+            var run = new ElectionRun(seed);
+            var violations = run.Run();
+            Assert.True(violations.Count == 0, string.Join('\n', violations.Prepend($"seed {seed}")));
+            kept += run.Kept;
+        }
+
+        Assert.InRange(kept, 100, int.MaxValue);
+    }
+
     private static void Run(int seed, int servers, int observers, ElectionAlgorithm election = ElectionAlgorithm.Fast)
     {
         var scenario = new Scenario(seed, servers, observers, election);

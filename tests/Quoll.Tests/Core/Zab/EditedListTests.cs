@@ -50,11 +50,13 @@ public sealed class EditedListTests : IDisposable
         _ensemble.Mute(1, 3);
         Assert.Equal(ErrorCode.Ok, _ensemble.Ask(own, Ask.Create("/last")));
 
-        Assert.False(_ensemble[1].Peer.TryLeave());
+        _ensemble[1].Do(peer => peer.BeginStop());
+        _ensemble.Run(100);
+        Assert.False(_ensemble[1].Peer.HasLeft);
         other.Send(Ask.Create("/late"));
         _ensemble.Heal();
         _ensemble.Run(100);
-        Assert.True(_ensemble[1].Peer.TryLeave());
+        Assert.True(_ensemble[1].Peer.HasLeft);
 
         _ensemble.Stop(1);
         _ensemble.Run();

@@ -1,0 +1,37 @@
+using Microsoft.AspNetCore.Http;
+using Quoll.Admin.Http;
+
+namespace Quoll.Admin.Commands;
+
+/// <summary>Guards the commands for which Apache's server demands all permissions on the root.</summary>
+internal static class RootOwner
+{
+    /// <param name="subject">The server.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="action">What the caller wants to do, for the log.</param>
+    /// <param name="refusal">The first part of the message for other callers.</param>
+    /// <exception cref="ApiException">The caller is not the superuser, and the root's ACL does not name it.</exception>
+    public static async Task CheckAsync(AdminSubject subject, HttpRequest request, string action, string refusal)
+    {
+        if (request.Headers.Authorization.ToString().Split(' ')[0] is not { Length: > 0 } scheme)
+        {
+            throw new ApiException(
+                StatusCodes.Status401Unauthorized, "no-auth", "Auth info is missing for the command");
+        }
+
+        var (gate, loop) = (subject.Gate, subject.Loop);
+        var caller = gate.Identify(request);
+        gate.Admit(caller);
+        var identities = caller.Identities;
+        var isOwner = await loop.AskAsync(peer =>
+            scheme == "ip" ? peer.Introspection.AddressOwnsRoot(identities) : peer.Introspection.OwnsRoot(identities));
+        if (isOwner)
+            return;
+
+        // A wrong digest password shows only here.
+        if (scheme == "digest")
+            gate.OnFailed(caller, scheme, caller.User, $"it may not {action}");
+        throw ApiException.NoAuth(
+            $"{refusal}, and users or addresses to which the ACL of / grants everything by name.");
+    }
+}

@@ -1,0 +1,79 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Quoll.Cli.Shell;
+using Quoll.Core.Quorum;
+using Quoll.Protocol.Records;
+using Quoll.Tools.StatusClient;
+
+namespace Quoll.Cli.Members;
+
+/// <summary><c>quoll leader</c>: shows the leader, or moves the leadership to another server.</summary>
+internal static class LeaderCommand
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    public static Command Create(ShellContext shell)
+    {
+        var wanted = ShellCommands.Last<long?>("id", "The server that is to lead.");
+        const string Help = "Show the leader, or hand the leadership over to another server.\n"
+            + "quoll leader 2 --server zk1:2181,zk2:2181,zk3:2181";
+        return shell.Define("leader", Help, async invocation =>
+        {
+            var requests = new MemberRequests(invocation);
+            var config = await requests.ReadConfigAsync();
+            var members = await requests.FindAsync(config);
+            var leader = LeaderIn(members, config);
+            if (invocation.Get(wanted) is { } next && next != leader)
+            {
+                var target = Require(next, members, config);
+                await requests.RequestAsync(members[leader], MaintenanceAction.HandOver, next);
+                await UntilLeadsAsync(invocation, requests.States, next, target);
+                leader = next;
+            }
+
+            var address = members[leader].Server;
+            invocation.Show(
+                () => $"Server {leader} leads, at {address}.",
+                () => new JsonObject { ["id"] = leader, ["server"] = address });
+        }, wanted);
+    }
+
+    private static long LeaderIn(Dictionary<long, AskedServer> members, EnsembleConfig config) =>
+        members.Where(member => member.Value.Mode == "leader").Select(member => member.Key).ToArray() switch
+        {
+            [var one] => one,
+            [] when members.Count < config.Members.Count =>
+                throw new ShellException("None of the servers that this program can ask leads. Name all in --server."),
+            [] => throw new ShellException("No server leads."),
+            var several => throw new ShellException($"Servers {string.Join(" and ", several)} both claim to lead."),
+        };
+
+    private static AskedServer Require(long id, Dictionary<long, AskedServer> members, EnsembleConfig config)
+    {
+        if (!config.Members.ContainsKey(id))
+        {
+            throw new UsageException(
+                $"There is no server {id}: the ensemble has {MemberPlan.Of(config.Members.Keys)}.");
+        }
+
+        return members.GetValueOrDefault(id)
+            ?? throw new ShellException($"Nothing was done: server {id} does not serve at any address of --server.");
+    }
+
+    private static async Task UntilLeadsAsync(Invocation invocation, MemberStates states, long id, AskedServer target)
+    {
+        var start = Stopwatch.GetTimestamp();
+        while (await states.AskAsync([target.Server]) is not [{ Mode: "leader" }])
+        {
+            if (Stopwatch.GetElapsedTime(start) > Timeout)
+            {
+                throw new ShellException(
+                    $"The handover began, but server {id} does not lead. The servers' logs say why.");
+            }
+
+            await Task.Delay(Pause, invocation.Stop);
+        }
+    }
+}

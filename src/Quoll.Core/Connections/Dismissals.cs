@@ -1,0 +1,75 @@
+using Quoll.Core.Requests;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+using Quoll.Protocol.Records;
+
+namespace Quoll.Core.Connections;
+
+/// <summary>
+/// Closes connections in order: the server stops reading, answers what it has read, and says farewell.
+/// </summary>
+internal sealed class Dismissals(ClientService service, Database database, ClientContext context)
+{
+    private readonly List<Client> _waiting = [];
+
+    /// <summary>The connections that <see cref="Shed"/> can close.</summary>
+    public IEnumerable<Client> Candidates =>
+        context.Clients.All.Where(client => client is { State: ClientState.Open, IsDismissed: false });
+
+    /// <summary>
+    /// Dismisses up to so many clients, and returns their number. Owners of ephemeral znodes come last, because they
+    /// may hold locks. Otherwise idle clients come first.
+    /// </summary>
+    /// <param name="count">The number of connections to close.</param>
+    /// <param name="spared">The client that asks for it, if any.</param>
+    public int Shed(int count, Client? spared)
+    {
+        var chosen = Candidates.Where(client => client != spared)
+            .OrderBy(client => database.Tree.Owned.FirstEphemeral(client.SessionId) != 0)
+            .ThenBy(client => !IsIdle(client))
+            .ThenBy(client => client.Stats.LastResponse)
+            .Take(count)
+            .ToList();
+        chosen.ForEach(client => client.IsDismissed = true);
+        _waiting.AddRange(chosen);
+        if (chosen.Count > 0)
+            context.Outbox.Notices.Add(new Notice(NoticeKind.ConnectionsShed, 0, chosen.Count));
+        return chosen.Count;
+    }
+
+    /// <summary>Closes the connections whose requests are all answered.</summary>
+    public void CloseAnswered()
+    {
+        if (_waiting.Count > 0 && !service.Hold.IsHolding)
+            _waiting.RemoveAll(TryClose);
+    }
+
+    /// <summary>Closes all connections now.</summary>
+    public void CloseAll()
+    {
+        if (service.Hold.IsHolding)
+            service.Hold.End();
+        foreach (var client in context.Clients.All)
+            Close(client);
+    }
+
+    // Clients send a ping when they have had nothing to ask for a third of their timeout.
+    private static bool IsIdle(Client client) =>
+        client.Outstanding == 0 && client.Stats.LastOperation == Clients.Operations.NameOf(OpCode.Ping);
+
+    private bool TryClose(Client client)
+    {
+        if (client.State != ClientState.Closed && client.Outstanding > 0)
+            return false;
+        Close(client);
+        return true;
+    }
+
+    // Other clients take the farewell for the answer to a ping, so it must renew the session.
+    private void Close(Client client)
+    {
+        if (client.Outstanding == 0 && service.TryRenew(client))
+            context.Outbox.Clients.Reply(client, ReservedXid.Ping, Farewell.Zxid, ErrorCode.Ok);
+        service.Disconnect(client);
+    }
+}

@@ -1,0 +1,77 @@
+using Quoll.Core.Clients;
+using Quoll.Core.Connections;
+using Quoll.Core.Requests;
+using Quoll.Core.Zab;
+using Quoll.Protocol;
+
+namespace Quoll.Core.Forwarding;
+
+/// <summary>
+/// On a leader: resumes sessions. If connections outlive elections, the leader logs each resumption as a move, and
+/// answers directly after its commit. So a server that still has an older connection of the session learns of the move
+/// from any later leader, and does not send that connection's changes again.
+/// </summary>
+internal sealed class SessionMoves(Replica replica, Leader leader)
+{
+    private ClientService Service => replica.Service!;
+
+    private LeaderRoute Route => replica.Leading!;
+
+    /// <summary>Resumes a session for a client of this server. False if the caller can answer at once.</summary>
+    public bool TryResume(Client client, long id, int timeout)
+    {
+        if (!leader.LogsMoves || Move(id, timeout, Session.Here) is not { } session)
+            return false;
+        var move = session.MovedAt;
+        Route.Syncs!.AddAfterCommit(_ =>
+        {
+            if (session.MovedAt != move)
+                Service.Disconnect(client);
+            else
+                Service.OnRevalidated(client, id, timeout, session.Closing ? null : move);
+        });
+        return true;
+    }
+
+    /// <summary>Resumes a session for a learner, which gets its answers in the order of its questions.</summary>
+    /// <param name="learner">The learner.</param>
+    /// <param name="id">The session.</param>
+    /// <param name="timeout">Its new timeout.</param>
+    /// <param name="answer">Sends the learner whether the session lives.</param>
+    public void Resume(LearnerHandler learner, long id, int timeout, Action<bool> answer)
+    {
+        var session = Move(id, timeout, learner);
+        if (leader.LogsMoves)
+            Route.Syncs!.AddOfLearnerAfterCommit(_ => Answer());
+        else
+            Answer();
+
+        void Answer()
+        {
+            var lives = session is { Closing: false };
+            if (lives)
+                Service.TouchAt(learner, session!);
+            answer(lives);
+        }
+    }
+
+    // Returns null if the session has ended.
+    private Session? Move(long id, int timeout, object owner)
+    {
+        if (Service.Sessions.Shared.Find(id) is not { Closing: false } session)
+            return null;
+
+        // The client will not use its old connection again. Closing it proposes the changes that it still holds.
+        if (session.Client is { } old)
+            Service.Disconnect(old);
+        (session.Owner, session.Timeout) = (owner, timeout);
+        Service.Touch(session);
+        if (leader.LogsMoves)
+        {
+            Route.Refuse(ErrorCode.SessionMoved, id, ReservedXid.Move, replica.WallClock);
+            session.MovedAt = Route.Newest;
+        }
+
+        return session;
+    }
+}

@@ -1,0 +1,13 @@
+using Quoll.Protocol;
+using Quoll.Protocol.Records;
+
+namespace Quoll.Core.Requests;
+
+/// <summary>
+/// A move is the transaction by which a leader records that a session was resumed. It is an error, so it changes
+/// nothing, also on Apache's servers.
+/// </summary>
+internal static class Moves
+{
+    public static bool IsOne(in TxnHeader txn) => txn is { Type: (int)OpCode.Error, Cxid: ReservedXid.Move };
+}

@@ -1,0 +1,59 @@
+namespace Quoll.Core.Zab;
+
+/// <summary>Decides to which followers a leader can hand over.</summary>
+internal sealed class Successors(LearnerSet learners, Ensemble ensemble)
+{
+    public LearnerHandler? Find(long server) =>
+        learners.All.Find(learner => learner.Server == server && learner.State == HandlerState.Active);
+
+    /// <summary>The reason why a server cannot lead next; null if it can.</summary>
+    /// <param name="server">The server.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="isLeaving">This server stops, and so will not follow.</param>
+    public string? ObjectionTo(long server, Instant now, bool isLeaving)
+    {
+        if (!ensemble.CanHandOver)
+            return "a handover needs leaderTimeout, and electionAlg=3";
+        if (server == ensemble.Self)
+            return $"server {server} leads already";
+        if (!ensemble.Config.Voters.Contains(server) || ensemble.Members.WeightOf(server) == 0)
+            return $"server {server} is not a voter";
+        if (ensemble.Members.Next is not null)
+            return "a reconfig is in progress";
+        if (Find(server) is not { IsObserver: false } learner)
+            return $"server {server} does not follow the leader";
+        if (!learner.TakesSuccessor)
+            return $"server {server} does not run this version of Quoll";
+        if (!learner.Lease!.IsRunning || learner.LagsSince(now + -ensemble.LeaderTimeout))
+            return $"server {server} is not in sync";
+        var isQuorum = isLeaving ? learners.HasQuorumOfOthers(Follows) : learners.HasQuorum(Follows);
+        return isQuorum ? null : "the servers that run Quoll and are in sync are no quorum";
+
+        static bool Follows(LearnerHandler each) =>
+            each is { TakesSuccessor: true, IsObserver: false, Lease.IsRunning: true };
+    }
+
+    /// <summary>
+    /// The successor of a leader that stops: of those that have most, a preferred one; null if there is none.
+    /// </summary>
+    public LearnerHandler? Best(Instant now) => learners.All
+        .Where(learner => learner.TakesSuccessor && ObjectionTo(learner.Server, now, isLeaving: true) is null)
+        .MaxBy(learner => (learner.Acked.Value, ensemble.PreferredLeaders.Contains(learner.Server), learner.Server));
+
+    /// <summary>
+    /// The first preferred server that has been in sync for long enough; null if this server is preferred.
+    /// </summary>
+    public long? Preferred(Instant now)
+    {
+        if (ensemble.PreferredLeaders.Contains(ensemble.Self))
+            return null;
+        foreach (var server in ensemble.PreferredLeaders)
+        {
+            var isSteady = now - Find(server)?.ActiveSince >= ensemble.PreferredLeaderDelay;
+            if (isSteady && ObjectionTo(server, now, isLeaving: false) is null)
+                return server;
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,27 @@
+using Quoll.Protocol.Jute;
+
+namespace Quoll.Protocol.Records;
+
+/// <summary>What an operator asks of one server by <see cref="OpCode.Maintain"/>.</summary>
+internal enum MaintenanceAction
+{
+    /// <summary>The leader hands over to the server whose id is the argument.</summary>
+    HandOver = 1,
+
+    /// <summary>The server closes as many connections as the argument says.</summary>
+    Shed = 2,
+}
+
+[JuteRecord] internal readonly partial record struct MaintenanceRequest(int Action, long Argument);
+
+/// <summary>The number of connections that the server closes, and why it refuses; null if it does not.</summary>
+[JuteRecord] internal readonly partial struct MaintenanceResponse(int count, JuteBytes refusal);
+
+/// <summary>
+/// The last frame of a connection that a server closes in order: it has executed no request that it has not answered.
+/// The frame is the answer to a ping, with a zxid of its own, so that other clients ignore it.
+/// </summary>
+internal static class Farewell
+{
+    public const long Zxid = -2;
+}
