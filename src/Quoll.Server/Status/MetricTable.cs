@@ -173,12 +173,12 @@ internal static class MetricTable
             "looking_count", "", "Times that the server began to look for a leader.",
             s => s.Counters.CountOf(NoticeKind.Looking)),
         TurnRow.Counter(
-            "election_connections_kept", "", "Connections of clients that have outlived an election.",
-            s => s.Requests.KeptInElections),
+            "quoll_election_connections_kept_total", "", "Connections of clients that have outlived an election.",
+            s => s.Requests.KeptInElections) with { InMntr = false },
         TurnRow.Labelled(
-            "election_connections_closed", MetricKind.Counter, "",
+            "quoll_election_connections_closed_total", MetricKind.Counter, "",
             "Connections of clients that could not outlive an election, by the reason.",
-            s => Fallbacks.Labelled(s.Requests.Fallbacks)),
+            s => Fallbacks.Labelled(s.Requests.Fallbacks)) with { InMntr = false },
         TurnRow.Summary("election_time", "ms", "Time of each election.", s => s.Protocol.Elections),
         TurnRow.Summary(
             "unavailable_time", "ms", "Each time without service for clients.",

@@ -49,7 +49,8 @@ public sealed partial class AdminCommandTests : IAsyncLifetime
         }
 
         var names = Names(await GetAsync(ServerKind.Apache, "/commands"));
-        var expected = names.Union(["restore", "snapshot", "zabstate"]).Order(StringComparer.Ordinal);
+        var expected = names.Union(["restore", "shed_connections", "snapshot", "zabstate"])
+            .Order(StringComparer.Ordinal);
         Assert.Equal(expected, Names(await GetAsync(ServerKind.Quoll, "/commands")));
         foreach (var name in names.Except(["monitor", "environment", "system_properties", "initial_configuration", "hash"]))
         {
