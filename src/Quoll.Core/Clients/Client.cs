@@ -69,6 +69,9 @@ public sealed class Client
     /// <summary>The server reads no more requests, and closes the connection when it has answered the others.</summary>
     internal bool IsDismissed { get; set; }
 
+    /// <summary>The client has sent a request that is not part of a login.</summary>
+    internal bool HasRequested { get; set; }
+
     internal bool SentReadOnlyFlag { get; set; }
 
     /// <summary>Set by the host while the client does not accept data: its waiting reads are not answered.</summary>

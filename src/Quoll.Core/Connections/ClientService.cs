@@ -162,6 +162,7 @@ internal sealed class ClientService : ISessionEvents
         if (client.IsDismissed || !Hold.HasLease(now) || IsOverdue(client.Session!, now))
             return false;
         client.Stats.OnReceived();
+        client.HasRequested = true;
         reads.Lane.Stats.OnReceived(frame.Length + 4);
         var read = new ClientRequest(client, header.Xid, (OpCode)header.Type, client.Identities, reader.Rest);
         reads.Answer(read, _database, Pipeline.Watches, Pipeline.Now);
@@ -344,6 +345,7 @@ internal sealed class ClientService : ISessionEvents
         }
         else if (client.Session is { Closing: false } session && TryTouch(client, session))
         {
+            client.HasRequested = true;
             _throttle.Submit(client, header, reader.Rest);
         }
     }

@@ -66,9 +66,10 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     }
 
     // Other clients take the farewell for the answer to a ping, so it must renew the session.
+    // During a login, clients expect no other frame: kazoo would end for good.
     private void Close(Client client)
     {
-        if (client.Outstanding == 0 && service.TryRenew(client))
+        if (client.HasRequested && client.Outstanding == 0 && service.TryRenew(client))
             context.Outbox.Clients.Reply(client, ReservedXid.Ping, Farewell.Zxid, ErrorCode.Ok);
         service.Disconnect(client);
     }

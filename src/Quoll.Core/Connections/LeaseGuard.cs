@@ -44,7 +44,7 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
             _isLogged = true;
         }
 
-        if (held >= MaxHoldMs && hold.IsHolding)
+        if (held >= MaxHoldMs && hold.State == HoldState.Waiting)
             hold.GiveUp(Fallback.Timeout);
         else
             hold.Close(Overdue(held), Fallback.Timeout);

@@ -93,6 +93,7 @@ public sealed class RestartTests
         await using var server = await StartWithAdminAsync(admin);
         using var http = new HttpClient();
         using var client = await WireClient.OpenAsync(server.Port);
+        await client.PingAsync();
 
         var stopping = server.StopAsync();
         Assert.Equal(-2, (await client.ReadReplyAsync()).Zxid);

@@ -27,7 +27,7 @@ internal sealed class Writer(Simulation simulation, int number) : ISimClient
     /// <summary>The connection, once it has a session; otherwise null.</summary>
     public SimConnection? Open { get; private set; }
 
-    /// <summary>The connections that a server has closed without a farewell.</summary>
+    /// <summary>The connections that a server has closed after a reply, but without a farewell.</summary>
     public List<SimConnection> Broken { get; } = [];
 
     /// <summary>The time (µs) for which the oldest request has waited.</summary>
@@ -65,7 +65,7 @@ internal sealed class Writer(Simulation simulation, int number) : ISimClient
     {
         if (connection != _connection)
             return;
-        if (Open is not null && !_hasFarewell)
+        if (_xid > _outstanding.Count && !_hasFarewell)
             Broken.Add(connection);
         Forget();
     }

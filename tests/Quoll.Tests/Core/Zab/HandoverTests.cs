@@ -127,6 +127,21 @@ public sealed class HandoverTests
     }
 
     [Fact]
+    public void A_client_that_may_be_logging_in_gets_no_farewell()
+    {
+        using var ensemble = Serves();
+        var client = ensemble.Client(1);
+        ensemble.Ask(client, Ask.AddAuth("digest", "ann:secret"));
+        client.Heard.Clear();
+
+        ensemble[1].Do(peer => peer.BeginStop());
+        ensemble.Run(0);
+
+        Assert.True(client.IsClosed);
+        Assert.Empty(client.Heard);
+    }
+
+    [Fact]
     public void A_server_sheds_idle_clients_first_and_owners_of_ephemeral_znodes_last()
     {
         using var ensemble = Serves();
