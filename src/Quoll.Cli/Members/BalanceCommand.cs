@@ -52,7 +52,11 @@ internal static class BalanceCommand
         invocation.Console.Progress(null);
         invocation.Show(() => $"Closed {closed} connections. {Numbers(servers)}.", () => ToJson(closed, servers));
         if (servers.Max(ClientsOf) > tolerated)
-            throw new ShellException("The clients do not spread evenly. Their connection strings may lack a server.");
+        {
+            throw new ShellException(
+                "The clients do not spread evenly. Their connection strings may lack a server, "
+                + "or their sessions are local.");
+        }
     }
 
     private static async Task<AskedServer[]> AskAsync(Invocation invocation)

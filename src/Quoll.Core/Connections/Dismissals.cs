@@ -12,9 +12,9 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
 {
     private readonly List<Client> _waiting = [];
 
-    /// <summary>The connections that <see cref="Shed"/> can close.</summary>
-    public IEnumerable<Client> Candidates =>
-        context.Clients.All.Where(client => client is { State: ClientState.Open, IsDismissed: false });
+    /// <summary>The connections that <see cref="Shed"/> can close. A local session cannot move.</summary>
+    public IEnumerable<Client> Candidates => context.Clients.All
+        .Where(client => client is { State: ClientState.Open, IsDismissed: false, Session.IsLocal: false });
 
     /// <summary>
     /// Dismisses up to so many clients, and returns their number. Owners of ephemeral znodes come last, because they

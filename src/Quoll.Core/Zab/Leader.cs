@@ -226,7 +226,7 @@ internal sealed class Leader : LearnerMaster
             Ended = "it has lost its quorum";
         CheckOwnDisk();
         if (Handover is null && Ended is null && Successors.Preferred(now) is { } preferred)
-            Handover = new Handover(this, Successors, preferred, "preferredLeaders names it", Ensemble);
+            Handover = new Handover(this, Successors, preferred, "it is not in preferredLeaders", Ensemble);
     }
 
     /// <summary>Begins to hand over to a server. Returns why that is not possible, or null.</summary>

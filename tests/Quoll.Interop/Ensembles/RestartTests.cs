@@ -150,7 +150,7 @@ public sealed class RestartTests
         preferred.Begin();
 
         await substitute.UntilSaidAsync(
-            $"preferredLeaders names it; server {ensemble.NumberOf(preferred)} leads from now on");
+            $"not in preferredLeaders; server {ensemble.NumberOf(preferred)} leads from now on");
         await ensemble.AgreeAsync();
         Assert.Equal(preferred, await ensemble.LeaderAsync());
     }

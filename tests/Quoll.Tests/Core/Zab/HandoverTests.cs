@@ -142,6 +142,18 @@ public sealed class HandoverTests
     }
 
     [Fact]
+    public void A_server_sheds_no_local_session_because_it_would_end()
+    {
+        using var ensemble = Serves(options => options with { LocalSessions = true });
+        var client = ensemble.Client(1);
+
+        ensemble[1].Do(peer => Assert.Equal(0, peer.Shed(100)));
+        ensemble.Run(0);
+
+        Assert.False(client.IsClosed);
+    }
+
+    [Fact]
     public void A_server_sheds_idle_clients_first_and_owners_of_ephemeral_znodes_last()
     {
         using var ensemble = Serves();
