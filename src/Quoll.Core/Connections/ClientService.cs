@@ -11,7 +11,7 @@ using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Connections;
 
-/// <summary>What outlives a <see cref="ClientService"/>.</summary>
+/// <summary>These parts outlive a <see cref="ClientService"/>.</summary>
 /// <param name="Clients">The connections.</param>
 /// <param name="Ids">The source of session ids.</param>
 /// <param name="Outbox">Receives the replies.</param>
@@ -277,8 +277,10 @@ internal sealed class ClientService : ISessionEvents
             return;
         }
 
+        // Without a lease, this server may have a successor that hears from the sessions.
+        var mayExpire = Hold.HasLease(RealTime) && Pipeline.DiskHasFreeSpace && Pipeline.Now >= _crowdEnds;
         var reported = Pipeline.Now + -(Lease?.UnreportedTime(RealTime) ?? 0);
-        while (Pipeline.DiskHasFreeSpace && Pipeline.Now >= _crowdEnds && Sessions.Shared.TakeExpired(reported) is { } session)
+        while (mayExpire && Sessions.Shared.TakeExpired(reported) is { } session)
         {
             if (IsExpired(session))
                 Pipeline.SubmitCloseSession(null, session, 0);

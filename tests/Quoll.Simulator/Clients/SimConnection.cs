@@ -116,11 +116,11 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
         // Before the first change of its epoch, an Apache leader has the zxid E|0 in its replies.
         // It keeps no connection of an earlier epoch.
-        var actsAsApache = simulation.Traits.NumbersAsApache && Greeted!.Epoch == server.Mirror.Epoch;
-        var epoch = actsAsApache ? server.Peer?.LeadsInEpoch : null;
+        var actsAsApache = simulation.Traits.NumbersAsApache && Greeted!.Epoch == server.Peer?.LeadsInEpoch;
+        var least = actsAsApache ? Zxid.OfEpoch(Greeted!.Epoch).Value : 0;
         if (_rate > 0)
             Wait(bytes.Length);
-        Down(() => Take(bytes, epoch is { } known ? Zxid.OfEpoch(known).Value : 0));
+        Down(() => Take(bytes, least));
     }
 
     // Each reply and event shows a committed transaction (I12), except those of a server without a leader.

@@ -43,13 +43,13 @@ internal sealed class QueueProgram(Simulation simulation) : IProgram
 
     public void OnQuiet() => _turns.OnQuiet();
 
-    public IEnumerable<string> Unsettled() => _turns.IsAnybodys ? [] : ["no process gets an item"];
+    // All processes may wait at an empty queue for most of a run. Then the run lasts longer.
+    public IEnumerable<string> Unsettled() =>
+        _turns.IsAnybodys && _done.Count >= 5 ? [] : [$"the processes get no items after {_done.Count} were done"];
 
     public void Verify(FinalTree tree)
     {
         simulation.Say($"put in {_put.Count}, perhaps {_perhapsPut.Count}, done {_done.Count}, perhaps {_perhapsDone.Count}");
-        if (_put.Count < 5 || _done.Count < 5)
-            simulation.Report($"{_put.Count} items were put in and {_done.Count} done: the run proves nothing");
         foreach (var waiting in ((string[])["taken", "takers", "senders"]).SelectMany(name => tree.Children($"/queue/{name}")))
             simulation.Report($"{waiting} is left after all processes stopped");
         var created = tree.Creations.Count(path => path.StartsWith("/queue/entries/", StringComparison.Ordinal));
@@ -74,6 +74,7 @@ internal sealed class QueueProgram(Simulation simulation) : IProgram
         {
             await queue.EnqueueAsync(Encoding.UTF8.GetBytes(name), options, cancellation).ConfigureAwait(false);
             _put.Add(name);
+            simulation.Say($"process {process.Number} has put in {name}");
         }
         catch (Exception e) when (e is OperationCanceledException or ZooKeeperException { Outcome: RequestOutcome.Unknown })
         {

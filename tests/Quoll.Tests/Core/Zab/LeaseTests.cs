@@ -55,6 +55,19 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void A_leader_that_is_cut_off_expires_no_session()
+    {
+        using var ensemble = Serves();
+        Connect(ensemble, 3);
+
+        ensemble.CutOff(3);
+        ensemble.Run(2 * SessionTimeout);
+
+        Assert.NotNull(ensemble[3].Peer.LeadsInEpoch);
+        Assert.DoesNotContain(ensemble[3].Notices, notice => notice.Kind == NoticeKind.SessionExpired);
+    }
+
+    [Fact]
     public void A_follower_that_stood_still_answers_no_read_before_its_lease_is_renewed_and_keeps_its_client()
     {
         using var ensemble = Serves();
