@@ -16,6 +16,9 @@ internal static class BalanceCommand
     /// <summary>The command gives up after so many rounds in which no client has gone to a server with fewer.</summary>
     private const int MaxRoundsInVain = 6;
 
+    /// <summary>The command waits for so many rounds until the clients of closed connections are back.</summary>
+    private const int MaxRoundsAway = 5;
+
     /// <summary>Java's client waits for up to a second before it reconnects.</summary>
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(1);
 
@@ -31,27 +34,24 @@ internal static class BalanceCommand
     {
         if (rate < 1)
             throw new UsageException("--rate must be at least 1.");
-        if (StatusCommands.Servers(invocation).Distinct().Count() < 2)
-            throw new UsageException("Name at least two servers in --server: those that your clients use.");
         var requests = new MemberRequests(invocation);
-        var servers = await AskAsync(invocation);
-        var (closed, inVain, average) = (0, 0, servers.Average(ClientsOf));
-        var (fair, tolerated) = ((int)Math.Ceiling(average), (int)Math.Ceiling(average * 1.1));
-        for (var least = Lack(servers, fair); servers.Max(ClientsOf) > tolerated && inVain < MaxRoundsInVain;)
+        var names = await DistinctServersAsync(invocation, requests);
+        var servers = await AskAsync(requests, names);
+        for (var (least, inVain) = (Lack(servers), 0); !AreEven(servers) && inVain < MaxRoundsInVain;)
         {
             var fullest = servers.MaxBy(ClientsOf)!;
-            invocation.Console.Progress($"{Numbers(servers)}; closed {closed}");
-            var count = Math.Min(rate, ClientsOf(fullest) - fair);
-            closed += await requests.RequestAsync(fullest, MaintenanceAction.Shed, count);
-            await Task.Delay(Round, invocation.Stop);
-            servers = await AskAsync(invocation);
-            inVain = Lack(servers, fair) < least ? 0 : inVain + 1;
-            least = Math.Min(least, Lack(servers, fair));
+            invocation.Console.Progress($"{Numbers(servers)}; closed {requests.Closed}");
+            var count = Math.Min(rate, ClientsOf(fullest) - FairShare(servers));
+            await requests.RequestAsync(fullest, MaintenanceAction.Shed, count);
+            servers = await UntilBackAsync(invocation, requests, servers);
+            inVain = Lack(servers) < least ? 0 : inVain + 1;
+            least = Math.Min(least, Lack(servers));
         }
 
+        var closed = requests.Closed;
         invocation.Console.Progress(null);
         invocation.Show(() => $"Closed {closed} connections. {Numbers(servers)}.", () => ToJson(closed, servers));
-        if (servers.Max(ClientsOf) > tolerated)
+        if (!AreEven(servers))
         {
             throw new ShellException(
                 "The clients do not spread evenly. Their connection strings may lack a server, "
@@ -59,11 +59,42 @@ internal static class BalanceCommand
         }
     }
 
-    private static async Task<AskedServer[]> AskAsync(Invocation invocation)
+    // One server may have several names.
+    private static async Task<string[]> DistinctServersAsync(Invocation invocation, MemberRequests requests)
     {
-        var servers = await StatusCommands.AskAllAsync(invocation);
+        var names = new Dictionary<long, string>();
+        foreach (var server in await AskAsync(requests, StatusCommands.Servers(invocation)))
+            names.TryAdd(await requests.ShortIdOfAsync(server), server.Server);
+        return names.Count >= 2
+            ? [.. names.Values]
+            : throw new UsageException("Name at least two servers in --server: those that your clients use.");
+    }
+
+    // Closing more connections would harm more clients, if they cannot reconnect.
+    private static async Task<AskedServer[]> UntilBackAsync(
+        Invocation invocation, MemberRequests requests, AskedServer[] before)
+    {
+        for (var round = 1; ; round++)
+        {
+            await Task.Delay(Round, invocation.Stop);
+            var servers = await AskAsync(requests, before.Select(server => server.Server));
+            var missing = before.Sum(ClientsOf) - servers.Sum(ClientsOf);
+            if (missing <= 0)
+                return servers;
+            if (round == MaxRoundsAway)
+            {
+                throw requests.Failure(
+                    $"{missing} clients have not returned to these servers ({Numbers(servers)}). "
+                    + "If they have ended or use other servers, run the command again");
+            }
+        }
+    }
+
+    private static async Task<AskedServer[]> AskAsync(MemberRequests requests, IEnumerable<string> names)
+    {
+        var servers = await requests.States.AskAsync(names);
         return servers.Select(EnsembleCheck.ProblemOf).OfType<string>().FirstOrDefault() is { } problem
-            ? throw new ShellException($"Stopped: {problem}.")
+            ? throw requests.Failure(problem)
             : servers;
     }
 
@@ -73,8 +104,13 @@ internal static class BalanceCommand
             ? Math.Max(count - 1, 0)
             : throw new ShellException($"Stopped: {server.Server} does not report its connections.");
 
-    private static int Lack(AskedServer[] servers, int fair) =>
-        servers.Sum(server => Math.Max(fair - ClientsOf(server), 0));
+    private static int FairShare(AskedServer[] servers) => (int)Math.Ceiling(servers.Average(ClientsOf));
+
+    private static bool AreEven(AskedServer[] servers) =>
+        servers.Max(ClientsOf) <= Math.Ceiling(servers.Average(ClientsOf) * 1.1);
+
+    private static int Lack(AskedServer[] servers) =>
+        servers.Sum(server => Math.Max(FairShare(servers) - ClientsOf(server), 0));
 
     private static string Numbers(AskedServer[] servers) =>
         string.Join(", ", servers.Select(server => $"{server.Server} has {ClientsOf(server)}"));

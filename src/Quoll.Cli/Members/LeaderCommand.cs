@@ -22,12 +22,15 @@ internal static class LeaderCommand
         return shell.Define("leader", Help, async invocation =>
         {
             var requests = new MemberRequests(invocation);
-            var config = await requests.ReadConfigAsync();
+            var config = await requests.ReadConfigAsync(invocation.Get(wanted));
             var members = await requests.FindAsync(config);
             var leader = LeaderIn(members, config);
             if (invocation.Get(wanted) is { } next && next != leader)
             {
-                var target = Require(next, members, config);
+                var target = members.GetValueOrDefault(next)
+                    ?? throw requests.Failure($"server {next} does not serve at any address of --server");
+                if (target is { Serves: true, IsQuoll: false })
+                    throw requests.Failure($"server {next} runs Apache's server, which only an election makes leader");
                 await requests.RequestAsync(members[leader], MaintenanceAction.HandOver, next);
                 await UntilLeadsAsync(invocation, requests.States, next, target);
                 leader = next;
@@ -49,18 +52,6 @@ internal static class LeaderCommand
             [] => throw new ShellException("No server leads."),
             var several => throw new ShellException($"Servers {string.Join(" and ", several)} both claim to lead."),
         };
-
-    private static AskedServer Require(long id, Dictionary<long, AskedServer> members, EnsembleConfig config)
-    {
-        if (!config.Members.ContainsKey(id))
-        {
-            throw new UsageException(
-                $"There is no server {id}: the ensemble has {MemberPlan.Of(config.Members.Keys)}.");
-        }
-
-        return members.GetValueOrDefault(id)
-            ?? throw new ShellException($"Nothing was done: server {id} does not serve at any address of --server.");
-    }
 
     private static async Task UntilLeadsAsync(Invocation invocation, MemberStates states, long id, AskedServer target)
     {

@@ -30,7 +30,11 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     public static EnsembleConfig? Parse(Znode znode) => EnsembleConfig.Parse(Encoding.UTF8.GetString(znode.Data));
 
     /// <summary>Returns the current list.</summary>
-    public async Task<EnsembleConfig> ReadAsync() => Parse(await client.GetConfigAsync(invocation.Stop))
+    public Task<EnsembleConfig> ReadAsync() => ReadAsync(client, invocation.Stop);
+
+    /// <inheritdoc cref="ReadAsync()"/>
+    public static async Task<EnsembleConfig> ReadAsync(ZooKeeperClient client, CancellationToken stop) =>
+        Parse(await client.GetConfigAsync(stop))
         ?? throw new ShellException("This server runs alone: it has no ensemble configuration.");
 
     /// <summary>Returns true if the servers have <c>reconfigEnabled=true</c>.</summary>

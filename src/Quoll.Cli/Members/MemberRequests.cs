@@ -12,13 +12,21 @@ internal sealed class MemberRequests(Invocation invocation)
 {
     public MemberStates States { get; } = new(invocation);
 
+    /// <summary>The number of connections that the servers have agreed to close.</summary>
+    public int Closed { get; private set; }
+
+    /// <param name="named">The server that the operator has named, if any.</param>
     /// <exception cref="ShellException">The server is standalone.</exception>
-    public async Task<EnsembleConfig> ReadConfigAsync()
+    /// <exception cref="UsageException">The named server is no member.</exception>
+    public async Task<EnsembleConfig> ReadConfigAsync(long? named)
     {
         var client = await invocation.ConnectAsync();
         await client.SyncAsync("/", invocation.Stop);
-        return MemberChange.Parse(await client.GetConfigAsync(invocation.Stop))
-            ?? throw new ShellException("This server runs alone: it has no ensemble configuration.");
+        var config = await MemberChange.ReadAsync(client, invocation.Stop);
+        var ids = config.Members.Keys;
+        return named is not { } id || ids.Contains(id)
+            ? config
+            : throw new UsageException($"There is no server {id}: the ensemble has {MemberPlan.Of(ids)}.");
     }
 
     /// <summary>
@@ -37,28 +45,39 @@ internal sealed class MemberRequests(Invocation invocation)
         return found;
     }
 
-    /// <summary>Returns the number of connections that the server closes.</summary>
     /// <exception cref="ShellException">The server refuses, or does not know the request.</exception>
-    public async Task<int> RequestAsync(AskedServer server, MaintenanceAction action, long argument)
+    public async Task RequestAsync(AskedServer server, MaintenanceAction action, long argument)
     {
+        var task = action == MaintenanceAction.HandOver ? "hand its leadership over" : "close connections on request";
         if (!server.IsQuoll)
-            throw new ShellException($"Nothing was done: {server.Server} does not run Quoll.");
+            throw Failure($"{server.Server} runs Apache's server, which cannot {task}");
         await using var client = await ConnectAsync(server);
         try
         {
             var (count, refusal) = await client.MaintainAsync(action, argument, invocation.Stop);
-            return refusal is null ? count : throw new ShellException($"Nothing was done: {refusal}.");
+            Closed += refusal is null ? count : throw Failure(refusal);
         }
         catch (ZooKeeperException e) when (e.Error == ErrorCode.NoAuth)
         {
-            throw new ShellException(
-                "Nothing was done: this needs the permission to write /zookeeper/config, as reconfig does. "
-                + "Log in as the superuser, with --auth.");
+            throw Failure(
+                "this needs the permission to write /zookeeper/config, as reconfig does. "
+                + "Log in as the superuser, with --auth");
         }
         catch (ZooKeeperException e) when (e.Error == ErrorCode.Unimplemented)
         {
-            throw new ShellException($"Nothing was done: {server.Server} runs an older version of Quoll.");
+            throw Failure($"{server.Server} runs an older version of Quoll, which cannot {task}");
         }
+    }
+
+    /// <summary>Returns an error that also says what the earlier requests have done.</summary>
+    public ShellException Failure(string why) =>
+        new(Closed == 0 ? $"Nothing was done: {why}." : $"Stopped after closing {Closed} connections: {why}.");
+
+    /// <summary>Returns the lowest byte of a server's id, which is the highest of its sessions' ids.</summary>
+    public async Task<long> ShortIdOfAsync(AskedServer server)
+    {
+        await using var client = await ConnectAsync(server);
+        return (await client.GetSessionAsync(invocation.Stop)).Id >>> 56;
     }
 
     private async Task<ZooKeeperClient> ConnectAsync(AskedServer server)
@@ -67,11 +86,9 @@ internal sealed class MemberRequests(Invocation invocation)
         return await ZooKeeperClient.ConnectAsync(options, invocation.Stop);
     }
 
-    // The highest byte of a session id is the lowest of its server's id.
     private async Task<long?> IdOfAsync(AskedServer server, EnsembleConfig config)
     {
-        await using var client = await ConnectAsync(server);
-        var session = await client.GetSessionAsync(invocation.Stop);
-        return config.Members.Keys.Where(id => (id & 0xff) == session.Id >>> 56).ToArray() is [var id] ? id : null;
+        var shortId = await ShortIdOfAsync(server);
+        return config.Members.Keys.Where(id => (id & 0xff) == shortId).ToArray() is [var id] ? id : null;
     }
 }

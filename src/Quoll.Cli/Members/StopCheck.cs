@@ -9,13 +9,7 @@ internal static class StopCheck
     public static async Task RunAsync(Invocation invocation, long id)
     {
         var requests = new MemberRequests(invocation);
-        var config = await requests.ReadConfigAsync();
-        if (!config.Members.ContainsKey(id))
-        {
-            throw new UsageException(
-                $"There is no server {id}: the ensemble has {MemberPlan.Of(config.Members.Keys)}.");
-        }
-
+        var config = await requests.ReadConfigAsync(id);
         var members = await requests.FindAsync(config);
         long[] others = [.. config.Voters.Where(voter => voter != id).Order()];
         var lags = await requests.States.LagsAsync(

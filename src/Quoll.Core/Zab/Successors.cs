@@ -27,7 +27,7 @@ internal sealed class Successors(LearnerSet learners, Ensemble ensemble)
         if (!learner.Lease!.IsRunning || learner.LagsSince(now + -ensemble.LeaderTimeout))
             return $"server {server} is not in sync";
         var isQuorum = isLeaving ? learners.HasQuorumOfOthers(Follows) : learners.HasQuorum(Follows);
-        return isQuorum ? null : "the servers that run Quoll and are in sync are no quorum";
+        return isQuorum ? null : "a handover needs a quorum of voters that run Quoll and are in sync";
 
         static bool Follows(LearnerHandler each) =>
             each is { TakesSuccessor: true, IsObserver: false, Lease.IsRunning: true };

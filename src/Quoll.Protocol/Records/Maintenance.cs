@@ -2,7 +2,7 @@ using Quoll.Protocol.Jute;
 
 namespace Quoll.Protocol.Records;
 
-/// <summary>What an operator asks of one server by <see cref="OpCode.Maintain"/>.</summary>
+/// <summary>An operator asks one server for these actions by <see cref="OpCode.Maintain"/>.</summary>
 internal enum MaintenanceAction
 {
     /// <summary>The leader hands over to the server whose id is the argument.</summary>

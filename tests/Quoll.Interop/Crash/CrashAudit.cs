@@ -90,15 +90,20 @@ internal static class CrashAudit
         }
     }
 
+    // A sequential create succeeds however often it runs. Its data names the loader and its turn.
     private static async Task CheckSequenceAsync(RawSession session)
     {
         var names = await session.ChildrenAsync(Loader.Sequential);
         Array.Sort(names, StringComparer.Ordinal);
-        var last = 0L;
+        var (last, turns) = (0L, new Dictionary<string, int>());
         foreach (var (path, state) in await session.GetManyAsync(names.Select(name => $"{Loader.Sequential}/{name}")))
         {
             Assert.True(state!.CreatedAt > last, $"{path} has the czxid {state.CreatedAt:x}, but the one before it has {last:x}");
             last = state.CreatedAt;
+            var words = state.Data.Split(' ');
+            var (loader, turn) = (words[0], int.Parse(words[1], CultureInfo.InvariantCulture));
+            Assert.True(turn > turns.GetValueOrDefault(loader), $"{path} ({state.Data}) ran twice, or out of order");
+            turns[loader] = turn;
         }
     }
 

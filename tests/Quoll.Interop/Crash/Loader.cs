@@ -77,7 +77,7 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
     {
         _ when turn % LeaveEvery == LeaveEvery - 1 => LeaveAsync($"{Ephemerals}/leaves-{_name}-{turn}"),
         0 => CreateAsync($"{Singles}/{_name}-{turn}", deletesIt: turn % 3 == 0),
-        1 => CreateSequentialAsync(deletesIt: turn % 3 == 0),
+        1 => CreateSequentialAsync($"{_name} {turn}", deletesIt: turn % 3 == 0),
         2 => CreatePairAsync($"{Pairs}/a-{_name}-{turn}", $"{Pairs}/b-{_name}-{turn}"),
         3 when task.Shared is { } shared => ContendAsync(shared),
         _ => CountAsync(task.Counter),
@@ -91,9 +91,9 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
             await DeleteAsync(path);
     }
 
-    private async Task CreateSequentialAsync(bool deletesIt)
+    private async Task CreateSequentialAsync(string data, bool deletesIt)
     {
-        var reply = await DoAsync(Sequential, () => session.CreateAsync($"{Sequential}/n-", _name, flags: 2));
+        var reply = await DoAsync(Sequential, () => session.CreateAsync($"{Sequential}/n-", data, flags: 2));
         var path = new JuteParser(reply.Body.Span).String();
         ledger.NoteSequential(path, reply.Zxid);
         if (deletesIt)

@@ -8,7 +8,7 @@ using static Quoll.Interop.Ensembles.MachineSet;
 
 namespace Quoll.Interop.Ensembles;
 
-/// <summary>What clients and operators see of elections, handovers and stops.</summary>
+/// <summary>Clients and operators use real servers through elections, handovers and stops.</summary>
 public sealed class RestartTests
 {
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -29,6 +29,31 @@ public sealed class RestartTests
         await ensemble.AgreeAsync();
 
         await ensemble.ExplainAsync(async () => Assert.Equal(isKept, await WorksAsync(client)));
+    }
+
+    [Theory]
+    [InlineData(ServerKind.Quoll, "keepConnections=true", true)]
+    [InlineData(ServerKind.Quoll, "keepConnections=false", false)]
+    [InlineData(ServerKind.Apache, "keepConnections=true", false)]
+    public async Task A_client_that_reconnects_waits_for_the_disks_only_if_connections_are_kept(
+        ServerKind kind, string setting, bool waits)
+    {
+        using var directory = new TempDirectory();
+        var trigger = directory.File("fault");
+        var faults = await Disk.DiskFailureTests.FaultsAsync(directory, trigger);
+        await using var ensemble = await EnsembleRun.StartAsync(
+            new EnsemblePlan(kind, kind, kind) { Settings = [setting, "syncLimit=100"], Environment = _ => faults });
+        var leader = await ensemble.LeaderAsync();
+        using var first = await WireClient.OpenAsync(leader.Port);
+        await File.WriteAllTextAsync(trigger, "sync-hangs", Stop);
+
+        var resuming = WireClient.OpenAsync(leader.Port, resumes: first);
+        await (waits ? leader.UntilSaidAsync($"the disk of {leader.VersionDirectory} hangs") : resuming);
+
+        Assert.Equal(waits, !resuming.IsCompleted);
+        File.Delete(trigger);
+        using var second = await resuming;
+        Assert.Equal(first.SessionId, second.SessionId);
     }
 
     [Fact]
@@ -76,7 +101,8 @@ public sealed class RestartTests
             using var third = await WireClient.OpenAsync(ensemble.Servers[1].Port, resumes: second);
 
             var (code, printed) = await shell.RunAsync(["leader", "1", .. Super]);
-            Assert.Equal((1, "Nothing was done: server 1 does not run this version of Quoll."), (code, printed[^1]));
+            Assert.Equal(1, code);
+            Assert.StartsWith("Nothing was done: server 1 runs Apache's server", printed[^1], StringComparison.Ordinal);
             await shell.DoAsync(["leader", "2", .. Super]);
             await ensemble.AgreeAsync();
             Assert.True(await WorksAsync(third));
@@ -173,6 +199,25 @@ public sealed class RestartTests
         Assert.Contains(clients, client => client.State.Server == empty.Address);
         Assert.Equal(sessions, clients.Select(client => client.Session));
         await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
+    public async Task Balance_counts_a_server_once_and_stops_if_clients_do_not_return()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]);
+        var full = ensemble.Servers[0];
+        using var first = await WireClient.OpenAsync(full.Port);
+        using var second = await WireClient.OpenAsync(full.Port);
+        var twice = new QuollShell($"{full.Address},localhost:{full.Port}");
+        Assert.Equal(2, (await twice.RunAsync(["balance", .. Super])).Code);
+
+        var balancing = new QuollShell(ensemble.Addresses).RunAsync(["balance", "--rate", "1", .. Super]);
+        Assert.Null(await first.ReadFrameAsync());
+        first.Dispose();
+
+        var (code, printed) = await balancing;
+        Assert.Equal(1, code);
+        Assert.StartsWith("Stopped after closing 1 connections", printed[^1], StringComparison.Ordinal);
     }
 
     [Fact]
