@@ -12,6 +12,8 @@ internal sealed class SnapshotThread : IDisposable
     private readonly BlockingCollection<DiskEffect> _effects = [];
     private readonly Thread _thread;
     private readonly SemaphoreSlim _abandoned = new(0);
+    private readonly Lock _gate = new();
+    private bool _isStopping;
     private int _replacements;   // queued effects that replace memory
     private long _begun;
 
@@ -36,7 +38,7 @@ internal sealed class SnapshotThread : IDisposable
             if (effect.Kind.ReplacesMemory)
                 Interlocked.Increment(ref _replacements);
             if (effect.Kind.IsForSnapshots)
-                _effects.Add(effect);
+                Add(effect);
         }
     }
 
@@ -56,12 +58,28 @@ internal sealed class SnapshotThread : IDisposable
 
     public void Dispose()
     {
+        lock (_gate)
+        {
+            _isStopping = true;
+        }
+
         _effects.CompleteAdding();
         if (_thread.IsAlive)
             _thread.Join();
         _lane.Dispose();
         _effects.Dispose();
         _abandoned.Dispose();
+    }
+
+    // The peer answers each written slice with the next. A server that stops leaves the snapshot unfinished: the log
+    // has all changes, and the next start removes the file.
+    private void Add(in DiskEffect effect)
+    {
+        lock (_gate)
+        {
+            if (!_isStopping)
+                _effects.Add(effect);
+        }
     }
 
     private void Run()
