@@ -30,7 +30,7 @@ gcc -O2 -o "$work/zkclient-st" bench/zkclient.c -l:libzookeeper_st.so.2 -lpthrea
 dotnet build --configuration Release bench/Quoll.Benchmarks --verbosity quiet > /dev/null
 start quoll
 mkdir -p "$work/unsynced"
-artifacts/publish/Quoll.Cli/release/quoll serve --set "dataDir=$work/unsynced" --set clientPort=29188 --set forceSync=no \
+"$quoll" serve --set "dataDir=$work/unsynced" --set clientPort=29188 --set forceSync=no \
   --set admin.enableServer=false > "$work/unsynced/out" 2>&1 &
 pid[unsynced]=$!
 load quoll -c 1 -w 1 -t 1 -r 50 -s 1024 -k 10 > /dev/null   # creates the znodes of 1 KB to read
@@ -38,15 +38,6 @@ address=127.0.0.1:${port[quoll]}
 
 quoll_client() { dotnet artifacts/bin/Quoll.Benchmarks/release/Quoll.Benchmarks.dll client "$@"; }
 kazoo() { /usr/bin/python3 bench/kazooload.py "$@"; }
-
-# Appends the fields of a round to those of the same measurement and client.
-note() { # name client
-  tee -a "$work/$1.$2.lines" | sed "s/^/$1 $2 /" >&2
-}
-
-of() { # name client field
-  sed -n "s/.*\<$3=\([^ ]*\).*/\1/p" "$work/$1.$2.lines" | median
-}
 
 rate() { # name client: operations a second, median
   awk '{ split($1, o, "="); split($2, s, "="); print o[2] / s[2] }' "$work/$1.$2.lines" | median | xargs printf '%.0f'

@@ -40,10 +40,6 @@ title() {
   esac
 }
 
-of() { # kind load field: the median of the rounds
-  sed -n "s/.* $3=\([^ ]*\).*/\1/p" "$work/$2.$1.lines" | median
-}
-
 latencies() { # kind load read|write
   echo "$(of "$1" "$2" "$3_p50_us") / $(of "$1" "$2" "$3_p99_us")"
 }
@@ -56,7 +52,7 @@ done
 for what in "${loads[@]}"; do
   for round in $(seq "$rounds"); do
     for kind in "${kinds[@]}"; do
-      run_load "$kind" "$what" | tee -a "$work/$what.$kind.lines" | sed "s/^/$kind $what /" >&2
+      run_load "$kind" "$what" | note "$kind" "$what"
     done
   done
 done

@@ -6,6 +6,7 @@
 # only if you name it. --write updates the tables in docs/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
+. bench/servers.sh
 kinds=(apache quoll)
 rounds=3
 parts=()
@@ -22,102 +23,6 @@ done
 million=1000000
 failures=10
 [ -z "$quick" ] || million=100000 failures=3
-servers=(1 2 3)
-
-base_of() { case $1 in apache) echo 29200 ;; quoll) echo 29600 ;; esac; }
-
-name_of() { case $1 in apache) echo Apache ;; quoll) echo Quoll ;; esac; }
-
-home_of() { echo "$work/$1-$2"; }
-
-client_port() { echo $(($(base_of "$1") + $2)); }
-
-configure_all() { # kind
-  local i j
-  for i in "${servers[@]}"; do
-    configure "$(home_of "$1" "$i")" "$(client_port "$1" "$i")" "$1"
-    mkdir -p "$(home_of "$1" "$i")/data"
-    echo "$i" > "$(home_of "$1" "$i")/data/myid"
-    {
-      echo "initLimit=30"
-      echo "syncLimit=5"
-      echo "${extra_setting:-}"
-      for j in "${servers[@]}"; do echo "server.$j=127.0.0.1:$(($(base_of "$1") + 100 + j)):$(($(base_of "$1") + 200 + j))"; done
-    } >> "$(home_of "$1" "$i")/zoo.cfg"
-  done
-}
-
-begin() { # kind server: starts one
-  local home
-  home=$(home_of "$1" "$2")
-  case $1 in
-    apache)
-      java -Xmx${HEAP:-2g} -Dzookeeper.admin.enableServer=false -Dorg.slf4j.simpleLogger.defaultLogLevel=error \
-        -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar \
-        org.apache.zookeeper.server.quorum.QuorumPeerMain "$home/zoo.cfg" >> "$home/out" 2>&1 & ;;
-    quoll) artifacts/publish/Quoll.Cli/release/quoll serve "$home/zoo.cfg" >> "$home/out" 2>&1 & ;;
-  esac
-  pid[$1-$2]=$!
-}
-
-kill_one() { # kind server
-  kill -9 "${pid[$1-$2]}" 2>/dev/null || true
-  wait "${pid[$1-$2]}" 2>/dev/null || true
-  unset "pid[$1-$2]"
-}
-
-status_of() { # kind server name: a value from srvr, or nothing while the server does not serve
-  { exec 3<> "/dev/tcp/127.0.0.1/$(client_port "$1" "$2")" && printf srvr >&3 && timeout 5 cat <&3 | sed -n "s/^$3: //p"; } 2>/dev/null || true
-}
-
-mode_of() { status_of "$1" "$2" Mode; }
-
-await_mode() { # kind server leader|follower...: until it serves as one of these
-  local tries
-  for tries in $(seq 12000); do
-    [[ " ${*:3} " != *" $(mode_of "$1" "$2") "* ]] || return 0
-    sleep 0.01
-  done
-  echo "$1 $2 did not become ${*:3}:" >&2
-  tail -n 5 "$(home_of "$1" "$2")/out" >&2
-  exit 1
-}
-
-await_all() { local i; for i in "${servers[@]}"; do await_mode "$1" "$i" leader follower; done; }
-
-leader_of() { local i; for i in "${servers[@]}"; do [ "$(mode_of "$1" "$i")" != leader ] || echo "$i"; done; }
-
-begin_all() { # kind
-  local i
-  configure_all "$1"
-  for i in "${servers[@]}"; do begin "$1" "$i"; done
-  await_all "$1"
-}
-
-end_all() { # kind
-  local i
-  for i in "${servers[@]}"; do
-    kill_one "$1" "$i"
-    rm -rf "$(home_of "$1" "$i")"
-  done
-}
-
-pids_of() { echo "${pid[$1-1]},${pid[$1-2]},${pid[$1-3]}"; }
-
-load_all() { # kind, then the load: at all three servers
-  local kind=$1 hosts
-  shift
-  hosts=$(for i in "${servers[@]}"; do echo "127.0.0.1:$(client_port "$kind" "$i")"; done | paste -sd,)
-  "$work/bin/zkload" -h "$hosts" -P "$(pids_of "$kind")" "$@"
-}
-
-load_one() { # kind server, then the load
-  local kind=$1 server=$2
-  shift 2
-  "$work/bin/zkload" -h "127.0.0.1:$(client_port "$kind" "$server")" -P "${pid[$kind-$server]}" "$@"
-}
-
-of() { sed -n "s/.* $3=\([^ ]*\).*/\1/p" "$work/$2.$1.lines" | median; } # kind load field
 
 options_of() {
   case $1 in
@@ -138,7 +43,7 @@ load_part() {
     for round in $(seq "$rounds"); do
       for kind in "${kinds[@]}"; do
         # shellcheck disable=SC2046
-        load_all "$kind" $(options_of "$what") -t $((quick ? 2 : 5)) -s 1024 -k 1000 | tee -a "$work/$what.$kind.lines" | sed "s/^/$kind $what /" >&2
+        load_all "$kind" $(options_of "$what") -t $((quick ? 2 : 5)) -s 1024 -k 1000 | note "$kind" "$what"
       done
     done
   done
@@ -169,13 +74,13 @@ failover() { # znodes [freeze]
     begin_all "$kind"
     [ "$1" = 0 ] || load_all "$kind" -c 50 -w 20 -t 0 -o fill -n "$1" -k 1000 -g $(($1 / 1000)) -s 100 -p /fill > /dev/null
     rm -f "$work/failures"
-    ports=$(for i in "${servers[@]}"; do client_port "$kind" "$i"; done | paste -sd,)
+    ports=$(ports_of "$kind")
     for round in $(seq "$failures"); do
       line=$(python3 bench/failover.py "$(pids_of "$kind")" "$ports" ${2:+"$2"})
       say "$kind $1 $line"
       echo "$line" >> "$work/failures"
-      kill_one "$kind" "$(field "$line" leader)"
-      begin "$kind" "$(field "$line" leader)"
+      kill_one "$kind-$(field "$line" leader)"
+      launch "$kind-$(field "$line" leader)"
       await_all "$kind"
       sleep 1
     done
@@ -187,11 +92,9 @@ failover() { # znodes [freeze]
 }
 
 disturb() { # kind event: prints what Curator's applications notice
-  local kind=$1 leader victim seconds=3 ports command jar jars=
-  for jar in zookeeper zookeeper-jute curator-{client,framework,recipes} guava slf4j-{api,nop} netty-all; do
-    jars+=/usr/share/java/$jar.jar:
-  done
-  ports=$(for i in "${servers[@]}"; do client_port "$kind" "$i"; done | paste -sd,)
+  local kind=$1 leader victim seconds=3 ports command jars
+  jars=$(debian_jars zookeeper zookeeper-jute curator-{client,framework,recipes} guava slf4j-{api,nop} netty-all)
+  ports=$(ports_of "$kind")
   leader=$(leader_of "$kind")
   victim=$leader
   [ "$2" != "follower stopped" ] || victim=$((leader % 3 + 1))
@@ -201,10 +104,11 @@ disturb() { # kind event: prints what Curator's applications notice
     "leader frozen") command=(kill -STOP "${pid[$kind-$victim]}") seconds=13 ;;
     *stopped) command=(kill -TERM "${pid[$kind-$victim]}") ;;
     handover)
-      command=(artifacts/publish/Quoll.Cli/release/quoll leader $((leader % 3 + 1)) --server "127.0.0.1:${ports//,/,127.0.0.1:}")
+      command=("$quoll" leader $((leader % 3 + 1)) --server "$(addresses_of "$kind")")
       victim= ;;
   esac
-  java -XX:TieredStopAtLevel=1 -cp "$jars" bench/Disturbance.java "$ports" "$(client_port "$kind" "${victim:-0}")" "$seconds" "${command[@]}"
+  java -XX:TieredStopAtLevel=1 -cp "$jars" bench/Disturbance.java "$ports" "${port[$kind-$victim]:-0}" \
+    "$seconds" "${command[@]}"
 }
 
 disturbance() {
@@ -216,8 +120,8 @@ disturbance() {
     for round in $(seq "$rounds"); do
       for kind in "${kinds[@]}"; do
         [ "$kind $event" != "apache handover" ] || continue
-        extra_setting=skipACL=yes begin_all "$kind"
-        disturb "$kind" "$event" | sed 's/^/ /' | tee -a "$work/$event.$kind.lines" | sed "s/^/$kind $event/" >&2
+        begin_all "$kind" skipACL=yes
+        disturb "$kind" "$event" | note "$kind" "$event"
         end_all "$kind"
       done
     done
@@ -231,11 +135,9 @@ disturbance() {
   done
 }
 
-timed_begin() { # kind server: sets $took to the milliseconds until it is in sync
-  local began
-  began=$(date +%s%N)
-  begin "$1" "$2"
-  await_mode "$1" "$2" follower
+timed_begin() { # server: sets $took to the milliseconds until it is in sync
+  launch "$1"
+  await_mode "$1" follower
   took=$((($(date +%s%N) - began) / 1000000))
 }
 
@@ -251,20 +153,20 @@ rejoin() {
     leader=$(leader_of "$kind")
     follower=$((leader % 3 + 1))
 
-    kill_one "$kind" "$follower"
-    timed_begin "$kind" "$follower"
+    kill_one "$kind-$follower"
+    timed_begin "$kind-$follower"
     by_log=$took
-    kill_one "$kind" "$follower"
-    load_one "$kind" "$leader" -c 50 -w 20 -t 0 -o fill -n 20000 -k 100 -g 200 -s 100 -p "/more" > /dev/null
-    timed_begin "$kind" "$follower"
+    kill_one "$kind-$follower"
+    load "$kind-$leader" -c 50 -w 20 -t 0 -o fill -n 20000 -k 100 -g 200 -s 100 -p "/more" > /dev/null
+    timed_begin "$kind-$follower"
     by_diff=$took
 
-    calm=$(load_one "$kind" "$leader" -c 4 -w 4 -t $((quick ? 3 : 10)) -r 50 -s 1024 -k 1000)
-    kill_one "$kind" "$follower"
-    rm -rf "$(home_of "$kind" "$follower")/data/version-2"
-    load_one "$kind" "$leader" -c 4 -w 4 -t $((quick ? 3 : 10)) -r 50 -s 1024 -k 1000 > "$work/line" &
+    calm=$(load "$kind-$leader" -c 4 -w 4 -t $((quick ? 3 : 10)) -r 50 -s 1024 -k 1000)
+    kill_one "$kind-$follower"
+    rm -rf "$work/$kind-$follower/data/version-2"
+    load "$kind-$leader" -c 4 -w 4 -t $((quick ? 3 : 10)) -r 50 -s 1024 -k 1000 > "$work/line" &
     line=$!
-    timed_begin "$kind" "$follower"
+    timed_begin "$kind-$follower"
     whole=$took
     wait "$line"
     line=$(cat "$work/line")
@@ -281,12 +183,12 @@ steady() {
   gcc -O2 -shared -fPIC -o "$work/stalldisk.so" bench/stalldisk.c
   configure_all quoll
   for i in "${servers[@]}"; do
-    sed -i 's/^autopurge.purgeInterval=.*/autopurge.purgeInterval=10s/' "$(home_of quoll "$i")/zoo.cfg"
-    LD_PRELOAD=$work/stalldisk.so QUOLL_STALL=$work/stall-$i begin quoll "$i"
+    sed -i 's/^autopurge.purgeInterval=.*/autopurge.purgeInterval=10s/' "$work/quoll-$i/zoo.cfg"
+    LD_PRELOAD=$work/stalldisk.so QUOLL_STALL=$work/stall-$i launch "quoll-$i"
   done
   await_all quoll
   load_all quoll -c 50 -w 20 -t 0 -o fill -n 100000 -k 1000 -g 100 -s 100 -p /fill > /dev/null
-  epoch=$(($(status_of quoll 1 Zxid) >> 32))
+  epoch=$(($(status_of quoll-1 Zxid) >> 32))
   ends=$((SECONDS + 60 * minutes))
   while [ "$SECONDS" -lt "$ends" ]; do
     load_all quoll -c 60 -w 20 -t 30 -r 50 -s 1024 -k 1000 > "$work/line" &
@@ -300,11 +202,12 @@ steady() {
     wait "$load" || broken=$((broken + 1))
     operations=$((operations + $(field "$(cat "$work/line")" ops) + 0))
     await_all quoll
-    say "round $round: zxid $(status_of quoll 1 Zxid), $stalls stalls; $(cat "$work/line")"
+    say "round $round: zxid $(status_of quoll-1 Zxid), $stalls stalls; $(cat "$work/line")"
   done
   echo "| three Quoll servers, $minutes min | operations | disk stalls of 3 s | rounds with an error or a lost connection | elections |"
   echo "|---|---|---|---|---|"
-  echo "| half reads, half writes | $operations | $stalls | $broken of $round | $((($(status_of quoll 1 Zxid) >> 32) - epoch)) |"
+  echo "| half reads, half writes | $operations | $stalls | $broken of $round" \
+    "| $((($(status_of quoll-1 Zxid) >> 32) - epoch)) |"
   end_all quoll
 }
 
@@ -312,13 +215,13 @@ build_all
 for part in "${parts[@]}"; do
   say "$part"
   case $part in
-    load) load_part | publish ensemble ;;
-    failover) failover 0 | publish failover ;;
-    failover-silent) failover 0 freeze | publish failover-silent ;;
-    failover-large) failover "$million" | publish failover-large ;;
-    disturbance) disturbance | publish disturbance ;;
-    rejoin) rejoin | publish rejoin ;;
-    steady) steady | publish steady ;;
+    load) publish_output ensemble load_part ;;
+    failover) publish_output failover failover 0 ;;
+    failover-silent) publish_output failover-silent failover 0 freeze ;;
+    failover-large) publish_output failover-large failover "$million" ;;
+    disturbance) publish_output disturbance disturbance ;;
+    rejoin) publish_output rejoin rejoin ;;
+    steady) publish_output steady steady ;;
     *) echo "no such part: $part" >&2; exit 2 ;;
   esac
 done

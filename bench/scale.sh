@@ -24,8 +24,6 @@ fill() { # kind znodes parents znodes-of-a-parent prefix
   load "$1" -c 50 -w 20 -t 0 -o fill -n "$2" -k "$3" -g "$4" -s 100 -p "$5"
 }
 
-name_of() { case $1 in floor) echo floor ;; apache) echo Apache ;; quoll) echo Quoll ;; esac; }
-
 empty() {
   echo "| empty server | start to first answer, median of 5 | resident then |"
   echo "|---|---|---|"

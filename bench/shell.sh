@@ -18,7 +18,6 @@ while [ $# -gt 0 ]; do
   shift
 done
 [ ${#parts[@]} -gt 0 ] || parts=(get list archive)
-quoll=artifacts/publish/Quoll.Cli/release/quoll
 zkcli=/usr/share/zookeeper/bin/zkCli.sh
 
 build_all

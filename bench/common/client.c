@@ -1,6 +1,7 @@
 /* The client's side of the protocol: the handshake and the requests. */
 #include "protocol.h"
 #include "system.h"
+#include "tls.h"
 
 #include <stdio.h>
 #include <sys/socket.h>
@@ -29,6 +30,7 @@ bool try_request_session(Connection *connection, const struct sockaddr_in *serve
     if (connect(connection->socket, (const struct sockaddr *)server, sizeof *server) != 0)
         return false;
     disable_send_delay(connection->socket);
+    begin_tls(connection);
 
     Buffer *output = &connection->output;
     begin_frame(connection);
@@ -43,8 +45,18 @@ bool try_request_session(Connection *connection, const struct sockaddr_in *serve
     return flush(connection) == TRANSFERRED;
 }
 
-/* Bypasses the input buffer, so that thousands of idle sessions need none. */
+static bool grants_session(const uint8_t *reply) {
+    int granted_timeout = read_int(reply + INT_SIZE);
+    return granted_timeout > 0;
+}
+
 bool try_await_session(Connection *connection) {
+    if (connection->tls != NULL) {
+        const uint8_t *frame = try_await_frame(connection);
+        return frame != NULL && grants_session(frame);
+    }
+
+    /* Bypasses the input buffer, so that thousands of idle sessions need none. */
     uint8_t reply[256];
     if (recv(connection->socket, reply, INT_SIZE, MSG_WAITALL) != INT_SIZE)
         return false;
@@ -53,8 +65,7 @@ bool try_await_session(Connection *connection) {
         return false;
     if (recv(connection->socket, reply, length, MSG_WAITALL) != length)
         return false;
-    int granted_timeout = read_int(reply + INT_SIZE);
-    return granted_timeout > 0;
+    return grants_session(reply);
 }
 
 void request_session(Connection *connection, const struct sockaddr_in *server, int timeout_milliseconds) {
@@ -79,13 +90,21 @@ void flush_or_fail(Connection *connection) {
         fail_with_errno("cannot send to the server");
 }
 
-const uint8_t *await_frame(Connection *connection) {
+const uint8_t *try_await_frame(Connection *connection) {
     for (;;) {
         const uint8_t *frame = next_frame(connection);
         if (frame != NULL)
             return frame;
-        receive_or_fail(connection);
+        if (receive(connection) == CLOSED)
+            return NULL;
     }
+}
+
+const uint8_t *await_frame(Connection *connection) {
+    const uint8_t *frame = try_await_frame(connection);
+    if (frame == NULL)
+        fail("the server closed a connection");
+    return frame;
 }
 
 /* ---- Requests ---- */
@@ -146,6 +165,17 @@ void add_set_data(Connection *connection, const char *path, int data_size) {
 void add_delete(Connection *connection, const char *path) {
     begin_request(connection, DELETE);
     put_path_and_version(&connection->output, path);
+    end_frame(connection);
+}
+
+void add_sync(Connection *connection, const char *path) {
+    begin_request(connection, SYNC);
+    put_string(&connection->output, path);
+    end_frame(connection);
+}
+
+void add_close_session(Connection *connection) {
+    begin_request(connection, CLOSE_SESSION);
     end_frame(connection);
 }
 

@@ -1,6 +1,7 @@
 /* Buffers, frames and sockets, for clients and for the floor. */
 #include "protocol.h"
 #include "system.h"
+#include "tls.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -26,6 +27,22 @@ void disable_send_delay(int socket) {
         fail_with_errno("cannot set TCP_NODELAY");
 }
 
+static ssize_t receive_bytes(Connection *connection, uint8_t *bytes, size_t capacity) {
+#ifdef WITH_TLS
+    if (connection->tls != NULL)
+        return receive_with_tls(connection, bytes, capacity);
+#endif
+    return recv(connection->socket, bytes, capacity, 0);
+}
+
+static ssize_t send_bytes(Connection *connection, const uint8_t *bytes, size_t length) {
+#ifdef WITH_TLS
+    if (connection->tls != NULL)
+        return send_with_tls(connection, bytes, length);
+#endif
+    return send(connection->socket, bytes, length, MSG_NOSIGNAL);
+}
+
 Transfer receive(Connection *connection) {
     Buffer *input = &connection->input;
     if (connection->consumed > 0) {
@@ -36,7 +53,7 @@ Transfer receive(Connection *connection) {
     if (input->capacity < input->length + RECEIVE_SIZE)
         grow(input, input->length + RECEIVE_SIZE);
 
-    ssize_t count = recv(connection->socket, input->bytes + input->length, input->capacity - input->length, 0);
+    ssize_t count = receive_bytes(connection, input->bytes + input->length, input->capacity - input->length);
     if (count < 0 && errno == EAGAIN)
         return WOULD_BLOCK;
     if (count <= 0)
@@ -61,7 +78,7 @@ Transfer flush(Connection *connection) {
     Buffer *output = &connection->output;
     while (connection->sent < output->length) {
         size_t unsent = output->length - connection->sent;
-        ssize_t count = send(connection->socket, output->bytes + connection->sent, unsent, MSG_NOSIGNAL);
+        ssize_t count = send_bytes(connection, output->bytes + connection->sent, unsent);
         if (count < 0)
             return errno == EAGAIN ? WOULD_BLOCK : CLOSED;
         connection->sent += count;
@@ -82,6 +99,7 @@ void end_frame(Connection *connection) {
 }
 
 void close_connection(Connection *connection) {
+    end_tls(connection);
     close(connection->socket);
     free(connection->input.bytes);
     free(connection->output.bytes);

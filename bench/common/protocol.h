@@ -12,11 +12,13 @@ enum Operation {
     EXISTS = 3,
     GET_DATA = 4,
     SET_DATA = 5,
+    SYNC = 9,
     PING = 11,
     GET_CHILDREN2 = 12,
     CHECK = 13,
     MULTI = 14,
     END_OF_MULTI = -1,
+    CLOSE_SESSION = -11,
 };
 
 enum CreateMode { PERSISTENT = 0, EPHEMERAL = 1, EPHEMERAL_SEQUENTIAL = 3 };
@@ -101,6 +103,7 @@ typedef struct {
     size_t sent;        /* bytes of the output that the socket has taken */
     size_t frame_start; /* where the frame that is being written begins in the output */
     int32_t xid;        /* of the client's last request */
+    struct ssl_st *tls; /* NULL on a plain connection */
 } Connection;
 
 typedef enum { TRANSFERRED, WOULD_BLOCK, CLOSED } Transfer;
@@ -130,6 +133,9 @@ struct sockaddr_in parse_address(const char *text);
 bool try_request_session(Connection *connection, const struct sockaddr_in *server, int timeout_milliseconds);
 bool try_await_session(Connection *connection);
 
+/* Returns NULL if the server closes the connection first. The socket must be blocking. */
+const uint8_t *try_await_frame(Connection *connection);
+
 /* These exit if they fail. The socket must be blocking. */
 void request_session(Connection *connection, const struct sockaddr_in *server, int timeout_milliseconds);
 void await_session(Connection *connection);
@@ -142,7 +148,9 @@ void add_read(Connection *connection, enum Operation operation, const char *path
 void add_create(Connection *connection, const char *path, int data_size, enum CreateMode mode);
 void add_set_data(Connection *connection, const char *path, int data_size);
 void add_delete(Connection *connection, const char *path);
+void add_sync(Connection *connection, const char *path);
 void add_ping(Connection *connection);
+void add_close_session(Connection *connection);
 
 /* A multi is begin_multi, its operations, and end_multi. */
 void begin_multi(Connection *connection);

@@ -7,7 +7,9 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-enum { SESSION_TIMEOUT_MILLISECONDS = 40000, FOLLOWER_DELAY_MICROSECONDS = 300000 };
+enum { SESSION_TIMEOUT_MILLISECONDS = 600000 }; /* A session sends no pings while the others connect. */
+enum { SESSIONS_AT_A_TIME = 32 };               /* They share disk syncs, and fit into Apache's backlog of 50. */
+enum { OVERTIME_SECONDS = 20 };
 enum { EVENTS_AT_A_TIME = 256, POLL_MILLISECONDS = 100, MAX_SAMPLES = 1 << 24 };
 enum { CREATE_LOCK, LIST_CONTENDERS, DELETE_LOCK, LOCK_STEPS };
 enum { INSERT_ZNODES, REMOVE_ZNODES, INSERT_STEPS };
@@ -160,13 +162,17 @@ static void on_herd_frame(Session *session, const uint8_t *frame) {
 
 static void open_sessions(int poller) {
     sessions = allocate(options.session_count, sizeof *sessions);
+    int opened = 0;
     for (int i = 0; i < options.session_count; i++) {
         Session *session = &sessions[i];
         snprintf(session->home, sizeof session->home, "%s/own-%010d", root, i);
         request_session(&session->connection, server_of_session(i), SESSION_TIMEOUT_MILLISECONDS);
-        await_session(&session->connection);
         poll_for(poller, EPOLL_CTL_ADD, session->connection.socket, EPOLLIN, session);
+        if (i - opened == SESSIONS_AT_A_TIME)
+            await_session(&sessions[opened++].connection);
     }
+    while (opened < options.session_count)
+        await_session(&sessions[opened++].connection);
 }
 
 static void prepare_znodes(Connection *connection) {
@@ -179,7 +185,30 @@ static void prepare_znodes(Connection *connection) {
     for (int i = 0; i < options.session_count; i++)
         prepare_znode(connection, sessions[i].home, options.data_size);
     await_prepared_znodes(connection);
-    usleep(FOLLOWER_DELAY_MICROSECONDS);
+}
+
+/* A follower may not have the new znodes yet. The first sessions are on one server each. */
+static void sync_servers(void) {
+    for (int i = 0; i < options.server_count && i < options.session_count; i++) {
+        add_sync(&sessions[i].connection, root);
+        flush_or_fail(&sessions[i].connection);
+        await_frame(&sessions[i].connection);
+    }
+}
+
+/* Otherwise the server would log lost connections and expire their sessions while another run is measured. */
+static void close_sessions(void) {
+    for (int i = 0; i < options.session_count; i++) {
+        add_close_session(&sessions[i].connection);
+        flush_or_fail(&sessions[i].connection);
+    }
+    for (int i = 0; i < options.session_count; i++) {
+        Connection *connection = &sessions[i].connection;
+        const uint8_t *frame = try_await_frame(connection);
+        while (frame != NULL && xid_of(frame) != connection->xid)
+            frame = try_await_frame(connection);
+        close_connection(connection);
+    }
 }
 
 static void prepare_herd(void) {
@@ -202,6 +231,17 @@ static void on_readable(Session *session) {
     }
 }
 
+/* A herd has few rounds in a second, so a part of a round would distort its rate. A result needs one round. */
+static bool is_over(double seconds) {
+    if (seconds < options.seconds)
+        return false;
+    if (seconds > options.seconds + OVERTIME_SECONDS)
+        return true;
+    if (options.load == HERD && herd_replies_due < options.session_count)
+        return false;
+    return rounds > 0;
+}
+
 static void generate_load(int poller, double began) {
     if (options.load == HERD) {
         begin_herd_round();
@@ -210,7 +250,7 @@ static void generate_load(int poller, double began) {
             send_step(&sessions[i]);
     }
 
-    while (now() - began < options.seconds) {
+    while (!is_over(now() - began)) {
         struct epoll_event events[EVENTS_AT_A_TIME];
         int count = await_events(poller, events, EVENTS_AT_A_TIME, POLL_MILLISECONDS);
         for (int i = 0; i < count; i++)
@@ -222,7 +262,7 @@ static void print_result(double seconds, double cpu_seconds) {
     long samples = rounds < MAX_SAMPLES ? rounds : MAX_SAMPLES;
     sort_ascending(round_seconds, samples);
     printf("load=%s sessions=%d", options.load_name, options.session_count);
-    printf(" rounds_per_s=%.1f errors=%ld", rounds / seconds, errors);
+    printf(" rounds_per_s=%.2f errors=%ld", rounds / seconds, errors);
     printf(" p50_us=%.0f p99_us=%.0f", round_seconds[samples / 2] * 1e6, round_seconds[samples * 99 / 100] * 1e6);
     printf(" server_cpu_us_per_round=%.2f\n", rounds > 0 ? cpu_seconds * 1e6 / rounds : 0);
 }
@@ -234,6 +274,7 @@ int run_application_load(void) {
     int poller = create_poller();
     open_sessions(poller);
     prepare_znodes(&sessions[0].connection);
+    sync_servers();
     if (options.load == HERD)
         prepare_herd();
 
@@ -242,5 +283,6 @@ int run_application_load(void) {
     generate_load(poller, began);
     double seconds = now() - began;
     print_result(seconds, server_cpu_seconds() - cpu_before);
+    close_sessions();
     return errors > 0 || rounds == 0;
 }

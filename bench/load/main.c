@@ -1,6 +1,8 @@
 /* zkload: a load generator for any server that speaks the ZooKeeper client protocol. It has one thread.
- * Build: cc -O2 -o zkload with all C files of bench/load and bench/common. */
+ * Build: cc -O2 -o zkload with all C files of bench/load and bench/common.
+ * For TLS, add -DWITH_TLS -lssl -lcrypto. */
 #define _GNU_SOURCE
+#include "../common/tls.h"
 #include "load.h"
 
 #include <limits.h>
@@ -17,6 +19,7 @@ static const char usage[] =
     "  -t SECONDS    (5)\n"
     "  -s BYTES      the data of a znode (1024)\n"
     "  -k KEYS       the znodes to read and change, or the parents to fill (1000)\n"
+    "  -T            uses TLS 1.3 without a client certificate, and trusts any server\n"
     "\n"
     "Pipelined loads:\n"
     "  mix           reads and changes random znodes (the default)\n"
@@ -109,6 +112,9 @@ static void parse_option(int letter, char *value) {
     case 'k':
         options.key_count = parse_integer(value, 1, INT_MAX);
         break;
+    case 'T':
+        enable_tls();
+        break;
     case 'w':
         options.window = parse_integer(value, 1, MAX_OUTSTANDING);
         break;
@@ -134,7 +140,7 @@ static void parse_option(int letter, char *value) {
 
 int main(int argument_count, char **arguments) {
     int letter;
-    while ((letter = getopt(argument_count, arguments, "h:o:P:c:t:s:k:w:r:n:g:p:m:")) != -1)
+    while ((letter = getopt(argument_count, arguments, "h:o:P:c:t:s:k:Tw:r:n:g:p:m:")) != -1)
         parse_option(letter, optarg);
     if (optind < argument_count || options.server_count == 0)
         fail_with_usage();

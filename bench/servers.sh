@@ -1,0 +1,98 @@
+# Functions for ensembles of three servers, and for servers with TLS. Source it after lib.sh.
+servers=(1 2 3)
+declare -A secure_port
+
+# ---- One server ----
+
+ask() { # server word
+  { printf %s "$2" >&3 && timeout 5 cat <&3; } 3<> "/dev/tcp/127.0.0.1/${port[$1]}"
+}
+
+status_of() { # server name: a value from srvr, or nothing while the server does not serve
+  ask "$1" srvr 2> /dev/null | sed -n "s/^$2: //p" || true
+}
+
+await_mode() { # server mode...: until it serves as one of these
+  local deadline=$((SECONDS + 180))
+  until [[ " ${*:2} " == *" $(status_of "$1" Mode) "* ]]; do
+    kill -0 "${pid[$1]}" 2> /dev/null || give_up_on "$1" "has ended"
+    [ "$SECONDS" -lt "$deadline" ] || give_up_on "$1" "did not become ${*:2}"
+    sleep 0.01
+  done
+}
+
+kill_one() { # server
+  { kill -9 "${pid[$1]}" && wait "${pid[$1]}"; } 2> /dev/null || true
+  unset "pid[$1]"
+}
+
+end_one() { # server
+  kill_one "$1"
+  forget "$1"
+}
+
+# ---- Ensembles. The first argument is a kind. ----
+
+configure_all() { # kind [setting...]
+  local i
+  for i in "${servers[@]}"; do
+    configure "$1-$i" initLimit=30 syncLimit=5 "${@:2}"
+    mkdir -p "$work/$1-$i/data"
+    echo "$i" > "$work/$1-$i/data/myid"
+  done
+  for i in "${servers[@]}"; do
+    echo "server.$i=127.0.0.1:$((${port[$1-$i]} + 10)):$((${port[$1-$i]} + 20))"
+  done | tee -a "$work/$1"-?/zoo.cfg > /dev/null
+}
+
+await_all() { local i; for i in "${servers[@]}"; do await_mode "$1-$i" leader follower; done; }
+
+begin_all() { # kind [setting...]
+  local i
+  configure_all "$@"
+  for i in "${servers[@]}"; do launch "$1-$i"; done
+  await_all "$1"
+}
+
+end_all() { local i; for i in "${servers[@]}"; do end_one "$1-$i"; done; }
+
+leader_of() { local i; for i in "${servers[@]}"; do [ "$(status_of "$1-$i" Mode)" != leader ] || echo "$i"; done; }
+
+pids_of() { echo "${pid[$1-1]},${pid[$1-2]},${pid[$1-3]}"; }
+
+ports_of() { echo "${port[$1-1]},${port[$1-2]},${port[$1-3]}"; }
+
+addresses_of() { ports_of "$1" | sed 's/[0-9]\+/127.0.0.1:&/g'; }
+
+load_all() { # kind, then the load
+  "$work/bin/zkload" -h "$(addresses_of "$1")" -P "$(pids_of "$1")" "${@:2}"
+}
+
+# ---- TLS ----
+
+# Writes ca.pem into $work, and server.pem and client.pem with a key and a certificate each.
+make_certificates() {
+  local name key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes)
+  openssl req -x509 "${key[@]}" -subj /CN=CA -days 2 -keyout "$work/ca.key" -out "$work/ca.pem"
+  for name in server client; do
+    openssl req "${key[@]}" -subj "/CN=$name" -addext subjectAltName=DNS:localhost,IP:127.0.0.1 \
+      -keyout "$work/$name.pem" \
+      | openssl x509 -req -CA "$work/ca.pem" -CAkey "$work/ca.key" -copy_extensions copy -days 2 >> "$work/$name.pem"
+  done
+} 2> /dev/null
+
+configure_tls() { # a configured server: sets ${secure_port[..]}
+  secure_port[$1]=$((${port[$1]} + 30))
+  printf '%s\n' "secureClientPort=${secure_port[$1]}" secureClientPortAddress=127.0.0.1 ssl.enabledProtocols=TLSv1.3 \
+    "ssl.keyStore.location=$work/server.pem" "ssl.trustStore.location=$work/ca.pem" \
+    serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory >> "$work/$1/zoo.cfg"
+  # Quoll has this suite without the key, and the key would make its handshakes slower.
+  [[ $1 == quoll* ]] || echo ssl.ciphersuites=TLS_AES_128_GCM_SHA256 >> "$work/$1/zoo.cfg"
+}
+
+start_with_tls() { # kind [setting...]
+  configure "$@"
+  configure_tls "$1"
+  launch "$1"
+  await_mode "$1" standalone
+}
