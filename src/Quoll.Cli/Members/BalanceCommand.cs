@@ -13,8 +13,8 @@ namespace Quoll.Cli.Members;
 /// </summary>
 internal static class BalanceCommand
 {
-    /// <summary>The command gives up after so many rounds in which no client has gone to a server with fewer.</summary>
-    private const int MaxRoundsInVain = 6;
+    /// <summary>The command gives up when so many clients in a row have not gone to a server with fewer.</summary>
+    private const int MaxClosedInVain = 10;
 
     /// <summary>The command waits for so many rounds until the clients of closed connections are back.</summary>
     private const int MaxRoundsAway = 5;
@@ -37,14 +37,17 @@ internal static class BalanceCommand
         var requests = new MemberRequests(invocation);
         var names = await DistinctServersAsync(invocation, requests);
         var servers = await AskAsync(requests, names);
-        for (var (least, inVain) = (Lack(servers), 0); !AreEven(servers) && inVain < MaxRoundsInVain;)
+        for (var (least, inVain) = (Lack(servers), 0); !AreEven(servers) && inVain < MaxClosedInVain;)
         {
             var fullest = servers.MaxBy(ClientsOf)!;
             invocation.Console.Progress($"{Numbers(servers)}; closed {requests.Closed}");
             var count = Math.Min(rate, ClientsOf(fullest) - FairShare(servers));
+            var before = requests.Closed;
             await requests.RequestAsync(fullest, MaintenanceAction.Shed, count);
+            if (requests.Closed == before)
+                throw requests.Failure($"no session of {fullest.Server} can move. Local sessions cannot");
             servers = await UntilBackAsync(invocation, requests, servers);
-            inVain = Lack(servers) < least ? 0 : inVain + 1;
+            inVain = Lack(servers) < least ? 0 : inVain + count;
             least = Math.Min(least, Lack(servers));
         }
 
@@ -52,11 +55,7 @@ internal static class BalanceCommand
         invocation.Console.Progress(null);
         invocation.Show(() => $"Closed {closed} connections. {Numbers(servers)}.", () => ToJson(closed, servers));
         if (!AreEven(servers))
-        {
-            throw new ShellException(
-                "The clients do not spread evenly. Their connection strings may lack a server, "
-                + "or their sessions are local.");
-        }
+            throw new ShellException("The clients do not spread evenly. Their connection strings may lack a server.");
     }
 
     // One server may have several names.
@@ -84,8 +83,8 @@ internal static class BalanceCommand
             if (round == MaxRoundsAway)
             {
                 throw requests.Failure(
-                    $"{missing} clients have not returned to these servers ({Numbers(servers)}). "
-                    + "If they have ended or use other servers, run the command again");
+                    $"these servers have {missing} clients fewer than before ({Numbers(servers)}). "
+                    + "If those have ended or use other servers, run the command again");
             }
         }
     }
