@@ -41,6 +41,10 @@ groups:
         for: 5m
         annotations:
           summary: "The disk of {{ $labels.instance }} for {{ $labels.key }} has only {{ $value | humanize1024 }}B left. Without space, the server refuses changes."
+      - alert: TreeFillsMemory
+        expr: tree_size_bytes > 0.8 * tree_size_limit_bytes
+        annotations:
+          summary: "The tree of {{ $labels.instance }} takes {{ $value | humanize1024 }}B. At its limit, the leader refuses to let it grow. The log names the largest subtree."
       - alert: NoStableLeader
         expr: increase(election_time_count[1h]) > 3
         annotations:

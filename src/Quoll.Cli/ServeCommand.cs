@@ -70,7 +70,7 @@ internal static class ServeCommand
 
         UnusualSettings.Log(config, logger);
         KerberosConfiguration.Use(config.Sasl.KerberosFile);
-        SocketSettings.UseThreads(config.Listen.Threads);
+        SocketSettings.UseThreads(config.Listen.ThreadCount);
         while (true)
         {
             if (await ServeAsync(config, loggers) is { } code)

@@ -24,13 +24,9 @@ internal static class SocketSettings
     /// <summary>Keeps all work off the thread that waits for sockets, so that the work may wait for another socket.</summary>
     public static void AllowBlocking() => Environment.SetEnvironmentVariable(Inline, "0");
 
-    /// <summary>
-    /// Sets the number of threads that wait for sockets; 0 means half that of the processors. More would answer more reads, but changes
-    /// would take longer: they go from one thread to the next.
-    /// </summary>
-    public static void UseThreads(int count)
+    /// <summary>Sets the number of threads that wait for sockets.</summary>
+    public static void UseThreads(int threads)
     {
-        var threads = count > 0 ? count : Math.Max(1, Environment.ProcessorCount / 2);
         if (!IsCountGiven)
             Environment.SetEnvironmentVariable(ThreadCount, threads.ToString(CultureInfo.InvariantCulture));
     }

@@ -16,18 +16,42 @@ public enum ClientEffectKind
 }
 
 /// <summary>An effect for one connection; its bytes are a range of the lane's.</summary>
-public readonly record struct ClientEffect(ClientEffectKind Kind, Client Client, int Offset, int Length);
+public readonly record struct ClientEffect(ClientEffectKind Kind, Client Client, int Offset, int Length)
+{
+    /// <summary>If set, the host sends these bytes in place of the range.</summary>
+    internal SharedBytes? Shared { get; init; }
+}
 
 /// <summary>Replies, events and closes, in the order in which each connection must see them.</summary>
 public sealed class ClientLane
 {
+    /// <summary>The bytes of an encoded stat.</summary>
+    internal const int StatLength = 68;
+
     /// <summary>Once a step has produced this many bytes, all that can wait is left for the next step.</summary>
     private const int FullAt = 4 * 1024 * 1024;
 
+    /// <summary>A longer frame gets a buffer of its own size, because the lane's would double.</summary>
+    private const int LongFrame = 1024 * 1024;
+
+    /// <summary>For the header of a reply, and for the space that a writer asks for ahead.</summary>
+    private const int FrameMargin = 512;
+
     private int _frame;
+    private LaneBuffer? _long;   // has the current frame, if that is long
+    private long _shared;
+    private long _encoded;
 
     /// <summary>True if the host has enough to send: all that can wait must wait.</summary>
-    public bool IsFull => Bytes.Length >= FullAt;
+    public bool IsFull => Bytes.Length + _encoded >= Math.Min(FullAt, Budget.Limit / 32);
+
+    /// <summary>The length of all frames of this step, with their shared bytes.</summary>
+    internal long Size => Bytes.Length + _shared;
+
+    internal ReplyBudget Budget { get; set; } = new(new MemoryLimits().Replies);
+
+    /// <summary>The host knows <see cref="ClientEffect.Shared"/>. For other hosts, the lane copies.</summary>
+    internal bool SharesBytes { get; set; }
 
     public List<ClientEffect> Effects { get; } = [];
 
@@ -45,7 +69,7 @@ public sealed class ClientLane
     }
 
     /// <summary>Keeps all further frames back, with the closes behind them.</summary>
-    internal void Withhold() => Withheld ??= new WithheldFrames();
+    internal void Withhold() => Withheld ??= new WithheldFrames(Budget.Limit / 4);
 
     /// <summary>Drops the frames that are kept back for a connection. A close behind them takes place now.</summary>
     internal void Discard(Client client)
@@ -81,29 +105,52 @@ public sealed class ClientLane
     {
         Effects.Clear();
         Bytes.Clear();
+        _shared = _encoded = 0;
     }
 
+    /// <summary>Counts bytes that this step has encoded outside the lane, so that it does not take too long.</summary>
+    internal void OnEncoded(int length) => _encoded += length;
+
     /// <summary>Begins a frame; all bytes written next belong to it.</summary>
-    internal JuteWriter BeginFrame()
+    /// <param name="size">The length of its body, if that may be large.</param>
+    internal JuteWriter BeginFrame(int size = 0)
     {
-        _frame = Bytes.Length;
-        var writer = new JuteWriter(Bytes);
+        _long = size > LongFrame ? new LaneBuffer(size + FrameMargin) : null;
+        var output = _long ?? Bytes;
+        _frame = output.Length;
+        var writer = new JuteWriter(output);
         writer.WriteInt(0);
         return writer;
     }
 
-    internal JuteWriter BeginReply(int xid, long zxid, ErrorCode error)
+    internal JuteWriter BeginReply(int xid, long zxid, ErrorCode error, int size = 0)
     {
-        var writer = BeginFrame();
+        var writer = BeginFrame(size);
         writer.Write(new ReplyHeader(xid, zxid, (int)error));
         return writer;
+    }
+
+    /// <summary>Writes a number over earlier bytes of the current frame.</summary>
+    internal void PatchFrame(ref JuteWriter writer, int offset, int value)
+    {
+        writer.Commit();
+        (_long ?? Bytes).Patch(_frame + offset, value);
     }
 
     /// <summary>Ends the frame. Frames of one connection that follow each other become one effect.</summary>
     internal void EndFrame(ref JuteWriter writer, Client client)
     {
-        var offset = EndFrame(ref writer);
-        Send(client, offset);
+        if (_long is not { } frame)
+        {
+            Send(client, EndFrame(ref writer));
+            return;
+        }
+
+        PatchFrame(ref writer, 0, (int)writer.Written - sizeof(int));
+        _long = null;
+        OnEncoded(frame.Length);
+        Count(client, frame.Length);
+        Add(client, new SharedBytes(frame.WrittenMemory));
     }
 
     /// <summary>Ends a frame that may go to several connections; returns where it begins.</summary>
@@ -117,24 +164,63 @@ public sealed class ClientLane
     /// <summary>Sends the frame that ended last.</summary>
     internal void Send(Client client, int offset)
     {
-        var length = Bytes.Length - offset;
-        client.Stats.OnSent();
-        Stats.OnSent(length - 4);
-        if (Withheld is not null)
-            Withheld.Add(client, Bytes.Written[offset..]);
-        else if (Effects.Count > 0 && Effects[^1] is { Kind: ClientEffectKind.Send } last && last.Client == client
-            && last.Offset + last.Length == offset)
-            Effects[^1] = last with { Length = last.Length + length };
-        else
-            Effects.Add(new ClientEffect(ClientEffectKind.Send, client, offset, length));
+        Count(client, Bytes.Length - offset);
+        Add(client, offset, Bytes.Length - offset);
     }
-
-    /// <summary>Discards the frame that was begun.</summary>
-    internal void DropFrame() => Bytes.TruncateTo(_frame);
 
     internal void Reply(Client client, int xid, long zxid, ErrorCode error)
     {
         var writer = BeginReply(xid, zxid, error);
         EndFrame(ref writer, client);
+    }
+
+    /// <summary>Sends a reply whose body is shared, with a stat behind it if there is one.</summary>
+    internal void Reply(Client client, int xid, long zxid, SharedBytes body, in Stat? stat)
+    {
+        var writer = BeginReply(xid, zxid, ErrorCode.Ok);
+        var length = (int)writer.Written + body.Length + (stat is null ? 0 : StatLength);
+        PatchFrame(ref writer, 0, length - sizeof(int));
+        Count(client, length);
+        Add(client, _frame, Bytes.Length - _frame);
+        Add(client, body);
+        if (stat is null)
+            return;
+        writer.Write(stat.Value);
+        writer.Commit();
+        Add(client, Bytes.Length - StatLength, StatLength);
+    }
+
+    private void Count(Client client, int length)
+    {
+        client.Stats.OnSent();
+        Stats.OnSent(length - sizeof(int));
+    }
+
+    private void Add(Client client, int offset, int length)
+    {
+        if (Withheld is not null)
+            Withheld.Add(client, Bytes.Written.Slice(offset, length));
+        else if (Effects is [.., { Length: > 0 } last] && last.Client == client && last.Offset + last.Length == offset)
+            Effects[^1] = last with { Length = last.Length + length };
+        else
+            Effects.Add(new ClientEffect(ClientEffectKind.Send, client, offset, length));
+    }
+
+    private void Add(Client client, SharedBytes bytes)
+    {
+        if (Withheld is not null)
+        {
+            Withheld.Add(client, bytes.Memory.Span);
+        }
+        else if (SharesBytes)
+        {
+            _shared += bytes.Length;
+            Effects.Add(new ClientEffect(ClientEffectKind.Send, client, 0, 0) { Shared = bytes });
+        }
+        else
+        {
+            Bytes.Write(bytes.Memory.Span);
+            Add(client, Bytes.Length - bytes.Length, bytes.Length);
+        }
     }
 }

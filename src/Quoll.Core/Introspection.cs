@@ -76,6 +76,14 @@ public sealed class Introspection
 
     internal DataTree Tree => _replica.Database.Tree;
 
+    /// <inheritdoc cref="TreeSize.LimitOf"/>
+    internal long TreeLimit => TreeSize.LimitOf(Tree, _replica.Database.Options.Memory);
+
+    /// <inheritdoc cref="Database.RefusedGrowth"/>
+    internal long RefusedGrowth => _replica.Database.RefusedGrowth;
+
+    internal ReplyBudget ReplyBudget => _peer.Outbox.Clients.Budget;
+
     /// <summary>True if the ACL of a znode allows this to one of the identities.</summary>
     internal bool MayUse(int node, Permissions wanted, ProvedIdentity[] identities) =>
         MayUse(Tree.Acls[Tree[node].Acl], wanted, identities);

@@ -7,7 +7,15 @@ namespace Quoll.Core;
 public sealed class LaneBuffer : IBufferWriter<byte>
 {
     private const int KeptCapacity = 4 * 1024 * 1024;
-    private byte[] _bytes = new byte[4096];
+    private const int FirstCapacity = 4096;
+    private byte[] _bytes;
+
+    public LaneBuffer()
+        : this(FirstCapacity)
+    {
+    }
+
+    internal LaneBuffer(int capacity) => _bytes = new byte[capacity];
 
     public int Length { get; private set; }
 
@@ -39,7 +47,7 @@ public sealed class LaneBuffer : IBufferWriter<byte>
     {
         Length = 0;
         if (_bytes.Length > KeptCapacity)
-            _bytes = new byte[4096];
+            _bytes = new byte[FirstCapacity];
     }
 
     private void Reserve(int count)

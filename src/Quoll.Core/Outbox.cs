@@ -225,6 +225,9 @@ public enum NoticeKind
     /// The server closes so many connections as the value says, because an operator has asked for it.
     /// </summary>
     ConnectionsShed,
+
+    /// <summary>All watches take more bytes than the value, so the server closes the connection with most.</summary>
+    TooManyWatches,
 }
 
 /// <summary>A state change for the host to log.</summary>

@@ -93,6 +93,11 @@ public sealed record PeerOptions
     /// <summary>Bytes of outstanding requests above which no connection is read, whatever their number.</summary>
     public long OutstandingBytesLimit { get; init; } = 64 * 1024 * 1024;
 
+    internal MemoryLimits Memory { get; init; } = new();
+
+    /// <summary>For the simulator: keeps even short lists of children, and compares each with a fresh one.</summary>
+    internal bool ChecksKeptLists { get; init; }
+
     public bool ExtendedTypesEnabled { get; init; }
 
     public bool Emulate353TtlNodes { get; init; }

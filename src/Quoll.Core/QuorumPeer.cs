@@ -24,6 +24,7 @@ public sealed class QuorumPeer
     /// <param name="wallClock">Milliseconds since 1970, for timestamps and for session ids that were never used before.</param>
     public QuorumPeer(PeerOptions options, RecoveredState recovered, Instant now, long wallClock)
     {
+        Outbox.Clients.Budget = new ReplyBudget(options.Memory.Replies);
         _replica = new Replica(options, recovered, Outbox, now, wallClock);
         Introspection = new Introspection(this, _replica, Outbox.Clients.Stats);
         if (options.Ensemble is null)
@@ -68,6 +69,9 @@ public sealed class QuorumPeer
     /// </summary>
     public bool HasMore => _replica.Service is { HasMore: true };
 
+    /// <summary>Reads wait for the <see cref="ReplyBudget"/>: the host makes a step when it holds less.</summary>
+    internal bool AwaitsBudget => _replica.Service is { Pipeline.Admission.IsAwaited: true };
+
     /// <summary>
     /// Advances the time to <paramref name="now"/>. Sessions expire only here. The host reads its clock after it has
     /// received the inputs that it passes next: a lease must not cover a request that arrived later.
@@ -104,7 +108,7 @@ public sealed class QuorumPeer
     /// <summary>Returns what a thread needs to read beside others.</summary>
     internal SharedReads AddReads()
     {
-        var reads = new SharedReads();
+        var reads = new SharedReads(Outbox.Clients);
         _replica.Shared.Add(reads);
         return reads;
     }

@@ -164,6 +164,18 @@ internal sealed class Replica
     /// <inheritdoc cref="QuorumPeer.Accepts"/>
     public bool Accepts(Client client) => ReadsRequests && (Serves ? Service!.Accepts(client) : !IsHolding);
 
+    /// <summary>
+    /// The time (ms) that a slow server may need to close the largest session. All other transactions are no larger
+    /// than a request.
+    /// </summary>
+    public long LongestStep()
+    {
+        const int DeletesInMillisecond = 100;
+        var owned = Database.Tree.Owned;
+        var mayMatter = owned.EphemeralCount / DeletesInMillisecond > _options.LeaderTimeout;
+        return mayMatter ? owned.MostOfOneSession / DeletesInMillisecond : 0;
+    }
+
     /// <summary>Replaces the state by one that was read from disk or sent by a leader.</summary>
     public void Replace(RecoveredState state)
     {

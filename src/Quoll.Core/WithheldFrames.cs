@@ -4,7 +4,8 @@ using Quoll.Core.Requests;
 namespace Quoll.Core;
 
 /// <summary>The replies and events that wait for the end of an election, by connection.</summary>
-internal sealed class WithheldFrames
+/// <param name="maxBytes">Their share of the server's memory.</param>
+internal sealed class WithheldFrames(long maxBytes)
 {
     private const int MaxBytesOfOne = 16 * 1024 * 1024;
     private const int MaxBytesOfAll = 64 * 1024 * 1024;
@@ -23,7 +24,8 @@ internal sealed class WithheldFrames
             _byClient[client] = frames = new OfClient();
         if (frames.HasOverflowed)
             return;
-        if (frames.Bytes.WrittenCount + frame.Length > MaxBytesOfOne || _bytes + frame.Length > MaxBytesOfAll)
+        var room = Math.Min(MaxBytesOfOne - frames.Bytes.WrittenCount, Math.Min(maxBytes, MaxBytesOfAll) - _bytes);
+        if (frame.Length > room)
         {
             frames.HasOverflowed = true;
             Overflowed.Enqueue(client);

@@ -6,6 +6,9 @@ namespace Quoll.Protocol;
 /// <summary>The rules of znode paths (<c>PathUtils.validatePath</c>), over UTF-8 bytes.</summary>
 public static class ZnodePath
 {
+    private static readonly SearchValues<byte> Plain =
+        SearchValues.Create("/-_:0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"u8);
+
     /// <summary>True for a path that a znode may have.</summary>
     public static bool IsValid(ReadOnlySpan<byte> path)
     {
@@ -15,6 +18,10 @@ public static class ZnodePath
             return true;
         if (path[^1] == '/')
             return false;
+
+        // Most paths have only these characters, and need no look at each name.
+        if (!path.ContainsAnyExcept(Plain))
+            return path.IndexOf("//"u8) < 0;
         var rest = path[1..];
         while (true)
         {

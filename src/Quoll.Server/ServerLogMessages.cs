@@ -74,6 +74,21 @@ internal static partial class ServerLogMessages
     [LoggerMessage(17, LogLevel.Warning, "closed the connection of {Address}, session 0x{Session:x}: the client does not read its answers")]
     public static partial void ClientTooSlow(this ILogger logger, long session, string address);
 
+    [LoggerMessage(461, LogLevel.Warning, "{State}. At the limit, a leader refuses changes that grow the tree")]
+    public static partial void TreeIsLarge(this ILogger logger, string state);
+
+    [LoggerMessage(462, LogLevel.Error,
+        "refused {Count} changes that would grow the tree beyond its limit: {State}. Delete znodes, or give the "
+        + "servers more memory (see treeSizeLimitInKb)")]
+    public static partial void TreeIsFull(this ILogger logger, long count, string state);
+
+    [LoggerMessage(463, LogLevel.Information, "the tree has shrunk to {Size:0.0} of {Limit:0.0} MB")]
+    public static partial void TreeHasShrunk(this ILogger logger, double size, double limit);
+
+    [LoggerMessage(464, LogLevel.Warning,
+        "treeSizeLimitInKb is above the {Safe} that a heap of {Heap} MB allows for: the server may run out of memory")]
+    public static partial void TreeLimitIsUnsafe(this ILogger logger, long safe, long heap);
+
     [LoggerMessage(18, LogLevel.Warning, "{Why}: retrying in 1 s (electionPortBindRetry)")]
     public static partial void AddressMissing(this ILogger logger, string why);
 

@@ -13,6 +13,7 @@ namespace Quoll.Simulator;
 internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
 {
     private const int LearnerInfoLength = 20;
+    private readonly HashSet<SimLinkEnd> _withoutTable = [];
 
     /// <summary>Returns what is sent instead of this packet; nothing if the replacement was sent already.</summary>
     public byte[] Replace(SimLinkEnd end, ReadOnlySpan<byte> bytes)
@@ -33,10 +34,12 @@ internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
         if (type == PacketType.LeaderInfo && simulation.Chance(0.3))
         {
             simulation.Say($"{end.Server.Id} sends {end.Other.Server.Id} no table of its epochs");
+            _withoutTable.Add(end);
             return Packet(type, packet.Zxid, packet.Data.Span[..sizeof(int)].ToArray());
         }
 
-        if (type == PacketType.Truncate && simulation.Chance(0.5)
+        // The tree is an older one. Apache's leaders name their newest zxid, so without a table it would seem behind.
+        if (type == PacketType.Truncate && !_withoutTable.Contains(end) && simulation.Chance(0.5)
             && sender.SendTreeUpTo(end, new Zxid(packet.Zxid), zxid => Packet(PacketType.Snapshot, zxid.Value, null)))
             return [];
         return bytes.ToArray();

@@ -57,6 +57,8 @@ internal sealed class SimServer
             SnapCount = simulation.Traits.SnapCount,
             OutstandingLimit = simulation.Traits.OutstandingLimit,
             MaxTxn = MaxTxn,
+            ChecksKeptLists = true,
+            Memory = simulation.Traits.ReplyBudgetIsShort ? new MemoryLimits { Replies = 6_000 } : new MemoryLimits(),
         };
     }
 
@@ -321,6 +323,8 @@ internal sealed class SimServer
     {
         if (life != Life)
             return;
+        if (_simulation.Traits.ReplyBudgetIsShort)
+            Peer!.Outbox.Clients.Budget.Held = _simulation.Chance(0.5) ? Options.Memory.Replies : 0;
         Do(_ => { });
         _simulation.After(20_000, () => Tick(life));
     }

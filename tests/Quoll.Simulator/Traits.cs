@@ -40,6 +40,7 @@ internal sealed class Traits
         ServerWithoutKeeping = random.Next(4) == 0 ? 1 + random.Next(3) : 0;
         PreferredLeaders = random.Next(8) == 0 ? [1] : [];
         MaxChangesAtOnce = random.Next(8) == 0 ? 2 : 0;
+        ReplyBudgetIsShort = random.Next(4) == 0;
     }
 
     /// <summary>Observers connect to followers, not to the leader. This is so in half of the runs with observers.</summary>
@@ -119,6 +120,9 @@ internal sealed class Traits
 
     /// <summary>Further changes wait in the throttle; 0 if there is no limit.</summary>
     public int MaxChangesAtOnce { get; }
+
+    /// <summary>The budget for replies is tiny, and taken for half of the time, as by slow clients.</summary>
+    public bool ReplyBudgetIsShort { get; }
 
     /// <summary>With more requests under way, a server does not read from clients that have some.</summary>
     public int OutstandingLimit { get; } = 1000;

@@ -39,7 +39,7 @@ internal sealed class LocalClients(Func<ServerConfig> configuration, PeerLoop lo
         if (first.Buffer.Length >= sizeof(int))
         {
             var context = new DefaultConnectionContext("", transport, transport) { RemoteEndPoint = caller.From };
-            var connection = new ClientConnection(context, loop, caller.Address, configuration().Limits.MaxFrame)
+            var connection = new PipeConnection(context, loop, caller.Address, configuration().Limits.MaxFrame)
             {
                 Identities = caller.Identities,
             };

@@ -132,7 +132,8 @@ internal sealed class HttpPort(
             options.Listen(address, settings.Port, Secure);
         else
             options.ListenAnyIP(settings.Port, Secure);
-        var kestrel = new KestrelServer(Options.Create(options), KestrelSockets.Create(loggers, _ => { }), loggers);
+        var sockets = new SocketsByPort(_ => KestrelSockets.Create(loggers, _ => { }));
+        var kestrel = new KestrelServer(Options.Create(options), sockets, loggers);
         try
         {
             await kestrel.StartAsync(this, _stop.Token);

@@ -30,23 +30,11 @@ internal sealed class AccessControl(PeerOptions options)
     /// <summary>True if one of the identities has one of the wanted permissions.</summary>
     public bool Allows(AclList acl, Permissions wanted, ProvedIdentity[] identities)
     {
-        if (options.SkipAcl || acl.Entries.Length == 0)
+        if (options.SkipAcl || acl.Entries.Length == 0 || (acl.Grants.ToAnyone & wanted) != 0)
             return true;
-        foreach (var entry in acl.Entries)
-        {
-            if ((entry.Permissions & wanted) != 0 && entry is { Scheme: "world", Name: "anyone" })
-                return true;
-        }
-
         foreach (var identity in identities)
         {
-            if (identity.Scheme == Super)
-                return true;
-        }
-
-        foreach (var entry in acl.Entries)
-        {
-            if ((entry.Permissions & wanted) != 0 && MatchesAny(entry, identities))
+            if (identity.Scheme == Super || (GrantedTo(identity, acl.Grants) & wanted) != 0)
                 return true;
         }
 
@@ -174,24 +162,13 @@ internal sealed class AccessControl(PeerOptions options)
         return true;
     }
 
-    private bool MatchesAny(AclRow entry, ProvedIdentity[] identities)
+    private Permissions GrantedTo(ProvedIdentity identity, AclGrants grants) => identity switch
     {
-        if (!IsKnown(entry.Scheme!))
-            return false;
-        foreach (var identity in identities)
-        {
-            if (identity.Scheme == entry.Scheme && Matches(identity, entry.Name!))
-                return true;
-        }
-
-        return false;
-    }
-
-    private bool Matches(ProvedIdentity identity, string name) => identity.Scheme switch
-    {
-        Ip => IpAddressText.Matches(identity.Name, name),
-        Sasl => identity.Name == name || identity.Name == Super || name == options.Sasl.AnyUser,
-        _ => identity.Name == name,
+        _ when !IsKnown(identity.Scheme) => 0,
+        { Scheme: Ip } => grants.ToAddress(identity.Name),
+        { Scheme: Sasl, Name: Super } => grants.ToSomeSaslUser,
+        { Scheme: Sasl } => grants.To(Sasl, identity.Name) | grants.To(Sasl, options.Sasl.AnyUser),
+        _ => grants.To(identity.Scheme, identity.Name),
     };
 
     private bool IsKnown(string scheme) => scheme switch

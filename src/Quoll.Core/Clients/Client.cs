@@ -82,6 +82,9 @@ public sealed class Client
     internal int FirstChildWatch;
 #pragma warning restore CA1051, SA1401
 
+    /// <summary>The memory of this connection's watches, if no other connection shared their paths.</summary>
+    internal long WatchBytes { get; set; }
+
     internal long LastTrigger { get; set; }
 }
 

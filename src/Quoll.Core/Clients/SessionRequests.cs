@@ -11,20 +11,9 @@ namespace Quoll.Core.Clients;
 internal sealed class SessionRequests
 {
     /// <summary>
-    /// A change is held back while the answers to the reads before it are larger than this. Applying the change forces the server to answer
-    /// these reads, and to keep the answers in memory if the client reads slowly.
-    /// </summary>
-    private const long MaxBytesBeforeChange = 6 * 1024 * 1024;
-
-    /// <summary>
     /// Limit on the answers of one step, in bytes. Only after the step does the server know whether the client accepts them.
     /// </summary>
     public const int MaxBytesAtOnce = 1024 * 1024;
-
-    /// <summary>
-    /// The sizes of the first few answers are not looked up: that would cost time, and together they are never too large.
-    /// </summary>
-    private const int Few = 8;
 
     private int _heldUntil;   // the next held request is sent once Done reaches this
 
@@ -36,11 +25,11 @@ internal sealed class SessionRequests
 
     public Queue<WaitingRequest> Waiting { get; } = new(0);
 
-    /// <summary>Total size of the waiting answers except the first few, estimated when the requests arrived.</summary>
+    /// <summary>Total size of the waiting answers, estimated when the requests arrived.</summary>
     public long AnswerBytes { get; set; }
 
-    /// <summary>True if the server adds the next request to <see cref="AnswerBytes"/>.</summary>
-    public bool CountsAnswers => Waiting.Count >= Few;
+    /// <summary>True while the session is queued for room in the <see cref="ReplyBudget"/>.</summary>
+    public bool AwaitsBudget { get; set; }
 
     /// <summary>True while the session is queued to be answered as soon as the client lane has room.</summary>
     public bool IsReady { get; set; }
@@ -66,8 +55,8 @@ internal sealed class SessionRequests
     /// True if a request must be held back. A change sent after a sync may commit before the leader has confirmed that it leads, but a
     /// client expects replies in the order of its requests.
     /// </summary>
-    public bool MustHold(OpCode op) => Operations.IsChange(op)
-        ? Held + Syncs > 0 || AnswerBytes > MaxBytesBeforeChange
+    public bool MustHold(OpCode op, ReplyBudget budget) => Operations.IsChange(op)
+        ? Held + Syncs > 0 || AnswerBytes > (AwaitsBudget ? 0 : budget.MaxBeforeChange)
         : op == OpCode.Sync && Held > 0;
 
     /// <summary>Counts a change, or the transaction that a session from another server waits for.</summary>
@@ -143,5 +132,7 @@ internal readonly record struct WaitingRequest(
     public int Held { get; init; }
 
     /// <summary>The size of the answer, estimated when the request arrived.</summary>
-    public int AnswerBytes { get; init; }
+    public long AnswerBytes { get; init; }
+
+    public ClientRequest ToRequest() => new(Client, Xid, Op, Identities, Body.AsSpan(0, BodyLength));
 }

@@ -140,6 +140,7 @@ internal sealed class ClientService : ISessionEvents
         Hold.OnApplied();
         _throttle.Release();
         Dismissals.CloseAnswered();
+        LimitWatches();
     }
 
     public void OnFrame(Client client, ReadOnlySpan<byte> frame)
@@ -161,11 +162,13 @@ internal sealed class ClientService : ISessionEvents
             return false;
         if (client.IsDismissed || !Hold.HasLease(now) || IsOverdue(client.Session!, now))
             return false;
+        var read = new ClientRequest(client, header.Xid, (OpCode)header.Type, client.Identities, reader.Rest);
+        var isAdmitted = Pipeline.Admission.Admits(read, reads.Lane);
+        if (!isAdmitted || !reads.TryAnswer(read, _database, Pipeline.Watches, Pipeline.Now))
+            return false;
         client.Stats.OnReceived();
         client.HasRequested = true;
         reads.Lane.Stats.OnReceived(frame.Length + 4);
-        var read = new ClientRequest(client, header.Xid, (OpCode)header.Type, client.Identities, reader.Rest);
-        reads.Answer(read, _database, Pipeline.Watches, Pipeline.Now);
         return true;
     }
 
@@ -364,6 +367,18 @@ internal sealed class ClientService : ISessionEvents
     // The leader may be expiring a session that was silent for its timeout. The hundredth is for clocks that differ.
     private bool IsOverdue(Session session, Instant now) => Lease is not null && Sessions.Shared is TouchedSessions
         && !session.IsLocal && now - session.ActiveAt >= session.Timeout - (session.Timeout / 100);
+
+    // A watch that the server dropped would leave its client waiting. A closed connection tells it.
+    private void LimitWatches()
+    {
+        var limits = _options.Memory;
+        var limit = limits.Tables - Math.Min(_database.Tree.Size, limits.TreeSize);
+        while (Pipeline.Watches.Size > limit && Pipeline.Watches.Largest is { } client)
+        {
+            _outbox.Notices.Add(new Notice(NoticeKind.TooManyWatches, client.SessionId, limit, client.Address));
+            Disconnect(client);
+        }
+    }
 
     private void EndSilentConnections()
     {

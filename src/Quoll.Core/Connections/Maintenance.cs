@@ -1,6 +1,6 @@
 using System.Text;
 using Quoll.Core.Access;
-using Quoll.Core.Requests;
+using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;

@@ -1,3 +1,4 @@
+using Quoll.Core.Clients;
 using Quoll.Protocol;
 
 namespace Quoll.Core.Requests;

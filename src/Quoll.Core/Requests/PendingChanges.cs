@@ -1,4 +1,5 @@
 using Quoll.Core.Tree;
+using Quoll.Protocol;
 using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Requests;
@@ -15,7 +16,13 @@ internal struct ZnodeView
 
     /// <summary>The znode's share of the digest before this view is changed.</summary>
     public ulong DigestBefore;
+
+    /// <summary>The same for the size of the tree.</summary>
+    public long SizeBefore;
 }
+
+/// <summary>Receives a path, which is valid only during the call.</summary>
+internal delegate void PathVisitor(ReadOnlySpan<byte> path);
 
 /// <summary>
 /// The changes of the transactions under way, by path, on top of the current tree (<c>outstandingChanges</c>). An entry is removed when its
@@ -32,8 +39,10 @@ internal sealed class PendingChanges : IHashChains
     private readonly Stack<int> _free = new();
     private readonly Queue<(int Entry, long Zxid)> _order = new();
     private readonly List<Undo> _undo = [];
-    private ulong _digest;
-    private ulong _digestBefore;
+    private readonly HashSet<long> _closing = [];   // sessions whose ephemerals in the tree count as deleted
+    private readonly Queue<(long Session, long Zxid)> _closes = new();
+    private (ulong Digest, long Bytes) _totals;
+    private (ulong Digest, long Bytes) _totalsBefore;
     private bool _recording;
 
     public PendingChanges(DataTree tree, PeerOptions options)
@@ -45,7 +54,12 @@ internal sealed class PendingChanges : IHashChains
     }
 
     /// <summary>The tree's digest once all transactions under way are applied.</summary>
-    public ulong Digest => _index.Count == 0 ? _tree.Digest : _digest;
+    public ulong Digest => Totals.Digest;
+
+    /// <summary>The same for its size.</summary>
+    public long Size => Totals.Bytes + _tree.Acls.Size;
+
+    private (ulong Digest, long Bytes) Totals => _index.Count == 0 ? (_tree.Digest, _tree.ZnodeBytes) : _totals;
 
     public int Count => _index.Count;
 
@@ -61,7 +75,7 @@ internal sealed class PendingChanges : IHashChains
         }
 
         var node = _tree.Find(path);
-        if (node == 0)
+        if (node == 0 || IsClosing(node))
         {
             view = default;
             return false;
@@ -77,6 +91,7 @@ internal sealed class PendingChanges : IHashChains
             DataLength = Math.Max(znode.DataLength, 0),
             ContentCrc = znode.ContentCrc,
             DigestBefore = _tree.DigestOf(node, path),
+            SizeBefore = _tree.SizeOf(node, path),
         };
         return true;
     }
@@ -87,7 +102,9 @@ internal sealed class PendingChanges : IHashChains
         if (path.Length == 1 && path[0] == '/')
             path = default;
         var digest = _digests && view.Exists && TreeDigest.Counts(path) ? TreeDigest.Node(view.ContentCrc, view.Stat) : 0;
-        _digest = Digest - view.DigestBefore + digest;
+        var size = view.Exists ? TreeSize.Of(path, view.DataLength, view.Stat.EphemeralOwner) : 0;
+        var totals = Totals;
+        _totals = (totals.Digest - view.DigestBefore + digest, totals.Bytes - view.SizeBefore + size);
         var hash = HashIndex.Hash(_seed, 0, path);
         var found = Find(path, hash);
         if (_recording)
@@ -108,20 +125,29 @@ internal sealed class PendingChanges : IHashChains
         var entry = _entries[found];
         entry.View = view;
         entry.View.DigestBefore = digest;
+        entry.View.SizeBefore = size;
+        if (entry.Zxid != zxid)
+            _order.Enqueue((found, zxid));
         entry.Zxid = zxid;
-        _order.Enqueue((found, zxid));
     }
 
-    /// <summary>Begins a multi: changes from here on can be rolled back.</summary>
-    public void BeginMulti()
+    /// <summary>Records the deletion of a znode, with the views that <see cref="TryGet"/> has returned.</summary>
+    public void Delete(ReadOnlySpan<byte> path, long zxid, in ZnodeView node, in ZnodeView parent)
+    {
+        RemoveChild(ZnodePath.Parent(path), zxid, parent);
+        Put(path, zxid, node with { Exists = false });
+    }
+
+    /// <summary>Begins a request: changes from here on can be rolled back.</summary>
+    public void Begin()
     {
         _undo.Clear();
         _recording = true;
-        _digestBefore = Digest;
+        _totalsBefore = Totals;
     }
 
-    /// <summary>Ends a multi whose operations have all passed their checks.</summary>
-    public void CommitMulti()
+    /// <summary>Ends a request, and keeps its changes.</summary>
+    public void Commit()
     {
         _recording = false;
         foreach (var undo in _undo)
@@ -131,8 +157,8 @@ internal sealed class PendingChanges : IHashChains
         }
     }
 
-    /// <summary>Ends a failed multi, and restores the state from before it.</summary>
-    public void RollBackMulti()
+    /// <summary>Ends a failed request, and restores the state from before it.</summary>
+    public void RollBack()
     {
         _recording = false;
         for (var i = _undo.Count - 1; i >= 0; i--)
@@ -147,7 +173,8 @@ internal sealed class PendingChanges : IHashChains
                 Free(index);
         }
 
-        _digest = _digestBefore;
+        _undo.Clear();
+        _totals = _totalsBefore;
     }
 
     /// <summary>Removes the changes of transactions up to this one: the tree now contains them.</summary>
@@ -165,7 +192,10 @@ internal sealed class PendingChanges : IHashChains
             Free(oldest.Entry);
         }
 
-        // Free the memory after a burst, such as the end of a session with very many ephemerals.
+        while (_closes.TryPeek(out var close) && close.Zxid <= zxid)
+            _closing.Remove(_closes.Dequeue().Session);
+
+        // Free the memory after a burst.
         if (_order.Count == 0 && _entries.Count > KeptEntries)
         {
             _entries.RemoveRange(1, _entries.Count - 1);
@@ -178,24 +208,29 @@ internal sealed class PendingChanges : IHashChains
         }
     }
 
-    /// <summary>The paths of a session's ephemeral znodes, also of those that transactions under way create.</summary>
-    public List<byte[]> EphemeralsOf(long session)
+    /// <summary>
+    /// Records the deletion of a session's ephemeral znodes, also of those that transactions under way create. Those
+    /// in the tree get no entries, because there may be millions.
+    /// </summary>
+    public void DeleteEphemerals(long session, long zxid, PathVisitor onDeleted)
     {
-        var paths = new HashSet<byte[]>(new BytesComparer(_seed));
-        for (var node = _tree.Owned.FirstEphemeral(session); node != 0; node = _tree.BranchOf(node).NextOwned)
+        if (_closing.Add(session))
         {
-            var path = _tree.PathOf(node).ToArray();
-            if (TryGet(path, out var view) && view.Stat.EphemeralOwner == session)
-                paths.Add(path);
+            _closes.Enqueue((session, zxid));
+            for (var node = _tree.Owned.FirstEphemeral(session); node != 0; node = _tree.BranchOf(node).NextOwned)
+                DeleteUnlessChanged(node, zxid, onDeleted);
         }
 
-        foreach (var entry in _entries)
+        for (var index = 1; index < _entries.Count; index++)
         {
-            if (entry.Zxid != 0 && entry.View.Exists && entry.View.Stat.EphemeralOwner == session)
-                paths.Add(entry.Path[..entry.Length]);
+            var entry = _entries[index];
+            if (!entry.View.Exists || entry.View.Stat.EphemeralOwner != session)
+                continue;
+            var path = entry.Path.AsSpan(0, entry.Length);
+            TryGet(ZnodePath.Parent(path), out var parent);
+            Delete(path, zxid, entry.View, parent);
+            onDeleted(path);
         }
-
-        return [.. paths];
     }
 
     uint IHashChains.HashOf(int entry) => _entries[entry].Hash;
@@ -203,6 +238,23 @@ internal sealed class PendingChanges : IHashChains
     int IHashChains.NextOf(int entry) => _entries[entry].HashNext;
 
     void IHashChains.SetNext(int entry, int next) => _entries[entry].HashNext = next;
+
+    private bool IsClosing(int node) =>
+        _closing.Count > 0 && _tree[node].Branch != 0 && _closing.Contains(_tree.BranchOf(node).EphemeralOwner);
+
+    private void DeleteUnlessChanged(int node, long zxid, PathVisitor onDeleted)
+    {
+        var path = _tree.PathOf(node);
+        if (Find(path) != 0)
+            return;
+        TryGet(ZnodePath.Parent(path), out var parent);
+        RemoveChild(ZnodePath.Parent(path), zxid, parent);
+        _totals = (_totals.Digest - _tree.DigestOf(node, path), _totals.Bytes - _tree.SizeOf(node, path));
+        onDeleted(path);
+    }
+
+    private void RemoveChild(ReadOnlySpan<byte> path, long zxid, in ZnodeView parent) =>
+        Put(path, zxid, parent with { ChildCount = parent.ChildCount - 1, Stat = parent.Stat with { Pzxid = zxid } });
 
     private int Find(ReadOnlySpan<byte> path) => Find(path, HashIndex.Hash(_seed, 0, path));
 

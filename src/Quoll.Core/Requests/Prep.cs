@@ -17,6 +17,11 @@ internal readonly record struct WriteContext(long SessionId, int Cxid, ProvedIde
 /// </summary>
 internal sealed class Prep(Database database, AccessControl access, PendingChanges pending, List<Notice> notices)
 {
+    /// <summary>
+    /// As for a full disk. Clients from before ZooKeeper 3.7 do not know QuotaExceeded: kazoo would end its session.
+    /// </summary>
+    private const ErrorCode TreeIsFull = ErrorCode.SystemError;
+
     private const int HeaderTypeOffset = 28;
     private const int DigestLength = 12;
     private readonly PeerOptions _options = database.Options;
@@ -31,6 +36,8 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     public ReadOnlySpan<byte> Prepare(OpCode op, ReadOnlySpan<byte> body, in WriteContext context, out ErrorCode error)
     {
         Begin(op, context);
+        var sizeBefore = pending.Size;
+        pending.Begin();
         if (op == OpCode.Multi)
         {
             error = PrepareMulti(body);
@@ -41,11 +48,20 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             error = PrepareOne(op, ref reader);
         }
 
+        // First, so that the ACL of a failed request does not count as growth.
+        _create.ReleaseLists();
+        if (op != OpCode.Reconfig && OutgrowsLimit(sizeBefore))
+        {
+            pending.RollBack();
+            database.RefusedGrowth++;
+            error = TreeIsFull;
+        }
+
+        pending.Commit();
         if (error != ErrorCode.Ok)
             WriteError(error);
         else
             WriteDigest();
-        _create.ReleaseLists();
         return _txn.Written;
     }
 
@@ -61,11 +77,10 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     public ReadOnlySpan<byte> PrepareCloseSession(in WriteContext context)
     {
         Begin(OpCode.CloseSession, context);
-        var paths = pending.EphemeralsOf(context.SessionId);
         if (_options.CloseSessionTxnEnabled)
-            WritePaths(paths);
-        foreach (var path in paths)
-            RecordDelete(path);
+            DeleteAndListEphemerals();
+        else
+            pending.DeleteEphemerals(context.SessionId, context.Zxid, _ => { });
         WriteDigest();
         return _txn.Written;
     }
@@ -79,23 +94,22 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     }
 
     // Writes as many paths as fit. Each server that applies the transaction deletes the session's other ephemerals, too.
-    private void WritePaths(List<byte[]> paths)
+    private void DeleteAndListEphemerals()
     {
-        var countAt = _txn.Length;
-        var count = 0;
-        var writer = new JuteWriter(_txn);
-        writer.WriteInt(0);
-        foreach (var path in paths)
+        var (countAt, count) = (_txn.Length, 0);
+        Write(new CloseSessionTxn(new JuteVector<JuteBytes>(0, default)));
+        pending.DeleteEphemerals(_context.SessionId, _context.Zxid, path =>
         {
-            if (countAt + writer.Written + 4 + path.Length + DigestLength > _options.MaxTxn)
-                break;
-            writer.WriteBytes(path);
+            if (_txn.Length + sizeof(int) + path.Length + DigestLength > _options.MaxTxn)
+                return;
+            Write(new JuteBytes(path));
             count++;
-        }
-
-        writer.Commit();
+        });
         _txn.Patch(countAt, count);
     }
+
+    private bool OutgrowsLimit(long sizeBefore) =>
+        pending.Size > sizeBefore && pending.Size > TreeSize.LimitOf(database.Tree, _options.Memory);
 
     private void Begin(OpCode op, in WriteContext context)
     {
@@ -135,7 +149,6 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         var writer = new JuteWriter(_txn);
         writer.WriteInt(count);
         writer.Commit();
-        pending.BeginMulti();
         var failure = ErrorCode.Ok;
         var reader = new JuteReader(body);
         for (var header = MultiHeader.Read(ref reader); !header.Done; header = MultiHeader.Read(ref reader))
@@ -152,7 +165,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             if (error != ErrorCode.Ok)
             {
                 if (failure == ErrorCode.Ok)
-                    pending.RollBackMulti();
+                    pending.RollBack();
                 if (error == ErrorCode.MarshallingError)
                     return error;   // the whole request is malformed, not one operation
                 failure = error;
@@ -164,8 +177,6 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             _txn.Patch(start + 4, _txn.Length - start - 8);
         }
 
-        if (failure == ErrorCode.Ok)
-            pending.CommitMulti();
         return ErrorCode.Ok;
     }
 
@@ -211,7 +222,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         if (node.ChildCount > 0)
             return ErrorCode.NotEmpty;
         Write(new DeleteTxn(path));
-        RecordDelete(path);
+        pending.Delete(path, _context.Zxid, node, parent);
         return ErrorCode.Ok;
     }
 
@@ -235,7 +246,8 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         if (kind == OwnerKind.Ttl && _context.Time - node.Stat.Mtime <= _options.OwnerTypes.TtlOf(node.Stat.EphemeralOwner))
             return ErrorCode.BadVersion;
         Write(new DeleteTxn(path));
-        RecordDelete(path);
+        pending.TryGet(ZnodePath.Parent(path), out var parent);
+        pending.Delete(path, _context.Zxid, node, parent);
         return ErrorCode.Ok;
     }
 
@@ -334,21 +346,6 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         node.DataLength = text.Length;
         pending.Put(Database.ConfigPath, _context.Zxid, node);
         return ErrorCode.Ok;
-    }
-
-    private void RecordDelete(ReadOnlySpan<byte> path)
-    {
-        var parentPath = ZnodePath.Parent(path);
-        if (pending.TryGet(parentPath, out var parent))
-        {
-            parent.ChildCount--;
-            parent.Stat = parent.Stat with { Pzxid = _context.Zxid };
-            pending.Put(parentPath, _context.Zxid, parent);
-        }
-
-        pending.TryGet(path, out var node);
-        node.Exists = false;
-        pending.Put(path, _context.Zxid, node);
     }
 
     private static bool MayBeDeleted(ReadOnlySpan<byte> path) =>

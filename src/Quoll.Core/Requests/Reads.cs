@@ -1,4 +1,5 @@
 using Quoll.Core.Access;
+using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Core.Watches;
 using Quoll.Protocol;
@@ -6,20 +7,6 @@ using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Requests;
-
-/// <summary>A request, with the identities that its connection had when it arrived.</summary>
-internal readonly ref struct ClientRequest(Client client, int xid, OpCode op, ProvedIdentity[] identities, ReadOnlySpan<byte> body)
-{
-    public Client Client { get; } = client;
-
-    public int Xid { get; } = xid;
-
-    public OpCode Op { get; } = op;
-
-    public ProvedIdentity[] Identities { get; } = identities;
-
-    public ReadOnlySpan<byte> Body { get; } = body;
-}
 
 /// <summary>Takes the watch that a read sets.</summary>
 internal delegate void WatchSetter(WatchTable table, ReadOnlySpan<byte> path, Client client);
@@ -33,13 +20,17 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     /// <summary>Offset of the error in a frame: after the length, the xid and the zxid.</summary>
     private const int ErrorOffset = 16;
 
-    /// <summary>The longest reply, in bytes: far more than clients accept, and far less than an array can hold.</summary>
-    private const int MaxReplySize = 128 * 1024 * 1024;
+    private const int BodyOffset = ErrorOffset + sizeof(int);
+
+    /// <summary>The error for an answer that can never fit the server's memory.</summary>
+    private const ErrorCode TooLarge = ErrorCode.MarshallingError;
 
     private readonly DataTree _tree = database.Tree;
     private readonly WatchRequests _watchRequests = new(database, watches);
 
     public WatchSetter Watch { get; init; } = static (table, path, client) => table.Add(path, client, WatchModes.Standard);
+
+    public AnswerSizes Sizes { get; } = new(database.Tree, access);
 
     private long Zxid => database.LastProcessed.Value;
 
@@ -71,21 +62,6 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return error;
     }
 
-    /// <summary>Estimates the size of an answer; 0 for operations whose answers are never large.</summary>
-    public int SizeOf(OpCode op, ReadOnlySpan<byte> body)
-    {
-        const int Name = 32;
-        const int Several = 1024 * 1024;
-        if (op == OpCode.MultiRead)
-            return Several;
-        if (op is not (OpCode.GetData or OpCode.GetChildren or OpCode.GetChildren2))
-            return 0;
-        var reader = new JuteReader(body);
-        var path = reader.ReadBytes();
-        var node = path.IsNull ? 0 : _tree.Find(path.Span);
-        return node == 0 ? 0 : op == OpCode.GetData ? _tree.DataOf(node).Length : _tree.ChildCountOf(node) * Name;
-    }
-
     private ErrorCode Find(in ClientRequest read, JuteBytes path, bool malformed, Permissions wanted, out int node)
     {
         node = 0;
@@ -106,9 +82,12 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read, out var node);
         if (error != ErrorCode.Ok)
             return error;
+        var size = _tree[node].DataLength;
+        if (size > lane.Budget.MaxAnswer)
+            return TooLarge;
         if (request.Watch)
             Watch(watches.Data, request.Path.Span, read.Client);
-        var writer = Begin(read);
+        var writer = Begin(read, size);
         writer.Write(new GetDataResponse(DataOf(node), _tree.StatOf(node)));
         lane.EndFrame(ref writer, read.Client);
         return ErrorCode.Ok;
@@ -136,12 +115,19 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read, out var node);
         if (error != ErrorCode.Ok)
             return error;
-        var writer = Begin(read);
-        WriteChildren(ref writer, node);
-        if (writer.Written > MaxReplySize)
-            return TooLarge();
+        if (_tree.Lists.SizeOf(node) > lane.Budget.MaxAnswer)
+            return TooLarge;
         if (request.Watch)
             Watch(watches.Children, request.Path.Span, read.Client);
+        if (_tree.Lists.IsLong(node))
+        {
+            Stat? stat = read.Op == OpCode.GetChildren2 ? _tree.StatOf(node) : null;
+            lane.Reply(read.Client, read.Xid, Zxid, LongList(node), stat);
+            return ErrorCode.Ok;
+        }
+
+        var writer = Begin(read);
+        WriteChildren(ref writer, node);
         if (read.Op == OpCode.GetChildren2)
             writer.Write(_tree.StatOf(node));
         lane.EndFrame(ref writer, read.Client);
@@ -179,38 +165,27 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     private ErrorCode GetEphemerals(in ClientRequest read, ref JuteReader reader)
     {
-        var prefix = PathRequest.Read(ref reader).Path;
+        var prefix = AnswerSizes.EphemeralPrefix(PathRequest.Read(ref reader).Path.Span);
         if (reader.Malformed)
             return ErrorCode.MarshallingError;
-        var trimmed = TrimAsJava(prefix.Span);
-        var all = trimmed.IsEmpty || trimmed.SequenceEqual("/"u8);
-        var writer = Begin(read);
+        var size = Sizes.Of(read);
+        if (size > lane.Budget.MaxAnswer)
+            return TooLarge;
+        var writer = Begin(read, (int)size);
         writer.WriteInt(0);
-        writer.Commit();
-        var countAt = lane.Bytes.Length - 4;
         var count = 0;
         for (var node = _tree.Owned.FirstEphemeral(read.Client.SessionId); node != 0; node = _tree.BranchOf(node).NextOwned)
         {
             var path = _tree.PathOf(node);
-            if (!all && !path.StartsWith(prefix.Span))
+            if (!path.StartsWith(prefix))
                 continue;
             writer.WriteBytes(path);
             count++;
-            if (writer.Written > MaxReplySize)
-                return TooLarge();
         }
 
-        writer.Commit();
-        lane.Bytes.Patch(countAt, count);
+        lane.PatchFrame(ref writer, BodyOffset, count);
         lane.EndFrame(ref writer, read.Client);
         return ErrorCode.Ok;
-    }
-
-    // Java's String.trim removes all characters up to and including the space.
-    private static ReadOnlySpan<byte> TrimAsJava(ReadOnlySpan<byte> text)
-    {
-        var first = text.IndexOfAnyExceptInRange((byte)0, (byte)' ');
-        return first < 0 ? default : text[first..(text.LastIndexOfAnyExceptInRange((byte)0, (byte)' ') + 1)];
     }
 
     private ErrorCode WhoAmI(in ClientRequest read)
@@ -242,21 +217,19 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     {
         if (!MultiRequest.IsWhole(read.Body))
             return ErrorCode.MarshallingError;
-        var errorAt = lane.Bytes.Length + ErrorOffset;
-        var writer = Begin(read);
+        var size = Sizes.Of(read);
+        if (size > lane.Budget.MaxAnswer)
+            return TooLarge;
+        var writer = Begin(read, (int)size);
         var reader = new JuteReader(read.Body);
         for (var header = MultiHeader.Read(ref reader); !header.Done; header = MultiHeader.Read(ref reader))
         {
             if (!TryReadPart(read, (OpCode)header.Type, ref reader, ref writer))
             {
                 // As in Apache's server, this error has a body: what was read before it.
-                writer.Commit();
-                lane.Bytes.Patch(errorAt, (int)ErrorCode.MarshallingError);
+                lane.PatchFrame(ref writer, ErrorOffset, (int)ErrorCode.MarshallingError);
                 break;
             }
-
-            if (writer.Written > MaxReplySize)
-                return TooLarge();
         }
 
         writer.Write(new MultiHeader(-1, true, -1));
@@ -309,21 +282,25 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    // No client could read such a reply: discard the part already written.
-    private ErrorCode TooLarge()
-    {
-        lane.DropFrame();
-        return ErrorCode.MarshallingError;
-    }
-
-    private JuteWriter Begin(scoped in ClientRequest read) => lane.BeginReply(read.Xid, Zxid, ErrorCode.Ok);
+    private JuteWriter Begin(scoped in ClientRequest read, int size = 0) =>
+        lane.BeginReply(read.Xid, Zxid, ErrorCode.Ok, size);
 
     private JuteBytes DataOf(int node) => _tree[node].DataLength < 0 ? default : new JuteBytes(_tree.DataOf(node));
 
     private void WriteChildren(ref JuteWriter writer, int node)
     {
-        writer.WriteInt(_tree.ChildCountOf(node));
-        for (var child = _tree.FirstChildOf(node); child != 0 && writer.Written <= MaxReplySize; child = _tree[child].NextSibling)
-            writer.WriteBytes(_tree.NameOf(child));
+        if (_tree.Lists.IsLong(node))
+            writer.WriteRaw(LongList(node).Memory.Span);
+        else
+            _tree.Lists.Write(node, writer.Fixed((int)_tree.Lists.SizeOf(node)));
+    }
+
+    private SharedBytes LongList(int node)
+    {
+        if (_tree.Lists.Find(node) is { } kept)
+            return kept;
+        var list = _tree.Lists.Keep(node);
+        lane.OnEncoded(list.Length);
+        return list;
     }
 }

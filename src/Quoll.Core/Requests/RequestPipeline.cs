@@ -52,6 +52,7 @@ internal sealed class RequestPipeline
         Applier = new TxnApplier(database);
         Awaited = new AwaitedChanges(database);
         _reads = new Reads(database, watches.Access, watches, outbox.Clients);
+        Admission = new ReadAdmission(database, _reads.Sizes, outbox.Clients);
         _replies = new Replies(outbox.Clients);
         _refusals = new Refusals(database, watches.Access, route?.Reconfig);
         _answers = new LocalAnswers(database, _reads, _refusals, _audit, outbox.Clients, events)
@@ -63,6 +64,8 @@ internal sealed class RequestPipeline
     public WatchManager Watches { get; }
 
     private static ReadOnlySpan<byte> SyncOfRoot => "\0\0\0\u0001/"u8;
+
+    public ReadAdmission Admission { get; }
 
     public TxnApplier Applier { get; }
 
@@ -144,13 +147,13 @@ internal sealed class RequestPipeline
     {
         var (client, op) = (request.Client, request.Op);
         var requests = client.Session!.Requests;
-        if (requests.MustHold(op))
+        if (requests.MustHold(op, _outbox.Clients.Budget))
             Wait(request, isHeld: true);
         else if (_refusals.GoesToLeader(client.Session, op, request.Body))
             SubmitWrite(request);
         else if (op == OpCode.Sync && _route?.TrySync(client, request.Xid, request.Body) == true)
             AwaitSync(request);
-        else if (requests.IsBusy)
+        else if (requests.IsBusy || !Admission.TryAdmit(request, requests))
             Wait(request);
         else
             _answers.Answer(request, Now, Now);
@@ -203,6 +206,9 @@ internal sealed class RequestPipeline
             _route?.OnApplied(proposal.Zxid.Value);
             AnswerAwaited();
         }
+
+        while (Admission.CallNext() is { } admitted)
+            AnswerWaiting(admitted);
     }
 
     /// <summary>
@@ -224,10 +230,12 @@ internal sealed class RequestPipeline
         }
     }
 
-    // Reads may wait only because their client accepts data slowly. They must not see the client's later changes.
+    // Reads may wait only for room, at their client or in the budget. They must not see its later changes.
     private void AnswerReadsBefore(ReadOnlySpan<byte> txn)
     {
-        if (!_writes.TryPeek(out var write) || write.Client?.Session?.Requests is not { Waiting.Count: > 0 } requests)
+        if (_backlog.Count == 0 || !_writes.TryPeek(out var write))
+            return;
+        if (write.Client?.Session?.Requests is not { Waiting.Count: > 0 } requests)
             return;
         var reader = new JuteReader(txn);
         if (write.Became(TxnHeader.Read(ref reader)))
@@ -348,17 +356,17 @@ internal sealed class RequestPipeline
         var waiting = new WaitingRequest(request.Client, after, request.Xid, request.Op, Now, request.Identities)
         {
             Held = isHeld ? requests.Begun : 0,
-            AnswerBytes = requests.CountsAnswers ? _reads.SizeOf(request.Op, request.Body) : 0,
+            AnswerBytes = _reads.Sizes.Of(request),
         };
         _backlog.Add(requests, waiting, request.Body);
     }
 
     private void AnswerWaiting(SessionRequests requests, bool isForced = false)
     {
-        var max = _outbox.Clients.Bytes.Length + SessionRequests.MaxBytesAtOnce;
+        var max = _outbox.Clients.Size + SessionRequests.MaxBytesAtOnce;
         while (requests.Waiting.TryPeek(out var next) && next.After - requests.Done <= 0)
         {
-            if (!isForced && (_outbox.Clients.IsFull || _outbox.Clients.Bytes.Length > max))
+            if (!isForced && (_outbox.Clients.IsFull || _outbox.Clients.Size > max))
             {
                 if (!requests.IsReady)
                     _ready.Enqueue(requests);
@@ -366,19 +374,27 @@ internal sealed class RequestPipeline
                 return;
             }
 
-            if (next.Held != 0 ? IsSuspended : !isForced && next.Client.IsFull)
+            if (next.Held != 0 ? IsSuspended : !isForced && !MayAnswer(next, requests))
                 return;
             requests.Waiting.Dequeue();
             if (next.Held != 0 && !TrySendOn(next))
                 continue;
             if (next.Held == 0)
-            {
-                var body = next.Body.AsSpan(0, next.BodyLength);
-                _answers.Answer(new ClientRequest(next.Client, next.Xid, next.Op, next.Identities, body), next.Arrival, Now);
-            }
-
+                Answer(next, isForced);
             _backlog.Release(next);
         }
+    }
+
+    private bool MayAnswer(in WaitingRequest read, SessionRequests requests) =>
+        !read.Client.IsFull && Admission.TryAdmit(read.ToRequest(), requests);
+
+    // Clients know that they may repeat a read after a timeout.
+    private void Answer(in WaitingRequest read, bool isForced)
+    {
+        if (isForced && !Admission.AdmitsUrgent(read.ToRequest()))
+            _outbox.Clients.Reply(read.Client, read.Xid, _database.LastProcessed.Value, ErrorCode.OperationTimeout);
+        else
+            _answers.Answer(read.ToRequest(), read.Arrival, Now);
     }
 
     private bool TrySendOn(in WaitingRequest held)
@@ -406,7 +422,7 @@ internal sealed class RequestPipeline
     private void SendOn(in WaitingRequest held)
     {
         var (client, session) = (held.Client, held.Client.Session!);
-        var request = new ClientRequest(client, held.Xid, held.Op, held.Identities, held.Body.AsSpan(0, held.BodyLength));
+        var request = held.ToRequest();
         session.Requests.Release(isSync: false);
         if (!IsSuspended && !session.Closing && _refusals.GoesToLeader(session, held.Op, request.Body))
         {

@@ -10,33 +10,41 @@ namespace Quoll.Core.Requests;
 /// Answers clients' reads on one of several threads, while no thread changes the tree. It keeps the watches that clients set and the
 /// sessions' signs of life, and the peer's next step begins by adding them. So the peer remains a sequence of steps.
 /// </summary>
-internal sealed class SharedReads
+/// <param name="ofPeer">The lane of the peer's own steps.</param>
+internal sealed class SharedReads(ClientLane ofPeer)
 {
     private const int MaxKept = 4096;
+    private const int MaxPathBytes = 256 * 1024;
     private readonly List<(WatchTable Table, byte[] Path, Client Client)> _watches = [];
     private readonly List<Session> _active = [];
     private WatchManager? _watched;   // those of the server's present role
     private Reads? _reads;
+    private int _pathBytes;
 
     /// <summary>The answers. The host takes them after each visit.</summary>
-    public ClientLane Lane { get; } = new();
+    public ClientLane Lane { get; } = new() { Budget = ofPeer.Budget, SharesBytes = ofPeer.SharesBytes };
 
     /// <summary>True for a request that may be answered here.</summary>
     public static bool MayAnswer(OpCode op) => op
         is OpCode.GetData or OpCode.Exists or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAcl or OpCode.Ping;
 
     /// <summary>True if there is room for what another read may leave behind.</summary>
-    public bool HasCapacity => !Lane.IsFull && _watches.Count < MaxKept && _active.Count < MaxKept;
+    public bool HasCapacity => !Lane.IsFull && Lane.Size <= SessionRequests.MaxBytesAtOnce
+        && Math.Max(_watches.Count, _active.Count) < MaxKept && _pathBytes < MaxPathBytes;
 
-    public void Answer(in ClientRequest read, Database database, WatchManager watches, Instant now)
+    /// <summary>False if the answer is a long list that is not kept: only the peer's own steps keep lists.</summary>
+    public bool TryAnswer(in ClientRequest read, Database database, WatchManager watches, Instant now)
     {
         var session = read.Client.Session!;
         if (_watched != watches)
             (_watched, _reads) = (watches, new Reads(database, watches.Access, watches, Lane) { Watch = Keep });
+        if (_reads!.Sizes.LongListOf(read) is > 0 and var node && database.Tree.Lists.Find(node) is null)
+            return false;
         if (_active.Count == 0 || _active[^1] != session)
             _active.Add(session);
-        _reads!.Answer(read);
+        _reads.Answer(read);
         read.Client.Stats.OnResponse(Operations.NameOf(read.Op), read.Xid, database.LastProcessed.Value, now, latency: 0);
+        return true;
     }
 
     /// <summary>Hands over what the reads have left behind.</summary>
@@ -53,10 +61,15 @@ internal sealed class SharedReads
         stats.Take(Lane.Stats);
         _watches.Clear();
         _active.Clear();
+        _pathBytes = 0;
     }
 
     /// <summary>The database is replaced: memory must not hold both.</summary>
     public void Forget() => (_watched, _reads) = (null, null);
 
-    private void Keep(WatchTable table, ReadOnlySpan<byte> path, Client client) => _watches.Add((table, path.ToArray(), client));
+    private void Keep(WatchTable table, ReadOnlySpan<byte> path, Client client)
+    {
+        _watches.Add((table, path.ToArray(), client));
+        _pathBytes += path.Length;
+    }
 }

@@ -1,3 +1,4 @@
+using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Core.Watches;
 using Quoll.Protocol;

@@ -51,6 +51,7 @@ internal sealed class RoleChanges : ILearnerHost
             CanHandOver = options.LeaderTimeout > 0 && options.ElectionAlg != ElectionAlgorithm.Basic,
             PreferredLeaders = options.PreferredLeaders,
             PreferredLeaderDelay = options.PreferredLeaderDelay,
+            LongestStep = replica.LongestStep,
             IsLost = recovered.IsLost,
             Keeper = new HistoryKeeper(recovered.Record, recovered.LoneRun is not null, outbox.Disk),
         };

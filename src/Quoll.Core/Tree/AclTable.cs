@@ -20,6 +20,12 @@ internal sealed class AclList(AclRow[] entries)
 
     public int References { get; set; }
 
+    /// <summary>The table builds this before threads read the list.</summary>
+    public AclGrants Grants => field ??= new AclGrants(Entries);
+
+    /// <summary>An estimate of the list's memory, with its entries and grants.</summary>
+    public long Size => (256L * (Entries.Length + 2)) + (3L * Encoded.Length);
+
     public static AclRow[] Decode(JuteVector<Acl> vector)
     {
         var entries = new List<AclRow>();
@@ -53,12 +59,18 @@ internal sealed class AclList(AclRow[] entries)
 internal sealed class AclTable
 {
     public const int OpenToAll = 0;
-    private readonly List<AclList?> _lists = [new([new AclRow(Permissions.All, "world", "anyone")])];
+    private readonly List<AclList?> _lists = [];
     private readonly Dictionary<byte[], int> _byBytes;
     private readonly Stack<int> _free = new();
 
-    public AclTable(ulong seed) =>
-        _byBytes = new Dictionary<byte[], int>(new BytesComparer(seed)) { [_lists[OpenToAll]!.Encoded] = OpenToAll };
+    public AclTable(ulong seed)
+    {
+        _byBytes = new Dictionary<byte[], int>(new BytesComparer(seed));
+        Intern([new AclRow(Permissions.All, "world", "anyone")]);
+    }
+
+    /// <summary>The bytes of all lists.</summary>
+    public long Size { get; private set; }
 
     public AclList this[int id] => _lists[id]!;
 
@@ -90,6 +102,8 @@ internal sealed class AclTable
         }
 
         _byBytes.Add(list.Encoded, id);
+        Size += list.Size;
+        _ = list.Grants;
         return id;
     }
 
@@ -105,6 +119,7 @@ internal sealed class AclTable
         if (id == OpenToAll || --_lists[id]!.References > 0)
             return;
         _byBytes.Remove(_lists[id]!.Encoded);
+        Size -= _lists[id]!.Size;
         _lists[id] = null;
         _free.Push(id);
     }

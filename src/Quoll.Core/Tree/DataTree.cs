@@ -28,6 +28,7 @@ internal sealed class DataTree : IHashChains
         OwnerTypes = options.OwnerTypes;
         Owned = new OwnedZnodes(this, OwnerTypes);
         Snapshot = new SnapshotCursor(this);
+        Lists = new ChildLists(this, options.ChecksKeptLists);
         var root = _nodes.Allocate();
         Invariant.Holds(root == Root);
         _nodes[root].ContentCrc = TreeDigest.Content(default, default);
@@ -42,6 +43,14 @@ internal sealed class DataTree : IHashChains
     public OwnedZnodes Owned { get; }
 
     public SnapshotCursor Snapshot { get; }
+
+    public ChildLists Lists { get; }
+
+    /// <summary>The sum of <see cref="TreeSize.Of"/> for all znodes.</summary>
+    public long ZnodeBytes { get; private set; }
+
+    /// <summary>The bytes that count against the limit of the tree.</summary>
+    public long Size => ZnodeBytes + Acls.Size;
 
     /// <summary>The tree's digest; 0 when digests are off.</summary>
     public ulong Digest { get; private set; }
@@ -195,9 +204,11 @@ internal sealed class DataTree : IHashChains
             _nodes[up.FirstChild].PreviousSibling = node;
         up.FirstChild = node;
         up.ChildCount++;
+        Lists.OnChildAdded(parent, ref up, name.Length);
         _index.Add(node);
         Count++;
         DataSize += path.Length + data.Length;
+        ZnodeBytes += TreeSize.Of(path, data.Length, stat.EphemeralOwner);
         SetStat(node, stat);
         if (_digests)
             z.ContentCrc = TreeDigest.Content(path, data);
@@ -225,6 +236,8 @@ internal sealed class DataTree : IHashChains
         if (z.NextSibling != 0)
             _nodes[z.NextSibling].PreviousSibling = z.PreviousSibling;
         up.ChildCount--;
+        Lists.OnChildRemoved(z.Parent, ref up, z.NameLength);
+        ZnodeBytes -= SizeOf(node, path);
         if (z.Branch != 0)
         {
             Owned.Remove(ref _branches[z.Branch]);
@@ -321,6 +334,10 @@ internal sealed class DataTree : IHashChains
     public ulong DigestOf(int node, ReadOnlySpan<byte> path) =>
         _digests && TreeDigest.Counts(path) ? TreeDigest.Node(_nodes[node].ContentCrc, PersistedStatOf(node)) : 0;
 
+    /// <summary>The znode's share of <see cref="Size"/>.</summary>
+    public long SizeOf(int node, ReadOnlySpan<byte> path) =>
+        TreeSize.Of(path, _nodes[node].DataLength, _nodes[node].Branch == 0 ? 0 : BranchOf(node).EphemeralOwner);
+
     uint IHashChains.HashOf(int entry) => _nodes[entry].Hash;
 
     int IHashChains.NextOf(int entry) => _nodes[entry].HashNext;
@@ -342,8 +359,10 @@ internal sealed class DataTree : IHashChains
     private void ReplaceData(int node, ReadOnlySpan<byte> data, bool dataIsNull)
     {
         ref var z = ref _nodes[node];
-        DataSize += data.Length - Math.Max(z.DataLength, 0);
-        if (data.Length != Math.Max(z.DataLength, 0))
+        var growth = data.Length - Math.Max(z.DataLength, 0);
+        DataSize += growth;
+        ZnodeBytes += growth;
+        if (growth != 0)
         {
             var blob = _blobs.Allocate(z.NameLength + data.Length);
             _blobs.Span(z.Blob, z.NameLength).CopyTo(_blobs.Span(blob, z.NameLength));

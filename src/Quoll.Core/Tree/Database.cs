@@ -44,6 +44,9 @@ internal sealed class Database
     /// <summary>The digest at <see cref="DigestsComparableFrom"/>, if a snapshot contained one.</summary>
     public ulong? DigestThere { get; set; }
 
+    /// <summary>The changes that this server has refused as leader, because the tree is at its limit.</summary>
+    public long RefusedGrowth { get; set; }
+
     public long DigestMismatches { get; set; }
 
     /// <summary>True if the newest digest in a transaction matched this tree; null if none was compared.</summary>

@@ -73,18 +73,21 @@ internal sealed class HashIndex(IHashChains entries)
         const ulong Prime = 0x9FB21C651E98DF25;
         var factor = ((seed + Prime) * 0x9E3779B97F4A7C15) | 1;
         var h = Fold(seed ^ ((ulong)(uint)number * 0x9E3779B97F4A7C15) ^ ((ulong)bytes.Length << 40), factor);
-        while (bytes.Length >= 8)
-        {
-            h = Fold(h ^ BinaryPrimitives.ReadUInt64LittleEndian(bytes), factor);
-            bytes = bytes[8..];
-        }
-
-        ulong tail = 0;
-        for (var i = 0; i < bytes.Length; i++)
-            tail |= (ulong)bytes[i] << (i * 8);
-        h = Fold(h ^ tail ^ Prime, factor);
+        for (var rest = bytes; rest.Length > 8; rest = rest[8..])
+            h = Fold(h ^ BinaryPrimitives.ReadUInt64LittleEndian(rest), factor);
+        h = Fold(Fold(h ^ Tail(bytes), factor) ^ Prime, factor);
         return (uint)(h ^ (h >> 32));
     }
+
+    // The last eight bytes, or all. Reads that overlap need no loop, and the hash has the length already.
+    private static ulong Tail(ReadOnlySpan<byte> bytes) => bytes.Length switch
+    {
+        >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]),
+        >= 4 => ((ulong)BinaryPrimitives.ReadUInt32LittleEndian(bytes) << 32)
+            | BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]),
+        > 0 => (ulong)((bytes[0] << 16) | (bytes[bytes.Length / 2] << 8) | bytes[^1]),
+        _ => 0,
+    };
 
     private static ulong Fold(ulong left, ulong right)
     {

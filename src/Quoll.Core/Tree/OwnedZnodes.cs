@@ -15,6 +15,9 @@ internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types)
 
     public int EphemeralCount { get; private set; }
 
+    /// <summary>The ephemerals of the session that has most. This looks at each session.</summary>
+    public int MostOfOneSession => Sessions.Select(CountOf).DefaultIfEmpty().Max();
+
     public int CountOf(long session) => _groups.GetValueOrDefault(session).Count;
 
     public int FirstEphemeral(long session) => _groups.GetValueOrDefault(session).First;

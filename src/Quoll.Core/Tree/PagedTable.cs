@@ -14,6 +14,7 @@ internal sealed class PagedTable<T>
     private readonly List<int> _live = [1];   // entries in use on each page; the first page stays
     private T[]?[] _pages = [new T[1 << PageBits]];
     private T[]? _spare;
+    private int _pagesInUse = 1;
 
     /// <summary>One above the highest number ever allocated.</summary>
     public int End { get; private set; } = 1;
@@ -21,7 +22,7 @@ internal sealed class PagedTable<T>
     public int Count => End - 1 - _free.Count;
 
     /// <summary>Bytes held in pages, used or not.</summary>
-    public long Reserved => _pages.Count(page => page is not null) * (long)Unsafe.SizeOf<T>() << PageBits;
+    public long Reserved => _pagesInUse * (long)Unsafe.SizeOf<T>() << PageBits;
 
     public ref T this[int index] => ref _pages[index >> PageBits]![index & ((1 << PageBits) - 1)];
 
@@ -37,7 +38,7 @@ internal sealed class PagedTable<T>
         if (page == _live.Count)
             _live.Add(0);
         if (_pages[page] is null)
-            (_pages[page], _spare) = (_spare ?? new T[1 << PageBits], null);
+            (_pages[page], _spare, _pagesInUse) = (_spare ?? new T[1 << PageBits], null, _pagesInUse + 1);
         _live[page]++;
         return index;
     }
@@ -48,7 +49,7 @@ internal sealed class PagedTable<T>
         _free.Push(index);
         var page = index >> PageBits;
         if (--_live[page] == 0)
-            (_spare, _pages[page]) = (_pages[page], null);
+            (_spare, _pages[page], _pagesInUse) = (_pages[page], null, _pagesInUse - 1);
     }
 
     /// <summary>False for an entry on a page that was freed.</summary>

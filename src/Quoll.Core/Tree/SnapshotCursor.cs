@@ -9,7 +9,7 @@ namespace Quoll.Core.Tree;
 /// </summary>
 internal sealed class SnapshotCursor(DataTree tree)
 {
-    private const int MaxBuffer = 16 * 1024 * 1024;
+    private const int MaxBuffer = 2_000_000;
     private readonly List<int> _ancestors = [];
     private readonly List<LaneBuffer> _full = [];
     private LaneBuffer _filling = new();

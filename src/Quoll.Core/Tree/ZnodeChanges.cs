@@ -21,6 +21,7 @@ internal sealed class ZnodeChanges
     private List<ZnodeChange> _changes = [];
     private List<(Range Path, ErrorCode Error)> _ended = [];
     private ArrayBufferWriter<byte> _paths = new();
+    private int _last;   // where the newest path begins
 
     public ReadOnlySpan<ZnodeChange> All => CollectionsMarshal.AsSpan(_changes);
 
@@ -40,12 +41,18 @@ internal sealed class ZnodeChanges
         _changes.Clear();
         _ended.Clear();
         _paths.ResetWrittenCount();
+        _last = 0;
     }
 
+    // A change of a znode is followed by that of its parent, whose path is the beginning of the same bytes.
     private Range Copy(ReadOnlySpan<byte> path)
     {
-        var start = _paths.WrittenCount;
-        _paths.Write(path);
-        return start.._paths.WrittenCount;
+        if (!_paths.WrittenSpan[_last..].StartsWith(path))
+        {
+            _last = _paths.WrittenCount;
+            _paths.Write(path);
+        }
+
+        return _last..(_last + path.Length);
     }
 }

@@ -44,6 +44,7 @@ internal struct Branch
 {
     public long Pzxid;
     public long EphemeralOwner;
+    public long ListBytes;      // the names of the children, each with its length
     public int Cversion;        // children ever created
     public int Aversion;
     public int FirstChild;

@@ -29,6 +29,14 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
 
     public int Count => Data.WatchCount + Children.WatchCount;
 
+    /// <summary>The memory of all watches, in bytes.</summary>
+    public long Size => Data.Size + Children.Size;
+
+    /// <summary>The open connection whose watches take most memory; null if none has any.</summary>
+    public Client? Largest => clients.All
+        .Where(client => client is { State: ClientState.Open, WatchBytes: > 0 })
+        .MaxBy(client => client.WatchBytes);
+
     /// <summary>Events sent, by type.</summary>
     public Summary[] Fired { get; } = [.. Enumerable.Range(0, 5).Select(_ => new Summary())];
 

@@ -18,6 +18,9 @@ internal enum WatchModes
 /// </summary>
 internal sealed class WatchTable
 {
+    /// <summary>The row of a watch or of a path, with its share of the index.</summary>
+    private const int RowBytes = 40;
+
     private readonly PagedTable<WatchedPath> _paths = new();
     private readonly PagedTable<Watch> _watches = new();
     private readonly SlabStore _names = new();
@@ -27,6 +30,7 @@ internal sealed class WatchTable
     private readonly Func<int, Client> _clientAt;
     private readonly bool _isData;
     private readonly Dictionary<int, int> _recursiveByLength = [];
+    private long _pathBytes;
 
     public WatchTable(ulong seed, bool isData, Func<int, Client> clientAt)
     {
@@ -40,6 +44,8 @@ internal sealed class WatchTable
     public int PathCount => _paths.Count;
 
     public int WatchCount => _watches.Count;
+
+    public long Size => _pathBytes + ((long)RowBytes * (PathCount + WatchCount));
 
     public int RecursiveCount { get; private set; }
 
@@ -150,6 +156,7 @@ internal sealed class WatchTable
         entry.Length = path.Length;
         path.CopyTo(_names.Span(entry.Name, path.Length));
         _byPath.Add(at);
+        _pathBytes += path.Length;
         return at;
     }
 
@@ -179,6 +186,7 @@ internal sealed class WatchTable
             _watches[head].PreviousOfClient = watch;
         head = watch;
         _byPathAndClient.Add(watch);
+        client.WatchBytes += RowBytes + _paths[path].Length;
         return watch;
     }
 
@@ -215,7 +223,9 @@ internal sealed class WatchTable
             _paths[entry.Path].First = entry.NextOfPath;
         if (entry.NextOfPath != 0)
             _watches[entry.NextOfPath].PreviousOfPath = entry.PreviousOfPath;
-        ref var head = ref Head(_clientAt(entry.Client));
+        var client = _clientAt(entry.Client);
+        client.WatchBytes -= RowBytes + _paths[entry.Path].Length;
+        ref var head = ref Head(client);
         if (entry.PreviousOfClient != 0)
             _watches[entry.PreviousOfClient].NextOfClient = entry.NextOfClient;
         else
@@ -232,6 +242,7 @@ internal sealed class WatchTable
     private void DeletePath(int path)
     {
         _byPath.Remove(path);
+        _pathBytes -= _paths[path].Length;
         _names.Free(_paths[path].Name);
         _paths.Free(path);
     }

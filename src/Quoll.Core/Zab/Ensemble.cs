@@ -44,6 +44,9 @@ internal sealed record Ensemble(
     /// <summary>Servers can take a leader that another one names. That needs leases, and the fast election.</summary>
     public bool CanHandOver { get; init; }
 
+    /// <summary>Returns the time (ms) for which one transaction on the present tree may keep a leader silent.</summary>
+    public Func<long> LongestStep { get; init; } = () => 0;
+
     /// <inheritdoc cref="PeerOptions.PreferredLeaders"/>
     public IReadOnlyList<long> PreferredLeaders { get; init; } = [];
 

@@ -21,7 +21,7 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     private bool _isActive;
 
     /// <summary>The leader is silent for clearly longer than it usually is.</summary>
-    public bool IsSuspicious => Silence >= (_isActive ? Timeout : JoinTimeout);
+    public bool IsSuspicious => Silence >= (_isActive ? Timeout : JoinTimeout) && Silence >= ensemble.LongestStep();
 
     private long Silence => ensemble.Awake - _receivedAt;
 

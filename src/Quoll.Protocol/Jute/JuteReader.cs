@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Quoll.Protocol.Jute;
 
@@ -18,6 +19,7 @@ public ref struct JuteReader(ReadOnlySpan<byte> bytes)
 
     public readonly bool AtEnd => _rest.IsEmpty;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int ReadInt()
     {
         var rest = _rest;
@@ -27,6 +29,7 @@ public ref struct JuteReader(ReadOnlySpan<byte> bytes)
         return BinaryPrimitives.ReadInt32BigEndian(rest);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public long ReadLong()
     {
         var rest = _rest;
@@ -36,6 +39,7 @@ public ref struct JuteReader(ReadOnlySpan<byte> bytes)
         return BinaryPrimitives.ReadInt64BigEndian(rest);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public byte ReadByte()
     {
         var rest = _rest;
@@ -49,6 +53,7 @@ public ref struct JuteReader(ReadOnlySpan<byte> bytes)
     public bool ReadBool() => ReadByte() != 0;
 
     /// <summary>A length and as many bytes; length -1 is null; any other negative length is malformed.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public JuteBytes ReadBytes()
     {
         var length = ReadInt();

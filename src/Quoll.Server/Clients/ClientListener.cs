@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Quoll.Core;
 using Quoll.Server.Config;
+using Quoll.Server.Epoll;
 using Quoll.Server.Loop;
 using Quoll.Server.Status;
 using Quoll.Server.Tls;
@@ -133,6 +134,8 @@ internal sealed class ClientListener(
     {
         if (config.Listen.TcpKeepAlive)
             KeepAlive(connection);
+        if (protection == Protection.None && connection is AcceptedSocket raw && await TryPollAsync(raw, address))
+            return;
         if (await FirstBytesAsync(connection) is not { } first)
             return;
         var isSecure = ConnectionSecurity.IsTls(first.FirstSpan[0]);
@@ -142,6 +145,31 @@ internal sealed class ClientListener(
             await ServeClientOrWordAsync(connection, address, first);
         else
             Refuse(address, "it speaks without TLS, but this port accepts only TLS (secureClientPort)");
+    }
+
+    // A client begins with the length of a short frame. False for all else, such as words, which need pipes.
+    private async Task<bool> TryPollAsync(AcceptedSocket socket, string address)
+    {
+        try
+        {
+            var first = await FirstByteAsync(socket);
+            if (first == 0 && !_isStopping)
+                await new EpollConnection(socket, loop, address, config.Limits.MaxFrame).RunAsync();
+            return first <= 0;
+        }
+        catch (IOException e)
+        {
+            Refuse(address, e.Message);
+            return true;
+        }
+    }
+
+    private async Task<int> FirstByteAsync(AcceptedSocket socket)
+    {
+        using var timeout = new CancellationTokenSource(config.Listen.SessionlessTimeout);
+        var first = await socket.PeekAsync(timeout.Token);
+        words.Counters.SessionlessExpired += timeout.IsCancellationRequested ? 1 : 0;
+        return first;
     }
 
     private async Task ServeSecureAsync(ConnectionContext plain, string address, SequencePosition start)
@@ -243,7 +271,7 @@ internal sealed class ClientListener(
         if (_isStopping)
             return;
         (connection as SecureConnection)?.EndRecordsWithFrames();
-        await new ClientConnection(connection, loop, address, config.Limits.MaxFrame).RunAsync(first);
+        await new PipeConnection(connection, loop, address, config.Limits.MaxFrame).RunAsync(first);
     }
 
     private static int CodeOf(ReadOnlySequence<byte> bytes)

@@ -9,8 +9,15 @@ internal static class PeerSettings
     /// <summary>The peer has <c>initLimit</c> and <c>syncLimit</c> as 32-bit milliseconds, and doubles them.</summary>
     private const int MaxLimit = int.MaxValue / 2;
 
-    public static PeerOptions Of(ServerConfig config) => config.Peer with
+    /// <summary>The memory that .NET lets the heap take: the machine's, or three quarters of a container's.</summary>
+    public static long Heap => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    public static PeerOptions Of(ServerConfig config) => Of(config, MemoryLimits.Of(Heap, config.Limits.TreeSize));
+
+    private static PeerOptions Of(ServerConfig config, MemoryLimits memory) => config.Peer with
     {
+        Memory = memory,
+        OutstandingBytesLimit = memory.Requests,
         Seed = BitConverter.ToUInt64(Guid.NewGuid().ToByteArray()),
         Ensemble = config.Quorum.Ensemble,
         OwnLine = config.Quorum.OwnLine,

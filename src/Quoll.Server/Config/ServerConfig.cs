@@ -55,6 +55,12 @@ internal sealed record ListenSettings
 
     /// <summary>The number of threads that wait for sockets; 0 for half that of the processors.</summary>
     public int Threads { get; init; }
+
+    /// <summary>More threads would answer more reads, but changes would go from one thread to the next.</summary>
+    public int ThreadCount => Threads > 0 ? Threads : Math.Max(1, Environment.ProcessorCount / 2);
+
+    /// <summary>On Linux, the server's own epoll loops serve the client port.</summary>
+    public bool UsesEpoll { get; init; }
 }
 
 /// <summary>A server's settings for its ensemble.</summary>
@@ -130,6 +136,9 @@ internal sealed record LimitSettings
 
     /// <summary>0: no limit.</summary>
     public int Connections { get; init; }
+
+    /// <summary>The limit of the tree in bytes; 0 if it follows from the heap.</summary>
+    public long TreeSize { get; init; }
 
     /// <summary>The longest frame that is accepted, in bytes.</summary>
     public int MaxFrame { get; init => field = Math.Min(value, MaxRecordSize); }

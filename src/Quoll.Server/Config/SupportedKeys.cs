@@ -33,6 +33,7 @@ internal static class SupportedKeys
         Int("minSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MinSessionTimeout = v } }),
         Int("maxSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MaxSessionTimeout = v } }),
         Int("nio.numSelectorThreads", "0", 0, (c, v) => c with { Listen = c.Listen with { Threads = v } }, max: 1024),
+        Flag("nio.epoll", "true", (c, v) => c with { Listen = c.Listen with { UsesEpoll = v } }),
         Millis("nio.sessionlessCnxnTimeout", "10000", 1, (c, v) => c with { Listen = c.Listen with { SessionlessTimeout = v } }),
         Words("4lw.commands.whitelist", "srvr", (c, v) => c with { Commands = v.ToHashSet() }),
         Flag("readonlymode.enabled", "false", (c, v) => c with { Peer = c.Peer with { ServesReadOnly = v } }),
@@ -74,6 +75,7 @@ internal static class SupportedKeys
         Int("maxCnxns", "0", -1, (c, v) => c with { Limits = c.Limits with { Connections = v } }),
         Int("jute.maxbuffer", "1048575", 1, (c, v) => c with { Limits = c.Limits with { MaxFrame = v } }),
         Int("jute.maxbuffer.extrasize", null, 0, (c, v) => c with { Limits = c.Limits with { ExtraSize = Math.Max(1024, v) } }),
+        Kilobytes("treeSizeLimitInKb", "0", (c, v) => c with { Limits = c.Limits with { TreeSize = v } }, min: 0),
         Int("globalOutstandingLimit", "1000", 0, (c, v) => c with { Peer = c.Peer with { OutstandingLimit = v } }),
         Int("request_throttle_max_requests", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxRequests = v } } }),

@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Core.Quorum;
 using Quoll.Server.Clients;
+using Quoll.Server.Epoll;
 using Quoll.Server.Loop;
 using Quoll.Server.Peers;
 using Quoll.Server.Ports;
@@ -13,10 +14,15 @@ namespace Quoll.Server.Host;
 /// <summary>A server's ports for clients and for other servers, which follow its line in the ensemble.</summary>
 internal sealed class Network : IDisposable
 {
+    private const int DefaultBacklog = 512;
+
     private readonly ServerContext _context;
     private readonly PeerLoop _loop;
     private readonly Certificates _certificates;
     private readonly ServerPorts _open;
+
+    /// <summary>Null if Kestrel serves the client port.</summary>
+    private readonly EpollSockets? _epoll;
 
     /// <summary>Null for a standalone server.</summary>
     private readonly (PeerPorts Ports, LocalMembers Members, RejoinWatch Rejoin)? _ensemble;
@@ -43,6 +49,12 @@ internal sealed class Network : IDisposable
         Metrics = new ServerMetrics(context.Current, context.Counters, measured);
         var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints, Metrics);
         Clients = new ClientListener(config, _loop, words, context.Refusals, certificates.ForClients);
+        if (config.Listen.UsesEpoll && Libc.IsSupported && !config.Tls.OnClientPort)
+        {
+            _epoll = new EpollSockets(_loop, config.Listen.ThreadCount, Backlog, context.Logger);
+            _loop.Helper = _epoll.Wake;
+        }
+
         _open = new ServerPorts(Sockets(), context.Loggers);
     }
 
@@ -83,7 +95,13 @@ internal sealed class Network : IDisposable
         await _open.CloseAsync();
     }
 
-    public void Dispose() => _open.Dispose();
+    public void Dispose()
+    {
+        _open.Dispose();
+        _epoll?.Dispose();
+    }
+
+    private int Backlog => _context.Config.Listen.Backlog is > 0 and var given ? given : DefaultBacklog;
 
     private bool MayRetry(Exception e, int attempt)
     {
@@ -116,16 +134,26 @@ internal sealed class Network : IDisposable
             yield return new Port("clients with TLS", config.Tls.Address, secure, Clients.OnSecureConnectedAsync);
     }
 
+    private IConnectionListenerFactory Kestrel(int unsentBytes) => KestrelSockets.Create(_context.Loggers, options =>
+    {
+        options.UnsafePreferInlineScheduling = true;
+        options.MaxReadBufferSize = 256 * 1024;
+        options.MaxWriteBufferSize = unsentBytes;
+        options.Backlog = Backlog;
+    });
+
+    // A flush to a client ends only when the socket has all bytes, so that waiting replies count in their budget.
+    private IConnectionListenerFactory TransportOf(int port)
+    {
+        var config = _context.Config;
+        if (port == config.Listen.Port && _epoll is not null)
+            return _epoll;
+        return Kestrel(port == config.Listen.Port || port == config.Tls.Port ? 2 : 1024 * 1024);
+    }
+
     private IConnectionListenerFactory Sockets()
     {
-        var sockets = KestrelSockets.Create(_context.Loggers, options =>
-        {
-            options.UnsafePreferInlineScheduling = true;
-            options.MaxReadBufferSize = 256 * 1024;
-            options.MaxWriteBufferSize = 1024 * 1024;
-            if (_context.Config.Listen.Backlog > 0)
-                options.Backlog = _context.Config.Listen.Backlog;
-        });
+        var sockets = new SocketsByPort(TransportOf);
         var maxFiles = OpenFiles.Count().Max;
         int[] forClients = [.. ClientPorts().Select(port => port.Number)];
         return maxFiles < 0 ? sockets : new DescriptorReserve(sockets, forClients, maxFiles, () =>

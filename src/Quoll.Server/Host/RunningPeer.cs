@@ -19,6 +19,7 @@ internal sealed class RunningPeer
     private readonly LogThread _log;
     private readonly SnapshotThread _snapshots;
     private readonly DiskWatch _diskWatch;
+    private readonly TreeWatch _treeWatch;
     private readonly bool _needsSnapshot;
 
     /// <summary>Recovers the data from the directory.</summary>
@@ -27,6 +28,9 @@ internal sealed class RunningPeer
     {
         (_context, Directory, Options) = (context, directory, options);
         _diskWatch = new DiskWatch(context.Logger, context.Counters, directory.Logs);
+        _treeWatch = new TreeWatch(context.Logger);
+        if (MemoryLimits.Of(PeerSettings.Heap).TreeSize is var safe && options.Memory.TreeSize > safe)
+            context.Logger.TreeLimitIsUnsafe(safe >> 10, PeerSettings.Heap >> 20);
         Files = FilesOf(directory, context.Config.Storage);
         var events = new FileEventLog(context.Logger, context.Counters);
         var (state, report) = Recover(events);
@@ -73,7 +77,8 @@ internal sealed class RunningPeer
 
     public void Tick()
     {
-        Loop.Post(new Input(InputKind.Tick));
+        Loop.Enqueue(new Input(InputKind.Tick));
+        Loop.Post(peer => _treeWatch.Look(peer.Introspection, PeerLoop.Now));
         _diskWatch.Look(_log.WaitsFor);
     }
 
@@ -145,7 +150,13 @@ internal sealed class RunningPeer
 
     private void Fail(Exception e)
     {
-        _context.Logger.Failed(e is IOException ? "its disk failed" : "an internal check failed", e);
+        var reason = e switch
+        {
+            IOException => "its disk failed",
+            _ when e.GetBaseException() is OutOfMemoryException => "it has run out of memory",
+            _ => "an internal check failed",
+        };
+        _context.Logger.Failed(reason, e);
         if (e is FilesDeletedException or DirectoryNotFoundException)
             new Rescue(Loop, Directory, _context.Logger).Run(_context.Config.Quorum.Ensemble);
         _failed.TrySetResult(e);

@@ -1,8 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.IO.Pipelines;
-using System.Net.Sockets;
-using System.Threading.Tasks.Sources;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Core;
 using Quoll.Core.Access;
@@ -21,15 +18,17 @@ internal enum Fed
     /// <summary>Some frames wait until the client reads its replies, or until the peer accepts them.</summary>
     Blocked,
 
-    /// <summary>Some frames wait for the next batch of inputs.</summary>
+    /// <summary>The connection has had its share of this turn, and some frames wait for the next.</summary>
     Later,
 }
 
 /// <summary>
-/// A client's connection. Its own task reads from the socket; the loop splits the bytes into frames, passes them to the peer and sends the
-/// replies. Replies that a slow client does not read wait here, up to a bound. Meanwhile the server takes no further requests from it.
+/// A client's connection. Its transport receives; the loop splits the bytes into frames, passes them to the peer and
+/// sends the replies. Replies that a slow client does not read wait here, up to a bound. Meanwhile the server takes no
+/// further requests from it.
 /// </summary>
-internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop, string address, int maxFrame) : IValueTaskSource
+internal abstract class ClientConnection(ConnectionContext context, PeerLoop loop, string address, int maxFrame)
+    : IReplyOutput
 {
     /// <summary>
     /// Bytes of replies and events that may wait for a client that does not read. Beyond that, the server closes the connection.
@@ -47,14 +46,12 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
     /// <summary>Bytes of a frame's length, the request's number, and its operation.</summary>
     private const int HeaderLength = 3 * sizeof(int);
 
-    private readonly PipeReader _input = context.Transport.Input;
-    private ManualResetValueTaskSourceCore<bool> _taken = new() { RunContinuationsAsynchronously = true };
     private ReadOnlySequence<byte> _received;
     private int _used;   // bytes of the first segment that the peer has taken
     private bool _closing;
     private bool _closed;
-    private HalfClose? _halfClose;   // the client closes last
-    private bool _endsWhenSent;   // a thread still sends, so the pipes must exist
+    private bool _lingers;   // the client closes last
+    private bool _awaitsRelease;   // the connection has ended, but a thread may still send
 
     public string Address { get; } = address;
 
@@ -80,56 +77,34 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
     /// <summary>The time at which the connection opened.</summary>
     public Instant Opened { get; } = PeerLoop.Now;
 
-    /// <summary>The time at which the peer closed the connection, or at which the client last took bytes after that.</summary>
-    public Instant ClosingSince { get; private set; }
+    /// <summary>The time since which the server waits for the client to take bytes, or to close.</summary>
+    public Instant WaitsSince { get; set; }
+
+    /// <summary>Replies have waited for the client at the end of the last turn that had some.</summary>
+    public bool IsBehind { get; set; }
 
     /// <summary>On the loop's list of connections to flush.</summary>
     public bool Touched { get; set; }
 
-    private ReplySender Replies => field ??= new ReplySender(context.Transport.Output, Report);
+    public bool HasWaitingReplies => Replies.Waiting > 0;
 
     /// <summary>The client reads replies more slowly than the server produces them.</summary>
-    public bool IsFull => Replies.Waiting > MaxWaitingWhenRead;
+    public bool IsFull =>
+        Replies.Waiting is > 0 and var waiting && (waiting > MaxWaitingWhenRead || loop.Memory.IsOverBudget);
 
-    /// <summary>Reads until the connection ends, starting with the bytes already read.</summary>
-    public async Task RunAsync(ReadOnlySequence<byte> first)
-    {
-        loop.Post(new Input(InputKind.Opened, this));
-        try
-        {
-            Receive(first);
-            while (true)
-            {
-                if (!IsOnlyReads() || !loop.TryRead(this))
-                {
-                    _taken.Reset();
-                    loop.Post(new Input(InputKind.Received, this));
-                    await new ValueTask(this, _taken.Version);
-                }
+    protected PeerLoop Loop => loop;
 
-                _input.AdvanceTo(_closing ? _received.End : _received.GetPosition(_used), _received.End);
-                if (_closed)
-                    return;
-                // Read until the input ends, not until the connection is reported closed: the server processes requests sent before the
-                // end.
-                var result = await _input.ReadAsync();
-                if (result.IsCanceled || (result.IsCompleted && (_closing || !HasWholeFrame(result.Buffer))))
-                    return;
-                Receive(result.Buffer);
-            }
-        }
-        catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
-        {
-            // The client disconnected.
-        }
-        finally
-        {
-            // The loop writes to the pipes, so they must exist until it has handled this input.
-            _taken.Reset();
-            loop.Post(new Input(InputKind.Closed, this));
-            await new ValueTask(this, _taken.Version);
-        }
-    }
+    protected ConnectionContext Context => context;
+
+    /// <summary>The server discards further requests.</summary>
+    protected bool IsClosing => _closing;
+
+    protected bool IsClosed => _closed;
+
+    /// <summary>The received bytes that the peer needs again, because they are no whole frame.</summary>
+    protected ReadOnlySequence<byte> Untaken => _received.Slice(_closing ? _received.Length : _used);
+
+    private ReplySender Replies => field ??= new ReplySender(this, loop.Memory);
 
     /// <summary>
     /// Beside other readers: answers the received requests. False if the peer has to run for some of them, which it then finds here.
@@ -155,12 +130,14 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
     public Fed Feed(QuorumPeer peer)
     {
         // Replies of this step count as waiting, too, but reach this connection only at the end of the step.
-        var answers = peer.Outbox.Clients.Bytes;
-        var max = answers.Length + MaxWaitingWhenRead;
+        var answers = peer.Outbox.Clients;
+        var max = answers.Size + MaxWaitingWhenRead;
         for (var frames = 0; !_closing && !_closed; frames++)
         {
             // Nearly every frame lies in one segment. If one does not, drop the bytes before it.
             var segment = _received.FirstSpan[_used..];
+            if (segment.IsEmpty && _received.IsSingleSegment)
+                break;
             if (segment.Length < 4 || segment.Length - 4 < BinaryPrimitives.ReadInt32BigEndian(segment))
                 Receive(_received.Slice(_used));
             var rest = _received.Length - _used;
@@ -176,26 +153,25 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
 
             if (rest - 4 < length)
                 break;
-            if (frames == FramesAtOnce || peer.Outbox.Clients.IsFull || answers.Length > max)
+            if (frames == FramesAtOnce || (frames > 0 && answers.IsFull) || answers.Size > max)
                 return Fed.Later;
-            if (IsFull || !peer.Accepts(Client!))
+            if (IsFull || answers.IsFull || !peer.Accepts(Client!))
                 return Fed.Blocked;
             Give(peer, length);
         }
 
-        _taken.SetResult(true);
+        OnTaken();
         return Fed.All;
     }
 
-    /// <summary>On the loop: adds bytes to those that its thread sends after the turn.</summary>
-    public void Send(ReplyBatch batch, ReadOnlyMemory<byte> bytes)
+    /// <summary>On the loop: adds the bytes of an effect to those that its thread sends after the turn.</summary>
+    public void Send(in ClientEffect effect, ReadOnlyMemory<byte> lane)
     {
         if (_closed)
             return;
-        if (Replies.Waiting > MaxWaiting)
+        var part = new ReplyPart(effect.Shared?.Memory ?? lane.Slice(effect.Offset, effect.Length), effect.Shared);
+        if (Replies.Copied > MaxWaiting || !Replies.TryAdd(part))
             AbortAsTooSlow();
-        else
-            Replies.Add(batch, bytes);
     }
 
     /// <summary>On the loop: closes the connection once all replies are sent.</summary>
@@ -203,69 +179,90 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
     public void CloseWhenSent(bool lingers)
     {
         _closing = true;
-        _halfClose ??= lingers ? HalfClose.Of(context) : null;
-        ClosingSince = PeerLoop.Now;
+        _lingers |= lingers;
+        WaitsSince = PeerLoop.Now;
     }
 
     /// <summary>On the loop: nothing more is added in this turn.</summary>
     public void Complete(ReplyBatch batch)
     {
         Touched = false;
-        if (_closed)
-            Replies.Drop();
         Replies.Complete(batch, isAwaited: _closing && !_closed);
         if (!_closing || _closed || !Replies.IsIdle)
             return;
-        if (_halfClose is null)
-            Finish();
-        else
-            _halfClose.Begin();
+        if (_lingers && TryEndSending())
+            return;
+        _closed = true;
+        Finish();
     }
 
     /// <summary>On the loop: the connection has ended.</summary>
     public void OnClosed()
     {
-        _closed = true;
-        _endsWhenSent = Replies.Await();
-        if (!_endsWhenSent)
-            _taken.SetResult(true);
+        _closed = _awaitsRelease = true;
+        DropReplies();
     }
 
     /// <summary>On the loop: something has happened to what was sent after an earlier turn.</summary>
     public void OnProgress(SendProgress progress)
     {
-        if (progress == SendProgress.Flushed)
+        if (_closed)
+        {
+            DropReplies();
+        }
+        else if (progress == SendProgress.Flushed)
         {
             Replies.OnFlushed();
-            ClosingSince = PeerLoop.Now;
+            WaitsSince = PeerLoop.Now;
         }
-        else if (_endsWhenSent)
+        else if (progress == SendProgress.Overflowed)
         {
-            _endsWhenSent = false;
-            _taken.SetResult(true);
+            AbortAsTooSlow();
         }
-        else if (progress == SendProgress.Failed && !_closed)
+        else if (progress == SendProgress.Failed)
         {
             Abort();
         }
     }
 
-    /// <summary>Ends the connection at once.</summary>
+    /// <summary>On the loop: ends the connection at once.</summary>
     public void Abort()
     {
-        _closing = true;
-        _closed = true;
+        _closing = _closed = true;
+        DropReplies();
         context.Abort();
-        _input.CancelPendingRead();
+        OnAborted();
     }
 
-    ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _taken.GetStatus(token);
+    /// <summary>On the loop: ends the connection, and logs that its client does not read.</summary>
+    public void AbortAsTooSlow()
+    {
+        if (!_closed)
+            loop.OnTooSlow(this);
+        Abort();
+    }
 
-    void IValueTaskSource.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _taken.OnCompleted(continuation, state, token, flags);
+    public abstract WriteResult Write(ReplyQueue replies);
 
-    void IValueTaskSource.GetResult(short token) => _taken.GetResult(token);
+    public abstract void AwaitRoom();
+
+    /// <summary>The caller runs the loop afterwards.</summary>
+    public void Report(SendProgress progress) => loop.Enqueue(new Input(InputKind.Sent, this, (long)progress));
+
+    /// <summary>On the loop: the peer has taken all whole frames, so the transport may receive again.</summary>
+    protected abstract void OnTaken();
+
+    /// <summary>On the loop: no thread uses the connection any more.</summary>
+    protected abstract void OnReleased();
+
+    /// <summary>On the loop: ends the sending half. False if the transport has no halves.</summary>
+    protected abstract bool TryEndSending();
+
+    /// <summary>On the loop: all replies are sent, and the transport ends the connection in order.</summary>
+    protected abstract void Finish();
+
+    /// <summary>On the loop: the transport must stop waiting for the client.</summary>
+    protected abstract void OnAborted();
 
     private static int LengthOf(ReadOnlySequence<byte> bytes, int offset)
     {
@@ -277,12 +274,12 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
         return BinaryPrimitives.ReadInt32BigEndian(four);
     }
 
-    private static bool HasWholeFrame(ReadOnlySequence<byte> bytes) =>
+    protected static bool HasWholeFrame(ReadOnlySequence<byte> bytes) =>
         bytes.Length >= 4 && bytes.Length - 4 >= LengthOf(bytes, 0);
 
     // True for a few whole frames that all are reads. Only then it is worth to look whether they can be answered beside others. All frames
     // lie in one segment, but for rare ones.
-    private bool IsOnlyReads()
+    protected bool IsOnlyReads()
     {
         if (!_received.IsSingleSegment || Client is null)
             return false;
@@ -301,7 +298,7 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
         return true;
     }
 
-    private void Receive(ReadOnlySequence<byte> bytes)
+    protected void Receive(ReadOnlySequence<byte> bytes)
     {
         _received = bytes;
         _used = 0;
@@ -324,26 +321,11 @@ internal sealed class ClientConnection(ConnectionContext context, PeerLoop loop,
         Receive(_received.Slice(_used + 4 + length));
     }
 
-    // The thread that sends looks at the inbox again; the one on which a slow client has answered does not.
-    private void Report(SendProgress progress)
+    private void DropReplies()
     {
-        var input = new Input(InputKind.Sent, this, (long)progress);
-        if (progress == SendProgress.Flushed)
-            loop.Post(input);
-        else
-            loop.Enqueue(input);
-    }
-
-    private void AbortAsTooSlow()
-    {
-        loop.OnTooSlow(this);
-        Abort();
-    }
-
-    private void Finish()
-    {
-        _closed = true;
-        context.Transport.Output.Complete();
-        _input.CancelPendingRead();
+        if (!Replies.TryDrop() || !_awaitsRelease)
+            return;
+        _awaitsRelease = false;
+        OnReleased();
     }
 }

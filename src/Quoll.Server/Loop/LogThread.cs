@@ -193,7 +193,7 @@ internal sealed class LogThread : IDisposable
         Report();
     }
 
-    // If no other thread runs the peer, this one does, and so answers the clients: waking another thread would take longer.
+    // If no other thread runs the peer, this one may, and so answers the clients.
     private void Report()
     {
         foreach (var completion in _done)

@@ -19,10 +19,15 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     /// <summary>The longest time (ms) that a posting thread may run the peer: it may be the thread that reads all sockets.</summary>
     private const int MaxTurnMs = 2;
 
+    /// <summary>After a sync of so many transactions, the log's thread leaves the replies to another.</summary>
+    private const int LargeGroup = 8;
+
     private readonly ConcurrentQueue<Input> _inbox = new();
     private readonly Input[] _batch = new Input[BatchSize];
     private readonly List<ClientConnection> _touched = [];
     private readonly List<ClientConnection> _parked = [];
+    private readonly List<ClientConnection> _served = [];
+    private readonly StalledReaders _stalled;
     private readonly QuorumPeer _peer;
     private readonly LogThread _log;
     private readonly SnapshotThread _snapshots;
@@ -32,6 +37,8 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     private readonly SharedReads[] _reads;
     private long _busy;   // time on the turn
     private (long At, long Busy) _lastLook;
+    private long _resumesBelow;   // reads wait until fewer bytes of replies do
+    private long _lastSynced;
     private bool _failed;
     private bool _hasMore;
 
@@ -43,11 +50,19 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         _snapshots = snapshots;
         _onNotice = onNotice;
         _onFailure = onFailure;
+        peer.Outbox.Clients.SharesBytes = true;
+        Memory = new ReplyMemory(peer.Outbox.Clients.Budget);
+        _stalled = new StalledReaders(Memory);
         _reads = [.. Enumerable.Range(0, _gate.Places).Select(_ => peer.AddReads())];
     }
 
+    public ReplyMemory Memory { get; }
+
     /// <summary>The links to other servers; null for a standalone server.</summary>
     public IPeerLinks? Links { get; set; }
+
+    /// <summary>Wakes a thread that calls <see cref="Run"/>; null if there is none.</summary>
+    public Action? Helper { get; set; }
 
     /// <summary>Takes failed logins, and all records for the audit log if there is one.</summary>
     public Action<List<AuditRecord>>? OnAudited { get; init; }
@@ -99,8 +114,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _failed = true;
-            _onFailure(e);
+            Fail(e);
         }
         finally
         {
@@ -117,13 +131,20 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     {
         var bytes = replies.Take(lane);
         foreach (var effect in lane.Effects)
-            connection.Send(replies, bytes.Slice(effect.Offset, effect.Length));
+            connection.Send(effect, bytes);
         connection.Complete(replies);
         lane.Clear();
     }
 
-    /// <summary>Queues an input for a thread that is in <see cref="Run"/>, but not on the turn.</summary>
+    /// <summary>Queues an input for a thread that is in <see cref="Run"/>, or calls it soon.</summary>
     public void Enqueue(in Input input) => _inbox.Enqueue(input);
+
+    /// <summary>Ends the server: the peer sends nothing more.</summary>
+    public void Fail(Exception e)
+    {
+        _failed = true;
+        _onFailure(e);
+    }
 
     /// <summary>Runs a query on the peer between two of its steps.</summary>
     public Task<T> AskAsync<T>(Func<QuorumPeer, T> question)
@@ -141,9 +162,21 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     {
         // Each group of changes ends in a sync, so this path avoids allocations.
         if (completion.Kind == DiskCompletionKind.Synced)
-            Post(new Input(InputKind.Synced, null, completion.Zxid.Value));
+            ReportSynced(completion.Zxid.Value);
         else
             Post(completion.ReportTo);
+    }
+
+    // Waking another thread takes longer than a few replies. Many replies would keep the log from its next sync.
+    private void ReportSynced(long zxid)
+    {
+        Enqueue(new Input(InputKind.Synced, null, zxid));
+        var isLarge = zxid - _lastSynced >= LargeGroup;
+        _lastSynced = zxid;
+        if (isLarge && Helper is { } wake)
+            wake();
+        else
+            Run();
     }
 
     /// <summary>Runs an action on the peer; completes when the action has run.</summary>
@@ -177,9 +210,10 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => Run();
 
-    private bool HasWork => _hasMore || !_inbox.IsEmpty;
+    private bool HasWork => _hasMore || !_inbox.IsEmpty || Memory.Bytes < Volatile.Read(ref _resumesBelow);
 
-    private void Run()
+    /// <summary>Runs the peer on this thread until no input is left, unless another thread does.</summary>
+    public void Run()
     {
         var begin = Now;
         while (HasWork && _gate.TryTake())
@@ -194,8 +228,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
             catch (Exception e)
 #pragma warning restore CA1031
             {
-                _failed = true;
-                _onFailure(e);
+                Fail(e);
             }
             finally
             {
@@ -218,7 +251,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     private void RunBatch(ReplyBatch replies)
     {
-        _hasMore = false;
+        (_hasMore, _resumesBelow) = (false, 0);
         if (_failed)
         {
             foreach (var dropped in _batch)
@@ -233,6 +266,8 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         var count = 0;
         while (count < BatchSize && _inbox.TryDequeue(out _batch[count]))
             count++;
+        var lane = _peer.Outbox.Clients;
+        lane.Budget.Held = Memory.Bytes;
         _peer.Advance(Now, WallClock);
         for (var i = 0; i < count; i++)
         {
@@ -240,9 +275,12 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
             Take(input);
         }
 
-        Retry();
-        _hasMore |= _peer.HasMore;
+        Links?.Retry(_peer);
+        FeedParked();
+        _hasMore |= _peer.HasMore || lane.IsFull;
+        _resumesBelow = _peer.AwaitsBudget ? lane.Budget.Held + lane.Size : 0;
         Dispatch(replies);
+        _stalled.KeepHardLimit();
     }
 
     private void Take(in Input input)
@@ -258,7 +296,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
             case InputKind.Received:
                 var received = (ClientConnection)input.Subject!;
                 _peer.OnClientMoved(received.Client!);
-                Feed(received);
+                _parked.Add(received);
                 break;
             case InputKind.Sent:
                 var (sent, progress) = ((ClientConnection)input.Subject!, (SendProgress)input.Value);
@@ -273,6 +311,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
                 SlowClients.OnClosed(closed);
                 _peer.OnClosed(closed.Client!);
                 closed.OnClosed();
+                _stalled.Look(closed);
                 break;
             case InputKind.Synced:
                 _peer.OnSynced(new Zxid(input.Value));
@@ -283,6 +322,8 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
             case InputKind.Tick:
                 MeasureLoad();
                 SlowClients.Drop(_peer);
+                if (_peer.AwaitsBudget)
+                    _stalled.CloseOverdue();
                 Links?.OnTick();
                 break;
             case InputKind.LinkReceived or InputKind.LinkSending or InputKind.LinkSent or InputKind.LinkEnded:
@@ -300,30 +341,23 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         _lastLook = (now, _busy);
     }
 
-    /// <summary>Passes a connection's frames to the peer, as far as the peer accepts them.</summary>
-    private void Feed(ClientConnection connection)
+    // The connection that has waited longest goes first. Otherwise others could take all free space again and again.
+    private void FeedParked()
     {
-        var fed = connection.Feed(_peer);
-        _hasMore |= fed == Fed.Later;
-        if (fed != Fed.All)
-            _parked.Add(connection);
-    }
-
-    private void Retry()
-    {
-        Links?.Retry(_peer);
-
-        // The connection that has waited longest goes first. Otherwise others could take all free space again and again.
         var kept = 0;
         for (var i = 0; i < _parked.Count; i++)
         {
             var fed = _parked[i].Feed(_peer);
-            _hasMore |= fed == Fed.Later;
-            if (fed != Fed.All)
+            if (fed == Fed.Blocked)
                 _parked[kept++] = _parked[i];
+            else if (fed == Fed.Later)
+                _served.Add(_parked[i]);
         }
 
+        _hasMore |= _served.Count > 0;
         _parked.RemoveRange(kept, _parked.Count - kept);
+        _parked.AddRange(_served);
+        _served.Clear();
     }
 
     private void Dispatch(ReplyBatch replies)
@@ -342,7 +376,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         {
             var connection = (ClientConnection)effect.Client.Host!;
             if (effect.Kind == ClientEffectKind.Send)
-                connection.Send(replies, bytes.Slice(effect.Offset, effect.Length));
+                connection.Send(effect, bytes);
             else
                 Close(connection);
             Touch(connection);
@@ -358,6 +392,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         foreach (var connection in _touched)
         {
             connection.Complete(replies);
+            _stalled.Look(connection);
             NotifyCapacity(connection);
         }
 
@@ -369,7 +404,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         var client = connection.Client!;
         if (client.IsFull == connection.IsFull)
             return;
-        client.IsFull = connection.IsFull;
+        client.IsFull = !client.IsFull;
         if (client.IsFull)
             return;
         _peer.OnClientCapacity(client);

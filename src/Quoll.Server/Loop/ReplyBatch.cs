@@ -10,7 +10,6 @@ internal sealed class ReplyBatch
     // Several threads may send at a time, but rarely more than two.
     private static readonly ReplyBatch?[] Idle = new ReplyBatch?[4];
 
-    private readonly List<(ReplySender Sender, ReadOnlyMemory<byte> Bytes)> _parts = [];
     private readonly List<ReplySender> _senders = [];
     private LaneBuffer _bytes = new();
 
@@ -33,20 +32,14 @@ internal sealed class ReplyBatch
         return _bytes.WrittenMemory;
     }
 
-    /// <summary>On the turn: adds bytes for a connection. This thread sends them.</summary>
-    public void Add(ReplySender sender, ReadOnlyMemory<byte> bytes) => _parts.Add((sender, bytes));
-
-    /// <summary>On the turn: all bytes for this connection are added.</summary>
-    public void Complete(ReplySender sender) => _senders.Add(sender);
+    /// <summary>On the turn: this thread sends the replies of a connection.</summary>
+    public void Add(ReplySender sender) => _senders.Add(sender);
 
     /// <summary>After the turn: sends everything.</summary>
     public void Send()
     {
-        foreach (var (sender, bytes) in _parts)
-            sender.Write(bytes.Span);
         foreach (var sender in _senders)
-            sender.Flush();
-        _parts.Clear();
+            sender.Send();
         _senders.Clear();
         _bytes.Clear();
         for (var i = 0; i < Idle.Length; i++)

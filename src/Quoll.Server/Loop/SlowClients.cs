@@ -40,7 +40,7 @@ internal sealed class SlowClients(TimeSpan timeout)
         });
         foreach (var connection in _leaving)
         {
-            if (PeerLoop.Now - connection.ClosingSince > timeout.TotalMilliseconds)
+            if (PeerLoop.Now - connection.WaitsSince > timeout.TotalMilliseconds)
                 connection.Abort();
         }
     }

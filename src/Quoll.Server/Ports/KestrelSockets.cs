@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -18,23 +16,7 @@ internal static class KestrelSockets
         services.AddSingleton(loggers);
         services.AddSingleton<IMemoryPoolFactory<byte>>(new SocketBufferPool());
         new ServicesOnly(services).UseSockets(configure);
-        return new NamedEndPoints(services.BuildServiceProvider().GetRequiredService<IConnectionListenerFactory>());
-    }
-
-    /// <summary>Adds the address and port to a socket error, which does not name them.</summary>
-    private sealed class NamedEndPoints(IConnectionListenerFactory inner) : IConnectionListenerFactory
-    {
-        public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
-        {
-            try
-            {
-                return await inner.BindAsync(endpoint, cancellationToken);
-            }
-            catch (SocketException e)
-            {
-                throw new SocketException((int)e.SocketErrorCode, $"{endpoint}: {e.Message}");
-            }
-        }
+        return services.BuildServiceProvider().GetRequiredService<IConnectionListenerFactory>();
     }
 
     /// <summary>The part of a web application that the transport needs. A whole one costs memory, and time at each start.</summary>

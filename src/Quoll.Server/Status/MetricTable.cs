@@ -60,6 +60,18 @@ internal static class MetricTable
             "quoll_has_quorum", "", "1 if the server serves changes, else 0.",
             s => s.Status is { Serves: true, IsReadOnly: false } ? 1 : 0),
 
+        // Memory
+        TurnRow.Gauge("tree_size_bytes", "bytes", "The size of the tree, as its limit counts.", s => s.About.Tree.Size),
+        TurnRow.Gauge(
+            "tree_size_limit_bytes", "bytes", "Beyond this size, the leader refuses changes that grow the tree.",
+            s => s.About.TreeLimit),
+        TurnRow.OwnGauge(
+            "quoll_waiting_reply_bytes", "bytes", "Replies and events that wait for slow clients.",
+            s => s.About.ReplyBudget.Held),
+        TurnRow.OwnGauge(
+            "quoll_reply_budget_bytes", "bytes", "While so much waits, reads with large answers wait, too.",
+            s => s.About.ReplyBudget.Limit),
+
         // Requests
         TurnRow.Latency("readlatency", "Time of reads.", s => s.Requests.ReadLatency),
         TurnRow.Latency("updatelatency", "Time of changes.", s => s.Requests.UpdateLatency),

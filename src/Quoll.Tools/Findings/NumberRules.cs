@@ -7,6 +7,7 @@ namespace Quoll.Tools.Findings;
 internal static class NumberRules
 {
     private const long MinFreeSpace = 1L << 30;
+    private const long Megabyte = 1L << 20;
     private const long FewZxids = 100_000_000;
 
     /// <summary>Names and limits of <c>mntr</c>, each with what it means.</summary>
@@ -38,6 +39,15 @@ internal static class NumberRules
             && JudgeFreeSpace($"The disk of {server}", (long)free, size) is { } room)
         {
             yield return room;
+        }
+
+        var (tree, limit) = (known["zk_tree_size_bytes"], known["zk_tree_size_limit_bytes"]);
+        if (tree >= limit * 0.8)
+        {
+            yield return Finding.Warn(
+                $"{server}: the tree takes {tree / Megabyte:0.0} of the {limit / Megabyte:0.0} MB that it may take.",
+                "At the limit, the leader refuses to let it grow. The log names the largest subtree. "
+                + "Delete znodes, or give the servers more memory.");
         }
 
         var (open, max) = (known["zk_open_file_descriptor_count"], known["zk_max_file_descriptor_count"]);

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
-using Quoll.Core.Access;
 using Quoll.Core.Requests;
+using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;

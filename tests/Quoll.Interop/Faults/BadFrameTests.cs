@@ -22,10 +22,10 @@ public sealed class BadFrameTests
         ("noise", Noise()),
     ];
 
-    [Theory, EachServer]
-    public async Task An_invalid_frame_closes_a_connection_without_a_session(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task An_invalid_frame_closes_a_connection_without_a_session(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind);
+        await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
         foreach (var (what, bytes) in NoFrames)
         {
@@ -36,10 +36,10 @@ public sealed class BadFrameTests
         }
     }
 
-    [Theory, EachServer]
-    public async Task An_invalid_frame_right_behind_a_read_closes_only_its_own_connection(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task An_invalid_frame_right_behind_a_read_closes_only_its_own_connection(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind);
+        await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
         foreach (var (_, bytes) in NoFrames)
         {
@@ -51,10 +51,10 @@ public sealed class BadFrameTests
         }
     }
 
-    [Theory, EachServer]
-    public async Task An_invalid_frame_closes_the_connection_and_leaves_its_session_alive(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task An_invalid_frame_closes_the_connection_and_leaves_its_session_alive(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind);
+        await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
         var client = await WireClient.OpenAsync(server.Port, timeout: 10_000);
         Assert.Equal(0, (await client.CreateAsync("/mine", [], flags: 1)).Error);
@@ -73,10 +73,10 @@ public sealed class BadFrameTests
         await client.EndSessionAsync();
     }
 
-    [Theory, EachServer]
-    public async Task A_truncated_connect_request_opens_no_session(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task A_truncated_connect_request_opens_no_session(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind);
+        await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
         var whole = WireClient.ConnectRequest();
 
@@ -97,10 +97,10 @@ public sealed class BadFrameTests
         await witness.CheckAsync();
     }
 
-    [Theory, EachServer]
-    public async Task A_truncated_request_is_not_executed(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task A_truncated_request_is_not_executed(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind);
+        await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
         using var first = await WireClient.OpenAsync(server.Port);
         var whole = first.Frame(1, body => body.String("/never").Buffer([1, 2, 3]).OpenAcl().Int(0));
@@ -116,10 +116,10 @@ public sealed class BadFrameTests
         await witness.CheckAsync();
     }
 
-    [Theory, EachServer]
-    public async Task A_frame_of_the_greatest_length_is_accepted_and_one_byte_more_is_not(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task A_frame_of_the_greatest_length_is_accepted_and_one_byte_more_is_not(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind);
+        await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
         using var client = await WireClient.OpenAsync(server.Port);
         var around = client.Frame(1, body => body.String("/large").Buffer([]).OpenAcl().Int(0)).Length - 4;

@@ -14,11 +14,10 @@ public sealed class ParallelReadTests
     private static readonly TimeSpan Time = TimeSpan.FromMinutes(double.Parse(
         Environment.GetEnvironmentVariable("QUOLL_READ_MINUTES") ?? "0", CultureInfo.InvariantCulture));
 
-    [Fact]
-    public async Task Every_client_sees_its_own_changes_in_order_and_no_new_data_before_its_event()
+    [Theory, EachTransport]
+    public async Task Every_client_sees_its_own_changes_in_order_and_no_new_data_before_its_event(Transport transport)
     {
-        var threads = new Dictionary<string, string> { ["DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT"] = "4" };
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, threads, "forceSync=no");
+        await using var server = await transport.StartAsync("nio.numSelectorThreads=4", "forceSync=no");
         using (var first = await WireClient.OpenAsync(server.Port))
         {
             await first.CreateAsync("/order", []);

@@ -10,19 +10,19 @@ public sealed class SlowConnectionTests
     private const int SessionlessMs = 1000;
     private static readonly string Sessionless = $"nio.sessionlessCnxnTimeout={SessionlessMs}";
 
-    [Theory, EachServer]
-    public async Task A_connection_without_a_session_is_closed_after_its_time_and_not_before(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task A_connection_without_a_session_is_closed_after_its_time_and_not_before(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind, Sessionless);
+        await using var server = await transport.StartAsync(Sessionless);
         using var witness = await Witness.OpenAsync(server);
         await Task.WhenAll(((int[])[0, 1, 3, 4, 20, 48]).Select(said => UntilClosedAsync(server, said)));
         await witness.CheckAsync();
     }
 
-    [Theory, EachServer]
-    public async Task Requests_may_arrive_one_byte_at_a_time(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task Requests_may_arrive_one_byte_at_a_time(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind);
+        await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
         using var client = await WireClient.DialAsync(server.Port);
         await DripAsync(client, WireClient.ConnectRequest());
@@ -40,10 +40,10 @@ public sealed class SlowConnectionTests
         Assert.Equal([0, 0, 0, 1, 4], (await client.ReadReplyAsync()).Body.ToArray()[..5]);
     }
 
-    [Theory, EachServer]
-    public async Task A_thousand_idle_connections_do_not_delay_others_and_are_closed_in_time(ServerKind kind)
+    [Theory, EachTransport(WithApache = true)]
+    public async Task A_thousand_idle_connections_do_not_delay_others_and_are_closed_in_time(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(kind, Sessionless);
+        await using var server = await transport.StartAsync(Sessionless);
         using var witness = await Witness.OpenAsync(server);
         var request = WireClient.ConnectRequest();
         var crowd = new List<WireClient>();
@@ -65,13 +65,13 @@ public sealed class SlowConnectionTests
         await witness.CheckAsync();
     }
 
-    [Theory, EachServer]
-    public Task The_session_of_a_silent_client_expires_at_its_timeout(ServerKind kind) =>
-        ExpiresAsync(kind, _ => true);
+    [Theory, EachTransport(WithApache = true)]
+    public Task The_session_of_a_silent_client_expires_at_its_timeout(Transport transport) =>
+        ExpiresAsync(transport, _ => true);
 
-    [Theory, EachServer]
-    public Task The_session_of_a_client_that_vanished_from_the_network_expires_at_its_timeout(ServerKind kind) =>
-        ExpiresAsync(kind, client => client.TryVanish());
+    [Theory, EachTransport(WithApache = true)]
+    public Task The_session_of_a_client_that_vanished_from_the_network_expires_at_its_timeout(Transport transport) =>
+        ExpiresAsync(transport, client => client.TryVanish());
 
     private static async Task UntilClosedAsync(ServerProcess server, int said)
     {
@@ -85,9 +85,9 @@ public sealed class SlowConnectionTests
         Assert.InRange(clock.ElapsedMilliseconds, SessionlessMs - 100, long.MaxValue);
     }
 
-    private static async Task ExpiresAsync(ServerKind kind, Func<WireClient, bool> leave)
+    private static async Task ExpiresAsync(Transport transport, Func<WireClient, bool> leave)
     {
-        await using var server = await ServerProcess.StartAsync(kind, "tickTime=250", "minSessionTimeout=500");
+        await using var server = await transport.StartAsync("tickTime=250", "minSessionTimeout=500");
         using var witness = await Witness.OpenAsync(server);
         using var client = await WireClient.OpenAsync(server.Port, timeout: 1000);
         using var stays = await WireClient.OpenAsync(server.Port, timeout: 1000);

@@ -14,10 +14,11 @@ public sealed class SlowReaderTests
     private static readonly string[] Settings =
         ["tickTime=200", "minSessionTimeout=400", "maxSessionTimeout=30000", "nio.sessionlessCnxnTimeout=1000", "forceSync=no"];
 
-    [Fact]
-    public async Task A_client_that_watches_and_never_reads_is_disconnected_and_logged_and_others_are_served()
+    [Theory, EachTransport]
+    public async Task A_client_that_watches_and_never_reads_is_disconnected_and_logged_and_others_are_served(
+        Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings);
+        await using var server = await transport.StartAsync(Settings);
         using var witness = await Witness.OpenAsync(server);
         var watched = "/" + new string('w', 300_000);
         await witness.MakeAsync(watched);
@@ -47,10 +48,11 @@ public sealed class SlowReaderTests
         deaf.ForEach(client => client.Dispose());
     }
 
-    [Fact]
-    public async Task The_server_stops_reading_from_a_client_that_never_reads_and_closes_it_in_the_end()
+    [Theory, EachTransport]
+    public async Task The_server_stops_reading_from_a_client_that_never_reads_and_closes_it_in_the_end(
+        Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings);
+        await using var server = await transport.StartAsync(Settings);
         using var witness = await Witness.OpenAsync(server);
         await witness.MakeAsync("/large", Large);
         var sockets = server.OpenSockets();
@@ -74,11 +76,14 @@ public sealed class SlowReaderTests
     }
 
     [Theory]
-    [InlineData(100_000)]   // the reply waits in the socket's own buffers
-    [InlineData(Large)]
-    public async Task A_client_that_closes_its_session_and_never_reads_the_reply_does_not_keep_a_socket(int bytes)
+    [InlineData(Transport.Epoll, 100_000)]   // the reply waits in the socket's own buffers
+    [InlineData(Transport.Kestrel, 100_000)]
+    [InlineData(Transport.Epoll, Large)]
+    [InlineData(Transport.Kestrel, Large)]
+    public async Task A_client_that_closes_its_session_and_never_reads_the_reply_does_not_keep_a_socket(
+        Transport transport, int bytes)
     {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings);
+        await using var server = await transport.StartAsync(Settings);
         using var witness = await Witness.OpenAsync(server);
         await witness.MakeAsync("/data", bytes);
         var sockets = server.OpenSockets();
@@ -97,10 +102,10 @@ public sealed class SlowReaderTests
         deaf.ForEach(client => client.Dispose());
     }
 
-    [Fact]
-    public async Task The_server_stops_in_time_even_if_a_client_does_not_read_its_last_replies()
+    [Theory, EachTransport]
+    public async Task The_server_stops_in_time_even_if_a_client_does_not_read_its_last_replies(Transport transport)
     {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "nio.sessionlessCnxnTimeout=600000");
+        await using var server = await transport.StartAsync("nio.sessionlessCnxnTimeout=600000");
         using var witness = await Witness.OpenAsync(server);
         await witness.MakeAsync("/large", Large);
         using var client = await WireClient.OpenAsync(server.Port, receiveBuffer: TinyWindow);

@@ -44,6 +44,10 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     private bool IsFull => _waiting > MaxWaiting && !_left;
 
+    // The ledger learns of a commit when it is sent or applied. An only voter may have done neither yet.
+    private long Committed =>
+        Math.Max(simulation.Ledger.LastCommitted, simulation.IsQuorum([server.Id]) ? server.Mirror.LastSynced : 0);
+
     public void Connect(byte[] request) => Up(() =>
     {
         _peer = server.Peer!.OnConnected("10.0.0.1", this);
@@ -130,7 +134,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         {
             length = BinaryPrimitives.ReadInt32BigEndian(bytes);
             if (Greeted is null)
-                Greeted = new Greeting(server.Mirror.Epoch, simulation.Ledger.LastCommitted, bytes[3 + length] == 1);
+                Greeted = new Greeting(server.Mirror.Epoch, Committed, bytes[3 + length] == 1);
             else if (!Greeted.IsReadOnly && BinaryPrimitives.ReadInt64BigEndian(bytes[8..]) is > 0 and var zxid)
                 simulation.Ledger.OnCommitted(server.Id, zxid, "shows a client");
         }

@@ -23,6 +23,7 @@ public class DoctorTests
     [Theory]
     [InlineData("zk_log_disk_waits_ms\t7000", "fault    zk1:2181: its disk has not answered for 7000 ms.")]
     [InlineData("zk_digest_mismatches_count\t2", "warning  zk1:2181: its data differed from its leader's 2 times.")]
+    [InlineData("zk_tree_size_bytes\t9437184\nzk_tree_size_limit_bytes\t10485760", "warning  zk1:2181: the tree")]
     [InlineData("zk_disk_free_bytes\t104857600\nzk_disk_size_bytes\t10737418240", "warning  The disk of zk1:2181 has only 100 MB left")]
     [InlineData("zk_avg_latency\t150.25", "warning  zk1:2181: requests take 150.25 ms on average.")]
     [InlineData(

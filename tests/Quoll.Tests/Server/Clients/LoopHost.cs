@@ -77,7 +77,7 @@ internal sealed class LoopHost : IFileEvents, IDisposable
             resumeWriterThreshold: window / 2, useSynchronizationContext: false));
         var context = new DefaultConnectionContext(
             "test", new Ends(toServer.Reader, toClient.Writer), new Ends(toClient.Reader, toServer.Writer));
-        var connection = new ClientConnection(context, Loop, "127.0.0.1", maxFrame);
+        var connection = new PipeConnection(context, Loop, "127.0.0.1", maxFrame);
         return new PipeClient(context, toServer.Writer, toClient.Reader, ServeAsync());
 
         // The listener also reads the first bytes before it starts a connection.

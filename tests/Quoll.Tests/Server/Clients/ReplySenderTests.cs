@@ -1,6 +1,4 @@
-using System.Buffers;
-using System.Buffers.Binary;
-using System.IO.Pipelines;
+using Quoll.Core;
 using Quoll.Server.Loop;
 
 namespace Quoll.Tests.Server.Clients;
@@ -8,8 +6,7 @@ namespace Quoll.Tests.Server.Clients;
 /// <summary>Replies that several threads send, in any order, while later turns add more.</summary>
 public sealed class ReplySenderTests
 {
-    private const int Turns = 300;
-    private const int MaxReplyLength = 100_000;
+    private const int Turns = 1000;
 
     [Theory]
     [InlineData(1)]
@@ -17,109 +14,121 @@ public sealed class ReplySenderTests
     [InlineData(3)]
     public void A_client_gets_its_replies_in_order_whichever_thread_sends_first(int seed)
     {
-        var (random, output, inbox) = (new Random(seed), new SlowWriter(), new Queue<SendProgress>());
-        var sender = new ReplySender(output, inbox.Enqueue);
-        var (threads, sent) = (new List<ReplyBatch>(), 0);
-        for (var turn = 0; turn < Turns; turn++)
+        var (random, output, memory) = (new Random(seed), new SlowOutput(), new ReplyMemory(new ReplyBudget(1 << 30)));
+        var sender = new ReplySender(output, memory);
+        var (threads, expected) = (new List<(ReplyBatch Batch, byte[] Lane)>(), new List<byte>());
+
+        // After the last reply, only the sender's reports cause further turns.
+        for (var turn = 0; turn < Turns || threads.Count + output.Reports.Count > 0 || output.IsAwaited; turn++)
         {
-            // A turn first hears what has happened since the last one.
-            while (inbox.TryDequeue(out var progress))
-            {
-                if (progress == SendProgress.Flushed)
-                    sender.OnFlushed();
-            }
-
-            var batch = new ReplyBatch();
-            for (var replies = random.Next(4); replies > 0; replies--)
-                sender.Add(batch, Reply(sent++, random));
-            sender.Complete(batch, isAwaited: random.Next(5) == 0);
-            threads.Add(batch);
-
-            // The threads go on in any order, and the client reads when it likes.
+            if (turn < Turns || output.Reports.Count > 0)
+                threads.Add(RunTurn(turn < Turns ? random.Next(4) : 0));
             while (threads.Count > 0 && random.Next(3) > 0)
             {
-                var next = random.Next(threads.Count);
-                threads[next].Send();
-                threads.RemoveAt(next);
+                var thread = threads[random.Next(threads.Count)];
+                threads.Remove(thread);
+                thread.Batch.Send();
+                Array.Clear(thread.Lane);
             }
 
             if (random.Next(3) == 0)
-                output.Read(random.Next(2) == 0);
+                output.Read(random.Next(500));
         }
 
-        Finish(sender, output, inbox, threads);
-        Assert.Equal(Enumerable.Range(0, sent), output.Numbers());
-    }
+        Assert.Equal(expected, output.Received);
+        Assert.Equal((true, 0, 0), (sender.IsIdle, sender.Copied, memory.Bytes));
 
-    private static void Finish(ReplySender sender, SlowWriter output, Queue<SendProgress> inbox, List<ReplyBatch> threads)
-    {
-        threads.ForEach(batch => batch.Send());
-        while (!sender.IsIdle)
+        (ReplyBatch, byte[]) RunTurn(int replies)
         {
-            output.Read(isSlow: false);
-            while (inbox.TryDequeue(out var progress))
+            while (output.Reports.TryDequeue(out var progress))
             {
                 if (progress == SendProgress.Flushed)
                     sender.OnFlushed();
             }
 
-            var batch = new ReplyBatch();
-            sender.Complete(batch, isAwaited: false);
-            batch.Send();
+            var (batch, lane) = (new ReplyBatch(), new byte[400]);
+            random.NextBytes(lane);
+            for (var reply = 0; reply < replies; reply++)
+            {
+                var bytes = lane.AsMemory(100 * reply, random.Next(1, 100));
+                var shared = random.Next(4) == 0 ? new SharedBytes(bytes.ToArray()) : null;
+                Assert.True(sender.TryAdd(new ReplyPart(shared?.Memory ?? bytes, shared)));
+                expected.AddRange(bytes.Span);
+            }
+
+            sender.Complete(batch, isAwaited: random.Next(5) == 0);
+            return (batch, lane);
         }
     }
 
-    // Its length, and its number.
-    private static byte[] Reply(int number, Random random)
+    [Fact]
+    public void Shared_bytes_count_once_and_until_the_last_connection_drops_them()
     {
-        var reply = new byte[(2 * sizeof(int)) + (random.Next(4) == 0 ? random.Next(MaxReplyLength) : random.Next(100))];
-        BinaryPrimitives.WriteInt32LittleEndian(reply, reply.Length);
-        BinaryPrimitives.WriteInt32LittleEndian(reply.AsSpan(sizeof(int)), number);
-        return reply;
+        var (memory, list) = (new ReplyMemory(new ReplyBudget(1 << 30)), new SharedBytes(new byte[100_000]));
+        ReplySender[] senders = [new(new SlowOutput(), memory), new(new SlowOutput(), memory)];
+        Array.ForEach(senders, sender => Send(sender, new ReplyPart(list.Memory, list)));
+        var held = memory.Bytes;
+
+        Assert.InRange(held, 100_000, 101_000);
+        Assert.Equal((true, held), (senders[0].TryDrop(), memory.Bytes));
+        Assert.Equal((true, 0), (senders[1].TryDrop(), memory.Bytes));
     }
 
-    /// <summary>Completes a flush only when the client reads.</summary>
-    private sealed class SlowWriter : PipeWriter
+    [Fact]
+    public void Nothing_follows_bytes_for_which_there_was_no_memory()
     {
-        private readonly ArrayBufferWriter<byte> _written = new();
-        private TaskCompletionSource<FlushResult>? _flush;
-        private bool _isSlow;
+        var (memory, output) = (new ReplyMemory(new ReplyBudget(1000)), new SlowOutput());
+        var (sender, others) = (new ReplySender(output, memory), new SharedBytes(new byte[2000]));
+        memory.Hold(others);
+        Send(sender, new ReplyPart(new byte[10]));
+        memory.Release(others);
+        output.Read(100);
 
-        public void Read(bool isSlow)
+        Send(sender, new ReplyPart(new byte[10]));
+
+        Assert.Equal([SendProgress.Overflowed], output.Reports);
+        Assert.Empty(output.Received);
+    }
+
+    private static void Send(ReplySender sender, ReplyPart part)
+    {
+        var batch = new ReplyBatch();
+        Assert.True(sender.TryAdd(part));
+        sender.Complete(batch, isAwaited: false);
+        batch.Send();
+    }
+
+    /// <summary>Takes only as many bytes as the client has made room for.</summary>
+    private sealed class SlowOutput : IReplyOutput
+    {
+        private int _room;
+
+        public List<byte> Received { get; } = [];
+
+        public Queue<SendProgress> Reports { get; } = new();
+
+        public bool IsAwaited { get; private set; }
+
+        public void Read(int count)
         {
-            _isSlow = isSlow;
-            var flush = _flush;
-            _flush = null;
-            flush?.SetResult(default);
+            _room += count;
+            if (IsAwaited)
+                Report(SendProgress.Flushed);
+            IsAwaited = false;
         }
 
-        public IEnumerable<int> Numbers()
+        public WriteResult Write(ReplyQueue replies)
         {
-            for (var at = 0; at < _written.WrittenCount; at += BinaryPrimitives.ReadInt32LittleEndian(_written.WrittenSpan[at..]))
-                yield return BinaryPrimitives.ReadInt32LittleEndian(_written.WrittenSpan[(at + sizeof(int))..]);
+            Assert.False(IsAwaited);
+            byte[] taken = [.. replies.Parts.ToArray().SelectMany(part => part.Bytes.ToArray()).Take(_room)];
+            Received.AddRange(taken);
+            replies.Remove(taken.Length);
+            _room -= taken.Length;
+            return replies.Length == 0 ? WriteResult.All : WriteResult.Blocked;
         }
 
-        public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
-        {
-            Assert.Null(_flush);
-            if (!_isSlow)
-                return default;
-            _flush = new TaskCompletionSource<FlushResult>();
-            return new ValueTask<FlushResult>(_flush.Task);
-        }
+        public void AwaitRoom() => IsAwaited = true;
 
-        public override void Advance(int bytes) => _written.Advance(bytes);
-
-        public override Memory<byte> GetMemory(int sizeHint = 0) => _written.GetMemory(sizeHint);
-
-        public override Span<byte> GetSpan(int sizeHint = 0) => _written.GetSpan(sizeHint);
-
-        public override void CancelPendingFlush()
-        {
-        }
-
-        public override void Complete(Exception? exception = null)
-        {
-        }
+        public void Report(SendProgress progress) => Reports.Enqueue(progress);
     }
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Quoll.Core.Access;
+namespace Quoll.Core.Tree;
 
 /// <summary>IP addresses in ACLs: an address, optionally with the number of leading bits to compare.</summary>
 internal static class IpAddressText
@@ -8,21 +8,20 @@ internal static class IpAddressText
     public static bool IsValid(string expression) => TrySplit(expression, out _, out _);
 
     /// <summary>True if the expression includes the address; addresses of different families never match.</summary>
-    public static bool Matches(string address, string expression)
-    {
-        if (!TrySplit(expression, out var wanted, out var bits) || Parse(address) is not { } actual || actual.Length != wanted.Length)
-            return false;
-        for (var i = 0; i < wanted.Length && bits > 0; i++, bits -= 8)
-        {
-            var mask = bits >= 8 ? 0xFF : 0xFF << (8 - bits) & 0xFF;
-            if (((wanted[i] ^ actual[i]) & mask) != 0)
-                return false;
-        }
+    public static bool Matches(string address, string expression) => TrySplit(expression, out var wanted, out var bits)
+        && Parse(address) is { } actual && NetworkOf(actual, bits) == NetworkOf(wanted, bits);
 
-        return true;
+    /// <summary>A key that is equal for the addresses of one family that have so many leading bits in common.</summary>
+    public static string NetworkOf(byte[] address, int bits)
+    {
+        Span<char> key = stackalloc char[address.Length + 1];
+        for (var i = 0; i < address.Length; i++)
+            key[i] = (char)(address[i] >> Math.Clamp((8 * (i + 1)) - bits, 0, 8));
+        key[^1] = (char)bits;
+        return new string(key);
     }
 
-    private static bool TrySplit(string expression, out byte[] address, out int bits)
+    public static bool TrySplit(string expression, out byte[] address, out int bits)
     {
         var slash = expression.IndexOf('/', StringComparison.Ordinal);
         address = Parse(slash < 0 ? expression : expression[..slash]) ?? [];
@@ -35,7 +34,8 @@ internal static class IpAddressText
             && bits >= 0 && bits <= address.Length * 8;
     }
 
-    private static byte[]? Parse(string text) => text.Contains(':', StringComparison.Ordinal) ? ParseV6(text) : ParseV4(text);
+    public static byte[]? Parse(string text) =>
+        text.Contains(':', StringComparison.Ordinal) ? ParseV6(text) : ParseV4(text);
 
     private static byte[]? ParseV4(string text)
     {

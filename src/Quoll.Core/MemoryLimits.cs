@@ -1,0 +1,36 @@
+namespace Quoll.Core;
+
+/// <summary>Divides a server's memory among the parts that clients can make grow. All numbers are bytes.</summary>
+internal sealed record MemoryLimits
+{
+    private const long Megabyte = 1024 * 1024;
+
+    /// <summary>For the buffers of the log, of sockets and of the runtime.</summary>
+    private const long Fixed = 32 * Megabyte;
+
+    /// <summary>The largest <see cref="Tree.DataTree.Size"/> up to which the leader lets the tree grow.</summary>
+    public long TreeSize { get; init; } = long.MaxValue;
+
+    /// <summary>The tree may take this much together with the gaps in its pages, or with the watches.</summary>
+    public long Tables { get; init; } = long.MaxValue;
+
+    /// <summary>All replies and events that wait for their clients.</summary>
+    public long Replies { get; init; } = 1024 * Megabyte;
+
+    /// <summary>Changes under way. The server has several copies of each.</summary>
+    public long Requests => Math.Min(Replies / 8, 64 * Megabyte);
+
+    /// <summary>A list of children is less than half of the tree's size, so that even a full queue fits.</summary>
+    /// <param name="heap">The memory that the heap may take.</param>
+    /// <param name="treeSize">The operator's limit for the tree; 0 if there is none.</param>
+    public static MemoryLimits Of(long heap, long treeSize = 0)
+    {
+        var usable = Math.Max(heap - Fixed, heap / 3);
+        return new MemoryLimits
+        {
+            TreeSize = treeSize > 0 ? treeSize : usable / 2,
+            Tables = Math.Clamp(treeSize, usable / 2, long.MaxValue / 2) / 2 * 3,
+            Replies = Math.Min(usable / 4, 1024 * Megabyte),
+        };
+    }
+}

@@ -1,0 +1,63 @@
+using Quoll.Core.Clients;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+
+namespace Quoll.Core.Requests;
+
+/// <summary>
+/// Admits reads whose answers fit the <see cref="ReplyBudget"/>. Sessions with other reads wait in one queue, so that
+/// smaller answers cannot take the room for ever.
+/// </summary>
+internal sealed class ReadAdmission(Database database, AnswerSizes sizes, ClientLane lane)
+{
+    private readonly Queue<SessionRequests> _queue = new();
+    private SessionRequests? _called;
+
+    public bool IsAwaited => _queue.Count > 0;
+
+    /// <summary>True if the server may answer the request now. Otherwise its session is in the queue.</summary>
+    public bool TryAdmit(in ClientRequest read, SessionRequests requests)
+    {
+        var isCalled = _called == requests;
+        _called = null;
+        if (isCalled ? Fits(read, lane.Budget.RoomBeside(lane)) : Admits(read, lane))
+            return true;
+        if (!requests.AwaitsBudget)
+            _queue.Enqueue(requests);
+        requests.AwaitsBudget = true;
+        return false;
+    }
+
+    /// <summary>True if the answer fits beside those in a lane, and passes no other. Changes nothing.</summary>
+    public bool Admits(in ClientRequest read, ClientLane beside) =>
+        Fits(read, IsAwaited ? 0 : lane.Budget.RoomBeside(beside));
+
+    /// <summary>True if the server can answer a read that cannot wait.</summary>
+    public bool AdmitsUrgent(in ClientRequest read) => Fits(read, lane.Budget.HardLimit - lane.Budget.Held - lane.Size);
+
+    /// <summary>Returns the first session of the queue if its read fits now. The caller answers it at once.</summary>
+    public SessionRequests? CallNext()
+    {
+        _called = null;
+        if (!_queue.TryPeek(out var first) || lane.IsFull)
+            return null;
+        if (first.Waiting.TryPeek(out var read) && !Fits(read.ToRequest(), lane.Budget.RoomBeside(lane)))
+            return null;
+        first.AwaitsBudget = false;
+        return _called = _queue.Dequeue();
+    }
+
+    private bool Fits(in ClientRequest read, long room)
+    {
+        // With room for any answer, a read needs no second lookup.
+        var largest = read.Op == OpCode.GetData ? database.Options.MaxTxn : long.MaxValue;
+        if (room >= Math.Min(largest, lane.Budget.MaxAnswer))
+            return true;
+
+        // The refusal of an answer that can never fit takes no room. Nor does a list that other clients wait with.
+        var size = sizes.Of(read);
+        if (size <= Math.Max(room, lane.Budget.SmallAnswer) || size > lane.Budget.MaxAnswer)
+            return true;
+        return sizes.LongListOf(read) is > 0 and var node && database.Tree.Lists.Find(node) is { Holders: > 0 };
+    }
+}

@@ -1,0 +1,83 @@
+using System.Buffers.Binary;
+
+namespace Quoll.Core.Tree;
+
+/// <summary>
+/// Encodes the names of a znode's children, and keeps long lists until the children change. Threads that read beside
+/// each other use only lists that are short or kept.
+/// </summary>
+/// <param name="tree">The tree, whose size includes the memory for all its lists.</param>
+/// <param name="checks">See <see cref="PeerOptions.ChecksKeptLists"/>.</param>
+internal sealed class ChildLists(DataTree tree, bool checks)
+{
+    /// <summary>Beyond this, the server forgets all lists, and keeps those again that clients still ask for.</summary>
+    private const long MaxKeptBytes = 64 * 1024 * 1024;
+
+    private readonly Dictionary<int, SharedBytes> _kept = [];
+    private readonly int _longList = checks ? 2 * sizeof(int) : 2048;
+    private long _keptBytes;
+
+    /// <summary>The length of the encoded list.</summary>
+    public long SizeOf(int node) => sizeof(int) + (tree[node].Branch == 0 ? 0 : tree.BranchOf(node).ListBytes);
+
+    public bool IsLong(int node) => SizeOf(node) >= _longList;
+
+    /// <summary>Null if the list is not kept.</summary>
+    public SharedBytes? Find(int node)
+    {
+        if (_kept.TryGetValue(node, out var list) && checks)
+            Invariant.Holds(list.Memory.Span.SequenceEqual(Encode(node)));
+        return list;
+    }
+
+    /// <summary>Encodes a long list that is not kept.</summary>
+    public SharedBytes Keep(int node)
+    {
+        if (_keptBytes + SizeOf(node) > MaxKeptBytes)
+        {
+            _kept.Clear();
+            _keptBytes = 0;
+        }
+
+        var list = new SharedBytes(Encode(node));
+        _kept.Add(node, list);
+        _keptBytes += list.Length;
+        return list;
+    }
+
+    /// <summary>Fills <see cref="SizeOf"/> bytes with the list.</summary>
+    public void Write(int node, Span<byte> into)
+    {
+        BinaryPrimitives.WriteInt32BigEndian(into, tree.ChildCountOf(node));
+        into = into[sizeof(int)..];
+        for (var child = tree.FirstChildOf(node); child != 0; child = tree[child].NextSibling)
+        {
+            var name = tree.NameOf(child);
+            BinaryPrimitives.WriteInt32BigEndian(into, name.Length);
+            name.CopyTo(into[sizeof(int)..]);
+            into = into[(sizeof(int) + name.Length)..];
+        }
+
+        Invariant.Holds(into.IsEmpty);
+    }
+
+    public void OnChildAdded(int parent, ref Branch branch, int nameLength) =>
+        Change(parent, ref branch, sizeof(int) + nameLength);
+
+    public void OnChildRemoved(int parent, ref Branch branch, int nameLength) =>
+        Change(parent, ref branch, -sizeof(int) - nameLength);
+
+    private void Change(int parent, ref Branch branch, int bytes)
+    {
+        if (sizeof(int) + branch.ListBytes >= _longList && _kept.Remove(parent, out var stale))
+            _keptBytes -= stale.Length;
+        branch.ListBytes += bytes;
+    }
+
+    private byte[] Encode(int node)
+    {
+        var bytes = GC.AllocateUninitializedArray<byte>((int)SizeOf(node));
+        Write(node, bytes);
+        return bytes;
+    }
+}

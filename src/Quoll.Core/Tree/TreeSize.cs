@@ -1,0 +1,60 @@
+using System.Text;
+using Quoll.Protocol;
+
+namespace Quoll.Core.Tree;
+
+/// <summary>
+/// Measures a tree against its limit. The size follows from the znodes alone, so each delete lowers it. Resident memory
+/// would not do that.
+/// </summary>
+internal static class TreeSize
+{
+    /// <summary>A znode's row, its share of the index and of the branches, and the rounding of its bytes.</summary>
+    private const int OfZnode = 128;
+
+    private const int MaxSamples = 20_000;
+
+    /// <summary>
+    /// The share of one znode. Its name counts again, for the list of its parent. A znode with an owner also counts the
+    /// memory that the server needs to delete it together with all others of that owner.
+    /// </summary>
+    public static long Of(ReadOnlySpan<byte> path, int dataLength, long owner)
+    {
+        var own = OfZnode + path.Length;
+        return (owner == 0 ? own : 2L * own) + ZnodePath.Name(path).Length + Math.Max(dataLength, 0);
+    }
+
+    /// <summary>The limit falls if the tree's pages have more gaps than the memory allows for.</summary>
+    public static long LimitOf(DataTree tree, MemoryLimits limits) =>
+        Math.Clamp(limits.Tables - Math.Max(tree.Reserved - tree.Size, 0), 0, limits.TreeSize);
+
+    /// <summary>
+    /// The largest subtree below the root, narrowed for as long as one child has most of it. In a large tree, the size
+    /// is an estimate from a sample, so that the server does not pause.
+    /// </summary>
+    public static (string Path, long Size) LargestSubtree(DataTree tree)
+    {
+        var sizes = Sample(tree);
+        var children = sizes.Keys.ToLookup(node => tree[node].Parent);
+        var top = children[DataTree.Root].DefaultIfEmpty(DataTree.Root).MaxBy(sizes.GetValueOrDefault);
+        while (children[top].FirstOrDefault(child => 2 * sizes[child] > sizes[top]) is > 0 and var next)
+            top = next;
+        return (Encoding.UTF8.GetString(tree.PathOf(top)), sizes.GetValueOrDefault(top));
+    }
+
+    private static Dictionary<int, long> Sample(DataTree tree)
+    {
+        // Random steps, because programs create their znodes in patterns.
+        var (sizes, step, random) = (new Dictionary<int, long>(), (tree.Count / MaxSamples) + 1, new Prng(1));
+        for (var node = DataTree.Root + 1; node < tree.End; node += 1 + (int)random.Below((2 * step) - 1))
+        {
+            if (!tree.InUse(node))
+                continue;
+            var size = step * tree.SizeOf(node, tree.PathOf(node));
+            for (var above = node; above != DataTree.Root; above = tree[above].Parent)
+                sizes[above] = sizes.GetValueOrDefault(above) + size;
+        }
+
+        return sizes;
+    }
+}

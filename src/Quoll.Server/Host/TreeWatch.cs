@@ -1,0 +1,50 @@
+using Microsoft.Extensions.Logging;
+using Quoll.Core;
+using Quoll.Core.Tree;
+
+namespace Quoll.Server.Host;
+
+/// <summary>Logs a tree that comes near its limit, the changes that were refused, and the end of that.</summary>
+internal sealed class TreeWatch(ILogger logger)
+{
+    private const double WarnsAt = 0.8;
+    private const double CalmsAt = 0.7;
+    private const int RepeatsAfterMs = 60_000;
+    private const double Megabyte = 1024 * 1024;
+
+    private bool _hasWarned;
+    private long _refused;
+    private Instant _quietUntil;
+
+    /// <summary>Called on the peer's turn.</summary>
+    public void Look(Introspection about, Instant now)
+    {
+        // Between two roles, the tree may be only partly loaded.
+        if (!about.Serves)
+            return;
+        var (size, limit) = (about.Tree.Size, about.TreeLimit);
+        if (!_hasWarned && size >= WarnsAt * limit)
+        {
+            _hasWarned = true;
+            logger.TreeIsLarge(Describe(about));
+        }
+        else if (_hasWarned && size < CalmsAt * limit)
+        {
+            (_hasWarned, _quietUntil) = (false, now);
+            logger.TreeHasShrunk(size / Megabyte, limit / Megabyte);
+        }
+
+        _refused = Math.Min(_refused, about.RefusedGrowth);
+        if (about.RefusedGrowth == _refused || now < _quietUntil)
+            return;
+        logger.TreeIsFull(about.RefusedGrowth - _refused, Describe(about));
+        (_refused, _quietUntil) = (about.RefusedGrowth, now + RepeatsAfterMs);
+    }
+
+    private static string Describe(Introspection about)
+    {
+        var (path, size) = TreeSize.LargestSubtree(about.Tree);
+        return $"the tree takes {about.Tree.Size / Megabyte:0.0} of the {about.TreeLimit / Megabyte:0.0} MB of memory "
+            + $"that it may take; the largest subtree is {path}, with about {size / Megabyte:0.0} MB";
+    }
+}

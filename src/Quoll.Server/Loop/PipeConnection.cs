@@ -1,0 +1,162 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Net.Sockets;
+using System.Threading.Tasks.Sources;
+using Microsoft.AspNetCore.Connections;
+
+namespace Quoll.Server.Loop;
+
+/// <summary>A client's connection over pipes: Kestrel's, those of TLS, or within the process. A task reads.</summary>
+internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, string address, int maxFrame)
+    : ClientConnection(context, loop, address, maxFrame), IValueTaskSource
+{
+    /// <summary>Bytes in a flush. No more than that waits in the pipe, outside the budget for replies.</summary>
+    private const int MaxFlush = 64 * 1024;
+
+    /// <summary>After so many flushes, the thread serves other connections.</summary>
+    private const int FlushesAtOnce = 16;
+
+    /// <summary>
+    /// The same for receives. A socket keeps the thread that serves all sockets for as long as its next request has
+    /// arrived when the last reply is sent.
+    /// </summary>
+    private const int ReceivesAtOnce = 16;
+
+    [ThreadStatic]
+    private static (long Connection, int Count) _receivesOfThread;
+
+    private readonly PipeReader _input = context.Transport.Input;
+    private readonly PipeWriter _output = context.Transport.Output;
+    private ManualResetValueTaskSourceCore<bool> _taken = new() { RunContinuationsAsynchronously = true };
+    private Task _flush = Task.CompletedTask;
+    private HalfClose? _halfClose;
+
+    /// <summary>Reads until the connection ends, starting with the bytes already read.</summary>
+    public async Task RunAsync(ReadOnlySequence<byte> first)
+    {
+        Loop.Post(new Input(InputKind.Opened, this));
+        try
+        {
+            for (var bytes = first; ;)
+            {
+                Receive(bytes);
+                if (!IsOnlyReads() || !Loop.TryRead(this))
+                    await PostAsync(InputKind.Received);
+                _input.AdvanceTo(Untaken.Start, bytes.End);
+                if (IsClosed)
+                    return;
+
+                // Read until the input ends, not until the connection is reported closed: the server processes requests
+                // sent before the end.
+                var result = await _input.ReadAsync();
+                if (result.IsCanceled || (result.IsCompleted && (IsClosing || !HasWholeFrame(result.Buffer))))
+                    return;
+                bytes = result.Buffer;
+                if (HasHadItsShare())
+                    await Task.Yield();
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
+        {
+            // The client disconnected.
+        }
+        finally
+        {
+            // The loop writes to the pipes, so they must exist until it has handled this input.
+            await PostAsync(InputKind.Closed);
+        }
+    }
+
+    public override WriteResult Write(ReplyQueue replies)
+    {
+        try
+        {
+            for (var flushes = 0; flushes < FlushesAtOnce; flushes++)
+            {
+                replies.Remove(Copy(replies.Parts));
+                var flush = _output.FlushAsync();
+                if (!flush.IsCompletedSuccessfully)
+                {
+                    _flush = flush.AsTask();
+                    break;
+                }
+
+                if (flush.Result.IsCompleted)
+                    return WriteResult.Failed;
+                if (replies.Length == 0)
+                    return WriteResult.All;
+            }
+
+            return WriteResult.Blocked;
+        }
+#pragma warning disable CA1031 // If the socket has failed, any exception may follow. It must end only the connection.
+        catch (Exception)
+#pragma warning restore CA1031
+        {
+            return WriteResult.Failed;
+        }
+    }
+
+    public override void AwaitRoom() => _ = AwaitFlushAsync(_flush);
+
+    ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _taken.GetStatus(token);
+
+    void IValueTaskSource.OnCompleted(
+        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
+        _taken.OnCompleted(continuation, state, token, flags);
+
+    void IValueTaskSource.GetResult(short token) => _taken.GetResult(token);
+
+    protected override void OnTaken() => _taken.SetResult(true);
+
+    protected override void OnReleased() => _taken.SetResult(true);
+
+    protected override bool TryEndSending()
+    {
+        (_halfClose ??= HalfClose.Of(Context))?.Begin();
+        return _halfClose is not null;
+    }
+
+    protected override void Finish()
+    {
+        _output.Complete();
+        _input.CancelPendingRead();
+    }
+
+    protected override void OnAborted() => _input.CancelPendingRead();
+
+    private ValueTask PostAsync(InputKind kind)
+    {
+        _taken.Reset();
+        Loop.Post(new Input(kind, this));
+        return new ValueTask(this, _taken.Version);
+    }
+
+    private bool HasHadItsShare()
+    {
+        var (last, count) = _receivesOfThread;
+        _receivesOfThread = (Client!.Number, last == Client.Number ? count + 1 : 1);
+        return _receivesOfThread.Count % ReceivesAtOnce == 0;
+    }
+
+    private int Copy(ReadOnlySpan<ReplyPart> parts)
+    {
+        var count = 0;
+        for (var i = 0; i < parts.Length && count < MaxFlush; i++)
+        {
+            var bytes = parts[i].Bytes.Span;
+            bytes = bytes[..Math.Min(bytes.Length, MaxFlush - count)];
+            _output.Write(bytes);
+            count += bytes.Length;
+        }
+
+        return count;
+    }
+
+    private async Task AwaitFlushAsync(Task flush)
+    {
+        await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        Report(flush.IsCompletedSuccessfully ? SendProgress.Flushed : SendProgress.Failed);
+        Loop.Run();
+    }
+}

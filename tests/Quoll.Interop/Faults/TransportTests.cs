@@ -1,0 +1,80 @@
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Faults;
+
+/// <summary>Both of Quoll's transports serve many connections, and end each one properly.</summary>
+public sealed class TransportTests
+{
+    [Theory, EachTransport]
+    [Keys("nio.epoll")]
+    public async Task Ten_thousand_sessions_get_their_event_and_leave_no_socket(Transport transport)
+    {
+        await using var server = await transport.StartAsync(
+            "nio.numSelectorThreads=3", "maxSessionTimeout=600000", "forceSync=no");
+        using var witness = await Witness.OpenAsync(server);
+        var (sockets, crowd) = (server.OpenSockets(), new List<WireClient>());
+        foreach (var some in Enumerable.Range(0, 10_000).Chunk(200))
+            crowd.AddRange(await Task.WhenAll(some.Select(_ => WatchAsync())));
+
+        await witness.MakeAsync("/awaited");
+
+        foreach (var client in crowd)
+        {
+            Assert.NotNull(await client.ReadFrameAsync());
+
+            // A reset frees the port at once, which other tests need.
+            client.Socket.Close(timeout: 0);
+        }
+
+        await server.UntilAsync("their sockets are closed", () => server.OpenSockets() <= sockets);
+        Assert.Equal(transport == Transport.Epoll ? 3 : 0, server.Threads("quoll clients"));
+
+        async Task<WireClient> WatchAsync()
+        {
+            var client = await WireClient.OpenAsync(server.Port, timeout: 600_000);
+            await client.CallAsync(3, body => body.String("/awaited").Bool(true));
+            return client;
+        }
+    }
+
+    [Theory, EachTransport]
+    public async Task All_requests_before_a_half_close_take_effect(Transport transport)
+    {
+        await using var server = await transport.StartAsync();
+        foreach (var count in (int[])[1, 150, 3000])
+        {
+            using var client = await WireClient.OpenAsync(server.Port);
+            await client.CreateAsync($"/{count}", []);
+            var change = client.Frame(5, body => body.String($"/{count}").Buffer(new byte[100]).Int(-1));
+
+            await client.SendAsync(Enumerable.Repeat(change, count).SelectMany(bytes => bytes).ToArray());
+            client.FinishSending();
+            await client.ReadToEndAsync();
+
+            using var next = await Crash.RawSession.OpenAsync(server.Port);
+            Assert.Equal(count, (await next.GetAsync($"/{count}"))!.Version);
+        }
+    }
+
+    [Theory, EachTransport]
+    public async Task A_slow_client_gets_each_byte_of_shared_and_copied_replies_in_order(Transport transport)
+    {
+        await using var server = await transport.StartAsync();
+        using var client = await WireClient.OpenAsync(server.Port, receiveBuffer: 16 * 1024);
+        var data = new byte[50_000];
+        new Random(1).NextBytes(data);
+        await client.CreateAsync("/p", data);
+        await client.CreateAsync($"/p/{Convert.ToHexString(data, 0, 10_000)}", []);
+        int[] reads = [12, 4, 8, 3];
+        var usual = new Dictionary<int, byte[]>();
+        foreach (var read in reads)
+            usual[read] = (await client.CallAsync(read, body => body.String("/p").Bool(false))).Body.ToArray();
+        var sent = new Random(2).GetItems(reads, 1000);
+
+        await client.SendAsync(
+            sent.SelectMany(read => client.Frame(read, body => body.String("/p").Bool(false))).ToArray());
+
+        foreach (var read in sent)
+            Assert.Equal(usual[read].AsMemory(), (await client.ReadReplyAsync()).Body);
+    }
+}

@@ -1,0 +1,122 @@
+using Quoll.Core;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+
+namespace Quoll.Tests.Core.Requests;
+
+/// <summary>At the limit of the tree, the leader refuses growth, and nothing else.</summary>
+public sealed class TreeLimitTests
+{
+    private const int Limit = 50_000;
+    private static readonly string Data = new('x', 1000);
+    private static readonly AclLine[] LongAcl =
+        [AclLine.Open, .. Enumerable.Range(0, 10).Select(host => new AclLine(31, "ip", $"10.0.0.{host}"))];
+
+    private readonly PeerDriver _server = new(new PeerOptions { Memory = new MemoryLimits { TreeSize = Limit } });
+
+    private DataTree Tree => _server.Peer.Introspection.Tree;
+
+    [Fact]
+    public void Changes_under_way_count_and_each_kind_of_growth_is_refused()
+    {
+        var client = Fill();
+        var size = Tree.Size;
+        Assert.InRange(size, Limit - 1200, Limit);
+
+        Ask[] growing =
+        [
+            Ask.Create("/a", Data + Data, CreateMode.Ephemeral), Ask.Create($"/{Data}"), Ask.SetAcl("/q", -1, LongAcl),
+            Ask.SetData("/q", Data + Data), Ask.Multi(Ask.Delete("/q/10"), Ask.Create("/a", Data + Data + Data)),
+        ];
+
+        Assert.All(growing, change => Assert.Equal(ErrorCode.SystemError, client.ErrorOf(change)));
+        Assert.Equal(size, Tree.Size);
+        client.Do(Ask.Delete("/q/10"));
+        client.Do(Ask.Create("/q/10", Data));
+        Assert.Equal(0, _server.Replay().DigestMismatches);
+    }
+
+    [Fact]
+    public void A_server_starts_above_its_limit_and_takes_all_that_does_not_grow_the_tree()
+    {
+        Fill();
+        var smaller = _server.Options with { Memory = new MemoryLimits { TreeSize = Limit / 2 } };
+        var client = new PeerDriver(smaller, _server.Replay(new RecoveredState(smaller))).Connect();
+
+        Assert.Equal(ErrorCode.SystemError, client.ErrorOf(Ask.Create("/a")));
+        Assert.Equal(ErrorCode.NodeExists, client.ErrorOf(Ask.Create("/q", acl: LongAcl)));
+        client.Do(Ask.SetData("/q/10", Data));
+        client.Do(Ask.SetData("/q/11", "less"));
+        client.Do(Ask.Multi(Ask.Create("/q/xx", Data), Ask.Delete("/q/12")));
+        Assert.Equal(Data, client.DataOf("/q/xx"));
+        client.Do(Ask.Close);
+    }
+
+    [Fact]
+    public void The_size_returns_to_what_it_was()
+    {
+        var (client, empty) = (_server.Connect(), Tree.Size);
+        client.Do(Ask.CreateContainer("/c"));
+        client.Do(Ask.Create("/c/e", null, CreateMode.EphemeralSequential, LongAcl));
+        client.Do(Ask.SetData("/c", Data));
+        client.Do(Ask.Close);
+
+        _server.Connect().Do(Ask.Delete("/c"));
+
+        Assert.Equal(empty, Tree.Size);
+    }
+
+    [Fact]
+    public void Gaps_in_the_pages_lower_the_limit()
+    {
+        var limits = new MemoryLimits { TreeSize = 4 << 20, Tables = 6 << 20 };
+        var server = new PeerDriver(new PeerOptions { Memory = limits });
+        var client = server.Connect();
+
+        // Each size opens a page of its own.
+        for (var size = 16; size < 2000; size += 16)
+            client.Call(Ask.Create($"/{size}", new string('x', size)));
+
+        Assert.InRange(server.Peer.Introspection.Tree.Reserved, 5 << 20, 7 << 20);
+    }
+
+    [Fact]
+    public void The_largest_subtree_is_narrowed_to_where_its_znodes_are()
+    {
+        var server = new PeerDriver();
+        var client = server.Connect();
+        client.Do(Ask.Multi(Ask.Create("/small"), Ask.Create("/app"), Ask.Create("/app/queue")));
+        foreach (var some in Enumerable.Range(0, 45_000).Chunk(1000))
+            client.Do(Ask.Multi([.. some.Select(n => Ask.Create(n % 3 == 0 ? $"/small/{n}" : $"/app/queue/{n}"))]));
+        var tree = server.Peer.Introspection.Tree;
+
+        var (path, size) = TreeSize.LargestSubtree(tree);
+
+        Assert.Equal("/app/queue", path);
+        Assert.InRange((double)size / tree.Size, 0.6, 0.75);
+    }
+
+    [Fact]
+    public void The_connection_with_most_watches_is_closed_when_they_outgrow_the_memory()
+    {
+        var server = new PeerDriver(new PeerOptions { Memory = new MemoryLimits { Tables = Limit } });
+        var (modest, greedy) = (server.Connect(), server.Connect());
+        modest.Call(Ask.Exists("/a", watch: true));
+        for (var watch = 0; watch < 60; watch++)
+            greedy.Send(Ask.Exists($"/{watch}{Data}", watch: true));
+
+        server.Jump(1);
+
+        Assert.Equal((false, true, 1), (modest.IsClosed, greedy.IsClosed, server.Peer.Introspection.WatchCount));
+    }
+
+    private TestClient Fill()
+    {
+        var client = _server.Connect();
+        client.Do(Ask.Create("/q"));
+        for (var item = 10; item < 99; item++)
+            client.Send(Ask.Create($"/q/{item}", Data));
+        _server.SyncAll();
+        return client;
+    }
+}
