@@ -37,6 +37,8 @@ public sealed class ClientLane
     /// <summary>For the header of a reply, and for the space that a writer asks for ahead.</summary>
     private const int FrameMargin = 512;
 
+    private readonly HashSet<SharedBytes> _unheld = [];   // shared in this step, and unknown to the host
+    private long _unheldLength;
     private int _frame;
     private LaneBuffer? _long;   // has the current frame, if that is long
     private long _shared;
@@ -47,6 +49,9 @@ public sealed class ClientLane
 
     /// <summary>The length of all frames of this step, with their shared bytes.</summary>
     internal long Size => Bytes.Length + _shared;
+
+    /// <summary>The bytes that wait for clients, if the host can send nothing of this step.</summary>
+    internal long BudgetUsed => Budget.Held + Bytes.Length + _unheldLength;
 
     internal ReplyBudget Budget { get; set; } = new(new MemoryLimits().Replies);
 
@@ -105,17 +110,27 @@ public sealed class ClientLane
     {
         Effects.Clear();
         Bytes.Clear();
-        _shared = _encoded = 0;
+        _unheld.Clear();
+        _shared = _encoded = _unheldLength = 0;
     }
+
+    /// <summary>True if another reply with these bytes takes no more memory.</summary>
+    internal bool Shares(SharedBytes bytes) => Withheld is null && (bytes.Holders > 0 || _unheld.Contains(bytes));
 
     /// <summary>Counts bytes that this step has encoded outside the lane, so that it does not take too long.</summary>
     internal void OnEncoded(int length) => _encoded += length;
 
-    /// <summary>Begins a frame; all bytes written next belong to it.</summary>
-    /// <param name="size">The length of its body, if that may be large.</param>
-    internal JuteWriter BeginFrame(int size = 0)
+    /// <summary>The next frame has a body of this length. False if there is no memory for it.</summary>
+    internal bool TryReserve(long size)
     {
-        _long = size > LongFrame ? new LaneBuffer(size + FrameMargin) : null;
+        if (size > LongFrame && SharedBytes.TryAllocate(size + FrameMargin) is { } bytes)
+            _long = new LaneBuffer(bytes);
+        return size <= LongFrame || _long is not null;
+    }
+
+    /// <summary>Begins a frame; all bytes written next belong to it.</summary>
+    internal JuteWriter BeginFrame()
+    {
         var output = _long ?? Bytes;
         _frame = output.Length;
         var writer = new JuteWriter(output);
@@ -123,9 +138,9 @@ public sealed class ClientLane
         return writer;
     }
 
-    internal JuteWriter BeginReply(int xid, long zxid, ErrorCode error, int size = 0)
+    internal JuteWriter BeginReply(int xid, long zxid, ErrorCode error)
     {
-        var writer = BeginFrame(size);
+        var writer = BeginFrame();
         writer.Write(new ReplyHeader(xid, zxid, (int)error));
         return writer;
     }
@@ -215,6 +230,8 @@ public sealed class ClientLane
         else if (SharesBytes)
         {
             _shared += bytes.Length;
+            if (bytes.Holders == 0 && _unheld.Add(bytes))
+                _unheldLength += bytes.Length;
             Effects.Add(new ClientEffect(ClientEffectKind.Send, client, 0, 0) { Shared = bytes });
         }
         else

@@ -11,11 +11,11 @@ public sealed class LaneBuffer : IBufferWriter<byte>
     private byte[] _bytes;
 
     public LaneBuffer()
-        : this(FirstCapacity)
+        : this(new byte[FirstCapacity])
     {
     }
 
-    internal LaneBuffer(int capacity) => _bytes = new byte[capacity];
+    internal LaneBuffer(byte[] first) => _bytes = first;
 
     public int Length { get; private set; }
 

@@ -70,7 +70,7 @@ public sealed class QuorumPeer
     public bool HasMore => _replica.Service is { HasMore: true };
 
     /// <summary>Reads wait for the <see cref="ReplyBudget"/>: the host makes a step when it holds less.</summary>
-    internal bool AwaitsBudget => _replica.Service is { Pipeline.Admission.IsAwaited: true };
+    internal bool AwaitsBudget => _replica.Service is { Pipeline.Admission.IsAwaited: true, Hold.IsHolding: false };
 
     /// <summary>
     /// Advances the time to <paramref name="now"/>. Sessions expire only here. The host reads its clock after it has

@@ -26,8 +26,12 @@ internal sealed class ReplyBudget(long limit)
     /// <summary>The size of the largest answer that fits beside those of the current step.</summary>
     public long RoomBeside(ClientLane lane)
     {
+        // During an election, answers would only fill the buffers, and the connections would be closed.
+        if (lane.Withheld is not null)
+            return 0;
+
         // On a busy server, something always waits. The largest answers must get their turn all the same.
-        var used = Held + lane.Size;
+        var used = lane.BudgetUsed;
         return used <= limit / 8 ? limit : limit - used;
     }
 }

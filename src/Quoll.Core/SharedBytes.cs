@@ -11,4 +11,17 @@ internal sealed class SharedBytes(ReadOnlyMemory<byte> memory)
     public ReadOnlyMemory<byte> Memory => memory;
 
     public int Length => memory.Length;
+
+    /// <summary>Null if the heap has no room in one piece. That must fail one read, and not the server.</summary>
+    public static byte[]? TryAllocate(long length)
+    {
+        try
+        {
+            return GC.AllocateUninitializedArray<byte>((int)length);
+        }
+        catch (OutOfMemoryException)
+        {
+            return null;
+        }
+    }
 }

@@ -48,7 +48,7 @@ internal static partial class ServerLogMessages
     public static partial void Stopped(this ILogger logger, string zxid);
 
     [LoggerMessage(9, LogLevel.Critical, "the server must stop: {What}")]
-    public static partial void Failed(this ILogger logger, string what, Exception exception);
+    public static partial void Failed(this ILogger logger, string what, Exception? exception);
 
     [LoggerMessage(10, LogLevel.Warning, "syncing the log took {Ms} ms; all changes had to wait")]
     public static partial void SlowSync(this ILogger logger, long ms);
@@ -78,11 +78,11 @@ internal static partial class ServerLogMessages
     public static partial void TreeIsLarge(this ILogger logger, string state);
 
     [LoggerMessage(462, LogLevel.Error,
-        "refused {Count} changes that would grow the tree beyond its limit: {State}. Delete znodes, or give the "
+        "refused changes that would grow the tree beyond its limit ({Count}): {State}. Delete znodes, or give the "
         + "servers more memory (see treeSizeLimitInKb)")]
     public static partial void TreeIsFull(this ILogger logger, long count, string state);
 
-    [LoggerMessage(463, LogLevel.Information, "the tree has shrunk to {Size:0.0} of {Limit:0.0} MB")]
+    [LoggerMessage(463, LogLevel.Information, "the tree has shrunk to {Size:0.00} of {Limit:0.00} MB")]
     public static partial void TreeHasShrunk(this ILogger logger, double size, double limit);
 
     [LoggerMessage(464, LogLevel.Warning,

@@ -70,6 +70,11 @@ internal static class ServerChecks
                 $"The clocks of the leader and of this machine differ by {off.TotalSeconds:0} s.",
                 "Let all machines take the time from the network (NTP): the times of znodes and backups come from the leader.");
         }
+        catch (ZooKeeperException e) when (e.Error == Protocol.ErrorCode.SystemError)
+        {
+            return new Finding(
+                Weight.Fault, "The servers refuse to create a znode.", "Their logs say if disk or memory is full.");
+        }
         catch (ZooKeeperException)
         {
             return Finding.Warn("The leader's clock was not checked: this user may not create a znode in /.", "Use --auth.");

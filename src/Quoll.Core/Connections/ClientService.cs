@@ -315,6 +315,7 @@ internal sealed class ClientService : ISessionEvents
         client.State = ClientState.Closed;
         Pipeline.Watches.RemoveAll(client);
         Pipeline.OnClosed(client);
+        _throttle.OnClosed(client);
         if (client.Session is { } session && session.Client == client)
             session.Client = null;
     }

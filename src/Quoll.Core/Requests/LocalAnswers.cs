@@ -1,6 +1,7 @@
 using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
+using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Requests;
 
@@ -26,7 +27,7 @@ internal sealed class LocalAnswers(
         if (Operations.IsChange(read.Op) || (IsReadOnly && read.Op == OpCode.Sync))
         {
             var error = refusals.Why(session, read);
-            lane.Reply(read.Client, read.Xid, database.LastProcessed.Value, error);
+            Refuse(read, error);
             audit?.OnRefused(read, error);
         }
         else if (read.Op == OpCode.Maintain)
@@ -47,5 +48,24 @@ internal sealed class LocalAnswers(
         client.Stats.OnResponse(Operations.NameOf(op), xid, database.LastProcessed.Value, now, latency);
         lane.Stats.Latency.Add(latency);
         (isRead ? lane.Stats.ReadLatency : lane.Stats.UpdateLatency).Add(latency);
+    }
+
+    // The C client aborts if a multi has no results. The other errors are Apache's, and have none there either.
+    private void Refuse(in ClientRequest change, ErrorCode error)
+    {
+        var writer = lane.BeginReply(change.Xid, database.LastProcessed.Value, error);
+        var needsResults = change.Op == OpCode.Multi && error == ErrorCode.SystemError;
+        if (needsResults && MultiRequest.TryCheck(change.Body, out var parts))
+        {
+            for (var part = 0; part < parts; part++)
+            {
+                writer.Write(new MultiHeader(-1, false, (int)error));
+                writer.Write(new ErrorResponse((int)error));
+            }
+
+            writer.Write(new MultiHeader(-1, true, -1));
+        }
+
+        lane.EndFrame(ref writer, change.Client);
     }
 }

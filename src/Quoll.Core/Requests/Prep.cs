@@ -40,7 +40,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         pending.Begin();
         if (op == OpCode.Multi)
         {
-            error = PrepareMulti(body);
+            error = PrepareMulti(body, long.MaxValue);
         }
         else
         {
@@ -50,13 +50,8 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
 
         // First, so that the ACL of a failed request does not count as growth.
         _create.ReleaseLists();
-        if (op != OpCode.Reconfig && OutgrowsLimit(sizeBefore))
-        {
-            pending.RollBack();
-            database.RefusedGrowth++;
-            error = TreeIsFull;
-        }
-
+        if (pending.Size > sizeBefore && pending.Size > LimitFor(op))
+            error = RefuseGrowth(op, body, sizeBefore);
         pending.Commit();
         if (error != ErrorCode.Ok)
             WriteError(error);
@@ -108,8 +103,27 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         _txn.Patch(countAt, count);
     }
 
-    private bool OutgrowsLimit(long sizeBefore) =>
-        pending.Size > sizeBefore && pending.Size > TreeSize.LimitOf(database.Tree, _options.Memory);
+    // A multi fails at its first part that grows the tree. The C client aborts at an error without results.
+    private ErrorCode RefuseGrowth(OpCode op, ReadOnlySpan<byte> body, long sizeBefore)
+    {
+        pending.RollBack();
+        database.RefusedGrowth++;
+        if (op != OpCode.Multi)
+            return TreeIsFull;
+        Begin(op, _context);
+        pending.Begin();
+        var error = PrepareMulti(body, sizeBefore);
+        _create.ReleaseLists();
+        return error;
+    }
+
+    // Operators must be able to add a larger server, and to lock out the client that fills the tree.
+    private double LimitFor(OpCode op) => op switch
+    {
+        OpCode.Reconfig => double.MaxValue,
+        OpCode.SetAcl => 1.1 * TreeSize.LimitOf(database.Tree, _options.Memory),
+        _ => TreeSize.LimitOf(database.Tree, _options.Memory),
+    };
 
     private void Begin(OpCode op, in WriteContext context)
     {
@@ -142,7 +156,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         writer.Commit();
     }
 
-    private ErrorCode PrepareMulti(ReadOnlySpan<byte> body)
+    private ErrorCode PrepareMulti(ReadOnlySpan<byte> body, long maxSize)
     {
         if (!MultiRequest.TryCheck(body, out var count))
             return ErrorCode.MarshallingError;
@@ -162,6 +176,8 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             var start = BeginPart(op == OpCode.Create2 ? OpCode.Create : op);
             var error = failure == ErrorCode.Ok ? PrepareOne(op, ref reader) : ErrorCode.RuntimeInconsistency;
             reader = rest;
+            if (error == ErrorCode.Ok && pending.Size > maxSize)
+                error = TreeIsFull;
             if (error != ErrorCode.Ok)
             {
                 if (failure == ErrorCode.Ok)

@@ -30,10 +30,10 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
 
     /// <summary>True if the answer fits beside those in a lane, and passes no other. Changes nothing.</summary>
     public bool Admits(in ClientRequest read, ClientLane beside) =>
-        Fits(read, IsAwaited ? 0 : lane.Budget.RoomBeside(beside));
+        IsAwaited ? IsWithin(read, 0) : Fits(read, lane.Budget.RoomBeside(beside));
 
     /// <summary>True if the server can answer a read that cannot wait.</summary>
-    public bool AdmitsUrgent(in ClientRequest read) => Fits(read, lane.Budget.HardLimit - lane.Budget.Held - lane.Size);
+    public bool AdmitsUrgent(in ClientRequest read) => Fits(read, lane.Budget.HardLimit - lane.BudgetUsed);
 
     /// <summary>Returns the first session of the queue if its read fits now. The caller answers it at once.</summary>
     public SessionRequests? CallNext()
@@ -41,23 +41,34 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
         _called = null;
         if (!_queue.TryPeek(out var first) || lane.IsFull)
             return null;
-        if (first.Waiting.TryPeek(out var read) && !Fits(read.ToRequest(), lane.Budget.RoomBeside(lane)))
+        if (first.Waiting.TryPeek(out var read) && !FitsNow(read))
             return null;
         first.AwaitsBudget = false;
         return _called = _queue.Dequeue();
     }
 
-    private bool Fits(in ClientRequest read, long room)
+    // Measuring a long multi in each step would slow the server down.
+    private bool FitsNow(in WaitingRequest read)
+    {
+        var room = lane.Budget.RoomBeside(lane);
+        var fitsAsEstimated = room >= Math.Min(read.AnswerBytes, lane.Budget.MaxAnswer);
+        return fitsAsEstimated ? Fits(read.ToRequest(), room) : IsShared(read.ToRequest());
+    }
+
+    private bool Fits(in ClientRequest read, long room) => IsWithin(read, room) || IsShared(read);
+
+    private bool IsShared(in ClientRequest read) =>
+        sizes.LongListOf(read) is > 0 and var node && database.Tree.Lists.Find(node) is { } list && lane.Shares(list);
+
+    private bool IsWithin(in ClientRequest read, long room)
     {
         // With room for any answer, a read needs no second lookup.
         var largest = read.Op == OpCode.GetData ? database.Options.MaxTxn : long.MaxValue;
         if (room >= Math.Min(largest, lane.Budget.MaxAnswer))
             return true;
 
-        // The refusal of an answer that can never fit takes no room. Nor does a list that other clients wait with.
+        // The refusal of an answer that can never fit takes no room.
         var size = sizes.Of(read);
-        if (size <= Math.Max(room, lane.Budget.SmallAnswer) || size > lane.Budget.MaxAnswer)
-            return true;
-        return sizes.LongListOf(read) is > 0 and var node && database.Tree.Lists.Find(node) is { Holders: > 0 };
+        return size <= Math.Max(room, lane.Budget.SmallAnswer) || size > lane.Budget.MaxAnswer;
     }
 }

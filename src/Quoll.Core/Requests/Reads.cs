@@ -25,6 +25,9 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     /// <summary>The error for an answer that can never fit the server's memory.</summary>
     private const ErrorCode TooLarge = ErrorCode.MarshallingError;
 
+    /// <summary>The error for one that may fit later. Clients know that they may repeat such a read.</summary>
+    public const ErrorCode NoRoom = ErrorCode.OperationTimeout;
+
     private readonly DataTree _tree = database.Tree;
     private readonly WatchRequests _watchRequests = new(database, watches);
 
@@ -82,12 +85,11 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read, out var node);
         if (error != ErrorCode.Ok)
             return error;
-        var size = _tree[node].DataLength;
-        if (size > lane.Budget.MaxAnswer)
-            return TooLarge;
+        if (Reserve(_tree[node].DataLength) is { } refusal)
+            return refusal;
         if (request.Watch)
             Watch(watches.Data, request.Path.Span, read.Client);
-        var writer = Begin(read, size);
+        var writer = Begin(read);
         writer.Write(new GetDataResponse(DataOf(node), _tree.StatOf(node)));
         lane.EndFrame(ref writer, read.Client);
         return ErrorCode.Ok;
@@ -117,12 +119,15 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             return error;
         if (_tree.Lists.SizeOf(node) > lane.Budget.MaxAnswer)
             return TooLarge;
+        var list = LongList(node);
+        if (list is null && _tree.Lists.IsLong(node))
+            return NoRoom;
         if (request.Watch)
             Watch(watches.Children, request.Path.Span, read.Client);
-        if (_tree.Lists.IsLong(node))
+        if (list is not null)
         {
             Stat? stat = read.Op == OpCode.GetChildren2 ? _tree.StatOf(node) : null;
-            lane.Reply(read.Client, read.Xid, Zxid, LongList(node), stat);
+            lane.Reply(read.Client, read.Xid, Zxid, list, stat);
             return ErrorCode.Ok;
         }
 
@@ -168,10 +173,9 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var prefix = AnswerSizes.EphemeralPrefix(PathRequest.Read(ref reader).Path.Span);
         if (reader.Malformed)
             return ErrorCode.MarshallingError;
-        var size = Sizes.Of(read);
-        if (size > lane.Budget.MaxAnswer)
-            return TooLarge;
-        var writer = Begin(read, (int)size);
+        if (Reserve(Sizes.Of(read)) is { } refusal)
+            return refusal;
+        var writer = Begin(read);
         writer.WriteInt(0);
         var count = 0;
         for (var node = _tree.Owned.FirstEphemeral(read.Client.SessionId); node != 0; node = _tree.BranchOf(node).NextOwned)
@@ -217,10 +221,9 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     {
         if (!MultiRequest.IsWhole(read.Body))
             return ErrorCode.MarshallingError;
-        var size = Sizes.Of(read);
-        if (size > lane.Budget.MaxAnswer)
-            return TooLarge;
-        var writer = Begin(read, (int)size);
+        if (Reserve(Sizes.Of(read)) is { } refusal)
+            return refusal;
+        var writer = Begin(read);
         var reader = new JuteReader(read.Body);
         for (var header = MultiHeader.Read(ref reader); !header.Done; header = MultiHeader.Read(ref reader))
         {
@@ -282,25 +285,31 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         return ErrorCode.Ok;
     }
 
-    private JuteWriter Begin(scoped in ClientRequest read, int size = 0) =>
-        lane.BeginReply(read.Xid, Zxid, ErrorCode.Ok, size);
+    // Returns the error if the server cannot answer. Otherwise the answer must be the next frame.
+    private ErrorCode? Reserve(long size) =>
+        size > lane.Budget.MaxAnswer ? TooLarge : lane.TryReserve(size) ? null : NoRoom;
+
+    private JuteWriter Begin(scoped in ClientRequest read) => lane.BeginReply(read.Xid, Zxid, ErrorCode.Ok);
 
     private JuteBytes DataOf(int node) => _tree[node].DataLength < 0 ? default : new JuteBytes(_tree.DataOf(node));
 
     private void WriteChildren(ref JuteWriter writer, int node)
     {
-        if (_tree.Lists.IsLong(node))
-            writer.WriteRaw(LongList(node).Memory.Span);
+        if (LongList(node) is { } list)
+            writer.WriteRaw(list.Memory.Span);
         else
             _tree.Lists.Write(node, writer.Fixed((int)_tree.Lists.SizeOf(node)));
     }
 
-    private SharedBytes LongList(int node)
+    // Null if the list is short, or if there is no memory to keep it.
+    private SharedBytes? LongList(int node)
     {
+        if (!_tree.Lists.IsLong(node))
+            return null;
         if (_tree.Lists.Find(node) is { } kept)
             return kept;
-        var list = _tree.Lists.Keep(node);
-        lane.OnEncoded(list.Length);
+        var list = _tree.Lists.TryKeep(node);
+        lane.OnEncoded(list?.Length ?? 0);
         return list;
     }
 }

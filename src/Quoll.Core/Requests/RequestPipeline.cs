@@ -140,6 +140,7 @@ internal sealed class RequestPipeline
 
         foreach (var client in clients)
             AnswerWaiting(client.Session!.Requests);
+        AnswerAdmitted();
     }
 
     /// <summary>Processes a request from an open connection. The caller has touched its session.</summary>
@@ -207,8 +208,7 @@ internal sealed class RequestPipeline
             AnswerAwaited();
         }
 
-        while (Admission.CallNext() is { } admitted)
-            AnswerWaiting(admitted);
+        AnswerAdmitted();
     }
 
     /// <summary>
@@ -240,6 +240,12 @@ internal sealed class RequestPipeline
         var reader = new JuteReader(txn);
         if (write.Became(TxnHeader.Read(ref reader)))
             AnswerWaiting(requests, isForced: true);
+    }
+
+    private void AnswerAdmitted()
+    {
+        while (Admission.CallNext() is { } admitted)
+            AnswerWaiting(admitted);
     }
 
     private void AnswerAwaited()
@@ -388,11 +394,10 @@ internal sealed class RequestPipeline
     private bool MayAnswer(in WaitingRequest read, SessionRequests requests) =>
         !read.Client.IsFull && Admission.TryAdmit(read.ToRequest(), requests);
 
-    // Clients know that they may repeat a read after a timeout.
     private void Answer(in WaitingRequest read, bool isForced)
     {
         if (isForced && !Admission.AdmitsUrgent(read.ToRequest()))
-            _outbox.Clients.Reply(read.Client, read.Xid, _database.LastProcessed.Value, ErrorCode.OperationTimeout);
+            _outbox.Clients.Reply(read.Client, read.Xid, _database.LastProcessed.Value, Reads.NoRoom);
         else
             _answers.Answer(read.ToRequest(), read.Arrival, Now);
     }

@@ -63,6 +63,23 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
         }
     }
 
+    /// <summary>
+    /// A connection has closed, so its requests are dropped. Only the end of its session goes on, and at once: later
+    /// the client may have resumed the session.
+    /// </summary>
+    public void OnClosed(Client client)
+    {
+        if (client.Session is not { Closing: false, Requests.Throttled: > 0 } || pipeline.IsSuspended)
+            return;
+        foreach (var request in _waiting)
+        {
+            if (request.Client != client || (OpCode)request.Header.Type != OpCode.CloseSession)
+                continue;
+            Submit(request);
+            return;
+        }
+    }
+
     /// <summary>Drops the requests of closed connections, of which a new leader must receive none.</summary>
     public void DropClosed()
     {
@@ -82,7 +99,7 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
         request.Client.Session!.Requests.Throttled--;
         if (goesOn)
             Submit(request);
-        else
+        else if ((OpCode)request.Header.Type != OpCode.CloseSession)
             lane.Stats.StaleRequests++;
         ArrayPool<byte>.Shared.Return(request.Body);
     }
@@ -90,10 +107,8 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
     private bool MustWait(SessionRequests requests, OpCode op) =>
         requests.Throttled > 0 || (Operations.IsChange(op) && (_waiting.Count > 0 || !HasCapacity));
 
-    // Close a session even if its client has disconnected since.
     private static bool MayGoOn(in ThrottledRequest request) =>
-        request.Client.Session is { Closing: false }
-        && (request.Client.State != ClientState.Closed || (OpCode)request.Header.Type == OpCode.CloseSession);
+        request.Client is { State: not ClientState.Closed, Session.Closing: false };
 
     private void Submit(in ThrottledRequest request)
     {

@@ -30,7 +30,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
             ensemble.CompareConfig(from, Notification.ConfigIn(bytes));
             roles.OnConfigReceived(from);
             ((FastLeaderElection)roles.Election).OnNotification(from, notification);
-            roles.Learner?.Watch.OnReport(from, notification.Hears(roles.Learner.Master));
+            roles.Learner?.Watch.OnReport(from, notification.Hears(roles.Watched));
             roles.Learner?.Advance(roles.Now);
         }
         else

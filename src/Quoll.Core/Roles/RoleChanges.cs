@@ -97,6 +97,12 @@ internal sealed class RoleChanges : ILearnerHost
     /// <summary>True from the begin of a handover until the learners have left.</summary>
     public bool IsHandingOver => Leader?.Handover is { Phase: not HandoverPhase.Done };
 
+    /// <summary>
+    /// The server about which a learner asks the voters. None of them follows the follower that serves an observer. An
+    /// observer that joins must not take that for a sign that its follower has failed.
+    /// </summary>
+    public long Watched => Learner!.Phase == LearnerPhase.Active ? Learner.Master : _lastLeader!.Value;
+
     private bool IsLooking => Leader is null && Learner is null && !_reloading;
 
     /// <summary>Ends the role, and reads the directory again. The host then carries out the request to rejoin.</summary>

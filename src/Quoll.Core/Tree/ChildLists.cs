@@ -26,12 +26,12 @@ internal sealed class ChildLists(DataTree tree, bool checks)
     public SharedBytes? Find(int node)
     {
         if (_kept.TryGetValue(node, out var list) && checks)
-            Invariant.Holds(list.Memory.Span.SequenceEqual(Encode(node)));
+            Invariant.Holds(list.Memory.Span.SequenceEqual(TryEncode(node)));
         return list;
     }
 
-    /// <summary>Encodes a long list that is not kept.</summary>
-    public SharedBytes Keep(int node)
+    /// <summary>Encodes a long list that is not kept; null if there is no memory for it.</summary>
+    public SharedBytes? TryKeep(int node)
     {
         if (_keptBytes + SizeOf(node) > MaxKeptBytes)
         {
@@ -39,7 +39,9 @@ internal sealed class ChildLists(DataTree tree, bool checks)
             _keptBytes = 0;
         }
 
-        var list = new SharedBytes(Encode(node));
+        if (TryEncode(node) is not { } bytes)
+            return null;
+        var list = new SharedBytes(bytes);
         _kept.Add(node, list);
         _keptBytes += list.Length;
         return list;
@@ -74,10 +76,11 @@ internal sealed class ChildLists(DataTree tree, bool checks)
         branch.ListBytes += bytes;
     }
 
-    private byte[] Encode(int node)
+    private byte[]? TryEncode(int node)
     {
-        var bytes = GC.AllocateUninitializedArray<byte>((int)SizeOf(node));
-        Write(node, bytes);
+        var bytes = SharedBytes.TryAllocate(SizeOf(node));
+        if (bytes is not null)
+            Write(node, bytes);
         return bytes;
     }
 }

@@ -9,16 +9,19 @@ namespace Quoll.Core.Tree;
 internal sealed class SlabStore
 {
     private const int PageSize = 256 * 1024;
+    private const int FirstPageSize = 4 * 1024;
     private const int Grain = 16;
     private const int MaxLinear = 2048;
     private const int MaxSlot = 64 * 1024;
-    private const int SpareLimit = 16;
+    private const int SpareLimit = 4;
     private const int None = -1;
+    private const int Classes = (MaxLinear / Grain) + 64;
 
     private readonly List<Page> _pages = [default];   // page 0 is never used: a default reference means "nothing"
     private readonly Stack<int> _freeIds = new();
     private readonly Stack<byte[]> _spare = new();
-    private readonly int[] _open = new int[(MaxLinear / Grain) + 64];
+    private readonly int[] _open = new int[Classes];
+    private readonly long[] _reservedByClass = new long[Classes];
 
     /// <summary>Bytes held in pages, used or not.</summary>
     public long Reserved { get; private set; }
@@ -67,8 +70,11 @@ internal sealed class SlabStore
         page.FreeHead = reference.Offset;
         if (page.Live-- == page.Slots)
             Link(reference.Page);
-        if (page.Live == 0)
+
+        // The only page of a class stays if it is small: a lock's znode comes and goes all the time.
+        if (page.Live == 0 && _reservedByClass[page.SizeClass] > FirstPageSize)
         {
+            _reservedByClass[page.SizeClass] -= page.Bytes.Length;
             Unlink(reference.Page);
             Release(reference.Page);
         }
@@ -94,10 +100,15 @@ internal sealed class SlabStore
         return ((MaxLinear / Grain) + ((log - 11) * 8) + ((slot - (1 << log)) / unit), slot);
     }
 
+    // Pages grow with their class. Otherwise a few znodes of many sizes would take 40 MB.
     private int OpenPage(int sizeClass, int slotSize)
     {
-        var bytes = _spare.TryPop(out var spare) ? spare : GC.AllocateUninitializedArray<byte>(PageSize);
-        var id = AddPage(bytes, slotSize, PageSize / slotSize, sizeClass);
+        var size = (int)Math.Clamp(_reservedByClass[sizeClass] / 4, Math.Max(FirstPageSize, slotSize), PageSize);
+        var bytes = size < PageSize ? GC.AllocateUninitializedArray<byte>(size - (size % slotSize))
+            : _spare.TryPop(out var spare) ? spare
+            : GC.AllocateUninitializedArray<byte>(PageSize);
+        _reservedByClass[sizeClass] += bytes.Length;
+        var id = AddPage(bytes, slotSize, bytes.Length / slotSize, sizeClass);
         Link(id);
         return id;
     }

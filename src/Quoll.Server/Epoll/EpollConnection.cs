@@ -35,7 +35,7 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
         FeedingWithMore,
     }
 
-    private AcceptedSocket Socket => (AcceptedSocket)Context;
+    private AcceptedSocket Accepted => (AcceptedSocket)Context;
 
     /// <summary>Serves the connection until it ends.</summary>
     /// <exception cref="IOException">The system cannot watch another socket.</exception>
@@ -112,18 +112,18 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
 
     protected override bool TryEndSending()
     {
-        Socket.Shutdown(SocketShutdown.Send);
+        Accepted.Shutdown(SocketShutdown.Send);
         return true;
     }
 
-    protected override void Finish() => Socket.Shutdown(SocketShutdown.Both);
+    protected override void Finish() => Accepted.Shutdown(SocketShutdown.Both);
 
     protected override void OnAborted() => _poller.Rearm(_handle);
 
     private void Read(bool endFollows)
     {
         var scratch = _poller.Scratch;
-        var count = Socket.IsAborted ? 0 : (int)Libc.Receive(_handle, scratch, scratch.Length, Libc.DontWait);
+        var count = Accepted.IsAborted ? 0 : (int)Libc.Receive(_handle, scratch, scratch.Length, Libc.DontWait);
         if (count > 0)
         {
             _reading = count == scratch.Length || endFollows ? Reading.FeedingWithMore : Reading.Feeding;

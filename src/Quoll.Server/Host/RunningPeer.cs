@@ -150,15 +150,19 @@ internal sealed class RunningPeer
 
     private void Fail(Exception e)
     {
-        var reason = e switch
+        try
         {
-            IOException => "its disk failed",
-            _ when e.GetBaseException() is OutOfMemoryException => "it has run out of memory",
-            _ => "an internal check failed",
-        };
-        _context.Logger.Failed(reason, e);
-        if (e is FilesDeletedException or DirectoryNotFoundException)
-            new Rescue(Loop, Directory, _context.Logger).Run(_context.Config.Quorum.Ensemble);
-        _failed.TrySetResult(e);
+            // Printing a stack trace takes megabytes.
+            if (e.GetBaseException() is OutOfMemoryException)
+                _context.Logger.Failed("it has run out of memory", null);
+            else
+                _context.Logger.Failed(e is IOException ? "its disk failed" : "an internal check failed", e);
+            if (e is FilesDeletedException or DirectoryNotFoundException)
+                new Rescue(Loop, Directory, _context.Logger).Run(_context.Config.Quorum.Ensemble);
+        }
+        finally
+        {
+            _failed.TrySetResult(e);
+        }
     }
 }

@@ -30,7 +30,7 @@ internal sealed class TreeWatch(ILogger logger)
         }
         else if (_hasWarned && size < CalmsAt * limit)
         {
-            (_hasWarned, _quietUntil) = (false, now);
+            (_hasWarned, _refused) = (false, about.RefusedGrowth);
             logger.TreeHasShrunk(size / Megabyte, limit / Megabyte);
         }
 
@@ -44,7 +44,7 @@ internal sealed class TreeWatch(ILogger logger)
     private static string Describe(Introspection about)
     {
         var (path, size) = TreeSize.LargestSubtree(about.Tree);
-        return $"the tree takes {about.Tree.Size / Megabyte:0.0} of the {about.TreeLimit / Megabyte:0.0} MB of memory "
-            + $"that it may take; the largest subtree is {path}, with about {size / Megabyte:0.0} MB";
+        return $"the tree takes {about.Tree.Size / Megabyte:0.00} of the {about.TreeLimit / Megabyte:0.00} MB of "
+            + $"memory that it may take; the largest subtree is {path}, with about {size / Megabyte:0.00} MB";
     }
 }

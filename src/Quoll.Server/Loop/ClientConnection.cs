@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Core.Requests;
@@ -86,7 +88,10 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     /// <summary>On the loop's list of connections to flush.</summary>
     public bool Touched { get; set; }
 
-    public bool HasWaitingReplies => Replies.Waiting > 0;
+    public bool HasWaitingReplies => Replies.IsBlocked && Replies.Waiting > 0;
+
+    /// <summary>Null for a connection within the process.</summary>
+    public Socket? Socket => context.Features.Get<IConnectionSocketFeature>()?.Socket;
 
     /// <summary>The client reads replies more slowly than the server produces them.</summary>
     public bool IsFull =>

@@ -1,6 +1,4 @@
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 
 namespace Quoll.Server.Loop;
 
@@ -17,10 +15,6 @@ internal sealed class HalfClose(Socket socket)
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
     private Task? _ending;
-
-    /// <summary>Null for a connection within the process.</summary>
-    public static HalfClose? Of(ConnectionContext connection) =>
-        connection.Features.Get<IConnectionSocketFeature>() is { } feature ? new HalfClose(feature.Socket) : null;
 
     /// <summary>All bytes are flushed.</summary>
     public void Begin() => _ending ??= EndAsync();

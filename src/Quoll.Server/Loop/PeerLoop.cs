@@ -278,9 +278,11 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         Links?.Retry(_peer);
         FeedParked();
         _hasMore |= _peer.HasMore || lane.IsFull;
-        _resumesBelow = _peer.AwaitsBudget ? lane.Budget.Held + lane.Size : 0;
+        _resumesBelow = _peer.AwaitsBudget ? lane.BudgetUsed : 0;
         Dispatch(replies);
         _stalled.KeepHardLimit();
+        if (_peer.AwaitsBudget)
+            _stalled.CloseOverdue();
     }
 
     private void Take(in Input input)
@@ -322,8 +324,6 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
             case InputKind.Tick:
                 MeasureLoad();
                 SlowClients.Drop(_peer);
-                if (_peer.AwaitsBudget)
-                    _stalled.CloseOverdue();
                 Links?.OnTick();
                 break;
             case InputKind.LinkReceived or InputKind.LinkSending or InputKind.LinkSent or InputKind.LinkEnded:

@@ -113,7 +113,8 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
 
     protected override bool TryEndSending()
     {
-        (_halfClose ??= HalfClose.Of(Context))?.Begin();
+        if (Socket is { } socket)
+            (_halfClose ??= new HalfClose(socket)).Begin();
         return _halfClose is not null;
     }
 

@@ -81,6 +81,9 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     /// <summary>Those of them that were copied.</summary>
     public long Copied => Volatile.Read(ref _refusedCopies) + (_waiting?.Copied ?? 0);
 
+    /// <summary>True if the bytes wait for the client, and not for another thread.</summary>
+    public bool IsBlocked => _state == State.Blocked;
+
     /// <summary>True if nothing is left to send.</summary>
     public bool IsIdle => _state == State.Idle && Waiting == 0;
 

@@ -1,3 +1,6 @@
+using System.Net.Sockets;
+using Quoll.Core;
+
 namespace Quoll.Server.Loop;
 
 /// <summary>
@@ -6,10 +9,15 @@ namespace Quoll.Server.Loop;
 /// </summary>
 internal sealed class StalledReaders(ReplyMemory memory)
 {
-    /// <summary>The time (ms) for which a client may take nothing while the reads of others wait for room.</summary>
+    /// <summary>While reads wait for room, a client must take <see cref="MinTaken"/> bytes in this time (ms).</summary>
     private const int Patience = 2_000;
 
-    private readonly HashSet<ClientConnection> _behind = [];
+    private const int MinTaken = 32 * 1024;
+    private const int LookEveryMs = 200;
+
+    /// <summary>For each, the bytes that its client had acknowledged when the server last saw progress.</summary>
+    private readonly Dictionary<ClientConnection, long> _behind = [];
+    private Instant _nextLook;
 
     /// <summary>The replies of a connection have changed.</summary>
     public void Look(ClientConnection connection)
@@ -18,7 +26,7 @@ internal sealed class StalledReaders(ReplyMemory memory)
         if (isBehind == connection.IsBehind)
             return;
         connection.IsBehind = isBehind;
-        if (isBehind && _behind.Add(connection))
+        if (isBehind && _behind.TryAdd(connection, 0))
             connection.WaitsSince = PeerLoop.Now;
         else
             _behind.Remove(connection);
@@ -27,15 +35,43 @@ internal sealed class StalledReaders(ReplyMemory memory)
     /// <summary>Reads wait for room.</summary>
     public void CloseOverdue()
     {
-        foreach (var connection in _behind.Where(each => PeerLoop.Now - each.WaitsSince > Patience).ToList())
-            Close(connection);
+        var now = PeerLoop.Now;
+        if (now < _nextLook)
+            return;
+        _nextLook = now + LookEveryMs;
+        foreach (var (connection, before) in _behind.ToList())
+        {
+            if (Acknowledged(connection.Socket) is var taken && taken - before >= MinTaken)
+                (_behind[connection], connection.WaitsSince) = (taken, now);
+            else if (now - connection.WaitsSince > Patience)
+                Close(connection);
+        }
     }
 
     /// <summary>Events cannot wait for room, so neither can this.</summary>
     public void KeepHardLimit()
     {
-        while (memory.IsOverHardLimit && _behind.MinBy(each => each.WaitsSince.Milliseconds) is { } slowest)
+        while (memory.IsOverHardLimit && _behind.Keys.MinBy(each => each.WaitsSince.Milliseconds) is { } slowest)
             Close(slowest);
+    }
+
+    // Linux reports room only when a third of a socket's megabytes is free. Its TCP_INFO shows slower readers.
+    private static long Acknowledged(Socket? socket)
+    {
+        const int TcpInfo = 11;
+        const int BytesAckedOffset = 120;
+        Span<byte> info = stackalloc byte[BytesAckedOffset + sizeof(long)];
+        try
+        {
+            if (OperatingSystem.IsLinux())
+                socket?.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended, so its client takes nothing.
+        }
+
+        return BitConverter.ToInt64(info[BytesAckedOffset..]);
     }
 
     private void Close(ClientConnection connection)

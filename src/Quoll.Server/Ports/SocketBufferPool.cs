@@ -13,7 +13,7 @@ internal sealed class SocketBufferPool : MemoryPool<byte>, IMemoryPoolFactory<by
     private const int BlockSize = 32 * 1024;
 
     /// <summary>Blocks kept for reuse; after a burst, the garbage collector frees the others.</summary>
-    private const int SpareLimit = 256;
+    private const int SpareLimit = 64;
 
     private readonly ConcurrentQueue<Block> _spare = new();
 

@@ -44,8 +44,9 @@ internal static class NumberRules
         var (tree, limit) = (known["zk_tree_size_bytes"], known["zk_tree_size_limit_bytes"]);
         if (tree >= limit * 0.8)
         {
-            yield return Finding.Warn(
-                $"{server}: the tree takes {tree / Megabyte:0.0} of the {limit / Megabyte:0.0} MB that it may take.",
+            yield return new Finding(
+                tree >= limit * 0.99 ? Weight.Fault : Weight.Warning,
+                $"{server}: the tree takes {tree / Megabyte:0.00} of the {limit / Megabyte:0.00} MB that it may take.",
                 "At the limit, the leader refuses to let it grow. The log names the largest subtree. "
                 + "Delete znodes, or give the servers more memory.");
         }

@@ -17,7 +17,7 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     private int _looks;
     private bool _served;
     private long _applied;
-    private long _mustHave;
+    private readonly Dictionary<long, long> _mustHave = [];   // by epoch: a NEWLEADER may never arrive
     private long _mark;
     private (ServerState? State, long Applied) _beforeStep;
     private (ServerState? State, long Applied) _afterStep;
@@ -34,14 +34,14 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
     {
         Roles++;
         _served = false;
-        _mustHave = 0;
+        _mustHave.Clear();
     }
 
     /// <summary>Between two roles, memory and disk have the same history (I4).</summary>
     public void OnLooking()
     {
         Roles++;
-        _mustHave = 0;
+        _mustHave.Clear();
         _claims.Add((Mirror.LastSynced, Mirror.Epoch));
         if (Mirror.Last != Mirror.LastSynced || server.Peer!.LastProcessed.Value != Mirror.Last)
         {
@@ -80,12 +80,9 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
 
         if (_served && applied == _applied)
             return;
-        if (_served ? applied < _applied : applied < _mustHave)
-        {
-            var least = _served ? _applied : _mustHave;
+        var least = _served ? _applied : _mustHave.GetValueOrDefault(Mirror.Epoch);
+        if (applied < least)
             simulation.ReportStep($"server {server.Id} serves at 0x{applied:x}, but should be at 0x{least:x} or later");
-        }
-
         (_served, _applied) = (true, applied);
         simulation.Ledger.OnCommitted(server.Id, applied, "serves");
     }
@@ -227,7 +224,8 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
             simulation.ReportStep($"epoch {epoch} is led by {Role}, and was led by {led.Role}");
         if (Mirror.CurrentEpoch != epoch)
             simulation.ReportStep($"server {server.Id} sends NEWLEADER for epoch {epoch}, but has {Mirror.CurrentEpoch} on disk");
-        to.Rules._mustHave = Math.Max(led.Initial, simulation.Ledger.LastOf((follows ? _beforeStep : _afterStep).Applied));
+        to.Rules._mustHave[epoch] =
+            Math.Max(led.Initial, simulation.Ledger.LastOf((follows ? _beforeStep : _afterStep).Applied));
         simulation.Happens(server, Moment.HistorySent);
     }
 }

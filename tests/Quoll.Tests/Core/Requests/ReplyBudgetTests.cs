@@ -100,6 +100,41 @@ public sealed class ReplyBudgetTests
         Assert.Equal(0, _server.Peer.Introspection.WatchCount);
     }
 
+    [Fact]
+    public void A_list_counts_once_for_all_its_readers_but_they_pass_no_read_that_waits()
+    {
+        var (peer, lane) = (_server.Peer, _server.Peer.Outbox.Clients);
+        var clients = Enumerable.Range(0, 12).Select(_ => _server.Connect()).ToList();
+        lane.SharesBytes = true;
+        Hold(Limit - 450_000);
+
+        clients[..10].ForEach(client => Read(client, Ask.GetChildren("/large")));
+        Read(clients[10], Ask.GetData("/large"));
+        Read(clients[11], Ask.GetChildren("/large"));
+
+        Assert.Equal(clients[..10], lane.Effects.Select(effect => (TestClient)effect.Client.Host!).Distinct());
+
+        void Read(TestClient client, Ask read) =>
+            peer.OnFrame(client.Connection, new Bytes().Int(1).Int((int)read.Op).Raw(read.Body).ToArray());
+    }
+
+    [Fact]
+    public void A_read_goes_on_waiting_through_an_election_that_has_no_buffer_for_it()
+    {
+        var memory = new MemoryLimits { Replies = 100_000 };
+        using var ensemble = Zab.KeepingEnsemble.Serves(options => options with { Memory = memory });
+        var (client, budget) = (ensemble.Client(1), ensemble[1].Peer.Outbox.Clients.Budget);
+        ensemble.Ask(client, Ask.Create("/a", new string('x', 50_000)));
+        budget.Held = budget.Limit;
+        var xid = client.Send(Ask.GetData("/a"));
+
+        ensemble.Crash(3);
+        budget.Held = 0;
+        ensemble.Run(500);
+
+        Assert.Equal((false, xid), (client.IsClosed, client.Replies[^1].Xid));
+    }
+
     private void Hold(long bytes)
     {
         _server.Peer.Outbox.Clients.Budget.Held = bytes;

@@ -104,6 +104,15 @@ public sealed class RequestThrottleTests
     }
 
     [Fact]
+    public void A_session_whose_end_waits_cannot_be_resumed()
+    {
+        _first.Send(Ask.Create("/a"));
+        _second.Send(Ask.Close);
+
+        Assert.Equal(0, _driver.Reattach(_second).SessionId);
+    }
+
+    [Fact]
     public void A_client_with_waiting_requests_is_not_read_while_too_many_wait()
     {
         _first.Send(Ask.Create("/a"));

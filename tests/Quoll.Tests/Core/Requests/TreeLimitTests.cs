@@ -10,7 +10,7 @@ public sealed class TreeLimitTests
     private const int Limit = 50_000;
     private static readonly string Data = new('x', 1000);
     private static readonly AclLine[] LongAcl =
-        [AclLine.Open, .. Enumerable.Range(0, 10).Select(host => new AclLine(31, "ip", $"10.0.0.{host}"))];
+        [AclLine.Open, .. Enumerable.Range(0, 30).Select(host => new AclLine(31, "ip", $"10.0.0.{host}"))];
 
     private readonly PeerDriver _server = new(new PeerOptions { Memory = new MemoryLimits { TreeSize = Limit } });
 
@@ -26,13 +26,16 @@ public sealed class TreeLimitTests
         Ask[] growing =
         [
             Ask.Create("/a", Data + Data, CreateMode.Ephemeral), Ask.Create($"/{Data}"), Ask.SetAcl("/q", -1, LongAcl),
-            Ask.SetData("/q", Data + Data), Ask.Multi(Ask.Delete("/q/10"), Ask.Create("/a", Data + Data + Data)),
+            Ask.SetData("/q", Data + Data),
         ];
 
         Assert.All(growing, change => Assert.Equal(ErrorCode.SystemError, client.ErrorOf(change)));
+        var multi = Ask.Multi(Ask.Delete("/q/10"), Ask.Create("/a", Data, acl: LongAcl), Ask.Check("/", -1));
+        Assert.Equal([ErrorCode.Ok, ErrorCode.SystemError, ErrorCode.RuntimeInconsistency], Errors(client.Do(multi)));
         Assert.Equal(size, Tree.Size);
         client.Do(Ask.Delete("/q/10"));
         client.Do(Ask.Create("/q/10", Data));
+        client.Do(Ask.SetAcl("/q", -1, LongAcl[..5]));
         Assert.Equal(0, _server.Replay().DigestMismatches);
     }
 
@@ -73,11 +76,38 @@ public sealed class TreeLimitTests
         var server = new PeerDriver(new PeerOptions { Memory = limits });
         var client = server.Connect();
 
-        // Each size opens a page of its own.
-        for (var size = 16; size < 2000; size += 16)
-            client.Call(Ask.Create($"/{size}", new string('x', size)));
+        // Every sixth znode stays, and keeps a page that no other size can use.
+        for (var size = 1000; size < 1100; size += 16)
+        {
+            string[] paths = [.. Enumerable.Range(0, 1200).Select(number => $"/{size}-{number}")];
+            client.Call(Ask.Multi([.. paths.Select(path => Ask.Create(path, new string('x', size)))]));
+            client.Call(Ask.Multi([.. paths.Where((_, i) => i % 6 != 0).Select(path => Ask.Delete(path))]));
+        }
 
-        Assert.InRange(server.Peer.Introspection.Tree.Reserved, 5 << 20, 7 << 20);
+        Assert.InRange(server.Peer.Introspection.Tree.Reserved, 4 << 20, 7 << 20);
+    }
+
+    [Fact]
+    public void Znodes_of_many_sizes_leave_few_gaps()
+    {
+        var server = new PeerDriver();
+        var client = server.Connect();
+
+        for (var size = 16; size < 70_000; size += size < 2048 ? 16 : size / 16)
+            client.Do(Ask.Create($"/{size}", new string('x', size)));
+
+        Assert.InRange(server.Peer.Introspection.Tree.Reserved, 1 << 20, 3 << 20);
+    }
+
+    [Fact]
+    public void A_multi_also_has_results_if_the_disk_is_full()
+    {
+        var client = _server.Connect();
+        _server.Peer.OnDiskRoom(hasRoom: false);
+
+        var reply = client.Call(Ask.Multi(Ask.Create("/a"), Ask.Create("/b")));
+
+        Assert.Equal(Enumerable.Repeat(ErrorCode.SystemError, 3), [reply.Error, .. Errors(reply)]);
     }
 
     [Fact]
@@ -108,6 +138,14 @@ public sealed class TreeLimitTests
         server.Jump(1);
 
         Assert.Equal((false, true, 1), (modest.IsClosed, greedy.IsClosed, server.Peer.Introspection.WatchCount));
+    }
+
+    private static List<ErrorCode> Errors(Reply failedMulti)
+    {
+        var (reader, errors) = (failedMulti.Read(), new List<ErrorCode>());
+        while ((reader.Int(), reader.Bool(), reader.Int()) is (-1, false, _))
+            errors.Add((ErrorCode)reader.Int());
+        return errors;
     }
 
     private TestClient Fill()

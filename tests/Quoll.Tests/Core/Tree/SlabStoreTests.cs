@@ -5,6 +5,9 @@ namespace Quoll.Tests.Core.Tree;
 
 public sealed class SlabStoreTests
 {
+    /// <summary>Each of the 136 smallest size classes may keep a page of 4 KB.</summary>
+    private const int KeptPages = 136 * 4096;
+
     [Fact]
     public void Bytes_do_not_change_while_others_are_added_and_freed()
     {
@@ -39,7 +42,7 @@ public sealed class SlabStoreTests
             store.Free(entry.Reference);
         }
 
-        Assert.Equal(0, store.Reserved);
+        Assert.InRange(store.Reserved, 0, KeptPages);
     }
 
     [Fact]
@@ -58,7 +61,7 @@ public sealed class SlabStoreTests
             store.Free(second);
         }
 
-        Assert.Equal(0, store.Reserved);
+        Assert.InRange(store.Reserved, 0, KeptPages);
     }
 
     [Fact]
@@ -70,7 +73,7 @@ public sealed class SlabStoreTests
 
         Assert.True(store.Span(nothing, 0).IsEmpty);
         store.Free(nothing);
-        Assert.Equal(0, store.Reserved);
+        Assert.InRange(store.Reserved, 0, KeptPages);
     }
 
     [Fact]

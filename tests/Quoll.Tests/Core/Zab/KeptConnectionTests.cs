@@ -214,11 +214,11 @@ public sealed class KeptConnectionTests
     {
         using var ensemble = Serves();
         var (greedy, modest) = (ensemble.Client(1), ensemble.Client(1));
-        ensemble.Ask(greedy, Ask.Create("/large", new string('x', 60_000)));
+        ensemble.Ask(greedy, Ask.Create("/large", new string('x', 15_000)));
         greedy.Heard.Clear();
         ensemble.Mute(3, 2);
         greedy.Send(Ask.Create("/a"));
-        for (var read = 0; read < 300; read++)
+        for (var read = 0; read < 1200; read++)
             greedy.Send(Ask.GetData("/large"));
         DeliverRequests(ensemble, 1);
         ensemble.DeliverProposals(3, [1]);
@@ -259,6 +259,20 @@ public sealed class KeptConnectionTests
 
         Assert.NotNull(ensemble[3].Peer.LeadsInEpoch);
         Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, Ask.Create("/a")));
+    }
+
+    [Fact]
+    public void An_observer_that_joins_waits_for_a_slow_follower_while_the_voters_hear_their_leader()
+    {
+        using var ensemble = Serves(options => options with { FollowersServeObservers = true });
+        var master = ensemble[4].Peer.Follows!.Value;
+        ensemble.Mute(3 - master, 4);
+        ensemble[4].Notices.Clear();
+
+        HandOver(ensemble, 3, master);
+        ensemble.Run(5_000);
+
+        Assert.Single(ensemble[4].Notices, notice => notice.Kind == NoticeKind.RoleEnded);
     }
 
     private static void AssertClosed(SteppedServer server, TestClient client, Fallback why)
