@@ -70,7 +70,10 @@ internal static class ServeCommand
 
         UnusualSettings.Log(config, logger);
         KerberosConfiguration.Use(config.Sasl.KerberosFile);
-        SocketSettings.UseThreads(config.Listen.ThreadCount);
+
+        // TLS takes several times as long as the rest of a request, and any core can do it.
+        var usesAllCores = config.Tls.ForClients && config.Listen.Threads == 0;
+        SocketSettings.UseThreads(usesAllCores ? Environment.ProcessorCount : config.Listen.ThreadCount);
         while (true)
         {
             if (await ServeAsync(config, loggers) is { } code)

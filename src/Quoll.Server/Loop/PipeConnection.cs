@@ -73,7 +73,7 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
         {
             for (var flushes = 0; flushes < FlushesAtOnce; flushes++)
             {
-                replies.Remove(Copy(replies.Parts));
+                MoveToPipe(replies);
                 var flush = _output.FlushAsync();
                 if (!flush.IsCompletedSuccessfully)
                 {
@@ -140,18 +140,20 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
         return _receivesOfThread.Count % ReceivesAtOnce == 0;
     }
 
-    private int Copy(ReadOnlySpan<ReplyPart> parts)
+    // In one piece, because TLS sends each piece by a call of its own.
+    private void MoveToPipe(ReplyQueue replies)
     {
-        var count = 0;
-        for (var i = 0; i < parts.Length && count < MaxFlush; i++)
+        var count = (int)Math.Min(replies.Length, MaxFlush);
+        for (var room = _output.GetSpan(count)[..count]; !room.IsEmpty;)
         {
-            var bytes = parts[i].Bytes.Span;
-            bytes = bytes[..Math.Min(bytes.Length, MaxFlush - count)];
-            _output.Write(bytes);
-            count += bytes.Length;
+            var first = replies.Parts[0].Bytes.Span;
+            var length = Math.Min(first.Length, room.Length);
+            first[..length].CopyTo(room);
+            replies.Remove(length);
+            room = room[length..];
         }
 
-        return count;
+        _output.Advance(count);
     }
 
     private async Task AwaitFlushAsync(Task flush)

@@ -8,8 +8,7 @@ namespace Quoll.Server.Tls;
 /// <summary>A connection that TLS protects, on top of a plain one.</summary>
 internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
 {
-    /// <summary>The longest TLS record.</summary>
-    private const int Record = 16 * 1024;
+    private const int Record = TlsStream.MaxRecord;
 
     private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromSeconds(10);
     private readonly ConnectionContext _plain;

@@ -6,6 +6,9 @@ namespace Quoll.Server.Tls;
 /// <summary>The TLS of one connection.</summary>
 internal sealed class TlsStream(TransportStream transport) : SslStream(transport)
 {
+    /// <summary>The most data in one TLS record.</summary>
+    public const int MaxRecord = 16 * 1024;
+
     private FrameBoundaries? _frames;
 
     /// <summary>The reason why the other side's certificate was refused.</summary>
@@ -40,7 +43,7 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
     {
         while (!bytes.IsEmpty)
         {
-            var length = frames.Advance(bytes.Span);
+            var length = frames.Advance(bytes.Span[..Math.Min(bytes.Length, MaxRecord)]);
             transport.DefersFlush = length < bytes.Length;
             await base.WriteAsync(bytes[..length], stop);
             bytes = bytes[length..];
