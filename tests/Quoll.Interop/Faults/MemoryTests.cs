@@ -3,7 +3,11 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Faults;
 
-/// <summary>A server has the heap that .NET allows in a container of 128 MB, and clients ask for more.</summary>
+/// <summary>
+/// A server has the heap that .NET allows in a container of 128 MB, and clients ask for more. On a crowded machine,
+/// these clients would seem stalled.
+/// </summary>
+[Collection(nameof(Undisturbed))]
 public sealed class MemoryTests
 {
     private const int SystemError = -1;
