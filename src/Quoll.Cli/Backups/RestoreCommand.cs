@@ -84,6 +84,10 @@ internal static class RestoreCommand
             await RefuseBesideLivingAsync(invocation, restored);
         var renewed = isExact ? null : RestoredDirectory.Renew(state, restored.Newest, now);
         var file = RestoredDirectory.Write(state, Path.GetFullPath(directory), now, renewed);
+
+        // The epoch counts seconds, and the next restore must get a larger one.
+        while (!isExact && DateTimeOffset.UtcNow.ToUnixTimeSeconds() == now.ToUnixTimeSeconds())
+            await Task.Delay(TimeSpan.FromMilliseconds(20), invocation.Stop);
         invocation.Show(
             () => $"{file} has {state.ZnodeCount} znodes.\nIt is the state of {moment}.\n" + (isExact
                 ? "Start a server on it alone, with a configuration that names no other server."
