@@ -13,7 +13,7 @@ cd "$(dirname "$0")/.."
 . bench/servers.sh
 rounds=3
 seconds=1
-warm_up_seconds=3
+warm_up_seconds=15
 sessions=500
 tls_sessions=100   # Each run opens its own, and 500 handshakes with a JVM take several seconds.
 parts=()

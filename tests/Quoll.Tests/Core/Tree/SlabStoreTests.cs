@@ -73,7 +73,7 @@ public sealed class SlabStoreTests
 
         Assert.True(store.Span(nothing, 0).IsEmpty);
         store.Free(nothing);
-        Assert.InRange(store.Reserved, 0, KeptPages);
+        Assert.Equal(0, store.Reserved);
     }
 
     [Fact]
