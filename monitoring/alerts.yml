@@ -45,6 +45,10 @@ groups:
         expr: tree_size_bytes > 0.8 * tree_size_limit_bytes
         annotations:
           summary: "The tree of {{ $labels.instance }} takes {{ $value | humanize1024 }}B. At its limit, the leader refuses to let it grow. The log names the largest subtree."
+      - alert: ZnodeCountersRunOut
+        expr: znode_counters_left < 5e8
+        annotations:
+          summary: "A znode at {{ $labels.instance }} has only {{ $value | humanize }} sequence numbers or versions left. The log names it."
       - alert: NoStableLeader
         expr: increase(election_time_count[1h]) > 3
         annotations:

@@ -29,6 +29,7 @@ internal sealed class DataTree : IHashChains
         Owned = new OwnedZnodes(this, OwnerTypes);
         Snapshot = new SnapshotCursor(this);
         Lists = new ChildLists(this, options.ChecksKeptLists);
+        Counters = new ZnodeCounters(this);
         var root = _nodes.Allocate();
         Invariant.Holds(root == Root);
         _nodes[root].ContentCrc = TreeDigest.Content(default, default);
@@ -45,6 +46,9 @@ internal sealed class DataTree : IHashChains
     public SnapshotCursor Snapshot { get; }
 
     public ChildLists Lists { get; }
+
+    /// <summary>The sequence numbers and versions that are near their end.</summary>
+    public ZnodeCounters Counters { get; }
 
     /// <summary>The sum of <see cref="TreeSize.Of"/> for all znodes.</summary>
     public long ZnodeBytes { get; private set; }
@@ -227,6 +231,7 @@ internal sealed class DataTree : IHashChains
         ref var z = ref _nodes[node];
         Snapshot.BeforeChange(z.Parent);
         Digest -= DigestOf(node, path);
+        Counters.OnChange(node, PersistedStatOf(node), default);
         _index.Remove(node);
         ref var up = ref BranchOf(z.Parent);
         if (z.PreviousSibling != 0)
@@ -257,6 +262,7 @@ internal sealed class DataTree : IHashChains
         Digest -= DigestOf(node, path);
         ReplaceData(node, data, dataIsNull);
         ref var z = ref _nodes[node];
+        Counters.OnChange(node, ZnodeCounter.DataVersion, z.Version, version);
         z.Version = version;
         z.Mzxid = zxid;
         z.Mtime = time;
@@ -277,7 +283,9 @@ internal sealed class DataTree : IHashChains
         Snapshot.BeforeChange(node);
         Digest -= DigestOf(node, path);
         ReplaceAcl(node, acl);
-        EnsureBranch(node).Aversion = aversion;
+        ref var branch = ref EnsureBranch(node);
+        Counters.OnChange(node, ZnodeCounter.AclVersion, branch.Aversion, aversion);
+        branch.Aversion = aversion;
         Digest += DigestOf(node, path);
     }
 
@@ -295,6 +303,7 @@ internal sealed class DataTree : IHashChains
         Snapshot.BeforeChange(node);
         Digest -= DigestOf(node, path);
         ref var branch = ref EnsureBranch(node);
+        Counters.OnChange(node, ZnodeCounter.Sequence, branch.Cversion, cversion);
         branch.Cversion = cversion;
         branch.Pzxid = pzxid;
         Digest += DigestOf(node, path);
@@ -303,6 +312,7 @@ internal sealed class DataTree : IHashChains
     /// <summary>Sets the whole stat, for a new znode or one from a snapshot.</summary>
     public void SetStat(int node, in StatPersisted stat)
     {
+        Counters.OnChange(node, PersistedStatOf(node), stat);
         ref var z = ref _nodes[node];
         z.Czxid = stat.Czxid;
         z.Mzxid = stat.Mzxid;

@@ -12,6 +12,7 @@ internal sealed class TreeWatch(ILogger logger)
     private const int RepeatsAfterMs = 60_000;
     private const double Megabyte = 1024 * 1024;
 
+    private readonly CounterWatch _counters = new(logger);
     private bool _hasWarned;
     private long _refused;
     private Instant _quietUntil;
@@ -22,6 +23,7 @@ internal sealed class TreeWatch(ILogger logger)
         // Between two roles, the tree may be only partly loaded.
         if (!about.Serves)
             return;
+        _counters.Look(about.Tree.Counters);
         var (size, limit) = (about.Tree.Size, about.TreeLimit);
         if (!_hasWarned && size >= WarnsAt * limit)
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Quoll.Core;
 using Quoll.Core.Election;
+using Quoll.Core.Tree;
 using Quoll.Protocol;
 using HostRow = Quoll.Server.Status.MetricRows<Quoll.Server.Status.HostSource>;
 using TurnRow = Quoll.Server.Status.MetricRows<Quoll.Server.Status.TurnSource>;
@@ -146,6 +147,10 @@ internal static class MetricTable
         TurnRow.Counter(
             "digest_mismatches_count", "", "Times that the tree's digest differed from the leader's.",
             s => s.About.DigestMismatches),
+        TurnRow.Gauge(
+            "znode_counters_left", "",
+            $"The fewest sequence numbers or versions that a znode has left; {ZnodeCounters.Margin} means no fewer.",
+            s => s.About.Tree.Counters.FewestLeft),
 
         // The disk
         TurnRow.Summary("fsynctime", "ms", "Time of each sync of the log.", s => s.Counters.SyncTimes),
