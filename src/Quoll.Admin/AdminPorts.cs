@@ -1,12 +1,10 @@
 using System.Net;
 using System.Text.Json;
-using Microsoft.Extensions.Logging;
 using Quoll.Admin.Api;
 using Quoll.Admin.Commands;
 using Quoll.Admin.Http;
 using Quoll.Admin.Metrics;
 using Quoll.Admin.Shapes;
-using Quoll.Server;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
 using Quoll.Server.Tls;
@@ -60,7 +58,7 @@ internal sealed class AdminPorts : IAsyncDisposable
             });
         }
 
-        _sender = StartSender(subject, logger);
+        _sender = OtlpStart.StartSender(subject, logger);
 
         HttpsLayer? HttpsOf(string name, HttpSettings port) => port.Tls is { } tls
             ? new HttpsLayer(certificates.Add(name, tls), port.AllowsPlain, refusals)
@@ -76,27 +74,6 @@ internal sealed class AdminPorts : IAsyncDisposable
         foreach (var port in admin._ports)
             await port.StartAsync();
         return admin;
-    }
-
-    private static OtlpSender? StartSender(AdminSubject subject, ILogger logger)
-    {
-        var (_, counters, _, bound, loop, _) = subject;
-        var (collector, fault) = OtlpSettings.Read(Environment.GetEnvironmentVariable);
-        if (fault is not null)
-            logger.MetricsOff(fault);
-        var names = Environment.GetEnvironmentVariables().Keys.Cast<string>();
-        if (OtlpSettings.Ignored(names).ToList() is [_, ..] ignored)
-            logger.VariablesIgnored(string.Join(", ", ignored));
-        if (collector is null)
-            return null;
-        var report = new OtlpReport(collector.Service, $"{Environment.MachineName}:{bound()[0].Port}", counters.Started);
-        return new OtlpSender(collector, MeasureAsync, logger);
-
-        async Task<byte[]> MeasureAsync()
-        {
-            var measurement = await loop.AskAsync(peer => subject.Metrics.Copy(peer.Introspection));
-            return report.Write(DateTimeOffset.UtcNow, measurement.ForCollectors());
-        }
     }
 
     public async ValueTask DisposeAsync()
