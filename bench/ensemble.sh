@@ -2,8 +2,8 @@
 # Compares three servers of Quoll with three of Apache ZooKeeper (Debian's package), on one machine: speed under load, the time without a
 # leader, and the time until a restarted follower is in sync. Prints Markdown.
 #   bench/ensemble.sh [--quick] [--write] [--rounds N] [part...]
-# Parts: load failover failover-silent failover-large disturbance rejoin; all these by default. The part steady takes an hour, and runs
-# only if you name it. --write updates the tables in docs/benchmarks.md.
+# Parts: load failover failover-silent failover-large disturbance disturbance-tls rejoin; all these by default.
+# The part steady takes an hour, and runs only if you name it. --write updates the tables in docs/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
@@ -19,7 +19,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-[ ${#parts[@]} -gt 0 ] || parts=(load failover failover-silent failover-large disturbance rejoin)
+[ ${#parts[@]} -gt 0 ] || parts=(load failover failover-silent failover-large disturbance disturbance-tls rejoin)
 million=1000000
 failures=10
 [ -z "$quick" ] || million=100000 failures=3
@@ -91,10 +91,28 @@ failover() { # znodes [freeze]
   done
 }
 
-disturb() { # kind event: prints what Curator's applications notice
-  local kind=$1 leader victim seconds=3 ports command jars
-  jars=$(debian_jars zookeeper zookeeper-jute curator-{client,framework,recipes} guava slf4j-{api,nop} netty-all)
-  ports=$(ports_of "$kind")
+# Starts three voters and an observer, with local sessions, and with TLS for clients and between the servers.
+begin_with_tls() { # kind
+  local i
+  configure_all "$1" skipACL=yes localSessions{,Upgrading}Enabled=true sslQuorum=true \
+    "ssl.quorum.keyStore.location=$work/server.pem" "ssl.quorum.trustStore.location=$work/ca.pem"
+  sed -i 's/^server.4=.*/&:observer/' "$work/$1"-?/zoo.cfg
+  for i in "${servers[@]}"; do
+    configure_tls "$1-$i"
+    launch "$1-$i"
+  done
+  await_all "$1"
+}
+
+disturb() { # kind event [tls]: prints what Curator's applications notice
+  local kind=$1 leader victim seconds=3 ports command jars i options=()
+  local -n client_port=${3:+secure_}port
+  [ -z "${3:-}" ] || options=(-Dzookeeper.{client.secure=true,ssl.enabledProtocols=TLSv1.3,ssl.protocol=TLSv1.3}
+    -Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty
+    -Dzookeeper.ssl.{ciphersuites=TLS_AES_128_GCM_SHA256,"keyStore.location=$work/client.pem"}
+    "-Dzookeeper.ssl.trustStore.location=$work/ca.pem")
+  jars=$(debian_jars zookeeper zookeeper-jute curator-{client,framework,recipes} guava slf4j-{api,nop} netty-{handler,codec,resolver})
+  ports=$(for i in "${servers[@]}"; do echo "${client_port[$kind-$i]}"; done | paste -sd,)
   leader=$(leader_of "$kind")
   victim=$leader
   [ "$2" != "follower stopped" ] || victim=$((leader % 3 + 1))
@@ -107,12 +125,13 @@ disturb() { # kind event: prints what Curator's applications notice
       command=("$quoll" leader $((leader % 3 + 1)) --server "$(addresses_of "$kind")")
       victim= ;;
   esac
-  java -XX:TieredStopAtLevel=1 -cp "$jars" bench/Disturbance.java "$ports" "${port[$kind-$victim]:-0}" \
-    "$seconds" "${command[@]}"
+  java -XX:TieredStopAtLevel=1 "${options[@]}" -cp "$jars" bench/Disturbance.java "$ports" \
+    "${client_port[$kind-$victim]:-0}" "$seconds" "${command[@]}"
 }
 
-disturbance() {
-  local event kind round name cell
+disturbance() { # [tls]
+  local event kind round name cell servers=(1 2 3 ${1:+4})
+  make_certificates
   echo "| Apache / Quoll, medians of $rounds | applications deposed | their failed writes | their longest write, ms" \
     "| disturbed server: changes made, but not answered |"
   echo "|---|---|---|---|---|"
@@ -120,16 +139,16 @@ disturbance() {
     for round in $(seq "$rounds"); do
       for kind in "${kinds[@]}"; do
         [ "$kind $event" != "apache handover" ] || continue
-        begin_all "$kind" skipACL=yes
-        disturb "$kind" "$event" | note "$kind" "$event"
+        if [ $# = 0 ]; then begin_all "$kind" skipACL=yes; else begin_with_tls "$kind"; fi
+        disturb "$kind" "$event" "$@" | note "$kind$*" "$event"
         end_all "$kind"
       done
     done
     echo -n "| $event |"
     for name in deposed failed longest_ms unanswered; do
       cell=-
-      [ "$event" = handover ] || cell=$(of apache "$event" "$name")
-      echo -n " $cell / $(of quoll "$event" "$name") |"
+      [ "$event" = handover ] || cell=$(of "apache$*" "$event" "$name")
+      echo -n " $cell / $(of "quoll$*" "$event" "$name") |"
     done
     echo
   done
@@ -220,6 +239,7 @@ for part in "${parts[@]}"; do
     failover-silent) publish_output failover-silent failover 0 freeze ;;
     failover-large) publish_output failover-large failover "$million" ;;
     disturbance) publish_output disturbance disturbance ;;
+    disturbance-tls) publish_output disturbance-tls disturbance tls ;;
     rejoin) publish_output rejoin rejoin ;;
     steady) publish_output steady steady ;;
     *) echo "no such part: $part" >&2; exit 2 ;;

@@ -45,7 +45,7 @@ configure_all() { # kind [setting...]
   done | tee -a "$work/$1"-?/zoo.cfg > /dev/null
 }
 
-await_all() { local i; for i in "${servers[@]}"; do await_mode "$1-$i" leader follower; done; }
+await_all() { local i; for i in "${servers[@]}"; do await_mode "$1-$i" leader follower observer; done; }
 
 begin_all() { # kind [setting...]
   local i

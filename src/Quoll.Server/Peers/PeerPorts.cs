@@ -86,6 +86,9 @@ internal sealed class PeerPorts : IAsyncDisposable
     /// <summary>Starts to connect to the other servers.</summary>
     public void Start()
     {
+        // The native program sorts the names of all methods for its first stack trace, in 20 ms. A socket's error has
+        // one, so that would happen during the first election.
+        _ = Task.Run(() => Environment.StackTrace);
         if (_election is ElectionDatagrams datagrams)
         {
             foreach (var address in _self.Addresses)
