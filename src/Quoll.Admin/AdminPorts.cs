@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 using Quoll.Admin.Api;
 using Quoll.Admin.Commands;
 using Quoll.Admin.Http;
@@ -16,6 +15,7 @@ internal sealed class AdminPorts : IAsyncDisposable
 {
     private readonly List<HttpPort> _ports = [];
     private readonly SnapshotCommand _snapshot;
+    private readonly ServerViews _views;
     private readonly ApiServer _api;
     private readonly OtlpSender? _sender;
 
@@ -31,7 +31,8 @@ internal sealed class AdminPorts : IAsyncDisposable
         };
         var settings = subject.Configuration().Admin;
         _snapshot = new SnapshotCommand(subject);
-        _api = new ApiServer(subject);
+        _views = new ServerViews(subject);
+        _api = new ApiServer(subject, _views);
         var admin = new AdminServer(
             subject.Configuration, new AdminCommands(subject), _snapshot, new ShedCommand(subject), _api, subject.Loop);
         if (settings.Http.IsOn)
@@ -46,9 +47,9 @@ internal sealed class AdminPorts : IAsyncDisposable
 
         var console = settings.HasConsole ? _ports.FirstOrDefault() : null;
         var isLocal = settings.Http.Address is { } address && IPAddress.IsLoopback(address);
-        subject.Counters.Console = () => JsonSerializer.Serialize(
-            new OwnConsole(console?.Number, isLocal, subject.Counters.Events.Read(), !settings.Http.AllowsPlain),
-            PeerJson.Default.OwnConsole);
+        subject.Counters.Tools = new ToolWords(
+            new ViewGuard(subject), _views,
+            () => new OwnConsole(console?.Number, isLocal, subject.Counters.Events.Read(), !settings.Http.AllowsPlain));
         foreach (var metrics in settings.MetricsPorts)
         {
             var purpose = $"metrics (metricsProvider.{(metrics.Tls is null ? "httpPort" : "httpsPort")})";
@@ -83,6 +84,7 @@ internal sealed class AdminPorts : IAsyncDisposable
         foreach (var port in _ports)
             await port.DisposeAsync();
         _snapshot.Dispose();
-        await _api.DisposeAsync();
+        _api.Dispose();
+        await _views.DisposeAsync();
     }
 }

@@ -91,9 +91,6 @@ public sealed class Introspection
     internal bool MayUse(AclList acl, Permissions wanted, ProvedIdentity[] identities) =>
         new AccessControl(_replica.Database.Options).Allows(acl, wanted, identities);
 
-    /// <summary>The number of watches of a connection, up to a limit.</summary>
-    internal int CountWatches(Client client, int limit) => Watches?.Data.CountOf(client, limit) ?? 0;
-
     /// <summary>True for the superuser, and for a user to whom the root's ACL grants everything by name.</summary>
     internal bool OwnsRoot(ProvedIdentity[] identities) => IsNamed(Tree.Acls[Tree[DataTree.Root].Acl], Permissions.All, identities);
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
@@ -11,28 +10,24 @@ using Quoll.Storage;
 namespace Quoll.Admin.Api;
 
 /// <summary>Quoll's own HTTP API, which the console uses. <c>docs/api.md</c> describes it.</summary>
-internal sealed class ApiServer : IAsyncDisposable
+internal sealed class ApiServer : IDisposable
 {
     public const string Root = "/api/v1/";
-    private const int MaxAtOnce = 1000;
     private static readonly TimeSpan PageTimeout = TimeSpan.FromMilliseconds(100);
     private readonly Guards _guards;
-    private readonly Overview _overview;
-    private readonly NumberHistory _history;
-    private readonly OtherServers _others;
+    private readonly ServerViews _views;
+    private readonly TreeQuestions _tree;
     private readonly RecentEvents _events;
     private readonly ApiRoute[] _routes;
 
-    public ApiServer(AdminSubject subject)
+    public ApiServer(AdminSubject subject, ServerViews views)
     {
-        var (configuration, counters, _, bound, loop, gate) = subject;
+        var (configuration, counters, _, _, loop, gate) = subject;
         _guards = new Guards(configuration().Admin, gate, loop);
-        _overview = new Overview(configuration, subject.Metrics, bound, loop);
-        _history = new NumberHistory(configuration, _overview);
-        counters.History = _history.Render;
+        _views = views;
         _events = counters.Events;
-        _others = new OtherServers(configuration);
         var znodes = new ZnodeReader(loop);
+        _tree = new TreeQuestions(znodes);
         var subtrees = new SubtreeReader(znodes);
         var writer = new ZnodeWriter(new LocalClients(configuration, loop), znodes, subtrees, loop);
         var names = new LoggedNames(subject.Directory, loop);
@@ -86,16 +81,12 @@ internal sealed class ApiServer : IAsyncDisposable
         async Task<OverviewAnswer> ReadAsync()
         {
             var left = stop.Token;
-            await _guards.PassAsync(request, Clearance.ReaderOfRoot);
-            return await _overview.ReadAsync(left);
+            var caller = await _guards.PassAsync(request, Clearance.ReaderOfRoot);
+            return await _views.Overview.ReadAsync(caller.Identities, left);
         }
     }
 
-    public ValueTask DisposeAsync()
-    {
-        _others.Dispose();
-        return _history.DisposeAsync();
-    }
+    public void Dispose() => _tree.Dispose();
 
     public static HttpAnswer Answer<T>(T answer, JsonTypeInfo<T> type) => Answer(StatusCodes.Status200OK, answer, type);
 
@@ -108,40 +99,43 @@ internal sealed class ApiServer : IAsyncDisposable
     private static ApiRoute Get<T>(string topic, Clearance needs, Func<ApiRequest, Task<T>> read, JsonTypeInfo<T> type) =>
         new(HttpMethods.Get, topic, needs, async asked => Answer(await read(asked), type));
 
-    private static ApiRoute[] OfZnodes(ZnodeReader znodes, SubtreeReader subtrees) =>
+    private ApiRoute[] OfZnodes(ZnodeReader znodes, SubtreeReader subtrees) =>
     [
         Get("znodes", Clearance.Client, asked => znodes.ReadAsync(asked.Path, isWhole: asked.Query["data"] == "all", asked.Identities),
             ApiJson.Default.ZnodeAnswer),
         Get("children", Clearance.Client,
-            asked => znodes.ListAsync(asked.Path, asked.Query["after"], Limit(asked.Query, 200), asked.Identities),
+            asked => znodes.ListAsync(asked.Path, asked.Query["after"], asked.Query.Limit(200), asked.Identities),
             ApiJson.Default.ChildrenAnswer),
         Get("delete-plan", Clearance.Client, asked => subtrees.PlanAsync(asked.Path, asked.Identities, asked.Left),
             ApiJson.Default.DeletePlanAnswer),
+        Get("sizes", Clearance.Client, asked => _tree.MeasureAsync(asked, asked.Query.Limit(50)),
+            ApiJson.Default.SizesAnswer),
+        Get("search", Clearance.Client, asked => _tree.SearchAsync(asked, asked.Query.Limit(50)),
+            ApiJson.Default.SearchAnswer),
         new(HttpMethods.Get, "export", Clearance.Client, subtrees.ExportAsync),
     ];
 
     // These belong to no single znode.
     private ApiRoute[] OfServers(AdminSubject subject, LoggedNames names, DifferenceReader differences)
     {
-        var (configuration, _, directory, _, loop, _) = subject;
         var json = ApiJson.Default;
-        var recipes = new RecipeFinder(loop, _others, _overview);
-        var sessions = new SessionList(loop, recipes, _others, _overview);
-        var changes = new ChangeReader(directory, loop, _others, names);
-        var settings = new SettingsReader(configuration, directory, _others, _overview);
+        var (recipes, sessions, settings) = (_views.Recipes, _views.Sessions, _views.Settings);
+        var changes = new ChangeReader(subject.Directory, subject.Loop, _views.Others, names);
         return
         [
-            Of("overview", asked => _overview.ReadAsync(asked.Left), json.OverviewAnswer),
-            Of("history", asked => _history.ReadAsync(asked.Left), json.HistoryAnswer),
+            Of("overview", asked => _views.Overview.ReadAsync(asked.Identities, asked.Left), json.OverviewAnswer),
+            Of("history", asked => _views.History.ReadAsync(asked.Left), json.HistoryAnswer),
             Of("events", _ => ReadEventsAsync(), json.EventsAnswer),
             Of("recipes", asked => recipes.FindEverywhereAsync(asked.Identities, asked.Left), json.RecipesAnswer),
-            Of("sessions", asked => sessions.ReadAsync(SearchIn(asked.Query), asked.Identities, asked.Left), json.SessionsAnswer),
-            Of("clients", asked => sessions.ReadOwnAsync(SearchIn(asked.Query) with { Ids = IdsIn(asked.Query) }), json.SessionsAnswer),
+            Of("sessions", asked => sessions.ReadAsync(
+                asked.Query.Sessions() with { Ids = null }, asked.Identities, asked.Left), json.SessionsAnswer),
+            Of("clients", asked => sessions.ReadOwnAsync(asked.Query.Sessions()), json.SessionsAnswer),
+            Of("load", asked => _views.Load.ReadAsync(asked.Query.Limit(50), asked.Identities, asked.Left),
+                json.LoadAnswer),
             Of("changes", asked => changes.ReadAsync(
-                Below(asked), ReadHex("before", asked.Query["before"]), Limit(asked.Query, 100), asked.Identities, asked.Left),
+                Below(asked), asked.Query.Hex("before"), asked.Query.Limit(100), asked.Identities, asked.Left),
                 json.ChangesAnswer),
-            Of("difference", asked => differences.ReadAsync(
-                Below(asked), new Zxid(ReadHex("since", asked.Query["since"].ToString())!.Value), asked.Identities, asked.Left),
+            Of("difference", asked => differences.ReadAsync(Below(asked), Since(asked), asked.Identities, asked.Left),
                 json.DifferenceAnswer),
             Of("servers", _ => Task.FromResult(settings.Read()), json.SettingsAnswer),
             Of("ensemble", asked => settings.ReadAllAsync(asked.Left), json.EnsembleAnswer),
@@ -149,6 +143,8 @@ internal sealed class ApiServer : IAsyncDisposable
 
         static ApiRoute Of<T>(string topic, Func<ApiRequest, Task<T>> read, JsonTypeInfo<T> type) =>
             Get(topic, Clearance.ReaderOfRoot, read, type);
+
+        static Zxid Since(ApiRequest asked) => new(Parameters.ReadHex("since", $"{asked.Query["since"]}")!.Value);
 
         static string Below(ApiRequest asked) => asked.Query["below"].ToString().TrimEnd('/');
     }
@@ -162,31 +158,14 @@ internal sealed class ApiServer : IAsyncDisposable
 
     private async Task<EventsAnswer> ReadEventsAsync()
     {
-        var all = (await _others.ReadEventsAsync()).Concat(_events.Read().Select(each => each with { Server = _overview.OwnName }));
+        var own = _events.Read().Select(each => each with { Server = _views.Overview.OwnName });
+        var all = (await _views.Others.ReadEventsAsync()).Concat(own);
         return new EventsAnswer([.. all.OrderBy(each => each.At).Reverse()]);
     }
-
-    private static SessionQuery SearchIn(IQueryCollection query) =>
-        new(query["like"].ToString(), (string?)query["sort"] ?? "requests", Limit(query, 50));
-
-    private static long[]? IdsIn(IQueryCollection query) =>
-        ((string?)query["ids"])?.Split(',').Select(id => ReadHex("ids", id)!.Value).ToArray();
 
     private static (string Topic, string Path) Split(string rest)
     {
         var slash = rest.IndexOf('/', StringComparison.Ordinal);
         return slash < 0 ? (rest, "/") : (rest[..slash], rest[slash..].TrimEnd('/') is { Length: > 0 } path ? path : "/");
     }
-
-    private static int Limit(IQueryCollection query, int byDefault) =>
-        query["limit"].ToString() is not { Length: > 0 } text ? byDefault
-        : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is > 0 and <= MaxAtOnce ? limit
-        : throw ApiException.BadRequest($"limit: expected a number from 1 to {MaxAtOnce}.");
-
-    /// <summary>Reads a zxid or the id of a session; null if there is none.</summary>
-    public static long? ReadHex(string name, string? text) =>
-        text is null ? null
-        : text is ['0', 'x', .. var digits]
-            && long.TryParse(digits, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var number) ? number
-        : throw ApiException.BadRequest($"{name}: expected a number such as 0x100000001.");
 }

@@ -55,7 +55,7 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
     {
         if (read.Changes is not [.., var oldest])
             return read;
-        var since = new Zxid(ApiServer.ReadHex("zxid", oldest.Zxid)!.Value);
+        var since = new Zxid(Parameters.ReadHex("zxid", oldest.Zxid)!.Value);
         var shown = await names.ShownAsync([.. read.Changes.Select(each => each.Path).OfType<string>()], since, below, identities, stop);
         List<ChangeAnswer> changes = [.. read.Changes.Where(each => each.Path is null || shown.Contains(each.Path))];
         return read with { Changes = changes, Withheld = read.Changes.Count - changes.Count };

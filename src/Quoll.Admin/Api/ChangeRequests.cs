@@ -74,13 +74,13 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
     }
 
     private async Task<DeletedAnswer> DeleteAsync(Caller caller, string path, HttpRequest request) =>
-        ApiServer.ReadHex("zxid", request.Query["zxid"]) is { } planned
+        Parameters.ReadHex("zxid", request.Query["zxid"]) is { } planned
             ? await writer.DeleteAsync(caller, path, planned, request.HttpContext.RequestAborted)
             : throw ApiException.BadRequest($"zxid: expected the one of {ApiServer.Root}delete-plan{path}.");
 
     private async Task<EndedAnswer> EndAsync(Caller caller, string path)
     {
-        await writer.EndSessionAsync(caller, ApiServer.ReadHex("session", path[1..])!.Value);
+        await writer.EndSessionAsync(caller, Parameters.ReadHex("session", path[1..])!.Value);
         return new EndedAnswer(path[1..]);
     }
 
@@ -106,7 +106,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
     private async Task<RestoredAnswer> RestoreAsync(Caller caller, string path, HttpRequest request)
     {
         var body = await ReadAsync(request, ApiJson.Default.RestoreBody);
-        var (since, until) = (ApiServer.ReadHex("since", body.Since ?? "")!.Value, ApiServer.ReadHex("until", body.Until ?? "")!.Value);
+        var (since, until) = (Parameters.ReadHex("since", body.Since ?? "")!.Value, Parameters.ReadHex("until", body.Until ?? "")!.Value);
         var stop = request.HttpContext.RequestAborted;
         var undo = await differences.PlanAsync(new UndoRequest(path, since, until, body.Alone, body.Deletes), caller.Identities, stop);
         await writer.WriteAsync(caller, undo.WriteAsync, stop);

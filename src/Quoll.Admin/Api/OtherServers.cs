@@ -1,97 +1,92 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Json;
-using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Quoll.Admin.Shapes;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 using Member = Quoll.Core.Quorum.Member;
 
 namespace Quoll.Admin.Api;
 
 /// <summary>
-/// Asks the other servers of the ensemble for their events, and their admin ports for sessions and settings. It asks as anyone: no
-/// password or identity travels between servers.
+/// Asks the other servers of the ensemble at their ports for clients. It asks as anyone: no password or identity
+/// travels between servers.
 /// </summary>
-internal sealed class OtherServers(Func<ServerConfig> configuration) : IDisposable
+internal sealed class OtherServers(Func<ServerConfig> configuration, ServerQuestions questions)
 {
-    private const int MaxAnswerLength = 1 << 20;
     private const int MaxSessions = 200;
     private const int Fresh = 2000;
 
-    /// <summary>After a timeout, a server is not asked for this time (ms). Otherwise it would delay each answer.</summary>
+    /// <summary>After a timeout, a server is not asked for this time (ms). It would delay each answer.</summary>
     private const int Pause = 10_000;
 
     private readonly ConcurrentDictionary<long, (long Until, Task<Found> Found)> _known = new();
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
+    private readonly ConcurrentDictionary<long, EventAnswer[]> _events = new();
+
+    /// <summary>Null for a standalone server.</summary>
+    public static ClientAddresses? AddressesIn(ServerConfig config) =>
+        config.Quorum.Ensemble is { } ensemble ? new(ensemble, usesTls: false, config.Listen.Port) : null;
+
+    /// <summary>Returns the events of each server, as of its last answer.</summary>
+    public async Task<IEnumerable<EventAnswer>> ReadEventsAsync()
     {
-        Timeout = TimeSpan.FromSeconds(2),
-        MaxResponseContentBufferSize = MaxAnswerLength,
-    };
+        await Task.WhenAll(Members().Select(FindAsync));
+        return Members().SelectMany(member => _events.GetValueOrDefault(member.Id, []));
+    }
 
-    public void Dispose() => _http.Dispose();
+    /// <summary>Returns the numbers of the last minutes, of the servers that answer.</summary>
+    public async Task<IEnumerable<OwnSample>> ReadHistoryAsync(CancellationToken stop)
+    {
+        return (await Task.WhenAll(Members().Select(ReadAsync))).SelectMany(samples => samples);
 
-    /// <summary>Returns the events of the servers that answer.</summary>
-    public async Task<IEnumerable<EventAnswer>> ReadEventsAsync() =>
-        (await Task.WhenAll(Members().Select(FindAsync))).SelectMany(
-            found => found.Own?.Events ?? [], (found, each) => each with { Server = found.Name });
+        async Task<IEnumerable<OwnSample>> ReadAsync(Member member)
+        {
+            var found = await FindAsync(member);
+            var samples = await SendAsync(found.Asked, "hist", ApiJson.Default.IReadOnlyListOwnSample, stop) ?? [];
+            return samples.Select(
+                sample => sample with { Server = sample.Server with { Name = found.Name, Self = false } });
+        }
+    }
 
-    /// <summary>Sends a question of the API to all other servers.</summary>
+    /// <summary>Sends a question of the word <c>view</c> to all other servers.</summary>
     public async Task<(List<(string Server, T Answer)> Answers, List<UnaskedServer> Unasked)> AskAsync<T>(
         string question, JsonTypeInfo<T> type, CancellationToken stop)
         where T : class
     {
-        var all = await Task.WhenAll(Members().Select(member => AskAsync(member, question, type, stop)));
-        var unasked = all.Where(each => each.Answer is null).Select(each => each.Found);
+        var all = await Task.WhenAll(Members().Select(AskOneAsync));
         return (
-            [.. all.Where(each => each.Answer is not null).Select(each => (each.Found.Name, each.Answer!))],
-            [.. unasked.Select(found => new UnaskedServer(found.Name, found.Console, found.Why))]);
+            [.. all.Where(each => each.Answer is not null).Select(each => (each.From.Server, each.Answer!))],
+            [.. all.Where(each => each.Answer is null).Select(each => each.From)]);
+
+        async Task<(UnaskedServer From, T? Answer)> AskOneAsync(Member member)
+        {
+            var found = await FindAsync(member);
+            var (answer, why) = found.Asked is { } asked
+                ? await questions.ViewAsync(asked, question, type, stop)
+                : (null, AddressesIn(configuration())!.WhyUnknown);
+            return (new UnaskedServer(found.Name, found.Console, why), answer);
+        }
     }
 
     /// <summary>Finds the connections of the first 200 of these sessions on the other servers.</summary>
     public async Task<ILookup<string, SessionAnswer>> FindSessionsAsync(IEnumerable<string> ids, CancellationToken stop)
     {
         var wanted = string.Join(',', ids.Distinct().Take(MaxSessions));
-        var answers = wanted.Length == 0
-            ? []
-            : (await AskAsync($"clients?limit={MaxSessions}&ids={wanted}", PeerJson.Default.SessionsAnswer, stop)).Answers;
-        return answers.SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
+        var question = $"clients?limit={MaxSessions}&ids={wanted}";
+        var answers = wanted is "" ? [] : (await AskAsync(question, PeerJson.Default.SessionsAnswer, stop)).Answers;
+        return answers
+            .SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
             .ToLookup(session => session.Id);
     }
 
     private IEnumerable<Member> Members()
     {
         var quorum = configuration().Quorum;
-        return (quorum.Ensemble?.Members.Values ?? []).Where(member => member.Id != quorum.ServerId).OrderBy(member => member.Id);
-    }
-
-    private async Task<(Found Found, T? Answer)> AskAsync<T>(Member member, string question, JsonTypeInfo<T> type, CancellationToken stop)
-        where T : class
-    {
-        var found = await FindAsync(member);
-        if (found.Why.Length > 0)
-            return (found, null);
-        try
-        {
-            return (found, await _http.GetFromJsonAsync($"{found.Console}{ApiServer.Root}{question}", type, stop));
-        }
-        catch (HttpRequestException e) when (e.StatusCode == HttpStatusCode.Forbidden)
-        {
-            return (found with { Why = "it answers only users who have signed in there" }, null);
-        }
-        catch (Exception e) when (e is HttpRequestException or IOException or JsonException)
-        {
-            return (found with { Why = $"its admin port cannot be read: {e.Message.TrimEnd('.')}" }, null);
-        }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-        {
-            found = found with { Why = "its admin port does not answer" };
-            _known[member.Id] = (Environment.TickCount64 + Pause, Task.FromResult(found));
-            return (found, null);
-        }
+        var all = quorum.Ensemble?.Members.Values ?? [];
+        return all.Where(member => member.Id != quorum.ServerId).OrderBy(member => member.Id);
     }
 
     // Consoles that ask at the same time share one question.
@@ -108,63 +103,44 @@ internal sealed class OtherServers(Func<ServerConfig> configuration) : IDisposab
 
     private async Task<Found> AskForConsoleAsync(Member member)
     {
-        if (Overview.AddressOfOther(member, configuration()) is not { } address)
-            return new Found($"server {member.Id}", Overview.NoAddress);
+        if (AddressesIn(configuration())!.Of(member) is not { } address)
+            return new Found($"server {member.Id}", null, null);
         var began = Environment.TickCount64;
         var asked = await AskedServer.AskAsync(address, tls: null, default);
-
-        // Apache's servers do not have the word, and log it as a fault.
-        if (asked is { Serves: true, IsQuoll: false })
-            return new Found(address, "it is Apache's server, which has no console");
-        var (text, why) = asked.IsQuoll ? await FourLetterWord.AskAsync(address, "cnsl", tls: null, default) : (null, asked.Why);
-        var found = text is null ? new Found(address, why.Length > 0 ? why : "it serves no clients") : await ReadAsync(address, text);
+        var own = await SendAsync(asked, "cnsl", PeerJson.Default.OwnConsole, default);
+        if (own is not null)
+            _events[member.Id] = [.. own.Events.Select(each => each with { Server = address })];
+        var found = new Found(address, asked, await UrlOfAsync(own, address));
         if (Environment.TickCount64 - began > Fresh / 2)
             _known[member.Id] = (Environment.TickCount64 + Pause, Task.FromResult(found));
         return found;
     }
 
-    // The other server names only its port. The host is always the one in the ensemble configuration.
-    private static async Task<Found> ReadAsync(string address, string text)
+    // Null if the server does not answer, refuses, or is Apache's. The overview shows that.
+    private async Task<T?> SendAsync<T>(AskedServer? server, string word, JsonTypeInfo<T> type, CancellationToken stop)
+        where T : class
     {
-        OwnConsole? own;
+        if (server is not { Answers: true } || !questions.MayBeQuoll(server))
+            return null;
+        var (text, _) = await FourLetterWord.AskAsync(server.Server, word, tls: null, stop);
         try
         {
-            own = JsonSerializer.Deserialize(text, PeerJson.Default.OwnConsole);
+            return JsonSerializer.Deserialize(text ?? "null", type);
         }
         catch (JsonException)
         {
-            return new Found(address, "it does not say where its console is");
+            return null;
         }
-
-        var host = address[..address.LastIndexOf(':')];
-        return own switch
-        {
-            null or { Port: null } => new Found(address, "its console is off") { Own = own },
-            { IsLocal: true } when !await IsLoopbackAsync(host) =>
-                new Found(address, "its console is open only to its own machine (admin.serverAddress)") { Own = own },
-            { NeedsHttps: true } =>
-                new Found(address, "its console answers only by HTTPS") { Own = own, Console = $"https://{host}:{own.Port}" },
-            _ => new Found(address, "") { Own = own, Console = $"http://{host}:{own.Port}" },
-        };
     }
 
-    private static async Task<bool> IsLoopbackAsync(string host)
+    // The other server names only its port. The host is always the one in the ensemble configuration.
+    private static async Task<string?> UrlOfAsync(OwnConsole? own, string address) => own switch
     {
-        try
-        {
-            return Array.Exists(await Dns.GetHostAddressesAsync(host.Trim('[', ']')), IPAddress.IsLoopback);
-        }
-        catch (SocketException)
-        {
-            return false;   // the next question to the server reports that its name does not resolve
-        }
-    }
+        null or { Port: null } => null,
+        { IsLocal: true } when !(await ClientAddresses.ResolveAsync(address)).Any(IPAddress.IsLoopback) => null,
+        _ => $"{(own.NeedsHttps ? "https" : "http")}://{address[..address.LastIndexOf(':')]}:{own.Port}",
+    };
 
-    /// <summary>Another server, and the reason why its admin port cannot be asked; empty if it can.</summary>
-    private sealed record Found(string Name, string Why)
-    {
-        public OwnConsole? Own { get; init; }
-
-        public string? Console { get; init; }
-    }
+    /// <summary>Another server, its answer to <c>srvr</c> if its address is known, and its console.</summary>
+    private sealed record Found(string Name, AskedServer? Asked, string? Console);
 }

@@ -16,7 +16,6 @@ internal sealed record SessionQuery(string Like, string Sort, int Limit)
 /// <summary>The sessions that have a connection.</summary>
 internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServers others, Overview overview)
 {
-    private const int MaxWatches = 1000;
     private const int Slice = 1000;
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(4);
 
@@ -27,7 +26,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
         var question = $"clients?like={Uri.EscapeDataString(query.Like)}&sort={query.Sort}&limit={query.Limit}";
         var (answers, unasked) = await others.AskAsync(question, PeerJson.Default.SessionsAnswer, stop);
         var all = answers.SelectMany(each => each.Answer.Sessions, (each, session) => session with { Server = each.Server })
-            .Concat(own.Sessions);
+            .Concat(own.Sessions).ToList();
         var says = (await recipes.FindAsync(identities)).Recipes
             .SelectMany(recipe => recipe.Members, (recipe, member) => (member.Session, What: Describe(recipe, member)))
             .ToLookup(each => each.Session, each => each.What);
@@ -39,6 +38,21 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
     /// <summary>Returns the sessions that are connected to this server.</summary>
     public async Task<SessionsAnswer> ReadOwnAsync(SessionQuery query)
     {
+        var (total, shown) = await FindAsync(query);
+        var server = overview.OwnName;
+        await CountEphemeralsAsync(shown);
+        return new SessionsAnswer(total, total > query.Limit, [.. shown.Select(each => each.ToAnswer(server))], []);
+    }
+
+    /// <summary>Returns the same as lines of <c>cons</c>.</summary>
+    public async Task<ConnectionLines> ReadLinesAsync(SessionQuery query)
+    {
+        var (total, shown) = await FindAsync(query);
+        return new(total, [.. shown.Select(each => ClientReport.LineOf(each.Connection, each.RequestsPerSecond))]);
+    }
+
+    private async Task<(int Total, List<Listed> Shown)> FindAsync(SessionQuery query)
+    {
         // The numbers of the clients may change while they are sorted.
         var clients = query.Ids is { } ids
             ? await loop.AskAsync(peer => ids.Select(peer.Introspection.ClientOf).OfType<Core.Requests.Client>().ToList())
@@ -47,27 +61,24 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
         var found = clients.ConvertAll(client => new Listed(client, SilentFor(client, now)));
         if (query.Like.Length > 0)
             found.RemoveAll(each => !$"{each.Id} {each.Client}".Contains(query.Like, StringComparison.OrdinalIgnoreCase));
-        if (query.Sort is "watches" or "ephemerals")
-            await CountAsync(found);
-        var shown = First(found, query).ToList();
-        await CountAsync(shown);
-        var server = overview.OwnName;
-        return new SessionsAnswer(found.Count, found.Count > query.Limit, [.. shown.Select(each => new SessionAnswer(
-            each.Id, each.Client, server, each.TimeoutMs, each.SilentMs, each.Requests, each.Watches, each.Ephemerals, []))], []);
+        if (query.Sort == "ephemerals")
+            await CountEphemeralsAsync(found);
+        return (found.Count, [.. First(found, query)]);
     }
 
     /// <summary>Milliseconds since the last answer to a client, which it also gets to its pings; 0 after a reset of the numbers.</summary>
     public static long SilentFor(Core.Requests.Client client, long now) =>
         client.Stats.LastResponse == 0 ? 0 : Math.Max(0, now - client.Stats.LastResponse);
 
-    // Sessions that may expire soon come first in every order.
-    private static IEnumerable<T> First<T>(IEnumerable<T> sessions, SessionQuery query)
+    // Sessions that may expire soon come first in every order, but take at most a fifth of the rows.
+    private static IEnumerable<T> First<T>(List<T> sessions, SessionQuery query)
         where T : ISessionNumbers
     {
-        var sorted = sessions.OrderByDescending(each => each.SilentMs > each.TimeoutMs / 2);
+        var silent = sessions.Where(each => each.SilentMs > each.TimeoutMs / 2).Take(query.Limit / 5).ToHashSet();
+        var sorted = sessions.OrderByDescending(silent.Contains);
         return (query.Sort switch
         {
-            "requests" => sorted.ThenByDescending(each => each.Requests),
+            "requests" => sorted.ThenByDescending(each => each.RequestsPerSecond),
             "client" => sorted.ThenBy(each => each.Client, StringComparer.Ordinal),
             "silent" => sorted.ThenByDescending(each => each.SilentMs),
             "watches" => sorted.ThenByDescending(each => each.Watches),
@@ -77,7 +88,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
     }
 
     // In slices, so that no client waits for it.
-    private async Task CountAsync(List<Listed> sessions)
+    private async Task CountEphemeralsAsync(List<Listed> sessions)
     {
         for (var from = 0; from < sessions.Count; from += Slice)
         {
@@ -87,19 +98,16 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
             await loop.PostAsync(peer =>
             {
                 foreach (var each in slice)
-                {
-                    each.Watches = peer.Introspection.CountWatches(each.Connection, MaxWatches);
                     each.Ephemerals = peer.Introspection.Tree.Owned.CountOf(each.Connection.SessionId);
-                }
             });
         }
     }
 
     private static string Describe(RecipeAnswer recipe, RecipeMember member) => recipe.Kind switch
     {
-        "election" => member.Holds ? $"leads {recipe.Path}" : $"would lead {recipe.Path}",
+        "election" => member.Holds ? $"leader of {recipe.Path}" : $"standby for {recipe.Path}",
         "service" => $"offers {recipe.Path}",
-        "group" => $"is in {recipe.Path}",
+        "group" => $"member of {recipe.Path}",
         _ => member.Holds ? $"holds {recipe.Path}" : $"waits for {recipe.Path}",
     };
 
@@ -117,8 +125,20 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
 
         public long Requests => connection.Stats.Received;
 
-        public int Watches { get; set; }
+        public double RequestsPerSecond { get; } = (connection.Host as ClientConnection)?.RequestsPerSecond ?? 0;
+
+        public int Watches => connection.WatchCount;
 
         public int Ephemerals { get; set; }
+
+        public SessionAnswer ToAnswer(string server) =>
+            new(Id, Client, server, TimeoutMs, SilentMs, Requests, Watches, Ephemerals, [])
+            {
+                RequestsPerSecond = RequestsPerSecond,
+                User = connection.Identities.Where(IsChecked).Select(AccessControl.NameOf).FirstOrDefault(),
+            };
+
+        // Anybody can claim any name by digest, and without a colon that name is the password.
+        private static bool IsChecked(ProvedIdentity identity) => identity.Scheme is "sasl" or "x509";
     }
 }

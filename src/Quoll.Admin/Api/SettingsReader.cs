@@ -12,7 +12,7 @@ internal sealed class SettingsReader(Func<ServerConfig> configuration, DataDirec
     /// <summary>Returns those of this server, then those of the others that can be asked.</summary>
     public async Task<EnsembleAnswer> ReadAllAsync(CancellationToken stop)
     {
-        var (answers, unasked) = await others.AskAsync("servers", PeerJson.Default.SettingsAnswer, stop);
+        var (answers, unasked) = await others.AskAsync("servers?", PeerJson.Default.SettingsAnswer, stop);
         return new EnsembleAnswer([Read(), .. answers.Select(each => each.Answer with { Server = each.Server })], unasked);
     }
 

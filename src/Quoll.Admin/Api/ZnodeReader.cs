@@ -156,7 +156,8 @@ internal sealed class ZnodeReader(PeerLoop loop)
         return refusal is null ? answer! : throw refusal;
     }
 
-    private static (DataTree Tree, int Node) Find(Introspection about, string path, Permissions wanted, ProvedIdentity[] identities)
+    public static (DataTree Tree, int Node) Find(
+        Introspection about, string path, Permissions wanted, ProvedIdentity[] identities)
     {
         var node = about.Tree.Find(Encoding.UTF8.GetBytes(path));
         if (node == 0)

@@ -64,7 +64,7 @@ internal sealed class HttpPort(
     {
         if (await TryOpenAsync() is not { } fault)
             return;
-        logger.HttpPortClosed(purpose, fault);
+        logger.HttpPortClosed(purpose, fault.TrimEnd('.'));
         _retry = RetryAsync();
     }
 

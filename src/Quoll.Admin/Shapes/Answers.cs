@@ -22,6 +22,10 @@ internal sealed record OverviewAnswer(
 {
     /// <summary>Null for a server alone, and for groups and weights, where a quorum is not a count.</summary>
     public VotesAnswer? Votes { get; init; }
+
+    public bool? HasQuorum { get; init; }
+
+    public bool TakesChanges { get; init; }
 }
 
 internal sealed record VotesAnswer(IReadOnlyList<long> Voters, int Needed);
@@ -92,14 +96,39 @@ internal interface ISessionNumbers
     string Client { get; }
     int TimeoutMs { get; }
     long SilentMs { get; }
-    long Requests { get; }
+    double RequestsPerSecond { get; }
     int Watches { get; }
     int Ephemerals { get; }
 }
 
 internal sealed record SessionAnswer(
     string Id, string Client, string Server, int TimeoutMs, long SilentMs, long Requests, int Watches, int Ephemerals,
-    IReadOnlyList<string> Says) : ISessionNumbers;
+    IReadOnlyList<string> Says) : ISessionNumbers
+{
+    public double RequestsPerSecond { get; init; }
+
+    /// <summary>The name that SASL or a certificate has proved.</summary>
+    public string? User { get; init; }
+}
+
+/// <summary>The answer to <c>view cons</c>: the number of sessions, and the lines of the first ones.</summary>
+internal sealed record ConnectionLines(int Total, IReadOnlyList<string> Lines);
+
+internal sealed record LoadAnswer(
+    int Seconds, bool Sampled, double RequestsPerSecond, bool More, IReadOnlyList<LoadRow> Rows,
+    IReadOnlyList<UnaskedServer> Unasked);
+
+/// <summary>The session is empty for the closed connections of an address, which count together.</summary>
+internal sealed record LoadRow(
+    string Server, string Session, string Client, string Operation, string? Path, double RequestsPerSecond,
+    double BytesPerSecond);
+
+internal sealed record SizesAnswer(
+    string Path, int Znodes, long Bytes, int Withheld, bool More, IReadOnlyList<SubtreeSize> Children);
+
+internal sealed record SubtreeSize(string Path, int Znodes, long Bytes, string? MostIn);
+
+internal sealed record SearchAnswer(int Total, bool More, int Withheld, IReadOnlyList<string> Paths);
 
 internal sealed record ChangesAnswer(long? ReachesBack, bool More, string? Next, IReadOnlyList<ChangeAnswer> Changes, int Withheld = 0);
 
@@ -160,6 +189,9 @@ internal sealed record WritingBody(bool On);
 [JsonSerializable(typeof(ZnodeAnswer))]
 [JsonSerializable(typeof(ChildrenAnswer))]
 [JsonSerializable(typeof(SessionsAnswer))]
+[JsonSerializable(typeof(LoadAnswer))]
+[JsonSerializable(typeof(SizesAnswer))]
+[JsonSerializable(typeof(SearchAnswer))]
 [JsonSerializable(typeof(RecipesAnswer))]
 [JsonSerializable(typeof(ChangesAnswer))]
 [JsonSerializable(typeof(DifferenceAnswer))]
@@ -186,6 +218,8 @@ internal sealed partial class ApiJson : JsonSerializerContext;
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(OwnConsole))]
+[JsonSerializable(typeof(ConnectionLines))]
+[JsonSerializable(typeof(LoadAnswer))]
 [JsonSerializable(typeof(SessionsAnswer))]
 [JsonSerializable(typeof(SettingsAnswer))]
 internal sealed partial class PeerJson : JsonSerializerContext;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Backups;
-using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
 using Quoll.Core.Quorum;
 using Quoll.Server.Config;
@@ -19,28 +18,30 @@ internal static class DoctorCommands
     {
         var file = ShellCommands.Last<string?>("file", "The server's configuration file. Without one, only running servers are checked.");
         var help = "Say what is wrong with a server or an ensemble, and what to do; the exit code is 1 for a fault.\n"
-            + "quoll doctor /etc/quoll/zoo.cfg\nquoll doctor --server zk1:2181,zk2:2181,zk3:2181";
+            + "quoll doctor /etc/quoll/zoo.cfg\nquoll doctor --server zk1:2181";
         return shell.Define("doctor", help, async invocation =>
         {
             var findings = new List<Finding>();
             var servers = StatusCommands.Servers(invocation).ToArray();
+            EnsembleConfig? members = null;
             if (invocation.Get(file) is { } path)
             {
                 var report = ServerConfigReader.ReadForTool(path, Environment.GetEnvironmentVariable);
                 findings.AddRange(MachineChecks.CheckConfiguration(report));
                 if (report.Config is { } config)
                 {
+                    members = config.Quorum.Ensemble;
                     findings.AddRange(MachineChecks.CheckDirectories(config.Storage));
                     findings.Add(MachineChecks.CheckBackups(config.Storage));
                     findings.AddRange(await MachineChecks.CheckWaysAsync(config.Quorum, invocation.Stop));
                 }
 
                 if (!invocation.Shell.Settings.IsServerGiven(invocation.Parsed))
-                    servers = report.Config is { } known ? ServersOf(known) : [];
+                    servers = report.Config is { } known ? [Sources.AddressOf(known)] : [];
             }
 
             if (servers.Length > 0)
-                findings.AddRange(await ServerChecks.CheckAsync(invocation, servers));
+                findings.AddRange(await ServerChecks.CheckAsync(invocation, servers, members));
             foreach (var finding in findings.OrderByDescending(finding => finding.Weight))
                 invocation.Show(finding.ToString, () => ToJson(finding));
             if (findings.Exists(finding => finding.Weight == Weight.Fault))
@@ -62,20 +63,6 @@ internal static class DoctorCommands
             if (!isRight)
                 invocation.ExitCode = ExitCode.Refused;
         }, ready);
-    }
-
-    // Lines without a port for clients are those of servers that have one port everywhere, each on its own machine.
-    private static string[] ServersOf(ServerConfig config)
-    {
-        Member[] members = [.. config.Quorum.Ensemble?.Members.Values ?? []];
-        var hosts = members.Select(member => Member.InBrackets(member.Addresses[0].Host)).Distinct().ToArray();
-        string[] usual = hosts.Length == members.Length ? [.. hosts.Select(host => $"{host}:{config.Listen.Port ?? config.Tls.Port}")] : [];
-        return
-        [
-            Sources.AddressOf(config),
-            .. members.Where(member => member.Id != config.Quorum.ServerId)
-                .Select(member => MemberStates.AddressOf(member, members, usual, isTls: false)).OfType<string>(),
-        ];
     }
 
     private static JsonObject ToJson(Finding finding) => new()

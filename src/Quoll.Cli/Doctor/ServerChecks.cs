@@ -1,10 +1,10 @@
-using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
 using Quoll.Client;
+using Quoll.Core.Quorum;
+using Quoll.Core.Tree;
 using Quoll.Protocol;
-using Quoll.Server.Status;
 using Quoll.Tools.Findings;
-using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Doctor;
 
@@ -13,46 +13,53 @@ internal static class ServerChecks
 {
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(2);
 
-    public static async Task<IReadOnlyList<Finding>> CheckAsync(Invocation invocation, IReadOnlyList<string> servers)
+    /// <param name="invocation">The command.</param>
+    /// <param name="named">Some servers.</param>
+    /// <param name="configured">The members of the configuration file, in case no server reports them.</param>
+    public static async Task<IReadOnlyList<Finding>> CheckAsync(
+        Invocation invocation, IReadOnlyList<string> named, EnsembleConfig? configured)
     {
-        var findings = new List<Finding>();
-        var answers = await Task.WhenAll(servers.Select(server => AskedServer.AskAsync(server, invocation.Tls, invocation.Stop)));
-        foreach (var silent in answers.Where(server => !server.Answers))
-            findings.Add(Finding.Fault(
-                $"{silent.Server} does not answer: {silent.Why}.",
-                "If it does not run, read its log, and start it."));
-        foreach (var server in answers.Where(server => server.Conflict is not null))
-            findings.Add(Finding.Fault($"{server.Server}: {server.Conflict}", ConflictText.Advice));
-        if (findings.Count == 0 && answers.Length > 1 && EnsembleCheck.Problem(answers, 0) is { } problem)
-            findings.Add(Finding.Fault($"The ensemble is not whole: {problem}.", "Read the logs of the servers."));
-        else if (answers is [{ Answers: true, Serves: false } alone])
-            findings.Add(Finding.Fault($"{alone.Server} does not serve clients.", "More than half of the voters must run."));
-        if (answers.Where(server => server.Serves).Select(server => (server.IsQuoll, server.Version)).Distinct().Count() > 1)
-            findings.Add(Finding.Warn("The servers have different versions.", "This is right while you exchange them."));
-        foreach (var server in answers.Where(server => server.Serves))
-            findings.AddRange(await ReadNumbersAsync(invocation, server.Server));
-        if (answers.Any(server => server.Serves) && await CheckClockAsync(invocation, servers) is { } clock)
+        await using var survey = new ShellSurvey(invocation) { Ensemble = configured };
+        var state = await survey.RunAsync(named);
+        List<Finding> findings =
+        [
+            .. OfHeadline(state), .. state.Findings.Select(each => each.Finding),
+            .. state.Servers.Select(WhyUnchecked).OfType<Finding>(),
+            .. survey.Failures.Values.Select(failure => Finding.Warn(failure, "Check --auth.")),
+        ];
+        var serving = state.Servers.Select(server => server.Answer)
+            .Where(server => server is { Serves: true, IsAsked: true }).ToList();
+        string[] names = [.. serving.Select(server => server.Name)];
+        if (serving.DistinctBy(server => server.Program).Count() > 1)
+            findings.Add(Finding.Warn("The servers have different versions.", "This is right during an upgrade."));
+        if (names.Length > 0 && await CheckClockAsync(invocation, names) is { } clock)
             findings.Add(clock);
-        if (await EnsembleHeadline.ReadAsync(invocation, answers) is { Weight: not "fault" } headline)
-        {
-            findings.Add(headline.Weight == "ok"
-                ? Finding.Ok(headline.Text)
-                : Finding.Warn(headline.Text, "Start the missing voters, or add more."));
-        }
-
-
         if (!findings.Exists(finding => finding.Weight != Weight.Good))
-            findings.Add(Finding.Ok($"{string.Join(", ", servers)}: all is well"));
+            findings.Add(Finding.Ok($"{string.Join(", ", names)}: all is well"));
         return findings;
     }
 
-    private static async Task<IEnumerable<Finding>> ReadNumbersAsync(Invocation invocation, string server)
+    private static Finding[] OfHeadline(EnsembleState state) => (state.Headline, state.HasQuorum) switch
     {
-        var (answer, _) = await FourLetterWord.AskAsync(server, "mntr", invocation.Tls, invocation.Stop);
-        return MonitorNumbers.Parse(answer) is not { } numbers
-            ? [Finding.Warn($"{server} does not report its metrics.", "Add mntr to its 4lw.commands.whitelist.")]
-            : NumberRules.Judge(server, numbers);
-    }
+        ({ Weight: "ok" } good, _) => [Finding.Ok(good.Text)],
+        ({ Weight: "warn" } weak, _) => [Finding.Warn(weak.Text, "Start the missing voters, or add more.")],
+        (var lost, false) => [Finding.Fault(lost.Text, "Start the missing voters: more than half must run.")],
+
+        // Each server has a fault of its own.
+        (_, null) when state.Servers.Any(server => server.Answer.IsAsked) => [],
+        var (other, _) => [Finding.Fault(other.Text, "Read the logs of the servers.")],
+    };
+
+    private static Finding? WhyUnchecked(SurveyedServer server) => server switch
+    {
+        { Answer.IsAsked: false } => Finding.Warn(EnsembleState.SilenceOf(server.Answer)!, "Name it in --server."),
+        { Answer.Serves: true, Numbers: null } => Finding.Warn(
+            $"{server.Answer.Name} does not report its metrics: {server.Refusal}.",
+            "With mntr in its 4lw.commands.whitelist, it reports them to everybody."),
+        { Report: null } when server.Numbers?["zk_znode_counters_left"] < ZnodeCounters.Margin => Finding.Warn(
+            $"{server.Answer.Name}: the sequence numbers or versions of a znode run out.", "Its log names the znode."),
+        _ => null,
+    };
 
     // No server tells its time, but a new znode has that of the leader. It is ephemeral, and so ends with this command.
     private static async Task<Finding?> CheckClockAsync(Invocation invocation, IReadOnlyList<string> servers)
@@ -75,9 +82,10 @@ internal static class ServerChecks
             return new Finding(
                 Weight.Fault, "The servers refuse to create a znode.", "Their logs say if disk or memory is full.");
         }
-        catch (ZooKeeperException)
+        catch (ZooKeeperException e)
         {
-            return Finding.Warn("The leader's clock was not checked: this user may not create a znode in /.", "Use --auth.");
+            return Finding.Warn(
+                $"The leader's clock was not checked: {e.Message}", "The check creates a znode in /; --auth may help.");
         }
     }
 }

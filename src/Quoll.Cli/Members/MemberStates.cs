@@ -4,6 +4,7 @@ using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
@@ -72,12 +73,8 @@ internal sealed class MemberStates(Invocation invocation)
         var (ownHost, port) = (isTls || member.ClientPort is null) && member.SecureClient is { } secure
             ? (secure.Host, secure.Port)
             : (member.ClientHost, member.ClientPort);
-        if (port is not null)
-        {
-            // Clients on other machines cannot use a loopback address.
-            ownHost = ownHost is null or "0.0.0.0" or "::" or "0:0:0:0:0:0:0:0" ? host : ownHost;
-            return IsLoopback(ownHost) && !IsLoopback(host) ? null : $"{Member.InBrackets(ownHost)}:{port}";
-        }
+        if (port is { } known)
+            return ClientAddresses.Join(member, ownHost, known);
 
         var there = named.Where(server => server[..server.LastIndexOf(':')] == Member.InBrackets(host)).ToArray();
         return there.Length == 1 && all.Count(other => other.Addresses[0].Host == host) == 1 ? there[0] : null;
@@ -119,9 +116,6 @@ internal sealed class MemberStates(Invocation invocation)
         invocation.Console.Progress(null);
         return null;
     }
-
-    private static bool IsLoopback(string host) =>
-        host is "localhost" or "::1" || host.StartsWith("127.", StringComparison.Ordinal);
 
     private Task<AskedServer> AskAsync(string server) => AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
 

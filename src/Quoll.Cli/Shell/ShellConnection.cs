@@ -1,8 +1,13 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Quoll.Admin.Shapes;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
+
+/// <summary>Some or all clients of a server, the number of all, and why there are none; null if it has told.</summary>
+internal sealed record ServerClients(ShellConnection[] Clients, int Total, string? Refusal);
 
 /// <summary>A client's connection, as a server reports it for <c>cons</c>.</summary>
 /// <param name="Server">The server.</param>
@@ -21,16 +26,32 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
     public TimeSpan Age(DateTimeOffset now) =>
         Fields.ContainsKey("est") ? now - DateTimeOffset.FromUnixTimeMilliseconds(Number("est")) : default;
 
-    /// <summary>Returns the clients of a server.</summary>
-    /// <exception cref="ShellException">The server does not answer, or does not allow <c>cons</c>.</exception>
-    public static async Task<ShellConnection[]> AskAsync(string server, Invocation invocation)
+    /// <summary>Requests per second; null unless the server reports them.</summary>
+    public double? Rate => double.TryParse(Field("rate"), CultureInfo.InvariantCulture, out var rate) ? rate : null;
+
+    public long Watches => Number("watches");
+
+    /// <summary>Returns the clients of a server, by <c>view</c> if it allows that, or else by <c>cons</c>.</summary>
+    /// <param name="server">The server.</param>
+    /// <param name="query">The order and the limit, for <c>view</c>.</param>
+    /// <param name="questions">Asks the server.</param>
+    /// <param name="invocation">The command.</param>
+    public static async Task<ServerClients> AskAsync(
+        AskedServer server, string query, ServerQuestions questions, Invocation invocation)
     {
-        var (answer, why) = await FourLetterWord.AskAsync(server, "cons", invocation.Tls, invocation.Stop);
-        if (answer is null)
-            throw new ShellException($"{server} does not answer: {why}");
-        return answer.Contains("is not in the whitelist", StringComparison.Ordinal)
-            ? throw new ShellException($"{server} does not list its clients: add cons to its 4lw.commands.whitelist.")
-            : [.. Parse(server, answer)];
+        var (name, stop) = (server.Server, invocation.Stop);
+        var (lines, why) = await questions.ViewAsync(server, $"cons?{query}", PeerJson.Default.ConnectionLines, stop);
+        if (lines is not null)
+            return new([.. lines.Lines.SelectMany(line => Parse(name, line))], lines.Total, null);
+        var (answer, silence) = await FourLetterWord.AskAsync(name, "cons", invocation.Tls, stop);
+        if (string.IsNullOrEmpty(answer))
+            return new([], 0, $"{name} does not answer: {(answer is null ? silence : why)}");
+        if (answer.Contains("is not in the whitelist", StringComparison.Ordinal))
+            return new([], 0, $"{name} does not list its clients: {why}, and cons is not in its whitelist.");
+
+        // Connections without a session, such as this one, are no clients.
+        ShellConnection[] clients = [.. Parse(name, answer).Where(client => client.Session.Length > 0)];
+        return new(clients, clients.Length, null);
     }
 
     public static IEnumerable<ShellConnection> Parse(string server, string answer) =>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Members;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
 
@@ -12,7 +13,9 @@ internal static class StatusCommands
 
     private static Command Status(ShellContext shell)
     {
-        var help = "Show the role and load of each server; the exit code is 1 if none serves.\nquoll status --server zk1:2181,zk2:2181";
+        var help = "Show the quorum, and the role and load of each member; the exit code is 1 if no server of --server "
+            + "serves.\nquoll status --server zk1:2181";
+        var all = new Option<bool>("--all") { Description = "In a pipe or as JSON: also the members not in --server." };
         var canStop = ShellCommands.Value<long?>(
             "--can-stop", "Only check that there is a quorum without this server; the exit code is 1 if not.", "id");
         return shell.Define("status", help, async invocation =>
@@ -23,34 +26,67 @@ internal static class StatusCommands
                 return;
             }
 
-            var servers = await AskAllAsync(invocation);
-            if (invocation.Format == OutputFormat.Text && await EnsembleHeadline.ReadAsync(invocation, servers) is { } headline)
-                invocation.Console.Note(headline.Text);
-            invocation.Show(() => Table(servers), () => JsonAnswer.Array(servers, ToJson));
-            if (!servers.Any(server => server.Serves))
+            var named = invocation.Format == OutputFormat.Json && !invocation.Get(all)
+                ? await ShowNamedAsync(invocation)
+                : await ShowEnsembleAsync(invocation, invocation.Get(all) || invocation.Console.IsTerminal);
+            if (!named.Any(server => server.Serves))
                 invocation.ExitCode = ExitCode.Refused;
-        }, canStop);
+        }, canStop, all);
+    }
+
+    // Probes use this, and must not wait for other members.
+    private static async Task<AskedServer[]> ShowNamedAsync(Invocation invocation)
+    {
+        var named = await new MemberStates(invocation).AskAsync(Servers(invocation));
+        invocation.Console.Line(JsonAnswer.Write(JsonAnswer.Array(named, ToJson)));
+        return named;
+    }
+
+    // A script that looks for "leader" means the servers that it has named. So the others are remarks for it.
+    private static async Task<AskedServer[]> ShowEnsembleAsync(Invocation invocation, bool showsAll)
+    {
+        await using var survey = new ShellSurvey(invocation);
+        var state = await survey.RunAsync(Servers(invocation));
+        AskedServer[] named = [.. state.Servers.Where(server => server.IsNamed).Select(server => server.Asked)];
+        var table = Table(state.Servers, invocation.Console).ToList();
+        var results = showsAll ? table.Count : named.Length + 1;
+        if (invocation.Format == OutputFormat.Text)
+            invocation.Console.Note(state.Headline.Text);
+        invocation.Show(() => string.Join('\n', table.Take(results)), () => JsonAnswer.Array(state.Servers, ToJson));
+        var notes = survey.NotesOn(state).Concat(TopView.Footnotes(state));
+        foreach (var line in invocation.Format == OutputFormat.Text ? table.Skip(results).Concat(notes) : [])
+            invocation.Console.Note(line);
+        return named;
     }
 
     private static Command Sessions(ShellContext shell)
     {
-        var help =
-            "List the clients of each server, which needs cons in its 4lw.commands.whitelist.\nquoll sessions --server zk1:2181,zk2:2181";
+        var help = "List the clients of the servers in --server.\nquoll sessions --server zk1:2181,zk2:2181";
         return shell.Define("sessions", help, async invocation =>
         {
+            await using var survey = new ShellSurvey(invocation);
             var clients = new List<ShellConnection>();
-            foreach (var server in Servers(invocation))
-                clients.AddRange(await ShellConnection.AskAsync(server, invocation));
+            foreach (var server in await new MemberStates(invocation).AskAsync(Servers(invocation)))
+            {
+                var (found, _, refusal) = await ShellConnection.AskAsync(server, "", survey.Questions, invocation);
+                var reasons = survey.Failures.Values.Prepend(refusal);
+                clients.AddRange(refusal is null ? found : throw new ShellException(string.Join('\n', reasons)));
+            }
 
-            // Omit connections without a session, such as this command's own.
-            clients.RemoveAll(client => client.Session.Length == 0);
-            invocation.Show(() => Table(clients), () => JsonAnswer.Array(clients, ToJson));
+            invocation.Show(() => Table(clients, invocation.Console), () => JsonAnswer.Array(clients, ToJson));
         });
     }
 
-    /// <summary>Returns the status of each server.</summary>
-    public static Task<AskedServer[]> AskAllAsync(Invocation invocation) =>
-        Task.WhenAll(Servers(invocation).Select(server => AskedServer.AskAsync(server, invocation.Tls, invocation.Stop)));
+    public static JsonObject ToJson(SurveyedServer server)
+    {
+        var (json, answer) = (ToJson(server.Asked), server.Answer);
+        json["id"] = answer.Id;
+        json["role"] = TopView.RoleOf(server);
+        json["version"] = answer.Program;
+        json["memoryBytes"] = answer.MemoryBytes;
+        json["watches"] = answer.Watches;
+        return json;
+    }
 
     public static JsonObject ToJson(AskedServer server)
     {
@@ -78,18 +114,21 @@ internal static class StatusCommands
     private static string WithPort(string server) =>
         server.LastIndexOf(':') > server.LastIndexOf(']') ? server : $"{server}:2181";
 
-    private static string Table(IEnumerable<AskedServer> servers)
+    private static IEnumerable<string> Table(IEnumerable<SurveyedServer> servers, ShellConsole console)
     {
-        string[] heads = ["server", "mode", "version", " latency min/avg/max", " connections", " outstanding", " znodes", " zxid"];
-        return string.Join('\n', TextTable.Write(heads, servers.Select(server => new[]
+        string[] heads = ["server", "role", "version", " latency", " clients", " queued", " znodes", " zxid"];
+        var rows = servers.Select(server => new[]
         {
-            server.Server, server.Why.Length > 0 ? $"{server.Mode}: {server.Why}" : server.Mode, server.Version,
-            server.Field("Latency min/avg/max"), server.Field("Connections"),
-            server.Field("Outstanding"), server.Field("Node count"), server.Field("Zxid"),
-        })));
+            server.Answer.Name, TopView.RoleOf(server), server.Answer.Program, TopView.LatencyOf(server),
+            server.Asked.Field("Connections"), $"{server.Answer.Outstanding}", $"{server.Answer.Znodes}",
+            server.Answer.Zxid ?? "",
+        });
+        return console.IsTerminal
+            ? TextTable.Write(heads, rows, TextTable.RoomOf(console), " queued", " znodes", " latency", " clients")
+            : TextTable.Write(heads, rows, TextTable.UsualWidth);
     }
 
-    private static string Table(IEnumerable<ShellConnection> clients)
+    private static string Table(IEnumerable<ShellConnection> clients, ShellConsole console)
     {
         string[] heads =
             ["session", "client", "server", " timeout", " connected", " received", " queued", " latency min/avg/max", "last request"];
@@ -98,6 +137,6 @@ internal static class StatusCommands
             client.Session, client.Address, client.Server, client.Field("to"), TopView.Duration(client.Age(DateTimeOffset.UtcNow)),
             client.Field("recved"), client.Field("queued"),
             $"{client.Field("minlat")}/{client.Field("avglat")}/{client.Field("maxlat")}", client.Field("lop"),
-        })));
+        }), TextTable.RoomOf(console), " latency min/avg/max", " queued", " timeout", "last request", " connected"));
     }
 }

@@ -7,7 +7,14 @@ namespace Quoll.Cli.Shell;
 /// </summary>
 internal static class TextTable
 {
+    public const int UsualWidth = 80;
     private const int Gap = 2;
+
+    /// <summary>The width of the terminal. Scripts get all columns, unless they set <c>COLUMNS</c>.</summary>
+    public static int RoomOf(ShellConsole console) =>
+        console.IsTerminal && Console.WindowWidth > 0 ? Console.WindowWidth
+        : int.TryParse(Environment.GetEnvironmentVariable("COLUMNS"), out var columns) && columns > 0 ? columns
+        : int.MaxValue;
 
     /// <param name="heads">The heads of the columns.</param>
     /// <param name="rows">Rows with a cell for each column.</param>
@@ -19,18 +26,21 @@ internal static class TextTable
         var all = rows.Prepend([.. heads.Select(head => head.TrimStart())]).ToList();
         var widths = Enumerable.Range(0, heads.Count).Select(column => all.Max(row => row[column].Length)).ToArray();
         var shown = Enumerable.Range(0, heads.Count).ToList();
-        foreach (var head in less.TakeWhile(_ => shown.Sum(column => widths[column] + Gap) - Gap > room))
+        foreach (var head in less.TakeWhile(_ => IsTooLong()))
             shown.RemoveAll(column => heads[column] == head);
+        var gap = IsTooLong() ? 1 : Gap;
         foreach (var row in all)
         {
             var line = new StringBuilder();
             foreach (var column in shown)
             {
                 var cell = heads[column][0] == ' ' ? row[column].PadLeft(widths[column]) : row[column].PadRight(widths[column]);
-                line.Append(' ', line.Length > 0 ? Gap : 0).Append(cell);
+                line.Append(' ', line.Length > 0 ? gap : 0).Append(cell);
             }
 
             yield return line.ToString().TrimEnd();
         }
+
+        bool IsTooLong() => shown.Sum(column => widths[column] + Gap) - Gap > room;
     }
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
-using System.Diagnostics;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using Quoll.Admin.Shapes;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
 
@@ -16,37 +18,42 @@ internal static class TopCommand
         every.DefaultValueFactory = _ => TimeSpan.FromSeconds(2);
         var count = ShellCommands.Number("--count", "End after this number of updates.", int.MaxValue, "updates");
         count.Aliases.Add("-n");
-        var help =
-            "Show the servers, their roles and load, and their busiest clients; q quits.\nquoll top --server zk1:2181,zk2:2181,zk3:2181";
+        var sort = ShellCommands.Value<string>("--sort", "The order of the clients.", "requests|watches");
+        sort.AcceptOnlyFromAmong("requests", "watches");
+        var help = "Show the servers, and the busiest clients, operations and paths; q quits.\n"
+            + "quoll top --server zk1:2181\nquoll top -n 1 --sort watches";
         return shell.Define("top", help, async invocation =>
         {
             var period = TimeSpan.FromSeconds(Math.Clamp(invocation.Get(every)!.Value.TotalSeconds, 0.1, 3600));
-            if (invocation.Console.IsTerminal)
-                await ShowAsync(invocation, period, invocation.Get(count));
+            await using var survey = new ShellSurvey(invocation);
+            if (invocation.Console.IsTerminal && invocation.Format == OutputFormat.Text && invocation.Get(count) > 1)
+                await ShowAsync(invocation, TakeAsync, period, invocation.Get(count));
             else
-                await WriteAsync(invocation, period, invocation.Get(count));
-        }, every, count);
+                await WriteAsync(invocation, TakeAsync, period, invocation.Get(count));
+
+            Task<TopSample> TakeAsync() => TopSample.TakeAsync(survey, invocation, invocation.Get(sort) ?? "requests");
+        }, every, count, sort);
     }
 
-    // For a file or a pipe: writes one view after the other.
-    private static async Task WriteAsync(Invocation invocation, TimeSpan period, int count)
+    // For a file, a pipe or a single view: writes one view after the other.
+    private static async Task WriteAsync(Invocation invocation, Func<Task<TopSample>> take, TimeSpan period, int count)
     {
         TopSample? before = null;
         for (var look = 0; look < count; look++)
         {
             if (look > 0)
                 await Task.Delay(period, invocation.Stop);
-            var now = await LookAsync(invocation);
-            invocation.Show(
-                () => string.Join('\n', TopView.Draw(before, now, int.MaxValue, isColoured: false).Append("")),
-                () => ToJson(before, now));
+            var now = await take();
+            var view = new TopView(before, now, isColoured: false, TextTable.RoomOf(invocation.Console));
+            var rows = invocation.Console.IsTerminal ? Math.Max(Console.WindowHeight - 2, 22) : int.MaxValue;
+            invocation.Show(() => string.Join('\n', view.Draw(rows).Append("")), () => ToJson(before, now));
             invocation.Console.Flush();
             before = now;
         }
     }
 
     // Uses the terminal's alternate screen, so that the previous text reappears at the end.
-    private static async Task ShowAsync(Invocation invocation, TimeSpan period, int count)
+    private static async Task ShowAsync(Invocation invocation, Func<Task<TopSample>> take, TimeSpan period, int count)
     {
         // A pending read would take the first key of the prompt's next line. So if the command ends by itself, it reads no keys.
         using var keys = count == int.MaxValue ? new Keys() : null;
@@ -56,10 +63,10 @@ internal static class TopCommand
             TopSample? before = null;
             for (var look = 0; look < count; look++)
             {
-                var now = await LookAsync(invocation);
+                var now = await take();
                 var footer = $"{DateTime.Now:T}, every {period.TotalSeconds} s{(keys is null ? "" : "; space: now; q: quit")}";
-                var lines = TopView.Draw(before, now, Console.WindowHeight - 1, isColoured: true, Console.WindowWidth)
-                    .Append("").Append(footer);
+                var lines = new TopView(before, now, isColoured: true, TextTable.RoomOf(invocation.Console))
+                    .Draw(Console.WindowHeight - 2).Append("").Append(footer);
                 invocation.Console.Draw($"\e[H{string.Concat(lines.Take(Console.WindowHeight).Select(line => $"{line}\e[K\n"))[..^1]}\e[J");
                 before = now;
                 if (keys is null && look + 1 < count)
@@ -74,36 +81,28 @@ internal static class TopCommand
         }
     }
 
-    private static async Task<TopSample> LookAsync(Invocation invocation)
-    {
-        var servers = await StatusCommands.AskAllAsync(invocation);
-        var serving = servers.Where(server => server.Serves);
-        var clients = await Task.WhenAll(serving.Select(server => ClientsAsync(server.Server, invocation)));
-        return new TopSample(Stopwatch.GetElapsedTime(0), servers, [.. clients.SelectMany(each => each)]);
-    }
-
-    private static async Task<ShellConnection[]> ClientsAsync(string server, Invocation invocation)
-    {
-        try
-        {
-            return await ShellConnection.AskAsync(server, invocation);
-        }
-        catch (ShellException)
-        {
-            // The server may not allow cons. Its own status is shown all the same.
-            return [];
-        }
-    }
-
+    // Scripts expect in "servers" and "clients" only the servers that they have named.
     private static JsonObject ToJson(TopSample? before, TopSample now)
     {
+        var servers = now.State.Servers.ToLookup(server => server.IsNamed);
+        var clients = now.Busiest(before)
+            .ToLookup(each => servers[true].Any(server => server.Answer.Name == each.Client.Server));
         return new JsonObject
         {
-            ["servers"] = JsonAnswer.Array(
-                now.Servers, server => WithRate(StatusCommands.ToJson(server), TopView.Rate(server, before, now))),
-            ["clients"] = JsonAnswer.Array(
-                now.Clients, client => WithRate(StatusCommands.ToJson(client), TopView.Rate(client, before, now))),
+            ["servers"] = JsonAnswer.Array(servers[true], OfServer),
+            ["clients"] = JsonAnswer.Array(clients[true], OfClient),
+            ["otherServers"] = JsonAnswer.Array(servers[false], OfServer),
+            ["otherClients"] = JsonAnswer.Array(clients[false], OfClient),
+            ["clientCount"] = now.Total,
+            ["hasQuorum"] = now.State.HasQuorum,
+            ["load"] = JsonSerializer.SerializeToNode(now.Load, PeerJson.Default.LoadAnswer),
+            ["notes"] = JsonAnswer.Array(now.Notes),
         };
+
+        JsonObject OfServer(SurveyedServer each) => WithRate(StatusCommands.ToJson(each), now.RateOf(each, before));
+
+        static JsonObject OfClient((ShellConnection Client, double? Rate) each) =>
+            WithRate(StatusCommands.ToJson(each.Client), each.Rate);
 
         static JsonObject WithRate(JsonObject json, double? rate)
         {

@@ -1,96 +1,130 @@
 using System.Globalization;
+using Quoll.Admin.Shapes;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>The state of all servers at one time.</summary>
-/// <param name="At">The time on a monotonic clock.</param>
-/// <param name="Servers">The status of each server.</param>
-/// <param name="Clients">The clients of the servers that allow <c>cons</c>.</param>
-internal sealed record TopSample(TimeSpan At, IReadOnlyList<AskedServer> Servers, IReadOnlyList<ShellConnection> Clients);
-
 /// <summary>Draws the state of the servers, with the changes since the previous sample.</summary>
-internal static class TopView
+internal sealed class TopView(TopSample? before, TopSample now, bool isColoured, int columns = int.MaxValue)
 {
     private const string Bold = "\e[1m";
     private const string Red = "\e[31m";
     private const string Green = "\e[32m";
     private const string Plain = "\e[0m";
 
+    /// <summary>The lines of a table besides its rows: an empty one, the heads, and a remark.</summary>
+    private const int Frame = 3;
+
     private static readonly string[] ServerHeads =
-        ["SERVER", "ROLE", " CLIENTS", " REQUESTS/S", " OUTSTANDING", " LATENCY min/avg/max", " ZNODES", " ZXID", " BEHIND", "VERSION"];
-
-    private static readonly string[] ClientHeads =
-        ["CLIENT", "SERVER", "SESSION", " REQUESTS/S", " QUEUED", " LATENCY avg/max", " CONNECTED", "LAST"];
-
-    /// <summary>
-    /// Returns at most <paramref name="rows"/> lines. If the rows do not suffice, clients are omitted; if the terminal is narrow, columns.
-    /// </summary>
-    public static IEnumerable<string> Draw(TopSample? before, TopSample now, int rows, bool isColoured, int columns = int.MaxValue)
-    {
-        var serves = now.Servers.Count(server => server.Serves);
-        var leader = now.Servers.FirstOrDefault(server => server.Mode == "leader")?.Server;
-        var head = $"{serves} of {now.Servers.Count} serve"
-            + (leader is not null ? $", {leader} leads" : now.Servers.Count > 1 && serves > 0 ? ", none of these leads" : "");
-        var lines = new List<string> { isColoured ? $"{Bold}{head}{Plain}" : head, "" };
-        var table = TextTable.Write(
-            ServerHeads, now.Servers.Select(server => Row(server, before, now)), columns,
-            " ZXID", " OUTSTANDING", " ZNODES", " BEHIND", " LATENCY min/avg/max", " CLIENTS").ToList();
-        lines.Add(isColoured ? $"{Bold}{table[0]}{Plain}" : table[0]);
-        lines.AddRange(table.Skip(1).Zip(now.Servers, (line, server) => !isColoured ? line
-            : !server.Serves ? $"{Red}{line}{Plain}" : server.Mode == "leader" ? $"{Green}{line}{Plain}" : line));
-        var room = rows - lines.Count - 2;
-        var busy = now.Clients.Where(client => client.Session.Length > 0)
-            .OrderByDescending(client => Rate(client, before, now) ?? 0).ThenByDescending(client => client.Received).ToList();
-        if (room < 1 || busy.Count == 0)
-            return lines;
-        table =
-        [
-            .. TextTable.Write(
-                ClientHeads, busy.Take(room).Select(client => Row(client, before, now)), columns,
-                " QUEUED", " CONNECTED", " LATENCY avg/max", "SERVER", "LAST"),
-        ];
-        lines.Add("");
-        lines.Add(isColoured ? $"{Bold}{table[0]}{Plain}" : table[0]);
-        lines.AddRange(table.Skip(1));
-        return lines;
-    }
-
-    /// <summary>Packets per second since the previous sample; null if there is none, or the server has restarted.</summary>
-    public static double? Rate(AskedServer server, TopSample? before, TopSample now) =>
-        Rate(before?.Servers.FirstOrDefault(each => each.Server == server.Server)?.Received, server.Received, before, now);
-
-    public static double? Rate(ShellConnection client, TopSample? before, TopSample now) => Rate(
-        before?.Clients.FirstOrDefault(each => each.Server == client.Server && each.Address == client.Address)?.Received,
-        client.Received, before, now);
-
-    private static double? Rate(long? then, long? now, TopSample? before, TopSample sample) =>
-        then is { } one && now is { } two && two >= one ? (two - one) / (sample.At - before!.At).TotalSeconds : null;
-
-    private static string[] Row(AskedServer server, TopSample? before, TopSample now) =>
     [
-        server.Server, server.Mode.Split('\n')[0], server.Field("Connections"), Text(Rate(server, before, now)),
-        server.Field("Outstanding"), server.Field("Latency min/avg/max"), server.Field("Node count"), server.Field("Zxid"),
-        Behind(server, now), server.Version,
+        "SERVER", "ROLE", " CLIENTS", " REQUESTS/S", " OUTSTANDING", " LATENCY", " ZNODES", " ZXID", " BEHIND",
+        "VERSION", " WATCHES", " MEMORY",
     ];
 
-    private static string[] Row(ShellConnection client, TopSample? before, TopSample now) =>
+    private static readonly string[] ClientHeads =
+        ["CLIENT", "SERVER", "SESSION", " REQUESTS/S", " QUEUED", " LATENCY avg/max", " CONNECTED", "LAST", " WATCHES"];
+
+    private static readonly string[] LoadHeads = [" REQUESTS/S", "OPERATION", "PATH", "CLIENT", "SERVER"];
+
+    /// <summary>If the rows do not suffice, clients and paths are left out; in a narrow terminal, columns.</summary>
+    public IEnumerable<string> Draw(int rows)
+    {
+        var servers = now.State.Servers;
+        var leader = servers.FirstOrDefault(server => server.Answer.Role == "leader")?.Answer.Name;
+        var head = $"{servers.Count(server => server.Answer.Serves)} of {servers.Count} serve"
+            + (leader is null ? "" : $", {leader} leads");
+        var table = Table(
+            ServerHeads, servers.Select(Row), " ZXID", " OUTSTANDING", " BEHIND", " ZNODES", " LATENCY", " WATCHES");
+        var footnotes = table[0].Contains("LATENCY", StringComparison.Ordinal) ? Footnotes(now.State) : [];
+        List<string> lines =
+        [
+            In(Bold, head), In(now.State.Headline.Weight == "ok" ? null : Red, now.State.Headline.Text), table[0],
+            .. table.Skip(1).Zip(servers, (line, server) => In(ColourOf(server.Answer), line)),
+            .. now.Notes.Concat(footnotes).SelectMany(note => note.Chunk(columns)).Select(part => new string(part)),
+        ];
+        var load = LoadLines(((rows - lines.Count) / 2) - Frame);
+        return [.. lines, .. ClientLines(rows - lines.Count - load.Count - Frame), .. load];
+    }
+
+    public static string RoleOf(SurveyedServer server) => server.Answer switch
+    {
+        { Role: "silent" } silent => silent.IsAsked ? "no answer" : "unknown",
+        { Role: "none" } => server.Asked.Mode == "read-only" ? "read-only" : "no quorum",
+        var serving => serving.Role,
+    };
+
+    public static string LatencyOf(SurveyedServer server) => server.Answer is { Serves: true, LatencyMs: { } ms }
+        ? string.Create(CultureInfo.InvariantCulture, $"{ms:0.0}ms{(server.Report is null ? "*" : "")}")
+        : "";
+
+    public static IEnumerable<string> Footnotes(EnsembleState state) =>
+        state.Servers.Any(server => LatencyOf(server).EndsWith('*')) ? ["* may be the average since the start"] : [];
+
+    private List<string> ClientLines(int room)
+    {
+        if (now.Total == 0)
+            return [];
+        var shown = now.Busiest(before).Take(room).Select(each => Row(each.Client, each.Rate)).ToList();
+        var table = Table(ClientHeads, shown, " QUEUED", " CONNECTED", " LATENCY avg/max", "LAST", "SERVER");
+        string[] remark = shown.Count < now.Total ? [$"{shown.Count} of {now.Total} clients"] : [];
+        return shown.Count == 0 ? [.. remark] : ["", .. table, .. remark];
+    }
+
+    private List<string> LoadLines(int room)
+    {
+        var (load, shown) = (now.Load, now.Load.Rows.Take(room).ToList());
+        if (shown.Count == 0)
+            return [];
+        var others = " REQUESTS/S".Length + shown.Max(row => Math.Max(row.Operation.Length, "OPERATION".Length))
+            + shown.Max(row => ClientOf(row).Length) + 5;
+        var rows = shown.Select(row => new[]
+        {
+            row.RequestsPerSecond.ToString("0.0", CultureInfo.InvariantCulture), row.Operation,
+            EndOf(row.Path ?? "", Math.Max(columns - others, 12)), ClientOf(row), row.Server,
+        });
+        var part = load.More || shown.Count < load.Rows.Count ? $"the {shown.Count} busiest" : "all requests";
+        var remark = $"{part} of the last {load.Seconds} s{(load.Sampled ? ", estimated from samples" : "")}";
+        return ["", .. Table(LoadHeads, rows, "SERVER"), remark];
+    }
+
+    private static string ClientOf(LoadRow row) => row.Session is "" ? $"{row.Client}:*" : row.Client;
+
+    private static string EndOf(string path, int room) => path.Length > room ? $"…{path[^(room - 1)..]}" : path;
+
+    private List<string> Table(string[] heads, IEnumerable<string[]> rows, params string[] less) =>
+        [.. TextTable.Write(heads, rows, columns, less).Select((line, place) => place == 0 ? In(Bold, line) : line)];
+
+    private string In(string? colour, string text) => isColoured && colour is not null ? colour + text + Plain : text;
+
+    private static string? ColourOf(ServerAnswer server) =>
+        !server.Serves ? Red : server.Role == "leader" ? Green : null;
+
+    private string[] Row(SurveyedServer server) =>
     [
-        client.Address, client.Server, client.Session, Text(Rate(client, before, now)),
-        client.Queued.ToString(CultureInfo.InvariantCulture), $"{client.Field("avglat")}/{client.Field("maxlat")}",
-        Duration(client.Age(DateTimeOffset.UtcNow)), client.Field("lop"),
+        server.Answer.Name, RoleOf(server), server.Asked.Field("Connections"), Text(now.RateOf(server, before)),
+        server.Asked.Field("Outstanding"), LatencyOf(server), Text(server.Answer.Znodes), server.Asked.Field("Zxid"),
+        Behind(server.Asked), server.Answer.Program, Text(server.Answer.Watches),
+        server.Answer.MemoryBytes is { } bytes ? $"{Text(bytes / (1 << 20))}MB" : "",
+    ];
+
+    private static string[] Row(ShellConnection client, double? rate) =>
+    [
+        client.Address, client.Server, client.Session, Text(rate), Text(client.Queued),
+        $"{client.Field("avglat")}/{client.Field("maxlat")}", Duration(client.Age(DateTimeOffset.UtcNow)),
+        client.Field("lop"), client.Field("watches"),
     ];
 
     /// <summary>The number of the others' changes that a server does not have yet. This is known only within an epoch.</summary>
-    private static string Behind(AskedServer server, TopSample now)
+    private string Behind(AskedServer server)
     {
         if (server.Zxid is not { } own || !server.HasOthers)
             return "";
-        var max = now.Servers.Where(each => each.HasOthers).Max(each => each.Zxid ?? 0);
+        var max = now.State.Servers.Where(each => each.Asked.HasOthers).Max(each => each.Asked.Zxid ?? 0);
         return max >>> 32 == own >>> 32 ? (max - own).ToString(CultureInfo.InvariantCulture) : "an epoch";
     }
 
-    private static string Text(double? rate) => rate?.ToString("0", CultureInfo.InvariantCulture) ?? "";
+    private static string Text(double? number) => number?.ToString("0", CultureInfo.InvariantCulture) ?? "";
 
     public static string Duration(TimeSpan span) => span.TotalDays >= 1
         ? string.Create(CultureInfo.InvariantCulture, $"{(int)span.TotalDays}d {span.Hours}h")

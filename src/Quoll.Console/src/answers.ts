@@ -130,6 +130,25 @@ export interface Imported {
   skipped: number;
 }
 
+export interface Load {
+  seconds: number;
+  sampled: boolean;
+  requestsPerSecond: number;
+  more: boolean;
+  rows: LoadRow[];
+  unasked: UnaskedServer[];
+}
+
+export interface LoadRow {
+  server: string;
+  session: string;
+  client: string;
+  operation: string;
+  path: string | null;
+  requestsPerSecond: number;
+  bytesPerSecond: number;
+}
+
 export interface Made {
   path: string;
   hidden: string;
@@ -142,6 +161,8 @@ export interface Overview {
   findings: Finding[];
   servers: Server[];
   votes: Votes | null;
+  hasQuorum: boolean | null;
+  takesChanges: boolean;
 }
 
 export interface Owner {
@@ -189,12 +210,20 @@ export interface Routes {
   routes: Route[];
 }
 
+export interface Search {
+  total: number;
+  more: boolean;
+  withheld: number;
+  paths: string[];
+}
+
 export interface Server {
   name: string;
   id: number | null;
   self: boolean;
   role: 'leader' | 'follower' | 'observer' | 'standalone' | 'none' | 'silent';
   why: string;
+  isAsked: boolean;
   version: string | null;
   zxid: string | null;
   connections: number | null;
@@ -210,6 +239,9 @@ export interface Server {
   diskFreeBytes: number | null;
   diskSizeBytes: number | null;
   leadsForMs: number | null;
+  memoryBytes: number | null;
+  treeBytes: number | null;
+  treeLimitBytes: number | null;
 }
 
 export interface Session {
@@ -222,6 +254,8 @@ export interface Session {
   watches: number;
   ephemerals: number;
   says: string[];
+  requestsPerSecond: number;
+  user: string | null;
 }
 
 export interface Sessions {
@@ -252,6 +286,22 @@ export interface SignIn {
   token: string;
   user: string;
   isKnown: boolean;
+}
+
+export interface Sizes {
+  path: string;
+  znodes: number;
+  bytes: number;
+  withheld: number;
+  more: boolean;
+  children: SubtreeSize[];
+}
+
+export interface SubtreeSize {
+  path: string;
+  znodes: number;
+  bytes: number;
+  mostIn: string | null;
 }
 
 export interface UnaskedServer {

@@ -85,6 +85,12 @@ public sealed class Client
     /// <summary>The memory of this connection's watches, if no other connection shared their paths.</summary>
     internal long WatchBytes { get; set; }
 
+    /// <summary>Watches on data and on children.</summary>
+    internal int WatchCount { get; set; }
+
+    /// <summary>A four-letter word that shows this number has this client's identities; 0 for none.</summary>
+    internal long Pass { get; set; }
+
     internal long LastTrigger { get; set; }
 }
 

@@ -8,7 +8,7 @@ using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Connections;
 
-/// <summary>Answers the requests of operators. They need the same permission as a <c>reconfig</c>.</summary>
+/// <summary>Answers operators' requests. Those that affect others need the permission for <c>reconfig</c>.</summary>
 internal sealed class Maintenance(Database database, AccessControl access, Dismissals dismissals, ClientContext context)
 {
     private readonly ClientLane _lane = context.Outbox.Clients;
@@ -19,6 +19,8 @@ internal sealed class Maintenance(Database database, AccessControl access, Dismi
         var (action, argument) = MaintenanceRequest.Read(ref reader);
         if (reader.Malformed)
             Refuse(request, ErrorCode.MarshallingError);
+        else if (action == (int)MaintenanceAction.SetPass)
+            SetPass(request, argument);
         else if (!MayMaintain(request.Identities))
             Refuse(request, ErrorCode.NoAuth);
         else if (action == (int)MaintenanceAction.HandOver)
@@ -27,6 +29,12 @@ internal sealed class Maintenance(Database database, AccessControl access, Dismi
             Reply(request, dismissals.Shed((int)argument, request.Client), null);
         else
             Refuse(request, ErrorCode.BadArguments);
+    }
+
+    private void SetPass(in ClientRequest request, long pass)
+    {
+        request.Client.Pass = pass;
+        Reply(request, 0, null);
     }
 
     private bool MayMaintain(ProvedIdentity[] identities)

@@ -126,15 +126,6 @@ internal sealed class WatchTable
             visit(NameOf(_watches[watch].Path).ToArray());
     }
 
-    /// <summary>Counts the watched paths of a connection, up to a limit.</summary>
-    public int CountOf(Client client, int limit)
-    {
-        var count = 0;
-        for (var watch = Head(client); watch != 0 && count < limit; watch = _watches[watch].NextOfClient)
-            count++;
-        return count;
-    }
-
     private int FindPath(ReadOnlySpan<byte> path)
     {
         if (_byPath.Count == 0)
@@ -186,6 +177,7 @@ internal sealed class WatchTable
             _watches[head].PreviousOfClient = watch;
         head = watch;
         _byPathAndClient.Add(watch);
+        client.WatchCount++;
         client.WatchBytes += RowBytes + _paths[path].Length;
         return watch;
     }
@@ -224,6 +216,7 @@ internal sealed class WatchTable
         if (entry.NextOfPath != 0)
             _watches[entry.NextOfPath].PreviousOfPath = entry.PreviousOfPath;
         var client = _clientAt(entry.Client);
+        client.WatchCount--;
         client.WatchBytes -= RowBytes + _paths[entry.Path].Length;
         ref var head = ref Head(client);
         if (entry.PreviousOfClient != 0)

@@ -10,6 +10,9 @@ internal enum MaintenanceAction
 
     /// <summary>The server closes as many connections as the argument says.</summary>
     Shed = 2,
+
+    /// <summary>While this connection lasts, the word <c>view</c> has its rights if it shows the argument.</summary>
+    SetPass = 3,
 }
 
 [JuteRecord] internal readonly partial record struct MaintenanceRequest(int Action, long Argument);

@@ -263,7 +263,7 @@ internal sealed class ClientListener(
         if (FourLetterWords.NameOf(CodeOf(first)) is { } word)
         {
             // Do not wait for the flush. If the client does not read a long answer, AbortLingeringConnections aborts the connection.
-            var answer = await words.AnswerAsync(word, first.Slice(4), loop, connection.RemoteEndPoint);
+            var answer = await words.AnswerAsync(word, first.Slice(4), loop, connection);
             connection.Transport.Output.Write(answer.Span);
             return;
         }

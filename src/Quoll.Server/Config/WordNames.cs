@@ -10,6 +10,6 @@ internal static class WordNames
     public static IReadOnlyList<string> All { get; } =
     [
         "cnsl", "conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "hist", "isro", "mntr", "ruok", "srst",
-        "srvr", "stat", "stmk", TelnetClose, "wchc", "wchp", "wchs",
+        "srvr", "stat", "stmk", TelnetClose, "view", "wchc", "wchp", "wchs",
     ];
 }

@@ -36,6 +36,13 @@ internal sealed class AcceptedSocket : ConnectionContext, IConnectionSocketFeatu
         set => throw new NotSupportedException();
     }
 
+    /// <summary>Known once the connection has pipes.</summary>
+    public override System.Net.EndPoint? LocalEndPoint
+    {
+        get => _pipes?.LocalEndPoint;
+        set => throw new NotSupportedException();
+    }
+
     public override string ConnectionId { get; set; } = "";
 
     public override IFeatureCollection Features { get; } = new FeatureCollection();

@@ -49,6 +49,7 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     private const int HeaderLength = 3 * sizeof(int);
 
     private ReadOnlySequence<byte> _received;
+    private RequestMeter _meter = new((uint)Guid.NewGuid().GetHashCode());
     private int _used;   // bytes of the first segment that the peer has taken
     private bool _closing;
     private bool _closed;
@@ -88,6 +89,8 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     /// <summary>On the loop's list of connections to flush.</summary>
     public bool Touched { get; set; }
 
+    public double RequestsPerSecond => _meter.RateAt(RequestMeter.Now);
+
     public bool HasWaitingReplies => Replies.IsBlocked && Replies.Waiting > 0;
 
     /// <summary>Null for a connection within the process.</summary>
@@ -118,6 +121,7 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     {
         var bytes = _received.FirstSpan;
         var now = PeerLoop.Now;
+        AdvanceMeter();
         while (!_closing && !_closed && !IsFull && bytes.Length - _used >= sizeof(int))
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(bytes[_used..]);
@@ -125,6 +129,7 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
                 return length <= maxFrame;
             if (length < 0 || !peer.TryRead(reads, Client!, bytes.Slice(_used + sizeof(int), length), now))
                 return false;
+            Count(bytes.Slice(_used + sizeof(int), length));
             _used += sizeof(int) + length;
         }
 
@@ -137,6 +142,7 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
         // Replies of this step count as waiting, too, but reach this connection only at the end of the step.
         var answers = peer.Outbox.Clients;
         var max = answers.Size + MaxWaitingWhenRead;
+        AdvanceMeter();
         for (var frames = 0; !_closing && !_closed; frames++)
         {
             // Nearly every frame lies in one segment. If one does not, drop the bytes before it.
@@ -314,6 +320,7 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
         var segment = _received.FirstSpan;
         if (segment.Length - _used - 4 >= length)
         {
+            Count(segment.Slice(_used + 4, length));
             peer.OnFrame(Client!, segment.Slice(_used + 4, length));
             _used += 4 + length;
             return;
@@ -321,9 +328,24 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
 
         var whole = ArrayPool<byte>.Shared.Rent(length);
         _received.Slice(_used + 4, length).CopyTo(whole);
+        Count(whole.AsSpan(0, length));
         peer.OnFrame(Client!, whole.AsSpan(0, length));
         ArrayPool<byte>.Shared.Return(whole);
         Receive(_received.Slice(_used + 4 + length));
+    }
+
+    private void AdvanceMeter()
+    {
+        var now = RequestMeter.Now;
+        _meter.Advance(now);
+        loop.Samples.Advance(now);
+    }
+
+    private void Count(ReadOnlySpan<byte> frame)
+    {
+        var shift = loop.Samples.Shift;
+        if (_meter.Count(shift))
+            loop.Samples.Add(new RequestSample(RequestMeter.Now, Client!.SessionId, Address, 1 << shift), frame);
     }
 
     private void DropReplies()

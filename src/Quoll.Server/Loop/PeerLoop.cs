@@ -58,6 +58,8 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     public ReplyMemory Memory { get; }
 
+    public RequestSamples Samples { get; } = new();
+
     /// <summary>The links to other servers; null for a standalone server.</summary>
     public IPeerLinks? Links { get; set; }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Text;
 using System.Text.Json;
@@ -27,6 +28,10 @@ internal sealed class ClientReport(Introspection about, EndPoint? from)
 
         return text.Append($" /{from}[0](queued=0,recved=1,sent=0)\n\n").ToString();
     }
+
+    /// <summary>The line of <c>cons</c>, with the client's present rate and its watches.</summary>
+    public static string LineOf(Core.Requests.Client client, double rate) => string.Create(
+        CultureInfo.InvariantCulture, $"{Brief(client)}{Details(client)},rate={rate},watches={client.WatchCount})");
 
     /// <summary>Writes the lists of connections without and with TLS.</summary>
     public void Write(Utf8JsonWriter json, bool hasDetails)

@@ -3,10 +3,12 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 using System.Text;
+using Microsoft.AspNetCore.Connections;
 using Quoll.Core;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
+using Quoll.Server.Tls;
 
 namespace Quoll.Server.Status;
 
@@ -24,7 +26,7 @@ internal sealed class FourLetterWords(
     /// </summary>
     private static readonly Dictionary<string, Word> All = new()
     {
-        ["cnsl"] = new((words, _) => words.Counters.Console) { NeedsService = false },
+        ["cnsl"] = new((words, _) => () => words.Counters.Tools?.Console() ?? "null") { NeedsService = false },
         ["conf"] = new((words, _) => words.Configuration),
         ["cons"] = new((_, asked) => Connections(asked)),
         ["crst"] = new((_, asked) => ResetConnections(asked.About)),
@@ -33,7 +35,7 @@ internal sealed class FourLetterWords(
         ["envi"] = new((_, _) => Environments.Render) { NeedsService = false },
         ["gtmk"] = new((words, _) => words.TraceMask) { NeedsService = false },
         ["hash"] = new((_, asked) => Digests(asked.About)),
-        ["hist"] = new((words, _) => words.Counters.History) { NeedsService = false },
+        ["hist"] = new((words, _) => () => words.Counters.Tools?.History() ?? "[]") { NeedsService = false },
         ["isro"] = new((_, asked) => asked.About.IsReadOnly ? () => "ro" : () => "rw") { WithoutService = "null" },
         ["mntr"] = new((words, asked) => words.Monitor(asked.About)),
         ["ruok"] = new((words, _) => words.Health) { NeedsService = false },
@@ -48,7 +50,8 @@ internal sealed class FourLetterWords(
     };
 
     /// <summary>All commands, in alphabetical order.</summary>
-    public static IReadOnlyList<string> Names { get; } = [.. All.Keys.Order(StringComparer.Ordinal)];
+    public static IReadOnlyList<string> Names { get; } =
+        [.. All.Keys.Append(ViewQuestion.Word).Order(StringComparer.Ordinal)];
 
     public ServerCounters Counters { get; } = counters;
 
@@ -67,16 +70,20 @@ internal sealed class FourLetterWords(
         Span<byte> bytes = stackalloc byte[4];
         BinaryPrimitives.WriteInt32BigEndian(bytes, code);
         var name = Encoding.Latin1.GetString(bytes);
-        return All.ContainsKey(name) ? name : null;
+        return Names.Contains(name) ? name : null;
     }
 
     /// <param name="word">The four-letter word.</param>
     /// <param name="rest">The bytes after the word.</param>
     /// <param name="loop">Runs the peer.</param>
-    /// <param name="from">The operator's connection, which Apache's server counts among those of clients.</param>
-    public async Task<ReadOnlyMemory<byte>> AnswerAsync(string word, ReadOnlySequence<byte> rest, PeerLoop loop, EndPoint? from)
+    /// <param name="connection">The operator's connection, which Apache's server counts among those of clients.</param>
+    public async Task<ReadOnlyMemory<byte>> AnswerAsync(
+        string word, ReadOnlySequence<byte> rest, PeerLoop loop, ConnectionContext connection)
     {
         Counters.Words++;
+        if (word == ViewQuestion.Word)
+            return Encoding.UTF8.GetBytes(await ViewAsync(rest, connection));
+        var from = connection.RemoteEndPoint;
         if (!Config.Commands.Contains(word) && !(word is "mntr" or "hist" or "cnsl" && await _members.HasAsync(from)))
             return Encoding.UTF8.GetBytes($"{word} is not executed because it is not in the whitelist.\n");
         var asked = All[word];
@@ -84,6 +91,15 @@ internal sealed class FourLetterWords(
             ? asked.Ask(this, new Question(peer.Introspection, rest, from))
             : WithoutService(asked, ConflictText.Of(peer.Introspection, Config)));
         return Encoding.UTF8.GetBytes(answer());
+    }
+
+    private async Task<string> ViewAsync(ReadOnlySequence<byte> rest, ConnectionContext connection)
+    {
+        var (from, to) = ((IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)connection.LocalEndPoint!);
+        if (await ViewQuestion.ReadLineAsync(connection, rest, Config.Listen.SessionlessTimeout) is not { } line)
+            return "it expects a line with a topic after view\n";
+        var question = new ViewQuestion(line, from, to, connection is SecureConnection, await _members.HasAsync(from));
+        return Counters.Tools is { } tools ? await tools.ViewAsync(question) : "it is still starting\n";
     }
 
     private static Func<string> WithoutService(Word word, string? conflict) =>

@@ -11,6 +11,7 @@ internal sealed class MemberAddresses(Func<EnsembleConfig?> ensemble)
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
     private readonly Lock _gate = new();
     private Task<HashSet<IPAddress>> _known = Task.FromResult<HashSet<IPAddress>>([]);
+    private EnsembleConfig? _resolved;
     private DateTimeOffset _ends;
 
     /// <summary>True if a connection comes from a machine of the ensemble.</summary>
@@ -21,8 +22,8 @@ internal sealed class MemberAddresses(Func<EnsembleConfig?> ensemble)
         Task<HashSet<IPAddress>> known;
         lock (_gate)
         {
-            if (_ends < DateTimeOffset.UtcNow)
-                (_known, _ends) = (ResolveAsync(list), DateTimeOffset.UtcNow + Lifetime);
+            if (_ends < DateTimeOffset.UtcNow || list != _resolved)
+                (_known, _resolved, _ends) = (ResolveAsync(list), list, DateTimeOffset.UtcNow + Lifetime);
             known = _known;
         }
 

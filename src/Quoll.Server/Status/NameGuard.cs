@@ -3,6 +3,7 @@ using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
+using Quoll.Server.Loop;
 
 namespace Quoll.Server.Status;
 
@@ -28,6 +29,14 @@ internal sealed class NameGuard(Introspection about, ProvedIdentity[] identities
     public bool Shows(string path) => AncestorsOf(path)
         .Select(ancestor => about.Tree.Find(Encoding.UTF8.GetBytes(ancestor)))
         .All(node => node == 0 || MayList(node));
+
+    /// <summary>Cuts a path after its first ancestor that is gone, or that the caller may not list.</summary>
+    public string Cut(string path)
+    {
+        var closed = AncestorsOf(path).FirstOrDefault(
+            ancestor => about.Tree.Find(Encoding.UTF8.GetBytes(ancestor)) is var node && (node == 0 || !MayList(node)));
+        return closed is null ? path : closed.TrimEnd('/') + RequestSamples.Below;
+    }
 
     public bool MayList(int node) => MayList(about.Tree.Acls[about.Tree[node].Acl]);
 

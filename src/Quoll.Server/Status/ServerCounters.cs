@@ -36,11 +36,8 @@ internal sealed class ServerCounters
     /// <summary>Four-letter words received.</summary>
     public long Words { get; set; }
 
-    /// <summary>Returns the answer to <c>hist</c>: the numbers of the last minutes, for the consoles of the other servers.</summary>
-    public Func<string> History { get; set; } = () => "[]";
-
-    /// <summary>Returns the answer to <c>cnsl</c>: the console's port and the last events, for the consoles of the other servers.</summary>
-    public Func<string> Console { get; set; } = () => "null";
+    /// <summary>Null until the admin side has started.</summary>
+    public IToolWords? Tools { get; set; }
 
     public RecentEvents Events { get; } = new();
 

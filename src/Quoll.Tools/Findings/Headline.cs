@@ -10,45 +10,55 @@ internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")]
 {
     private const int MaxCounted = 12;
 
-    /// <summary>Some servers may be missing, but the one that was asked does not know where to ask them.</summary>
-    public static Headline Partly { get; } = new("ok", "Serving. Not all other servers can be asked.");
-
     /// <summary>Says in a sentence whether the ensemble works, and how many more voters may fail.</summary>
+    /// <param name="servers">Each server once.</param>
+    /// <param name="ensemble">Null for a standalone server, and if the members are unknown.</param>
     public static Headline Of(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble)
     {
+        if (servers.Count(server => server.Role == "leader") is > 1 and var count)
+            return Fault($"{count} servers lead. If that lasts, their ensemble configurations and their data differ.");
+        if (!servers.Any(server => server.Serves))
+            return WithoutService(servers, ensemble);
+        if (servers is [{ Role: "standalone" }])
+            return new("ok", "Serving alone. If this server fails, nobody serves.");
+        if (servers.Any(server => server.Role == "standalone"))
+            return Fault("These servers are not one ensemble: at least one is standalone.");
         if (ensemble is null)
+            return new("ok", "Serving with a quorum. The members are unknown, so this view may be partial.");
+        if (servers.Any(IsUnknown) || VotersIn(servers, ensemble) is not { } voters)
+            return new("ok", "Serving with a quorum. Not all members can be asked, so this view is partial.");
+        return CountSpare(ensemble, voters) switch
         {
-            return servers[0].Role == "standalone"
-                ? new Headline("ok", "Serving alone. If this server fails, nobody serves.")
-                : new Headline("fault", "This server serves no clients.");
-        }
-
-        if (OfSeveralLeaders(servers.Count(server => server.Role == "leader")) is { } several)
-            return several;
-        if (servers.Any(server => server.IsNotAsked) && servers.Any(server => server.Role is "leader" or "follower" or "observer"))
-            return Partly;
-        long[] there = [.. servers.Where(server => server.Role is "leader" or "follower").Select(server => server.Id!.Value)];
-        if (!servers.Any(server => server.Role == "leader"))
-        {
-            var answering = servers.Count(server => server.Role != "silent" && ensemble.Voters.Contains(server.Id!.Value));
-            return new Headline(
-                "fault", $"Nobody leads, so nothing can be changed. {answering} of {ensemble.Voters.Count} voters answer.");
-        }
-
-        return CountSpare(ensemble, there) switch
-        {
-            < 0 => new Headline("fault", "A server leads, but not all that it needs answer here."),
-            0 => new Headline("warn", "Serving. If one more voter fails, nobody serves."),
-            1 => new Headline("ok", "Serving, and can lose one more server."),
-            var spare => new Headline("ok", $"Serving, and can lose {spare} more servers."),
+            < 0 => Fault("A server reports a quorum, but too few voters answer here to confirm it."),
+            0 => new("warn", "Serving. If one more voter fails, the quorum is lost."),
+            1 => new("ok", "Serving with a quorum, and can lose one more server."),
+            var spare => new("ok", $"Serving with a quorum, and can lose {spare} more servers."),
         };
     }
 
-    /// <summary>Null unless more than one server leads.</summary>
-    public static Headline? OfSeveralLeaders(int count) =>
-        count > 1
-            ? new("fault", $"{count} servers lead. If that lasts, their ensemble configurations and their data differ.")
-            : null;
+    private static Headline Fault(string text) => new("fault", text);
+
+    private static bool IsUnknown(ServerAnswer server) => server is { IsAsked: false, Serves: false };
+
+    private static Headline WithoutService(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble)
+    {
+        var answering = servers.Where(server => server.Role != "silent").ToList();
+        if (answering.Count == 0)
+            return Fault("None of these servers has reported its state.");
+        if (ensemble is null || servers.Any(IsUnknown))
+            return Fault("No quorum at the servers that answer. Other members, if any, cannot be asked.");
+        var voters = answering.Count(server => server.Id is not { } id || ensemble.Voters.Contains(id));
+        return Fault($"No quorum, so clients are not served. {voters} of {ensemble.Voters.Count} voters answer.");
+    }
+
+    // Without groups and weights, only the number of voters matters. So their ids may be unknown.
+    private static long[]? VotersIn(IReadOnlyList<ServerAnswer> servers, EnsembleConfig ensemble)
+    {
+        var ids = servers.Where(server => server.Role is "leader" or "follower").Select(server => server.Id).ToList();
+        if (!ids.Contains(null))
+            return [.. ids.OfType<long>()];
+        return ensemble.IsPlain ? [.. ensemble.Voters.Take(ids.Count)] : null;
+    }
 
     // The largest number of voters of which any may fail. -1 if these are no quorum.
     private static int CountSpare(EnsembleConfig ensemble, long[] there)

@@ -8,6 +8,7 @@ internal static class NumberRules
 {
     private const long MinFreeSpace = 1L << 30;
     private const long Megabyte = 1L << 20;
+    private const int FewEnded = 10;
     private const long FewZxids = 100_000_000;
 
     /// <summary>Names and limits of <c>mntr</c>, each with what it means.</summary>
@@ -57,6 +58,14 @@ internal static class NumberRules
             yield return Finding.Warn(
                 $"{server}: {open} of {max} files and connections are open.",
                 "Raise its limit (LimitNOFILE, ulimit -n).");
+        }
+
+        var ended = known[RecentNumbers.EndedSessions];
+        if (ended >= FewEnded && ended > known["zk_num_alive_connections"] / 10)
+        {
+            yield return Finding.Warn(
+                $"{server}: {ended} sessions have ended in the last minute, because their clients sent nothing.",
+                "A network or a machine with many clients may be down.");
         }
     }
 

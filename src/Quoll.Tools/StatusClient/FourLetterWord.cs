@@ -9,7 +9,7 @@ namespace Quoll.Tools.StatusClient;
 /// <summary>Sends a four-letter word to a server.</summary>
 internal static class FourLetterWord
 {
-    private const int Max = 16 << 20;
+    private const int Max = 128 << 20;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns the server's answer; null and the reason if it does not answer within two seconds.</summary>
@@ -33,7 +33,9 @@ internal static class FourLetterWord
             var (answer, buffer) = (new MemoryStream(), new byte[4096]);
             while (answer.Length < Max && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)
                 answer.Write(buffer, 0, count);
-            return (Encoding.UTF8.GetString(answer.ToArray()), "");
+            return answer.Length < Max
+                ? (Encoding.UTF8.GetString(answer.ToArray()), "")
+                : (null, $"its answer has more than {Max >> 20} MB");
         }
         catch (Exception e) when (
             e is SocketException or IOException or AuthenticationException

@@ -14,6 +14,8 @@ internal sealed class MonitorNumbers
             _numbers[key] = number;
     }
 
+    public IReadOnlyDictionary<string, double> All => _numbers;
+
     /// <summary>Null if the server has not reported this number.</summary>
     public double? this[string key] => _numbers.TryGetValue(key, out var number) ? number : null;
 
@@ -21,8 +23,9 @@ internal sealed class MonitorNumbers
     public static MonitorNumbers? Parse(string? answer) =>
         answer?.StartsWith("zk_", StringComparison.Ordinal) == true ? new(NumbersIn(answer)) : null;
 
-    public MonitorNumbers With(string key, double number) =>
-        new(_numbers.Select(each => (each.Key, each.Value)).Append((key, number)));
+    /// <summary>Null changes nothing.</summary>
+    public MonitorNumbers With(string key, double? number) =>
+        number is { } known ? new(_numbers.Select(each => (each.Key, each.Value)).Append((key, known))) : this;
 
     private static IEnumerable<(string Key, double Number)> NumbersIn(string answer)
     {

@@ -10,17 +10,24 @@ internal sealed record ServerAnswer(
     [property: AllowedValues("leader", "follower", "observer", "standalone", "none", "silent")] string Role,
     string Why)
 {
-    /// <summary>The server is silent only because this one does not know where to ask it.</summary>
+    /// <summary>False if the server could not be asked. Unless the leader knows it, its role is then silent.</summary>
+    public bool IsAsked { get; init; } = true;
+
+    /// <summary>The server has a role, and so is part of a quorum or connected to one.</summary>
     [JsonIgnore]
-    public bool IsNotAsked { get; init; }
+    public bool Serves => Role is not ("none" or "silent");
+
+    /// <summary>Such as quoll-0.1.0, or 3.8.0 for Apache's server; empty if it is unknown.</summary>
+    [JsonIgnore]
+    public string Program => (Version ?? "").Split('-') switch
+    {
+        [_, "quoll", var own, ..] => $"quoll-{own}",
+        var parts => parts[0],
+    };
 
     /// <inheritdoc cref="AskedServer.Conflict"/>
     [JsonIgnore]
     public string? Conflict { get; init; }
-
-    /// <summary>Sessions that have expired in the last minute.</summary>
-    [JsonIgnore]
-    public double EndedSessions { get; init; }
 
     public string? Version { get; init; }
     public string? Zxid { get; init; }
@@ -38,10 +45,18 @@ internal sealed record ServerAnswer(
     public double? DiskSizeBytes { get; init; }
     public double? LeadsForMs { get; init; }
 
+    /// <summary>Resident memory.</summary>
+    public double? MemoryBytes { get; init; }
+
+    public double? TreeBytes { get; init; }
+
+    public double? TreeLimitBytes { get; init; }
+
     /// <summary>A server's answer to <c>srvr</c>.</summary>
-    public static ServerAnswer Of(AskedServer asked, long? id) =>
-        new(asked.Server, id, false, !asked.Answers ? "silent" : asked.Serves ? asked.Mode : "none", asked.Why)
+    public static ServerAnswer Of(AskedServer asked) =>
+        new(asked.Server, null, false, RoleOf(asked), asked.IsMute ? $"it {asked.Mode}" : asked.Why)
         {
+            IsAsked = !asked.IsMute,
             Version = asked.Field("Zookeeper version").Split(',')[0],
             Zxid = asked.Field("Zxid"),
             Conflict = asked.Conflict,
@@ -51,6 +66,32 @@ internal sealed record ServerAnswer(
             LatencyMs = Number(asked.Field("Latency min/avg/max").Split('/').ElementAtOrDefault(1)),
             Znodes = Number(asked.Field("Node count")),
         };
+
+    public ServerAnswer With(MonitorNumbers known) => this with
+    {
+        Connections = known["zk_num_alive_connections"],
+        Outstanding = known["zk_outstanding_requests"],
+        Received = known["zk_packets_received"],
+        LatencyMs = known["zk_avg_latency"],
+        SyncMs = known["zk_cnt_fsynctime"] > 0 ? known["zk_avg_fsynctime"] : null,
+        UptimeMs = known["zk_uptime"],
+        Znodes = known["zk_znode_count"],
+        DataBytes = known["zk_approximate_data_size"],
+        Watches = known["zk_watch_count"],
+        Sessions = known["zk_global_sessions"],
+        DiskFreeBytes = known["zk_disk_free_bytes"],
+        DiskSizeBytes = known["zk_disk_size_bytes"],
+        LeadsForMs = known["zk_leader_uptime"],
+        TreeBytes = known["zk_tree_size_bytes"],
+        TreeLimitBytes = known["zk_tree_size_limit_bytes"],
+    };
+
+    private static string RoleOf(AskedServer asked) => asked switch
+    {
+        { Answers: false } or { IsMute: true } => "silent",
+        { HasOthers: true } or { Mode: "standalone" } => asked.Mode,
+        _ => "none",
+    };
 
     private static double? Number(string? text) => double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

@@ -50,7 +50,9 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
         Assert.Equal(Text(session, "client"), Text(recipe.GetProperty("members")[0], "client"));
         Assert.Equal($"0x{held.FencingToken:x}", Text(recipe.GetProperty("members")[0], "czxid"));
         await FindAsync("changes?below=/report", "changes", each => Text(each, "client") == Text(session, "client"));
-        await UntilUnaskedAsync(WithoutConsole, "its console is off");
+        await UntilUnaskedAsync(
+            WithoutConsole,
+            "its console is off, so it answers only the superuser and owners of / (--auth)");
     }
 
     [Fact]
@@ -70,7 +72,7 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
         await client.SetAclAsync("/", [new AclEntry(Permissions.All, "digest", "ann:K9oyZ1vl5+2n+5q0bRXbJLJeZjM=")]);
         _api.User = $"digest super:{ServerProcess.SuperPassword}";
 
-        var unasked = await UntilUnaskedAsync(Second, "it answers only users who have signed in there");
+        var unasked = await UntilUnaskedAsync(Second, "it answers only users who may read /");
         Assert.Equal($"http://127.0.0.1:{_ports[1]}", Text(unasked, "console"));
     }
 
@@ -96,6 +98,9 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
             await FindAsync("events", "events", each => Text(each, "server") == server.Address
                 && Text(each, "text")!.StartsWith($"lost server {_ensemble.NumberOf(leader)}: ", StringComparison.Ordinal));
         }
+
+        await UntilUnaskedAsync(leader, "Connection refused");
+        await FindAsync("events", "events", each => Text(each, "server") == leader.Address);
     }
 
     [Fact]

@@ -42,7 +42,10 @@ public sealed partial class GateTests : IAsyncDisposable
         Assert.Empty(await RoutesThatTellAsync(wrong));
         Assert.Empty(await RoutesThatTellAsync($"{user.Split(' ')[0]}"));
         Assert.Equal(
-            ["changes", "children", "difference", "dump", "export", "recipes", "sessions", "watches", "watches_by_path", "znodes"],
+            [
+                "changes", "children", "difference", "dump", "export", "load", "recipes", "search", "sessions", "sizes",
+                "watches", "watches_by_path", "znodes",
+            ],
             await RoutesThatTellAsync(user));
     }
 
@@ -205,7 +208,10 @@ public sealed partial class GateTests : IAsyncDisposable
         {
             foreach (var end in (string[])["", "/vault"])
             {
-                var (status, text) = await _web.AskAsync($"{path}{end}?since=0x1", user, method, method == "GET" ? null : "{}");
+                // The route "load" has only recent requests.
+                await _client.ExistsAsync($"/vault/{Name}");
+                var (status, text) = await _web.AskAsync(
+                    $"{path}{end}?since=0x1&name=name", user, method, method == "GET" ? null : "{}");
                 if (secrets.Any(secret => text.Contains(secret, StringComparison.Ordinal)) || (method != "GET" && status < 400))
                     telling.Add(path.Split('/')[^1]);
             }

@@ -52,8 +52,14 @@ public sealed class ServerCommandTests(RecipeServers servers)
         var shell = new QuollShell(server.Address);
         var (code, printed) = await shell.RunAsync("sessions");
         Assert.Equal(1, code);
-        Assert.Equal([$"{server.Address} does not list its clients: add cons to its 4lw.commands.whitelist."], printed);
-        Assert.Equal("1 of 1 serve", (await shell.DoAsync("top", "-n", "1"))[0]);
+        Assert.Matches("does not list its clients: its console is off.*cons is not in", Assert.Single(printed));
+        var top = await shell.DoAsync("top", "-n", "1");
+        Assert.Equal("1 of 1 serve", top[0]);
+        Assert.Contains(printed[0], top);
+
+        Assert.Equal(1, (await shell.RunAsync("sessions", "--auth", "digest:super:wrong")).Code);
+        var own = await shell.DoAsync("sessions", "--auth", $"digest:super:{ServerProcess.SuperPassword}");
+        Assert.StartsWith("0x", own[1], StringComparison.Ordinal);
     }
 
     [Theory]

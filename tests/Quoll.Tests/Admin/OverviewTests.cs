@@ -7,11 +7,14 @@ namespace Quoll.Tests.Admin;
 public class OverviewTests
 {
     [Theory]
-    [InlineData("leader follower follower", "ok Serving, and can lose one more server.")]
-    [InlineData("leader follower silent", "warn Serving. If one more voter fails, nobody serves.")]
-    [InlineData("none silent silent", "fault Nobody leads, so nothing can be changed. 1 of 3 voters answer.")]
-    [InlineData("leader follower follower follower follower", "ok Serving, and can lose 2 more servers.")]
-    [InlineData("leader silent silent", "fault A server leads, but not all that it needs answer here.")]
+    [InlineData("leader follower follower", "ok Serving with a quorum, and can lose one more server.")]
+    [InlineData("leader follower silent", "warn Serving. If one more voter fails, the quorum is lost.")]
+    [InlineData("none silent silent", "fault No quorum, so clients are not served. 1 of 3 voters answer.")]
+    [InlineData("leader follower follower follower follower", "ok Serving with a quorum, and can lose 2 more servers.")]
+    [InlineData(
+        "leader silent silent", "fault A server reports a quorum, but too few voters answer here to confirm it.")]
+    [InlineData("silent silent silent", "fault None of these servers has reported its state.")]
+    [InlineData("leader follower standalone", "fault These servers are not one ensemble: at least one is standalone.")]
     [InlineData(
         "leader follower leader",
         "fault 2 servers lead. If that lasts, their ensemble configurations and their data differ.")]
@@ -28,9 +31,12 @@ public class OverviewTests
     [Fact]
     public void Servers_that_cannot_be_asked_are_no_fault()
     {
-        ServerAnswer[] servers = [new("zk1:2181", 1, true, "leader", ""), new("server 2", 2, false, "silent", "") { IsNotAsked = true }];
+        ServerAnswer[] servers =
+            [new("zk1:2181", 1, true, "leader", ""), new("server 2", 2, false, "silent", "") { IsAsked = false }];
         var list = EnsembleConfig.Parse("server.1=zk1:2888:3888:participant\nserver.2=zk2:2888:3888:participant\nversion=0");
-        Assert.Equal(new Headline("ok", "Serving. Not all other servers can be asked."), Headline.Of(servers, list));
+        Assert.Equal(
+            new Headline("ok", "Serving with a quorum. Not all members can be asked, so this view is partial."),
+            Headline.Of(servers, list));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using Quoll.Admin.Api;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tests.Admin;

@@ -1,5 +1,7 @@
+using Quoll.Admin.Shapes;
 using Quoll.Cli.Shell;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;
 
@@ -9,51 +11,68 @@ public sealed class TopViewTests
     public void The_busiest_clients_are_listed_below_the_servers()
     {
         var before = new TopSample(
-            TimeSpan.FromSeconds(10), [Server("a:1", "leader", 100, 0x100000005), Server("b:1", "follower", 0, 0x100000003)],
-            [Client("a:1", "10.0.0.1:5", "0x1", 100), Client("a:1", "10.0.0.2:6", "0x2", 7)]);
+            TimeSpan.FromSeconds(10), State(Server("a:1", "leader", 100, 5), Server("b:1", "follower", 0, 3)),
+            [Client("a:1", "10.0.0.1:5", "0x1", 900), Client("a:1", "10.0.0.2:6", "0x2", 7)]);
         var now = new TopSample(
             TimeSpan.FromSeconds(12),
-            [
-                Server("a:1", "leader", 300, 0x100000009), Server("b:1", "follower", 50, 0x100000007),
-                new("c:1", false, "no answer", "", NoFields),
-            ],
-            [Client("a:1", "10.0.0.1:5", "0x1", 100), Client("a:1", "10.0.0.2:6", "0x2", 207), Client("b:1", "10.0.0.3:7", "", 1)]);
+            State(
+                Server("a:1", "leader", 300, 9), Server("b:1", "follower", 50, 7), new("c:1", false, "", "", NoFields)),
+            [Client("a:1", "10.0.0.1:5", "0x1", 900), Client("a:1", "10.0.0.2:6", "0x2", 207)]);
+
         Assert.Equal(
             """
             2 of 3 serve, a:1 leads
+            Serving with a quorum. The members are unknown, so this view may be partial.
+            SERVER ROLE CLIENTS REQUESTS/S OUTSTANDING LATENCY ZNODES ZXID BEHIND VERSION WATCHES MEMORY
+            a:1 leader 3 100 0 1.0ms* 9 0x9 0 quoll-0.1.0
+            b:1 follower 3 25 0 1.0ms* 9 0x7 2 quoll-0.1.0
+            c:1 no answer
+            * may be the average since the start
 
-            SERVER  ROLE       CLIENTS  REQUESTS/S  OUTSTANDING  LATENCY min/avg/max  ZNODES         ZXID  BEHIND  VERSION
-            a:1     leader           3         100            0                0/1/2       9  0x100000009       0  3.9.5
-            b:1     follower         3          25            0                0/1/2       9  0x100000007       2  3.9.5
-            c:1     no answer
-
-            CLIENT      SERVER  SESSION  REQUESTS/S  QUEUED  LATENCY avg/max  CONNECTED  LAST
-            10.0.0.2:6  a:1     0x2             100       4              1/2    0:00:00  GETD
-            10.0.0.1:5  a:1     0x1               0       4              1/2    0:00:00  GETD
+            CLIENT SERVER SESSION REQUESTS/S QUEUED LATENCY avg/max CONNECTED LAST WATCHES
+            10.0.0.2:6 a:1 0x2 100 4 1/2 0:00:00 GETD
+            10.0.0.1:5 a:1 0x1 0 4 1/2 0:00:00 GETD
             """,
-            string.Join('\n', TopView.Draw(before, now, 40, isColoured: false)));
+            string.Join('\n', new TopView(before, now, isColoured: false).Draw(40).Select(Words)));
 
-        // A narrow terminal shows fewer columns.
-        var narrow = TopView.Draw(before, now, 40, isColoured: false, 80).ToList();
-        Assert.All(narrow, line => Assert.InRange(line.Length, 0, 80));
-        Assert.Equal("SERVER  ROLE       CLIENTS  REQUESTS/S  LATENCY min/avg/max  BEHIND  VERSION", narrow[2]);
+        var few = new TopView(before, now, isColoured: false).Draw(11).ToList();
+        Assert.Equal(11, few.Count);
+        Assert.StartsWith("10.0.0.2:6", few[^2], StringComparison.Ordinal);
+        Assert.Equal("1 of 2 clients", few[^1]);
+    }
 
-        // A low terminal shows the servers first.
-        var few = TopView.Draw(before, now, 9, isColoured: false).ToList();
-        Assert.Equal(9, few.Count);
-        Assert.StartsWith("10.0.0.2:6", few[^1], StringComparison.Ordinal);
-        Assert.Equal(6, TopView.Draw(before, now, 8, isColoured: false).Count());
+    [Fact]
+    public void A_usual_terminal_has_room_for_clients_and_for_the_ends_of_long_paths()
+    {
+        const string Name = "zk1.example.org:2181";
+        var row = new LoadRow(Name, "0x1", "10.100.200.250:54321", "getData", $"/{new string('x', 200)}/end", 5, 1);
+        var now = new TopSample(
+            TimeSpan.Zero, State(Server(Name, "leader", 3, 0x100000001)),
+            [.. Enumerable.Repeat(Client(Name, row.Client, "0x1000a2b3c4d0001", 1), 100)])
+        {
+            Load = new LoadAnswer(5, true, 50, false, [.. Enumerable.Repeat(row, 10)], []),
+            Notes = [new string('n', 100)],
+        };
+
+        var lines = new TopView(null, now, isColoured: false, 80).Draw(22).ToList();
+
+        Assert.Equal(22, lines.Count);
+        Assert.All(lines, line => Assert.InRange(line.Length, 0, 80));
+        Assert.Contains("x/end", lines[^2], StringComparison.Ordinal);
+        Assert.Matches("^the . busiest of the last 5 s, estimated from samples$", lines[^1]);
     }
 
     [Fact]
     public void A_restarted_server_has_no_rate_and_one_of_an_older_epoch_is_an_epoch_behind()
     {
-        var before = new TopSample(TimeSpan.Zero, [Server("a:1", "follower", 100, 1), Server("b:1", "leader", 5, 1)], []);
-        var now = new TopSample(
-            TimeSpan.FromSeconds(1), [Server("a:1", "follower", 3, 0x100000001), Server("b:1", "leader", 6, 0x200000000)], []);
-        var lines = TopView.Draw(before, now, 40, isColoured: false).ToList();
-        Assert.Equal(["a:1", "follower", "3", "0", "0/1/2", "9", "0x100000001", "an", "epoch", "3.9.5"], Words(lines[3]));
-        Assert.Equal(["b:1", "leader", "3", "1", "0", "0/1/2", "9", "0x200000000", "0", "3.9.5"], Words(lines[4]));
+        var before = new TopSample(
+            default, State(Server("a:1", "follower", 100, 1), Server("b:1", "leader", 5, 1)), []);
+        var state = State(Server("a:1", "follower", 3, 0x100000001), Server("b:1", "leader", 6, 0x200000000));
+
+        var lines = new TopView(before, new(TimeSpan.FromSeconds(1), state, []), isColoured: false).Draw(40).ToList();
+
+        Assert.Equal("a:1 follower 3 0 1.0ms* 9 0x100000001 an epoch quoll-0.1.0", Words(lines[3]));
+        Assert.Equal("b:1 leader 3 1 0 1.0ms* 9 0x200000000 0 quoll-0.1.0", Words(lines[4]));
     }
 
     [Fact]
@@ -73,7 +92,11 @@ public sealed class TopViewTests
 
     private static readonly Dictionary<string, string> NoFields = [];
 
-    private static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+    private static string Words(string line) =>
+        string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+
+    private static EnsembleState State(params AskedServer[] servers) =>
+        new([.. servers.Select(server => new SurveyedServer(ServerAnswer.Of(server)) { Asked = server })]);
 
     private static AskedServer Server(string name, string mode, long received, long zxid) => AskedServer.Parse(name, $"""
         Zookeeper version: 3.9.5-quoll-0.1.0, built on 2026-01-01 00:00 UTC

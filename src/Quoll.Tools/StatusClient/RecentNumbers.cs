@@ -1,6 +1,4 @@
-using Quoll.Tools.StatusClient;
-
-namespace Quoll.Admin.Api;
+namespace Quoll.Tools.StatusClient;
 
 /// <summary>
 /// Servers tell averages and counts since their start, which hide what happens now. With each answer to <c>mntr</c>, this finds the
@@ -8,10 +6,19 @@ namespace Quoll.Admin.Api;
 /// </summary>
 internal sealed class RecentNumbers
 {
+    /// <summary>The key of the sessions that have expired in the last minute.</summary>
+    public const string EndedSessions = "ended_sessions";
+
     private const long Period = 4000;
     private const long Minute = 60_000;
     private readonly Dictionary<(string Server, string Key), State> _known = [];
     private readonly Dictionary<(string Server, string Key), Queue<(long At, double Count)>> _counts = [];
+
+    /// <summary>Replaces the averages since the start by recent ones, and adds <see cref="EndedSessions"/>.</summary>
+    public MonitorNumbers Of(string server, MonitorNumbers numbers, long now) => numbers
+        .With("zk_avg_latency", Rounded(AverageOf(server, numbers, now, "readlatency", "updatelatency")))
+        .With("zk_avg_fsynctime", Rounded(AverageOf(server, numbers, now, "fsynctime")))
+        .With(EndedSessions, GrowthOf(server, numbers, now, "zk_stale_sessions_expired"));
 
     /// <param name="server">The server's name.</param>
     /// <param name="numbers">Its answer.</param>
@@ -48,6 +55,8 @@ internal sealed class RecentNumbers
             return count - before.Peek().Count;
         }
     }
+
+    private static double? Rounded(double? time) => time is { } known ? Math.Round(known, 2) : null;
 
     private sealed record State(long At, double Count, double Sum, double? Average);
 }

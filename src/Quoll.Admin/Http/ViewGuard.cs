@@ -1,0 +1,61 @@
+using System.Net;
+using Quoll.Core.Access;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+using Quoll.Server.Clients;
+using Quoll.Server.Status;
+
+namespace Quoll.Admin.Http;
+
+/// <summary>
+/// Decides who may use the word <c>view</c>: the machines of the ensemble, whose users can open a console anyway, and
+/// the owners of the root. The rules of the API apply besides.
+/// </summary>
+internal sealed class ViewGuard(AdminSubject subject)
+{
+    private const string Owners = "the superuser and owners of / (--auth)";
+
+    /// <summary>The sender, with the identities of its session's connection if it shows that one's pass.</summary>
+    public async Task<Caller> IdentifyAsync(ViewQuestion question, long? session, long? pass)
+    {
+        var address = ClientListener.AddressOf(question.From);
+        ProvedIdentity[] anyone = [new("ip", address)];
+        var identities = session is not { } id ? anyone : await subject.Loop.AskAsync(peer =>
+            peer.Introspection.ClientOf(id) is { Pass: not 0 } known && (known.Pass, known.Address) == (pass, address)
+                ? known.Identities
+                : anyone);
+        return new Caller(question.From, identities) { To = question.To, IsEncrypted = question.IsEncrypted };
+    }
+
+    /// <summary>Returns null if the caller may ask.</summary>
+    public async Task<string?> WhyRefusedAsync(ViewQuestion question, Caller caller)
+    {
+        var (ownsRoot, readsRoot) = await subject.Loop.AskAsync(peer => (
+            peer.Introspection.OwnsRoot(caller.Identities),
+            peer.Introspection.MayUse(DataTree.Root, Permissions.Read, caller.Identities)));
+        if (!ownsRoot && WhyOnlyOwners(question, caller) is { } why)
+            return why;
+        try
+        {
+            subject.Gate.Admit(caller);
+            return readsRoot ? null : "it answers only users who may read /";
+        }
+        catch (ApiException)
+        {
+            return "it answers only users who have logged in";
+        }
+    }
+
+    private string? WhyOnlyOwners(ViewQuestion question, Caller caller) => subject.Configuration() switch
+    {
+        var config when config.Commands.Contains(ViewQuestion.Word) => null,
+        { Admin.Http.IsOn: false } or { Admin.HasConsole: false } => $"its console is off, so it answers only {Owners}",
+        { Admin.Http.AllowsPlain: false } => $"its console needs HTTPS, so it answers only {Owners}",
+        _ when question.IsMember || IsOwnMachine(caller) => null,
+        _ => $"it answers only the ensemble's machines, {Owners}",
+    };
+
+    // Not every loopback address: the proxies of service meshes connect from such as 127.0.0.6.
+    private static bool IsOwnMachine(Caller caller) =>
+        caller.Address == ClientListener.AddressOf(caller.To) || caller.Address == $"{IPAddress.Loopback}";
+}

@@ -1,0 +1,91 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using Quoll.Cli.Members;
+using Quoll.Client;
+using Quoll.Core.Quorum;
+using Quoll.Protocol.Records;
+using Quoll.Tools.Survey;
+
+namespace Quoll.Cli.Shell;
+
+/// <summary>Surveys an ensemble for a command, with the user's identities. It opens sessions only if it must.</summary>
+internal sealed class ShellSurvey : IAsyncDisposable
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<string, Lazy<ZooKeeperClient>> _clients = new();
+    private readonly long _pass = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+    private readonly ZooKeeperClientOptions _options;
+    private readonly CancellationToken _stop;
+
+    public ShellSurvey(Invocation invocation)
+    {
+        _options = invocation.Shell.Settings.Client(invocation.Parsed) with { RequestTimeout = Timeout };
+        _stop = invocation.Stop;
+        Questions = new ServerQuestions(_options.Tls) { PassFor = PassForAsync };
+    }
+
+    public ServerQuestions Questions { get; }
+
+    /// <summary>The members as they were last read. They count while no named server reports them.</summary>
+    public EnsembleConfig? Ensemble { get; set; }
+
+    /// <summary>Why a session failed, by its server.</summary>
+    public ConcurrentDictionary<string, string> Failures { get; } = new();
+
+    public async Task<EnsembleState> RunAsync(IEnumerable<string> addresses)
+    {
+        Failures.Clear();
+        var named = await Task.WhenAll(
+            addresses.Select(async address => await Questions.AskAsync(address, _stop) with { IsNamed = true }));
+        var best = named.OrderByDescending(
+            server => (server.Answer.Serves, server.Report is not null, server.Asked.Answers)).First();
+        Ensemble = await ReadMembersAsync(best) ?? Ensemble;
+        if (Ensemble is null || best.Answer.Role == "standalone")
+            return new EnsembleState(named);
+        var survey = new EnsembleSurvey(Questions, Ensemble, ClientAddresses.PortOf(best.Answer.Name));
+        return await survey.CompleteAsync(named, _stop);
+    }
+
+    /// <summary>Sentences about the servers of which something is unknown.</summary>
+    public IEnumerable<string> NotesOn(EnsembleState state) =>
+        state.Servers.Select(server => EnsembleState.SilenceOf(server.Answer)).OfType<string>().Concat(Failures.Values);
+
+    public async ValueTask DisposeAsync() =>
+        await Task.WhenAll(_clients.Values.Select(client => client.Value.DisposeAsync().AsTask()));
+
+    private async Task<EnsembleConfig?> ReadMembersAsync(SurveyedServer server)
+    {
+        if (server.Report?.Members is { } text)
+            return EnsembleConfig.Parse(text);
+        return server.Asked.HasOthers
+            ? await TryAsync(server.Answer.Name, async client => MemberChange.Parse(await client.GetConfigAsync(_stop)))
+            : null;
+    }
+
+    private async Task<string> PassForAsync(string server)
+    {
+        if (_options is { Credentials.Count: 0, Tls: null })
+            return "";
+        return await TryAsync(server, async client =>
+        {
+            await client.MaintainAsync(MaintenanceAction.SetPass, _pass, _stop);
+            return $"session=0x{client.Session?.Id ?? 0:x}&pass=0x{_pass:x}";
+        }) ?? "";
+    }
+
+    private async Task<T?> TryAsync<T>(string server, Func<ZooKeeperClient, Task<T?>> request)
+        where T : class
+    {
+        var client = _clients.GetOrAdd(server, _ => new(() => new(_options with { ConnectionString = server }))).Value;
+        try
+        {
+            return Failures.ContainsKey(server) ? null : await request(client);
+        }
+        catch (ZooKeeperException e)
+        {
+            Failures[server] = $"A session at {server} has failed: {e.Message}";
+            return null;
+        }
+    }
+}

@@ -1,0 +1,71 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Quoll.Core.Quorum;
+
+namespace Quoll.Tools.Survey;
+
+/// <summary>Finds the addresses at which the members of an ensemble serve clients, as host:port.</summary>
+/// <param name="ensemble">The members.</param>
+/// <param name="usesTls">The caller connects with TLS.</param>
+/// <param name="knownPort">The port at which one member answers. Those whose lines have none usually share it.</param>
+internal sealed class ClientAddresses(EnsembleConfig ensemble, bool usesTls, int? knownPort)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
+
+    public string WhyUnknown =>
+        $"its line in the configuration has no usable address for clients {(usesTls ? "with" : "without")} TLS";
+
+    /// <summary>The address in a member's line, or else a guess; null if there is neither.</summary>
+    public string? Of(Member member)
+    {
+        var host = member.Addresses[0].Host;
+        var (named, port) = InLine(member);
+        if (port is null && ensemble.Members.Values.Count(other => other.Addresses[0].Host == host) > 1)
+            return null;
+        return (port ?? knownPort) is { } number ? Join(member, named, number) : null;
+    }
+
+    public bool IsGuess(Member member) => InLine(member).Port is null;
+
+    /// <summary>Null for a loopback address of another machine. A wildcard stands for the member's own host.</summary>
+    public static string? Join(Member member, string? clientHost, int port)
+    {
+        var own = member.Addresses[0].Host;
+        var host = clientHost is null or "0.0.0.0" or "::" or "0:0:0:0:0:0:0:0" ? own : clientHost;
+        return IsLoopback(host) && !IsLoopback(own) ? null : $"{Member.InBrackets(host)}:{port}";
+    }
+
+    public static int PortOf(string address) =>
+        int.Parse(address.AsSpan(address.LastIndexOf(':') + 1), CultureInfo.InvariantCulture);
+
+    public static async Task<bool> AreSameAsync(string one, string other) => one == other
+        || (PortOf(one) == PortOf(other) && (await ResolveAsync(one)).Intersect(await ResolveAsync(other)).Any());
+
+    /// <summary>Returns no address for a name that does not resolve. A question to the server reports that.</summary>
+    public static async Task<IPAddress[]> ResolveAsync(string address)
+    {
+        try
+        {
+            var host = address[..address.LastIndexOf(':')].Trim('[', ']');
+            return await Dns.GetHostAddressesAsync(host).WaitAsync(Timeout);
+        }
+        catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
+        {
+            return [];
+        }
+    }
+
+    private (string? Host, int? Port) InLine(Member member)
+    {
+        if (usesTls && member.SecureClient is { } secure)
+            return secure;
+
+        // With portUnification, the ports in the lines also take TLS.
+        var isUsable = !usesTls || ensemble.Members.Values.Any(other => other.ClientPort == knownPort);
+        return isUsable ? (member.ClientHost, member.ClientPort) : default;
+    }
+
+    private static bool IsLoopback(string host) =>
+        host is "localhost" or "::1" || host.StartsWith("127.", StringComparison.Ordinal);
+}

@@ -1,0 +1,70 @@
+using Quoll.Core.Quorum;
+using Quoll.Server.Status;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
+
+namespace Quoll.Tools.Survey;
+
+/// <summary>The state of an ensemble, and what is wrong with it.</summary>
+/// <param name="servers">The named servers in their order, then the other members.</param>
+/// <param name="members">Those that count for the quorum; null for all.</param>
+/// <param name="ensemble">Null for a standalone server, and if the members are unknown.</param>
+internal sealed class EnsembleState(
+    IReadOnlyList<SurveyedServer> servers, IEnumerable<ServerAnswer>? members = null, EnsembleConfig? ensemble = null)
+{
+    public IReadOnlyList<SurveyedServer> Servers => servers;
+
+    /// <summary>True if a server serves, false if none of those that answer does, and null if none answers.</summary>
+    public bool? HasQuorum =>
+        Answers.All(server => server.Role == "silent") ? null : Answers.Any(server => server.Serves);
+
+    // The caller may have named a server twice.
+    public Headline Headline => Headline.Of(
+        [.. (members ?? Answers).DistinctBy(server => (server.Id, server.Id is null ? server.Name : ""))], ensemble);
+
+    /// <summary>The gravest come first.</summary>
+    public IEnumerable<(string Server, Finding Finding)> Findings
+    {
+        get
+        {
+            var withTree = servers.FirstOrDefault(server => server is { Answer.Serves: true, Report: not null });
+            return from server in servers
+                   from finding in Judge(server).Concat(server == withTree ? server.Report!.OfTree : [])
+                   orderby finding.Weight descending
+                   select (server.Answer.Name, finding);
+        }
+    }
+
+    private IEnumerable<ServerAnswer> Answers => servers.Select(server => server.Answer);
+
+    /// <summary>Why a server has not answered, in a sentence; null if it has.</summary>
+    public static string? SilenceOf(ServerAnswer server) => server switch
+    {
+        { IsAsked: false } => $"{server.Name} cannot be asked: {server.Why}.",
+        { Role: "silent" } => $"{server.Name} does not answer: {server.Why.TrimEnd('.')}.",
+        _ => null,
+    };
+
+    private IEnumerable<Finding> Judge(SurveyedServer surveyed)
+    {
+        var server = surveyed.Answer;
+        if (FaultOf(server) is { } fault)
+            yield return fault;
+        foreach (var finding in surveyed.Numbers is { } numbers ? NumberRules.Judge(server.Name, numbers) : [])
+            yield return finding;
+        if (server is { Role: "leader", Zxid: { } zxid } && NumberRules.JudgeZxid(server.Name, zxid) is { } ends)
+            yield return ends;
+    }
+
+    private Finding? FaultOf(ServerAnswer server) => server switch
+    {
+        { Role: "silent", IsAsked: true } =>
+            Finding.Fault(SilenceOf(server)!, "If it does not run, read its log, and start it."),
+        { Conflict: { } conflict } => Finding.Fault($"{server.Name}: {conflict}", ConflictText.Advice),
+        { Role: "none" } when HasQuorum == true =>
+            Finding.Fault($"{server.Name} has not joined the quorum.", "If that lasts, its log says why."),
+        { Id: { } id } when ensemble?.Members.ContainsKey(id) == false =>
+            Finding.Warn($"{server.Name} is not in the ensemble configuration.", "Add it, or stop it."),
+        _ => null,
+    };
+}

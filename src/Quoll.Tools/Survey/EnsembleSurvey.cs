@@ -1,0 +1,78 @@
+using Quoll.Core.Quorum;
+using Quoll.Tools.StatusClient;
+
+namespace Quoll.Tools.Survey;
+
+/// <summary>
+/// Finds all members of an ensemble from some of its servers, for <c>status</c>, <c>top</c>, <c>doctor</c> and the
+/// console.
+/// </summary>
+internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig ensemble, int? knownPort)
+{
+    private readonly ClientAddresses _addresses = new(ensemble, questions.UsesTls, knownPort);
+
+    /// <summary>Asks the members that are not among these servers.</summary>
+    public async Task<EnsembleState> CompleteAsync(IEnumerable<SurveyedServer> given, CancellationToken stop)
+    {
+        var named = await Task.WhenAll(given.Select(IdentifyAsync));
+        var missing = ensemble.Members.Keys.Except(named.Select(server => server.Answer.Id).OfType<long>()).Order();
+        var found = (await Task.WhenAll(missing.Select(id => AskAsync(ensemble.Members[id], stop)))).ToList();
+
+        // The caller may have named all members, the silent ones by addresses that their lines do not have.
+        var areMembers = named.Length == ensemble.Members.Count
+            && named.Count(server => server.Answer.Id is null) == found.Count(IsSilent);
+        if (areMembers)
+            found.RemoveAll(IsSilent);
+
+        SurveyedServer[] all = [.. named, .. found];
+        var leader = Array.Find(all, server => server.Answer.Role == "leader")?.Report;
+        all = [.. all.Select(server => leader is not null && IsSilent(server) ? SeenBy(leader, server) : server)];
+        var members = all.Select(server => server.Answer).Where(server => areMembers || server.Id is not null);
+        return new EnsembleState(all, members.Any(server => server.Serves) ? members : null, ensemble);
+    }
+
+    private static bool IsSilent(SurveyedServer server) => server.Answer.Role == "silent";
+
+    private async Task<SurveyedServer> IdentifyAsync(SurveyedServer server)
+    {
+        var answer = server.Answer;
+        foreach (var member in answer.Id is null ? ensemble.Members.Values : [])
+        {
+            if (_addresses.Of(member) is { } address && await ClientAddresses.AreSameAsync(address, answer.Name))
+                return server with { Answer = answer with { Id = member.Id } };
+        }
+
+        return server;
+    }
+
+    private async Task<SurveyedServer> AskAsync(Member member, CancellationToken stop)
+    {
+        if (_addresses.Of(member) is not { } address)
+            return Unknown(member, _addresses.WhyUnknown);
+        var server = await questions.AskAsync(address, stop);
+        if (IsSilent(server) && _addresses.IsGuess(member))
+            server = server with { Answer = server.Answer with { Why = $"{server.Answer.Why} (the port is a guess)" } };
+        return (server.Answer.Id ?? member.Id) == member.Id
+            ? server with { Answer = server.Answer with { Id = member.Id } }
+            : Unknown(member, $"server {server.Answer.Id} answers at {address}");
+    }
+
+    private static SurveyedServer Unknown(Member member, string why) =>
+        new(new ServerAnswer($"server {member.Id}", member.Id, false, "silent", why) { IsAsked = false });
+
+    // The leader knows all voters that are in sync, but not the observers of its followers.
+    private SurveyedServer SeenBy(OwnReport leader, SurveyedServer server)
+    {
+        if (server.Answer is not { Id: { } id } answer)
+            return server;
+        var (votes, isInSync) = (ensemble.Voters.Contains(id), leader.Learners.Contains(id));
+        var isGuess = !server.IsNamed && _addresses.IsGuess(ensemble.Members[id]);
+        if (isInSync && (isGuess || !answer.IsAsked))
+            answer = answer with { IsAsked = false, Role = votes ? "follower" : "observer" };
+        else if (isInSync)
+            answer = answer with { Why = $"{answer.Why} (the leader counts it as in sync)" };
+        else if (votes && !answer.IsAsked)
+            answer = answer with { IsAsked = true, Why = "it is not in sync with the leader" };
+        return server with { Answer = answer };
+    }
+}
