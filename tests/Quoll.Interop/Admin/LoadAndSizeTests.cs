@@ -5,7 +5,6 @@ using System.Text.Json;
 using Quoll.Client;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
-using Quoll.Protocol;
 
 namespace Quoll.Interop.Admin;
 
