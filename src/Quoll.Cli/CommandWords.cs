@@ -35,8 +35,8 @@ internal static class CommandWords
     /// <summary>Describes a mistake for which the parser has no clear message; null if there is none.</summary>
     public static string? Mistake(ParseResult parsed)
     {
-        if (parsed.CommandResult.Command is RootCommand && parsed.UnmatchedTokens is ["rmr", ..])
-            return "There is no rmr; use deleteall.";
+        if (WordForCommand(parsed) is { } unknown)
+            return UnknownCommand.Explain(unknown, parsed.RootCommandResult.Command);
         foreach (var error in parsed.Errors)
         {
             if (error.SymbolResult is OptionResult { Tokens: [var value, ..] } result && IsOfType(error))
@@ -46,6 +46,15 @@ internal static class CommandWords
         }
 
         return parsed.Errors.Count > 0 ? null : Unknown(parsed);
+    }
+
+    // The unknown word in the place of the command. A line that a shell wants completed begins with a directive.
+    private static string? WordForCommand(ParseResult parsed)
+    {
+        var before = parsed.Tokens.TakeWhile(token => token.Type is not (TokenType.Command or TokenType.Directive));
+        return parsed.UnmatchedTokens is [[not '-', ..] word, ..] && before.Any(token => token.Value == word)
+            ? word
+            : null;
     }
 
     // The parser's message names a type if the word could not be converted to it.

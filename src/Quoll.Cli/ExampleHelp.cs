@@ -4,7 +4,7 @@ using System.CommandLine.Invocation;
 
 namespace Quoll.Cli;
 
-/// <summary>Adds examples to the help that System.CommandLine shows for a command. The list of all commands has none.</summary>
+/// <summary>Adds examples to the help that System.CommandLine shows, and replaces its list of commands.</summary>
 internal sealed class ExampleHelp : SynchronousCommandLineAction
 {
     private readonly HelpAction _plain = new();
@@ -32,10 +32,17 @@ internal sealed class ExampleHelp : SynchronousCommandLineAction
 
     public override int Invoke(ParseResult parseResult)
     {
+        var output = parseResult.InvocationConfiguration.Output;
+        if (parseResult.CommandResult.Command is RootCommand root)
+        {
+            foreach (var line in CommandGroups.Help(root))
+                output.WriteLine(line);
+            return ExitCode.Clean;
+        }
+
         var code = _plain.Invoke(parseResult);
         if (!_examples.TryGetValue(parseResult.CommandResult.Command, out var lines))
             return code;
-        var output = parseResult.InvocationConfiguration.Output;
         output.WriteLine(lines.Length == 1 ? "Example:" : "Examples:");
         foreach (var line in lines)
             output.WriteLine($"  {line}");

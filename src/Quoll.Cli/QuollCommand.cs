@@ -24,7 +24,7 @@ internal static class QuollCommand
         else
         {
             if (parsed.Action is ParseErrorAction errors)
-                errors.ShowHelp = false;
+                (errors.ShowHelp, errors.ShowTypoCorrections) = (false, false);
             var code = await parsed.InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null }, stop);
 
             // With --help, missing arguments are no errors.

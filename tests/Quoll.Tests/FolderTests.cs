@@ -26,7 +26,7 @@ public class FolderTests
     [InlineData(
         "Core", "Quorum Tree Access Zab Election Clients Sessions Watches Requests Connections Forwarding Roles")]
     [InlineData("Server", ". Config Files Ports Tls Kerberos Audit Loop Epoll Status Clients Peers Host")]
-    [InlineData("Tools", "Transactions Subtrees Backups StatusClient Findings Survey")]
+    [InlineData("Tools", "Transactions Subtrees Locks Backups StatusClient Findings Survey")]
     [InlineData("Admin", "Shapes Http Metrics Commands Api .")]
     public void A_folder_uses_only_those_before_it(string project, string folders)
     {

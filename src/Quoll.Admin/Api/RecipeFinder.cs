@@ -1,25 +1,15 @@
-using System.Text;
 using Quoll.Admin.Shapes;
-using Quoll.Core;
 using Quoll.Core.Access;
-using Quoll.Core.Tree;
 using Quoll.Server.Loop;
 using Quoll.Server.Status;
+using Quoll.Tools.Locks;
 
 namespace Quoll.Admin.Api;
 
-/// <summary>
-/// Finds locks, elections, services and groups by the ephemeral znodes of which they are made. The server has these by session, so this
-/// costs as much as there are, and needs no walk through the tree.
-/// </summary>
+/// <summary>Finds locks, elections, services and groups, and adds the clients of their members.</summary>
 internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview overview)
 {
-    private const int MaxZnodes = 10_000;
-    private const int MaxOfSession = 1000;
-    private const int Slice = 200;
-    private const int MaxMembers = 20;
-    private const int MaxData = 1024;
-    private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(4);
+    private const string NoQuorum = "This server has no quorum, so its copy of the queue may be stale.";
 
     /// <summary>Returns the recipes, and asks the other servers for the clients that are connected there.</summary>
     public async Task<RecipesAnswer> FindEverywhereAsync(ProvedIdentity[] identities, CancellationToken stop)
@@ -39,88 +29,46 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
     /// <summary>Returns the recipes, with the clients that are connected to this server.</summary>
     public async Task<RecipesAnswer> FindAsync(ProvedIdentity[] identities)
     {
-        var (sessions, now) = await loop.AskAsync(peer => (peer.Introspection.Tree.Owned.Sessions.ToList(), peer.Introspection.Now));
+        var scan = await loop.AskAsync(peer => new RecipeScan(peer.Introspection, identities));
+        await scan.RunAsync(loop);
         var clients = (await ConnectedClients.ReadAsync(loop)).ToLookup(client => client.SessionId);
-
-        // In slices, so that no client waits for it.
-        var (found, next) = (new List<Ephemeral>(), 0);
-        while (next < sessions.Count && found.Count < MaxZnodes)
+        var now = await loop.AskAsync(peer => peer.Introspection.Now);
+        var recipes = RecipeRules.Find(scan.Parents)
+            .Select(recipe => scan.IsStale && recipe.Kind.HasHolders ? recipe.InDoubt(NoQuorum) : recipe);
+        return new RecipesAnswer(scan.IsCut, [.. recipes.Select(recipe => Describe(recipe, clients, now))])
         {
-            next = await loop.AskAsync(peer => Copy(peer.Introspection, sessions, next, identities, found));
-            if (next < sessions.Count)
-                await Task.Delay(Rest);
-        }
-
-        var recipes = found.GroupBy(each => each.Kind.PathOf(each.Parent), StringComparer.Ordinal)
-            .Select(group => Describe(group.Key, [.. group], clients, now))
-            .OrderBy(recipe => recipe.Path, StringComparer.Ordinal);
-        return new RecipesAnswer(next < sessions.Count, [.. recipes]);
+            Stale = scan.IsStale,
+            Withheld = scan.Withheld,
+        };
     }
 
-    private RecipeAnswer Describe(string path, List<Ephemeral> znodes, ILookup<long, Core.Requests.Client> clients, long now)
+    private RecipeAnswer Describe(FoundRecipe recipe, ILookup<long, Core.Requests.Client> clients, long now)
     {
-        // Znodes with other names may be beside those of a recipe.
-        var kind = znodes.Select(each => each.Kind).MaxBy(each => each.Rank)!;
-        var queue = znodes.OrderBy(each => RecipeKind.NumberIn(each.Name) ?? 0).ThenBy(each => each.Since).ToList();
-        var holders = kind.CountHolders([.. queue.Select(each => each.Kind)]);
-        var members = queue.Take(MaxMembers).Select((each, place) =>
+        var members = recipe.Places.Where(place => place.Znode.IsEphemeral).Take(RecipeScan.MaxMembers)
+            .Select(place => Describe(place, clients[place.Znode.Session!.Value].FirstOrDefault(), now));
+        var kind = recipe.Kind;
+        return new RecipeAnswer(recipe.Path, kind.Name, kind.MadeBy, kind.By, recipe.Count, [.. members])
         {
-            var client = clients[each.Session].FirstOrDefault();
-            return new RecipeMember(
-                each.Name, place < holders, each.Since, $"0x{each.Session:x}", client is null ? null : ClientReport.RemoteOf(client)[1..],
-                client is null ? null : SessionList.SilentFor(client, now), client?.SessionTimeout, Says(each.Data))
-            {
-                Czxid = $"0x{each.Czxid:x}",
-                Server = client is null ? null : overview.OwnName,
-            };
-        });
-        return new RecipeAnswer(path, kind.Name, kind.MadeBy, kind.By, queue.Count, [.. members]);
+            State = kind.HasHolders ? recipe.State : null,
+            Holders = recipe.Holders,
+            Waiting = recipe.Waiting,
+            Blocker = recipe.Blocker?.Path,
+            Note = recipe.Note,
+        };
     }
 
-    // Copies the ephemerals of some sessions, on the turn. Returns the place of the next session.
-    private static int Copy(
-        Introspection about, List<long> sessions, int from, ProvedIdentity[] identities, List<Ephemeral> found)
+    private RecipeMember Describe(RecipePlace place, Core.Requests.Client? client, long now)
     {
-        var (tree, seen, guard) = (about.Tree, 0, new NameGuard(about, identities));
-        for (; from < sessions.Count && seen < Slice; from++)
+        var znode = place.Znode;
+        return new RecipeMember(
+            znode.Name, place.Role == RecipeRole.Holds, znode.Ctime, $"0x{znode.Session:x}",
+            client is null ? null : ClientReport.RemoteOf(client)[1..],
+            client is null ? null : SessionList.SilentFor(client, now), client?.SessionTimeout, znode.Says)
         {
-            var node = tree.Owned.FirstEphemeral(sessions[from]);
-            for (var own = 0; node != 0 && own < MaxOfSession; own++, seen++, node = tree.BranchOf(node).NextOwned)
-            {
-                if (Read(about.Tree, node, guard) is { } ephemeral)
-                    found.Add(ephemeral with { Session = sessions[from], Czxid = tree.PersistedStatOf(node).Czxid });
-            }
-        }
-
-        return from;
-    }
-
-    // Null for a znode that this user may not read, or that belongs to no recipe.
-    private static Ephemeral? Read(DataTree tree, int node, NameGuard guard)
-    {
-        if (!guard.MayList(node) || !guard.Shows(Encoding.UTF8.GetString(tree.PathOf(node))))
-            return null;
-        var data = tree.DataOf(node);
-        var (parent, name) = (Encoding.UTF8.GetString(tree.PathOf(tree[node].Parent)), Encoding.UTF8.GetString(tree.NameOf(node)));
-        return RecipeKind.Of(parent, name, data) is { } kind
-            ? new Ephemeral(kind, parent, name, tree[node].Ctime, data[..Math.Min(data.Length, MaxData)].ToArray())
-            : null;
-    }
-
-    // The beginning of the data, if it is a line of text.
-    private static string? Says(byte[] data)
-    {
-        const int Max = 60;
-        var text = Encoding.UTF8.GetString(data);
-        if (text.Length == 0 || text.Any(letter => char.IsControl(letter) || letter == '\uFFFD'))
-            return null;
-        return text.Length > Max ? text[..Max] + "…" : text;
-    }
-
-    private sealed record Ephemeral(RecipeKind Kind, string Parent, string Name, long Since, byte[] Data)
-    {
-        public long Session { get; init; }
-
-        public long Czxid { get; init; }
+            Czxid = $"0x{znode.Czxid:x}",
+            Server = client is null ? null : overview.OwnName,
+            Path = znode.Path,
+            Role = place.RoleName,
+        };
     }
 }

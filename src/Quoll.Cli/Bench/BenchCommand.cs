@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using System.Numerics;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
 
@@ -22,7 +23,8 @@ internal static class BenchCommand
         var outstanding = ShellCommands.Number("--outstanding", "Concurrent requests of each session when throughput is measured.", 64);
         var seconds = ShellCommands.Number("--seconds", "Seconds for each measurement, after a warm-up of a tenth of that.", 10);
         var znodes = ShellCommands.Number("--znodes", "Number of znodes to read and set.", 1000);
-        var size = ShellCommands.Number("--size", "Bytes of data in each znode.", 100);
+        var size = SizeOption.Create("--size", "Size of the data in each znode.");
+        size.DefaultValueFactory = _ => 100;
         var writes = ShellCommands.Number("--writes", "Percentage of sets in a mixed measurement.", 10);
         var rate = ShellCommands.Value<double?>(
             "--rate", "Requests per second when latency is measured; by default half of the measured throughput.", "requests");
@@ -59,7 +61,8 @@ internal static class BenchCommand
         var rate = plan.Rate ?? Math.Max(1, throughput!.PerSecond / 2);
         invocation.Console.Progress($"{name}: latency at {(long)rate} requests/s, {plan.Duration.TotalSeconds} s");
         var latency = await load.MeasureLatencyAsync(rate, invocation.Stop);
-        invocation.Show(() => Text(name, plan, throughput, latency), () => ToJson(name, plan, throughput, latency));
+        var text = Text(name, plan, throughput, latency, invocation.Console.IsTerminal ? "\n       " : " ");
+        invocation.Show(() => text, () => ToJson(name, plan, throughput, latency));
         invocation.Console.Flush();
         if (latency.Failed == 0 && throughput is not { Failed: > 0 })
             return;
@@ -68,7 +71,7 @@ internal static class BenchCommand
             invocation.Console.Error($"The first request that failed: {why}");
     }
 
-    private static string Text(string name, BenchPlan plan, Throughput? throughput, Latency latency)
+    private static string Text(string name, BenchPlan plan, Throughput? throughput, Latency latency, string gap)
     {
         var (culture, histogram) = (CultureInfo.InvariantCulture, latency.Histogram);
         var first = throughput is null ? $"{name}\n" : string.Create(
@@ -81,7 +84,7 @@ internal static class BenchCommand
         var failed = latency.Failed + (throughput?.Failed ?? 0);
         return first + string.Create(
             culture,
-            $"       at {latency.Rate:N0} requests/s{behind}: {string.Join(", ", percentiles)}, "
+            $"       at {latency.Rate:N0} requests/s{behind}:{gap}{string.Join(", ", percentiles)}, "
             + $"max {histogram.Max.TotalMilliseconds:0.000} ms")
             + (failed > 0 ? $"\n       {failed} requests failed" : "");
     }
@@ -124,8 +127,9 @@ internal static class BenchCommand
         return json;
     }
 
-    private static int Within(Invocation invocation, Option<int> option, int least, int max) =>
-        invocation.Get(option) is var value && value >= least && value <= max
+    private static int Within<T>(Invocation invocation, Option<T> option, int least, int max)
+        where T : struct, IBinaryInteger<T> =>
+        int.CreateSaturating(invocation.Get(option)) is var value && value >= least && value <= max
             ? value
             : throw new UsageException($"{option.Name} must be between {least} and {max}.");
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text.Json;
 using Quoll.Client;
 
 namespace Quoll.Cli.Shell;
@@ -31,6 +32,7 @@ internal static class EditCommand
                 isWritten = true;
                 var edited = ZnodeBytes.Read(WithoutAddedNewline(await File.ReadAllTextAsync(file, invocation.Stop), before), format);
                 var isChanged = !edited.AsSpan().SequenceEqual(znode.Data);
+                WarnOfBrokenJson(invocation, znode.Data, edited);
                 if (isChanged)
                     await client.SetAsync(at, edited, znode.Stat.Version, invocation.Stop);
                 isWritten = false;
@@ -49,6 +51,31 @@ internal static class EditCommand
                     directory.Delete(recursive: true);
             }
         }, path);
+    }
+
+    // A script cannot answer a question, so it only gets the warning.
+    private static void WarnOfBrokenJson(Invocation invocation, byte[] before, byte[] edited)
+    {
+        var wasJson =
+            before.AsSpan().TrimStart(" \t\r\n"u8) is [(byte)'{' or (byte)'[', ..] && JsonErrorIn(before) is null;
+        if (!wasJson || JsonErrorIn(edited) is not { } place)
+            return;
+        invocation.Console.Error($"Warning: the data is no longer valid JSON ({place}).");
+        if (invocation.Console.IsTerminal)
+            invocation.Confirm("Set it anyway?");
+    }
+
+    private static string? JsonErrorIn(byte[] data)
+    {
+        try
+        {
+            JsonDocument.Parse(data, new JsonDocumentOptions { MaxDepth = int.MaxValue }).Dispose();
+            return null;
+        }
+        catch (JsonException e)
+        {
+            return $"line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}";
+        }
     }
 
     // Most editors add a newline if the last line has none.

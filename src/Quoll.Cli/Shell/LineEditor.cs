@@ -200,8 +200,6 @@ internal sealed class LineEditor(LineHistory history, Func<string, IEnumerable<s
         if (found.Count == 0)
             return;
         var common = found.Aggregate((one, two) => one[..one.Zip(two).TakeWhile(pair => pair.First == pair.Second).Count()]);
-        if (found.Count == 1 && common[0] != '/')
-            common += " ";
         if (common.Length > word.Length)
         {
             _line.Remove(start, word.Length).Insert(start, common);
@@ -209,7 +207,8 @@ internal sealed class LineEditor(LineHistory history, Func<string, IEnumerable<s
         }
         else if (found.Count > 1)
         {
-            Console.Write($"\n{string.Join("  ", found.Take(MaxShown))}{(found.Count > MaxShown ? $"  … {found.Count} in all" : "")}\n");
+            var shown = string.Join("  ", found.Take(MaxShown).Select(each => each.TrimEnd()));
+            Console.Write($"\n{shown}{(found.Count > MaxShown ? $"  … {found.Count} in all" : "")}\n");
         }
     }
 }

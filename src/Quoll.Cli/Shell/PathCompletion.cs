@@ -6,21 +6,25 @@ namespace Quoll.Cli.Shell;
 /// <summary>Completes a path with the names of existing znodes.</summary>
 internal static class PathCompletion
 {
+    /// <summary>Marks the completions that are paths.</summary>
+    public const string Detail = "znode";
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     /// <summary>At the prompt, it only uses an existing connection; for a single command, it connects.</summary>
     public static IEnumerable<CompletionItem> Of(ShellContext shell, CompletionContext context)
     {
         var word = context.WordToComplete;
-        if ((shell.Connected is null && shell.IsInteractive) || (word.Length > 0 && word[0] != '/'))
+        if (shell.Connected is null && shell.IsInteractive)
             return [];
-        if (word.Length == 0)
-            return [new CompletionItem("/")];
+        if (shell.WorkingPath.Current is null && !word.StartsWith('/'))
+            return word.Length == 0 ? [new CompletionItem("/", detail: Detail)] : [];
 
         // System.CommandLine cannot await completions, so this blocks the thread that reads the keys.
-        var parent = word[..Math.Max(1, word.LastIndexOf('/'))];
+        var typed = word[..(word.LastIndexOf('/') + 1)];
+        var parent = shell.WorkingPath.Resolve(typed switch { "" => ".", "/" => "/", _ => typed[..^1] });
         return ChildrenAsync(shell, context, parent).GetAwaiter().GetResult().Order(StringComparer.Ordinal)
-            .Select(name => new CompletionItem(Subtree.Join(parent, name)));
+            .Select(name => new CompletionItem(typed + name, detail: Detail));
     }
 
     private static async Task<string[]> ChildrenAsync(ShellContext shell, CompletionContext context, string parent)

@@ -97,9 +97,11 @@ internal sealed class Prompt : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _shell.CloseAsync();
 
-    private string Label() => _shell.Connected?.State is { } state
-        ? $"[{state.Server ?? state.State.ToString()}] "
-        : "[not connected] ";
+    private string Label()
+    {
+        var server = _shell.Connected?.State is { } state ? state.Server ?? state.State.ToString() : "not connected";
+        return _shell.WorkingPath.Current is { } path ? $"[{server} {path}] " : $"[{server}] ";
+    }
 
     private async Task<int> RunAsync(string line)
     {
@@ -115,18 +117,23 @@ internal sealed class Prompt : IAsyncDisposable
         }
     }
 
+    // A path may continue, so only other words end with a space.
     private IEnumerable<string> Complete(string line) =>
-        _lines.Parse(line).GetCompletions(line.Length).Select(item => item.Label)
+        _lines.Parse(line).GetCompletions(line.Length)
+            .Select(item => item.Detail == PathCompletion.Detail ? item.Label : $"{item.Label} ")
             .Where(label => !label.StartsWith("/?", StringComparison.Ordinal));
 
     private IEnumerable<Command> Own()
     {
+        foreach (var command in _shell.WorkingPath.Commands(_shell))
+            yield return command;
         var servers = ShellCommands.Last<string?>("servers");
         var again = "Connect to servers, or to the same ones again.\nconnect zk1:2181,zk2:2181/app";
         yield return _shell.Define("connect", again, async invocation =>
         {
             await _shell.CloseAsync();
-            _shell.Settings.Server = invocation.Parsed.GetValue(servers) ?? _shell.Settings.Server;
+            if (invocation.Parsed.GetValue(servers) is { } others)
+                (_shell.Settings.Server, _shell.WorkingPath.Current) = (others, null);
             var client = await invocation.ConnectAsync();
             _shell.Console.Line($"connected to {client.State.Server}, session {client.Session}");
         }, servers);
@@ -152,7 +159,8 @@ internal sealed class Prompt : IAsyncDisposable
         yield return quit;
         var about = ShellCommands.Last<string?>("command");
         var help = new Command("help", "List the commands, or show the help of one.\nhelp get") { about };
-        help.SetAction(parsed => _lines.Parse([.. new[] { parsed.GetValue(about) }.OfType<string>(), "--help"]).Invoke());
+        help.SetAction((parsed, stop) =>
+            QuollCommand.RunAsync(_lines, parsed.GetValue(about) is { } name ? [name, "--help"] : ["--help"], stop));
         yield return help;
     }
 }

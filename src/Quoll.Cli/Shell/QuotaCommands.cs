@@ -38,7 +38,10 @@ internal static class QuotaCommands
     {
         var path = ShellCommands.Path(shell);
         Option<long>[] limits =
-            [Limit("-n", "znodes (soft)"), Limit("-b", "bytes (soft)"), Limit("-N", "znodes (hard)"), Limit("-B", "bytes (hard)")];
+        [
+            Limit("-n", "znodes (soft)"), SizeOption.Create("-b", "Limit of bytes (soft)."),
+            Limit("-N", "znodes (hard)"), SizeOption.Create("-B", "Limit of bytes (hard)."),
+        ];
         return shell.Define("setquota", "Limit the znodes or bytes below a path.\nquoll setquota -N 10000 /app", async invocation =>
         {
             var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));

@@ -13,7 +13,7 @@ internal static class ReadCommands
 
     private static Command List(ShellContext shell)
     {
-        var (path, stat, watch) = (ShellCommands.Path(shell), ShellCommands.StatFlag(), new WatchFlag());
+        var (path, stat, watch) = (ShellCommands.PathOrRoot(shell), ShellCommands.StatFlag(), new WatchFlag());
         var recursive = new Option<bool>("-R") { Description = "Recursive: with all znodes below." };
         return shell.Define("ls", "List the children of a znode.\nquoll ls -R /app", async invocation =>
         {

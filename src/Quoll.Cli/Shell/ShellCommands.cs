@@ -12,22 +12,24 @@ internal static class ShellCommands
         .. QuotaCommands.All(shell), .. WatchCommands.All(shell), .. TreeCommands.All(shell), .. CopyCommands.All(shell),
         .. ArchiveCommands.All(shell), .. RunCommands.All(shell), .. StatusCommands.All(shell), .. EnsembleCommands.All(shell),
         EditCommand.Create(shell), MoveAclCommand.Create(shell), BenchCommand.Create(shell),
+        UsageCommand.Create(shell), LocksCommand.Create(shell),
     ];
 
     /// <summary>The path of a znode, with completion.</summary>
     public static Argument<string> Path(ShellContext shell, string name = "path")
     {
-        var path = new Argument<string>(name) { Description = "Absolute path of a znode.", HelpName = name };
+        var path = new Argument<string>(name) { Description = "Path of a znode, such as /app.", HelpName = name };
+        path.CustomParser = result => result.Tokens is [var word] ? shell.WorkingPath.Resolve(word.Value) : null;
         path.CompletionSources.Add(context => PathCompletion.Of(shell, context));
         return path;
     }
 
-    /// <summary>The path of a znode; the root if there is none.</summary>
+    /// <summary>The path of a znode; by default the root, or the znode of the last <c>cd</c>.</summary>
     public static Argument<string> PathOrRoot(ShellContext shell)
     {
         var path = Path(shell);
         path.Arity = ArgumentArity.ZeroOrOne;
-        path.DefaultValueFactory = _ => "/";
+        path.DefaultValueFactory = _ => shell.WorkingPath.Current ?? "/";
         return path;
     }
 

@@ -31,6 +31,8 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
     /// <summary>The watches that continue in the background of the prompt.</summary>
     public WatchBoard Watches { get; } = new(console);
 
+    public WorkingPath WorkingPath { get; } = new();
+
     /// <summary>Returns a client with a session.</summary>
     /// <exception cref="ConnectionLossException">No server created a session in time.</exception>
     public async ValueTask<ZooKeeperClient> ConnectAsync(ParseResult parsed, CancellationToken stop)

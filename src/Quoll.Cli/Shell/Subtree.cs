@@ -24,6 +24,8 @@ internal enum SubtreeParts
 /// <param name="Children">The names of its children, in order.</param>
 internal sealed record Visited(string Path, int Depth, Stat Stat, string[] Children)
 {
+    public string Name => Path[(Path.LastIndexOf('/') + 1)..];
+
     public byte[] Data { get; init; } = [];
 
     /// <summary>The znode has no data at all, not even an empty array.</summary>
@@ -50,16 +52,23 @@ internal static class Subtree
 {
     private const int ListsAhead = 2048;
     private const int WholesAhead = 256;
+    private const SubtreeParts Contents = SubtreeParts.Data | SubtreeParts.Acl;
 
     /// <summary>
     /// Reads ahead, so as not to wait a round trip for each znode. Memory is bounded by the siblings of the znodes on the path from the
     /// root. A znode that is deleted meanwhile is omitted.
     /// </summary>
     /// <exception cref="NoNodeException">The root does not exist.</exception>
+    public static IAsyncEnumerable<Visited> WalkAsync(
+        ZooKeeperClient client, string root, SubtreeParts parts, CancellationToken stop) =>
+        WalkAsync(client, root, parts, null, stop);
+
+    /// <summary>Walks only the children that <paramref name="childrenOf"/> returns, in that order.</summary>
     public static async IAsyncEnumerable<Visited> WalkAsync(
-        ZooKeeperClient client, string root, SubtreeParts parts, [EnumeratorCancellation] CancellationToken stop)
+        ZooKeeperClient client, string root, SubtreeParts parts, Func<Visited, string[]>? childrenOf,
+        [EnumeratorCancellation] CancellationToken stop)
     {
-        var readsAhead = parts == SubtreeParts.None ? ListsAhead : WholesAhead;
+        var readsAhead = (parts & Contents) == 0 ? ListsAhead : WholesAhead;
         var next = new List<Pending> { new(root, 0) };
         while (next.Count > 0)
         {
@@ -78,8 +87,9 @@ internal static class Subtree
             }
 
             yield return visited;
-            for (var last = visited.Children.Length - 1; last >= 0; last--)
-                next.Add(new Pending(Join(visited.Path, visited.Children[last]), visited.Depth + 1));
+            var children = childrenOf?.Invoke(visited) ?? visited.Children;
+            for (var last = children.Length - 1; last >= 0; last--)
+                next.Add(new Pending(Join(visited.Path, children[last]), visited.Depth + 1));
         }
     }
 
@@ -111,7 +121,7 @@ internal static class Subtree
             _children = client.TryGetChildrenAsync(path, stop);
 #pragma warning restore CA2012
             _includesRefused = parts.HasFlag(SubtreeParts.Refused);
-            if (parts != SubtreeParts.None)
+            if ((parts & Contents) != 0)
                 _parts = new Parts(client, path, parts, stop);
         }
 

@@ -2,13 +2,14 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Quoll.Tools.Locks;
 
 namespace Quoll.Cli.Shell;
 
 /// <summary>Commands that show whole subtrees.</summary>
 internal static class TreeCommands
 {
-    public static IEnumerable<Command> All(ShellContext shell) => [Tree(shell), Find(shell), Usage(shell)];
+    public static IEnumerable<Command> All(ShellContext shell) => [Tree(shell), Find(shell)];
 
     private static Command Tree(ShellContext shell)
     {
@@ -16,14 +17,12 @@ internal static class TreeCommands
         var depth = new Option<int>("--depth") { Description = "Maximum number of levels.", DefaultValueFactory = _ => int.MaxValue };
         return shell.Define("tree", "Draw a znode and all below it as a tree.\nquoll tree --depth 2 /", async invocation =>
         {
-            var client = await invocation.ConnectAsync();
             var (drawing, max) = (new TreeDrawing(), invocation.Get(depth));
-            await foreach (var visited in Subtree.WalkAsync(client, invocation.Get(path), SubtreeParts.None, invocation.Stop))
-            {
-                var line = drawing.Add(visited);
-                if (visited.Depth <= max)
-                    invocation.Show(() => line, () => ToJson(visited));
-            }
+            await foreach (var visited in ReadableWalk.OfAsync(invocation, invocation.Get(path), ChildrenOf))
+                invocation.Show(() => drawing.Add(visited), () => ToJson(visited));
+
+            string[] ChildrenOf(Visited parent) =>
+                parent.Depth < max ? ContenderName.InQueueOrder(parent.Children) : [];
         }, path, depth);
     }
 
@@ -31,7 +30,7 @@ internal static class TreeCommands
     {
         var path = ShellCommands.PathOrRoot(shell);
         var name = new Option<string?>("--name") { Description = "Pattern of the name: * matches any text, ? one letter." };
-        var larger = new Option<long>("--larger") { Description = "Only znodes with more bytes of data.", HelpName = "bytes" };
+        var larger = SizeOption.Create("--larger", "Only znodes with more data than this, such as 100 or 1k.");
         var older = ShellCommands.Time(
             "--older", "Only znodes that were not set for this time, such as 30s, 5m, 2h or 7d.", isSeconds: false);
         var newer = ShellCommands.Time("--newer", "Only znodes that were set within this time.", isSeconds: false);
@@ -44,11 +43,13 @@ internal static class TreeCommands
             var session = invocation.Get(owner) is { } text ? ToSession(text) : null;
             long? bytes = invocation.Parsed.GetResult(larger) is null ? null : invocation.Get(larger);
             var (max, least) = (MillisecondsBefore(invocation.Get(older)), MillisecondsBefore(invocation.Get(newer)));
-            var client = await invocation.ConnectAsync();
-            await foreach (var visited in Subtree.WalkAsync(client, invocation.Get(path), SubtreeParts.None, invocation.Stop))
+            var needsStat = (bytes ?? max ?? least ?? session) is not null;
+            await foreach (var visited in ReadableWalk.OfAsync(invocation, invocation.Get(path)))
             {
-                var (stat, last) = (visited.Stat, visited.Path[(visited.Path.LastIndexOf('/') + 1)..]);
-                var nameFits = pattern?.IsMatch(last) ?? true;
+                if (visited.IsListRefused && needsStat)
+                    continue;
+                var stat = visited.Stat;
+                var nameFits = pattern?.IsMatch(visited.Name) ?? true;
                 var sizeFits = bytes is null || stat.DataLength > bytes;
                 var ageFits = (max is null || stat.Mtime < max) && (least is null || stat.Mtime >= least);
                 var ownerFits = session is null
@@ -61,43 +62,9 @@ internal static class TreeCommands
         }, path, name, larger, older, newer, owner);
     }
 
-    private static Command Usage(ShellContext shell)
-    {
-        var path = ShellCommands.PathOrRoot(shell);
-        var depth = new Option<int>("--depth") { Description = "Number of levels to list.", DefaultValueFactory = _ => 1 };
-        return shell.Define("du", "Show how many znodes and bytes of data each subtree has.\nquoll du --depth 2 /", async invocation =>
-        {
-            var client = await invocation.ConnectAsync();
-            var (order, sums) = (new List<string>(), new Dictionary<string, (long Bytes, long Znodes)>());
-            var (above, max, count) = (new List<string>(), invocation.Get(depth), 0);
-            await foreach (var visited in Subtree.WalkAsync(client, invocation.Get(path), SubtreeParts.None, invocation.Stop))
-            {
-                invocation.Console.Progress(++count, "znodes read");
-                above.RemoveRange(Math.Min(visited.Depth, above.Count), Math.Max(0, above.Count - visited.Depth));
-                if (visited.Depth <= max)
-                {
-                    above.Add(visited.Path);
-                    order.Add(visited.Path);
-                }
-
-                foreach (var each in above)
-                {
-                    var sum = sums.GetValueOrDefault(each);
-                    sums[each] = (sum.Bytes + visited.Stat.DataLength, sum.Znodes + 1);
-                }
-            }
-
-            foreach (var each in order.OrderByDescending(each => sums[each].Bytes))
-            {
-                var (bytes, znodes) = sums[each];
-                invocation.Show(
-                    () => string.Create(CultureInfo.InvariantCulture, $"{bytes,12} bytes {znodes,9} znodes  {each}"),
-                    () => new JsonObject { ["path"] = each, ["bytes"] = bytes, ["znodes"] = znodes });
-            }
-        }, path, depth);
-    }
-
-    private static JsonObject ToJson(Visited visited) => new() { { "path", visited.Path }, JsonAnswer.Stat(visited.Stat) };
+    private static JsonObject ToJson(Visited visited) => visited.IsListRefused
+        ? new() { ["path"] = visited.Path, ["stat"] = null }
+        : new() { { "path", visited.Path }, JsonAnswer.Stat(visited.Stat) };
 
     private static Regex ToPattern(string glob) => new(
         $"^{Regex.Escape(glob).Replace(@"\*", ".*", StringComparison.Ordinal).Replace(@"\?", ".", StringComparison.Ordinal)}$",
@@ -125,7 +92,7 @@ internal sealed class TreeDrawing
         {
             _left[^1]--;
             var stem = string.Concat(_left.Take(visited.Depth - 1).Select(left => left > 0 ? "│   " : "    "));
-            line = $"{stem}{(_left[^1] > 0 ? "├── " : "└── ")}{visited.Path[(visited.Path.LastIndexOf('/') + 1)..]}";
+            line = $"{stem}{(_left[^1] > 0 ? "├── " : "└── ")}{visited.Name}";
         }
 
         _left.Add(visited.Children.Length);

@@ -129,7 +129,12 @@ internal static class WriteCommands
         {
             var transaction = new Transaction();
             foreach (var operation in invocation.Get(operations))
-                Append(transaction, LineWords.Split(operation), invocation.Bytes);
+            {
+                var words =
+                    LineWords.Split(operation).Select((word, at) => at == 1 ? shell.WorkingPath.Resolve(word) : word);
+                Append(transaction, [.. words], invocation.Bytes);
+            }
+
             var results = await (await invocation.ConnectAsync()).CommitAsync(transaction, invocation.Stop);
             invocation.Show(
                 () => $"{results.Length} operations were carried out",

@@ -177,6 +177,11 @@ export interface Recipe {
   by: string;
   count: number;
   members: RecipeMember[];
+  state?: 'held' | 'stuck' | 'unknown';
+  holders?: number;
+  waiting?: number;
+  blocker?: string;
+  note?: string;
 }
 
 export interface RecipeMember {
@@ -190,11 +195,15 @@ export interface RecipeMember {
   says: string | null;
   czxid: string;
   server: string | null;
+  path?: string;
+  role?: 'holds' | 'waits' | 'unknown';
 }
 
 export interface Recipes {
   more: boolean;
   recipes: Recipe[];
+  stale?: boolean;
+  withheld?: number;
 }
 
 export interface Restored {

@@ -15,9 +15,14 @@ export const hasOneHolder = (recipe: Recipe) => ['lock', 'election'].includes(re
 
 const numberOf = (node: string) => Number(/\d{10}$/.exec(node)?.[0] ?? -1);
 
+// The word before the number, such as "lock-". Other sequential znodes below a lock are no contenders.
+const markerOf = (node: string) => /([a-z]*[-_]*)\d{10}$/i.exec(node)?.[1];
+
 /** The holds that the log proves, oldest first. The last has no end if the lock is held now. */
 export function holdsOf(recipe: Recipe, changes: Change[]): Hold[] {
-  const here = changes.filter(({ path }) => path && path === below(recipe.path, nameOf(path)) && numberOf(path) >= 0);
+  const markers = new Set(recipe.members.map(member => markerOf(member.node)));
+  const isContender = (node: string) => numberOf(node) >= 0 && (markers.size === 0 || markers.has(markerOf(node)));
+  const here = changes.filter(({ path }) => path && path === below(recipe.path, nameOf(path)) && isContender(nameOf(path)));
   const ends = new Map(here.filter(change => change.kind === 'delete').map(change => [nameOf(change.path!), change.at]));
   const lives = new Map<string, Hold>(
     recipe.members.map(({ node, session, since }) => [node, { node, session, from: since, until: null }]),
@@ -33,7 +38,7 @@ export function holdsOf(recipe: Recipe, changes: Change[]): Hold[] {
     const from = Math.max(life.from, free);
     // A client that gave up before its turn has never held it.
     if (life.until !== null && life.until <= from) continue;
-    const isHeld = recipe.members.some(member => member.node === life.node);
+    const isHeld = recipe.members.some(member => member.holds && member.node === life.node);
     // Its end is not in the log, so nothing is known of the next holders either.
     if (life.until === null && !isHeld) break;
     holds.push({ ...life, from });

@@ -1,4 +1,5 @@
-import type { RecipeMember, Recipe } from './answers';
+import type { RecipeMember, Recipe, Recipes } from './answers';
+import { hasOneHolder } from './holds';
 import { below } from './route';
 import { exact, host, plural, time } from './words';
 
@@ -24,10 +25,34 @@ export const isFading = (one: { silentMs: number | null; timeoutMs: number | nul
 
 /** Semaphores keep their members one level deeper. */
 export const pathOfMember = (recipe: Recipe, member: RecipeMember) =>
-  below(recipe.kind === 'semaphore' ? below(recipe.path, 'leases') : recipe.path, member.node);
+  member.path ?? below(recipe.kind === 'semaphore' ? below(recipe.path, 'leases') : recipe.path, member.node);
 
 const holdersOf = (recipe: Recipe) => recipe.members.filter(member => member.holds);
-const waitingIn = (recipe: Recipe) => recipe.count - holdersOf(recipe).length;
+const holdingIn = (recipe: Recipe) => recipe.holders ?? holdersOf(recipe).length;
+const waitingIn = (recipe: Recipe) => recipe.waiting ?? recipe.count - holdingIn(recipe);
+const nounOf = (recipe: Recipe) => (recipe.kind === 'election' ? 'leader' : 'holder');
+
+export const isWaiting = (member: RecipeMember) => !member.holds && member.role !== 'unknown';
+
+/** The only holder of a lock or an election, if that is certain. */
+export function soleHolderOf(recipe: Recipe): RecipeMember | undefined {
+  const isCertain = hasOneHolder(recipe) && holdingIn(recipe) + waitingIn(recipe) === recipe.count;
+  return isCertain ? holdersOf(recipe)[0] : undefined;
+}
+
+/** The znode that "Take it away" deletes: the blocker, or that of a certain holder. */
+export function pathToTake(recipe: Recipe): string | undefined {
+  const holder = soleHolderOf(recipe);
+  return recipe.blocker ?? (holder && pathOfMember(recipe, holder));
+}
+
+/** Says why the list may not be the whole truth. */
+export const caveatsOf = ({ stale, more, withheld }: Recipes): string[] =>
+  [
+    stale ? 'This server has no quorum. The list may be stale, and names no holders.' : '',
+    more ? 'The list is partial: it has the longest queues. quoll locks lists all locks.' : '',
+    withheld ? `The list omits ${plural(withheld, 'ephemeral znode')} that you may not read.` : '',
+  ].filter(Boolean);
 
 export interface Brief {
   who: string;
@@ -47,9 +72,10 @@ export function briefOf(recipe: Recipe, now: number): Brief {
       ? `${waiting} on standby`
       : `${waiting} ${waiting === 1 ? 'waits' : 'wait'}`
     : 'nobody waits';
-  if (!first) return { who: 'free', more: wait, isBad };
+  if (recipe.blocker) return { who: 'stuck', more: wait, isBad: true };
+  if (!first) return { who: `${nounOf(recipe)} unknown`, more: `${recipe.count} in the queue`, isBad };
   return {
-    who: holders.length > 1 ? plural(holders.length, 'holder') : nameOfMember(first),
+    who: holders.length > 1 ? plural(holdingIn(recipe), 'holder') : nameOfMember(first),
     more: `joined ${time(now - first.since)} ago, ${wait}`,
     isBad,
   };
@@ -71,17 +97,24 @@ const LONG = 3;
 
 /** The answer on top: who has it, and whether it is stuck. */
 export function verdictOf(recipe: Recipe, now: number, known?: Known): Verdict {
-  const holders = holdersOf(recipe),
-    [first] = holders,
-    waiting = waitingIn(recipe);
   if (!isQueue(recipe)) return groupVerdict(recipe);
-  if (!first) return { title: 'Nobody holds it', warning: '', text: waiting ? `${waiting} wait.` : 'The next client that asks gets it.' };
+  const note = recipe.note ?? '';
+  if (recipe.blocker) return { title: `The queue is stuck, ${waitingIn(recipe)} waiting`, warning: note, text: '' };
+  const [first] = holdersOf(recipe);
+  if (!first) return { title: `The ${nounOf(recipe)} is unknown`, warning: note, text: '' };
+  const verdict = heldVerdict(recipe, first, now, known);
+  return { ...verdict, warning: `${verdict.warning} ${note}`.trim() };
+}
+
+function heldVerdict(recipe: Recipe, first: RecipeMember, now: number, known?: Known): Verdict {
+  const holders = holdersOf(recipe),
+    waiting = waitingIn(recipe);
   const leads = recipe.kind === 'election',
     name = nameOfMember(first);
   const rest = waiting === 0 ? '' : leads ? `, ${waiting} on standby` : `, ${waiting} ${waiting === 1 ? 'waits' : 'wait'}`;
-  const title = (holders.length > 1 ? `${holders.length} hold it` : `${name} ${leads ? 'leads' : 'holds it'}`) + rest;
+  const title = (holders.length > 1 ? `${holdingIn(recipe)} hold it` : `${name} ${leads ? 'leads' : 'holds it'}`) + rest;
   const fading = holders.find(isFading),
-    next = recipe.members.find(member => !member.holds);
+    next = recipe.members.find(isWaiting);
   if (fading) {
     const left = Math.max(0, fading.timeoutMs! - fading.silentMs!);
     const heir = next ? ` Then it passes to ${nameOfMember(next)}.` : '';
@@ -104,9 +137,9 @@ export function verdictOf(recipe: Recipe, now: number, known?: Known): Verdict {
 }
 
 function livenessOf(holder: RecipeMember, leads: boolean, waiting: number) {
-  if (holder.silentMs === null) return 'Its client has lost its connection, or is connected to a server that cannot be asked.';
+  if (holder.silentMs === null) return 'Its session has not expired. This server has no details of its connection.';
   const alive = `Its session is alive: heard ${time(holder.silentMs)} ago.`;
-  return waiting && !leads ? `${alive} If the work does not go on, the program hangs, and not the lock.` : alive;
+  return waiting && !leads ? `${alive} If the queue does not move, check the holder’s application.` : alive;
 }
 
 function groupVerdict(recipe: Recipe): Verdict {
@@ -115,22 +148,30 @@ function groupVerdict(recipe: Recipe): Verdict {
   return {
     title: plural(recipe.count, noun),
     warning: fading.length ? `${fading.map(nameOfMember).join(', ')} may leave soon.` : '',
-    text: fading.length ? 'Sessions that stay silent expire, and their znodes go with them.' : 'Each is here as long as its session is.',
+    text: fading.length ? 'Sessions that stay silent expire, and their znodes go with them.' : 'A member leaves when its session ends.',
   };
 }
 
-/** What one wants to see first: a holder that fades, then the longest queue. */
+/** What one wants to see first: a stuck queue, a holder that fades, then the longest queue. */
 export const mostUrgent = (recipes: Recipe[]): Recipe | undefined => {
   const urgency = (recipe: Recipe) =>
+    (recipe.blocker ? 2e9 : 0) +
     (recipe.members.some(member => member.holds && isQueue(recipe) && isFading(member)) ? 1e9 : 0) +
     (isQueue(recipe) && recipe.kind !== 'election' ? waitingIn(recipe) : 0);
   return recipes.reduce<Recipe | undefined>((best, one) => (best && urgency(best) >= urgency(one) ? best : one), undefined);
 };
 
 /** The sentence above the list. */
-export function summaryOf(recipes: Recipe[]): string {
+export function summaryOf(recipes: Recipe[], isPartial = false): string {
   const waiting = recipes
     .filter(recipe => isQueue(recipe) && recipe.kind !== 'election')
     .reduce((sum, recipe) => sum + waitingIn(recipe), 0);
-  return waiting ? `${plural(waiting, 'client')} ${waiting === 1 ? 'waits' : 'wait'} for a lock.` : 'Nobody waits for a lock.';
+  const stuck = recipes.filter(recipe => recipe.blocker).length,
+    unknown = recipes.filter(recipe => recipe.state === 'unknown').length;
+  const sentences = [
+    stuck && `${plural(stuck, 'queue is', 'queues are')} stuck.`,
+    unknown && `${plural(unknown, 'holder is', 'holders are')} unknown.`,
+    waiting && `${plural(waiting, 'client waits', 'clients wait')} for a lock.`,
+  ];
+  return sentences.filter(Boolean).join(' ') || (isPartial ? 'Nobody waits for the listed locks.' : 'Nobody waits for a lock.');
 }

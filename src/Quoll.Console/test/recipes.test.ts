@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Change, RecipeMember, Recipe } from '../src/answers';
 import { holdsOf, usualMs } from '../src/holds';
-import { briefOf, mostUrgent, summaryOf, verdictOf } from '../src/recipes';
+import { briefOf, caveatsOf, mostUrgent, pathToTake, summaryOf, verdictOf } from '../src/recipes';
 
 const NOW = 1_000_000;
 const member = (n: number, more: Partial<RecipeMember> = {}): RecipeMember => ({
@@ -44,7 +44,8 @@ test('a silent holder is a warning, and the next one is named', () => {
 
 test('nothing is said of the silence of a session whose connection is not known', () => {
   const away = recipe('election', [member(1, { silentMs: null, timeoutMs: null, client: null })]);
-  expect(verdictOf(away, NOW).text).toContain('a server that cannot be asked');
+  expect(verdictOf(away, NOW).text).toContain('Its session has not expired.');
+  expect(verdictOf(away, NOW).text).not.toMatch(/lost|disconnected/);
   expect(briefOf(away, NOW).isBad).toBe(false);
 });
 
@@ -65,6 +66,34 @@ test('the recipe whose holder fades comes before the longest queue', () => {
   expect(mostUrgent([long, fading])?.path).toBe('/a');
   expect(mostUrgent([recipe('election', [member(1), member(2), member(3)]), long])?.path).toBe('/b');
   expect(mostUrgent([])).toBeUndefined();
+});
+
+test('a stuck queue comes first, and its blocker is what is taken away', () => {
+  const stuck = recipe('lock', [member(2)], { state: 'stuck', blocker: '/locks/report/old', note: 'Why.' });
+  expect(verdictOf(stuck, NOW)).toMatchObject({ title: 'The queue is stuck, 1 waiting', warning: 'Why.' });
+  expect(briefOf(stuck, NOW)).toMatchObject({ who: 'stuck', isBad: true });
+  expect(pathToTake(stuck)).toBe('/locks/report/old');
+  expect(mostUrgent([recipe('lock', [member(1, { silentMs: 9000 })]), stuck])).toBe(stuck);
+});
+
+test('a lock is taken only from a certain holder', () => {
+  const unsure = member(2, { role: 'unknown' });
+  const unknown = recipe('lock', [unsure], { state: 'unknown', waiting: 0 });
+  expect(verdictOf(unknown, NOW).title).toBe('The holder is unknown');
+  expect(plain(summaryOf([unknown]))).toBe('1 holder is unknown.');
+  expect(pathToTake(unknown)).toBeUndefined();
+  expect(pathToTake(recipe('lock', [member(1), unsure], { waiting: 0 }))).toBeUndefined();
+  expect(pathToTake(recipe('election', [member(1, { path: '/controller' })]))).toBe('/controller');
+});
+
+test('holders beyond the listed ones do not count as waiting', () => {
+  const readers = recipe('read-write lock', [member(1), member(2, { holds: true })], { count: 31, holders: 30 });
+  expect(verdictOf(readers, NOW).title).toBe('30 hold it, 1 waits');
+});
+
+test('a stale, cut or filtered list says so', () => {
+  expect(caveatsOf({ recipes: [], more: false, withheld: 0 })).toEqual([]);
+  expect(caveatsOf({ recipes: [], more: true, stale: true, withheld: 2 })).toHaveLength(3);
 });
 
 const change = (kind: string, n: number, at: number): Change => ({
@@ -103,7 +132,13 @@ test('a client that gives up before its turn has held nothing', () => {
 });
 
 test('the holder of now began when the one before it ended, even if that one is older than the log', () => {
-  expect(spans([change('delete', 1, 30), change('create', 2, 20)], [member(2, { since: 20 })])).toEqual([['0x2', 30, null]]);
+  expect(spans([change('delete', 1, 30), change('create', 2, 20)], [member(2, { since: 20, holds: true })])).toEqual([['0x2', 30, null]]);
+});
+
+test('the log makes no holder of a waiting client or of another znode', () => {
+  const item = (kind: string, at: number) => ({ ...change(kind, 0, at), path: '/locks/report/item-0000000000' });
+  expect(spans([item('delete', 40), item('create', 5)], [member(1, { since: 10 })])).toEqual([['0x1', 10, null]]);
+  expect(spans([], [member(2)])).toEqual([]);
 });
 
 test('what follows a znode without an end in the log is not guessed', () => {

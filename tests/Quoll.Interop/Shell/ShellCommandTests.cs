@@ -269,6 +269,63 @@ public sealed class ShellCommandTests(RecipeServers servers)
         Assert.Equal("00ff10fe", Convert.ToHexStringLower(await File.ReadAllBytesAsync(got, TestContext.Current.CancellationToken)));
     }
 
+    [Theory]
+    [EachServer]
+    public async Task Walks_name_a_protected_znode_and_continue(ServerKind kind)
+    {
+        var shell = await OpenAsync(kind);
+        await shell.ScriptAsync("create /a", "create /a/secret x world:anyone:w", "create /solr");
+        await shell.DoAsync("create", "/solr/a__lock__0000000002");
+
+        foreach (var command in new[] { "du", "find", "tree", "locks" })
+        {
+            var (code, printed) = await shell.RunAsync(command);
+            Assert.Equal(1, code);
+            Assert.Contains("Insufficient permission : /a/secret", printed);
+            Assert.Contains(printed, line => line.Contains("solr", StringComparison.Ordinal));
+        }
+
+        Assert.EndsWith("/a/secret (partial)", (await shell.RunAsync("du", "/a")).Printed[^1]);
+        Assert.DoesNotContain("/a/secret", (await shell.RunAsync("find", "--older", "1d")).Printed);
+        Assert.Equal(["/", "├── a", "└── solr"], await shell.DoAsync("tree", "--depth", "1"));
+    }
+
+    [Fact]
+    public async Task Du_finds_a_deep_leak_of_empty_znodes_and_tree_lists_it_by_number()
+    {
+        var shell = await OpenAsync(ServerKind.Quoll);
+        var leak = Enumerable.Range(0, 200).Select(number => $"create -p -s /app/eu/queue/{999 - number}-");
+        await shell.ScriptAsync([.. leak, $"create /large {new string('x', 1025)}"]);
+
+        Assert.Equal(["/app/eu/queue", "/large"], (await shell.DoAsync("du", "--top", "2")).Select(line => line[37..]));
+        Assert.Equal("├── 999-0000000000", (await shell.DoAsync("tree", "/app/eu/queue"))[1]);
+        Assert.Equal(["/large"], await shell.DoAsync("find", "--larger", "1k"));
+    }
+
+    [Fact]
+    public async Task Paths_are_relative_after_cd()
+    {
+        var shell = await OpenAsync(ServerKind.Quoll);
+
+        var printed = await shell.ScriptAsync(
+            "create /app", "cd app/", "multi 'create a'", "cp a ../b", "ls", "pwd", "cd", "ls");
+
+        Assert.Equal(["[a]", "/app", "[app, b]"], printed[^3..]);
+    }
+
+    [Fact]
+    public async Task Edit_warns_only_when_it_breaks_valid_JSON()
+    {
+        var shell = await OpenAsync(ServerKind.Quoll);
+        await shell.DoAsync("create", "/json", "[1]");
+
+        Assert.Equal(["/json was set."], await shell.EditAsync("/json", "sed -i s/1/2/"));
+        Assert.Equal(
+            ["Warning: the data is no longer valid JSON (line 1, byte 2).", "/json was set."],
+            await shell.EditAsync("/json", "sed -i s/2/x/"));
+        Assert.Equal(["/json was set."], await shell.EditAsync("/json", "sed -i s/x/y/"));
+    }
+
     private async Task<QuollShell> OpenAsync(ServerKind kind) =>
         new(await servers.AddressesAsync(kind) + await servers.CreateRootAsync(kind, "shell"));
 }

@@ -10,6 +10,26 @@ namespace Quoll.Interop.Shell;
 public sealed class TerminalTests(RecipeServers servers)
 {
     [Fact]
+    public async Task The_prompt_completes_relative_paths_and_asks_before_it_sets_broken_JSON()
+    {
+        var address = await OpenAsync(ServerKind.Quoll);
+        using var terminal = new Terminal(
+            100, 30, "env", "EDITOR=sed -i s/1/x/", ServerCommand.QuollProgram, "shell", "--server", address);
+        await terminal.UntilEndsWithAsync("]");
+        await TypeAsync(terminal, "create -p /app/europe/settings [1]");
+        terminal.Type("cd /app");
+        terminal.Press("Enter");
+        await terminal.UntilEndsWithAsync(" /app]");
+
+        terminal.Type("edi\teur\t/set\t");
+        await terminal.UntilEndsWithAsync("edit europe/settings");
+        terminal.Press("Enter");
+        await terminal.UntilEndsWithAsync("Set it anyway? [y/N]");
+        terminal.Press("y", "Enter");
+        await terminal.UntilContainsAsync("/app/europe/settings was set.");
+    }
+
+    [Fact]
     public async Task Ctrl_C_discards_the_line_or_stops_the_command_and_the_prompt_continues()
     {
         var address = await OpenAsync(ServerKind.Quoll);

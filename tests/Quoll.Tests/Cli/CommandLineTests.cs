@@ -54,7 +54,17 @@ public sealed class CommandLineTests
     [InlineData("create /x --ephemeral", "create has no option --ephemeral; use -e. After --, it is data.")]
     [InlineData("ls / --json", "ls has no option --json; use -o json. After --, it is data.")]
     [InlineData("ls / -o yaml", "--output yaml: expected json or text.")]
-    [InlineData("find / --larger much", "--larger much: expected a number.")]
+    [InlineData("tree / --depth much", "--depth much: expected a number.")]
+    [InlineData("rm /x", "There is no rm; use delete.")]
+    [InlineData("rm config", "There is no rm; use delete.")]
+    [InlineData("watch --help", "There is no watch; use addWatch.")]
+    [InlineData("stauts", "There is no stauts; use status.")]
+    [InlineData("getacl /x", "There is no getacl; use getAcl.")]
+    [InlineData("sess", "There is no sess; use sessions.")]
+    [InlineData("sl /", "There is no sl; use ls.")]
+    [InlineData("frobnicate", "There is no command frobnicate.")]
+    [InlineData("cd /x", "cd works only at the prompt; start it with quoll shell.")]
+    [InlineData("[suggest:2] st", null)]
     [InlineData("rmr /x", "There is no rmr; use deleteall.")]
     [InlineData("create /x -- --ephemeral", null)]
     [InlineData("lock /l ./run --fast", null)]
@@ -64,6 +74,31 @@ public sealed class CommandLineTests
 
         Assert.Equal(expected, CommandWords.Mistake(QuollCommand.Create(signals).Parse(line.Split(' '))));
     }
+
+    [Theory]
+    [InlineData("100", 100L)]
+    [InlineData("-1", -1L)]
+    [InlineData("1k", 1024L)]
+    [InlineData("1.5MB", 1_572_864L)]
+    [InlineData("4GiB", 4_294_967_296)]
+    [InlineData("1.5", null)]
+    [InlineData("k", null)]
+    [InlineData("-1k", null)]
+    [InlineData("1kk", null)]
+    [InlineData("99999999999G", null)]
+    public void A_size_may_have_a_unit(string text, long? bytes) => Assert.Equal(bytes, SizeOption.Read(text));
+
+    [Theory]
+    [InlineData(null, "a", "a")]
+    [InlineData("/", "a", "/a")]
+    [InlineData("/a/b", "../c/./d", "/a/c/d")]
+    [InlineData("/a", "../..", "/")]
+    [InlineData("/a", "/b", "/b")]
+    [InlineData("/a", "queue/", "/a/queue/")]
+    [InlineData("/a", "", "")]
+    [InlineData("/a", "-x", "-x")]
+    public void A_relative_path_begins_at_the_last_cd(string? current, string path, string expected) =>
+        Assert.Equal(expected, new WorkingPath { Current = current }.Resolve(path));
 
     [Fact]
     public void An_acl_with_a_password_instead_of_its_hash_is_refused_and_the_error_has_the_hash()

@@ -22,12 +22,17 @@ public sealed class HelpTests
     }
 
     [Fact]
-    public void The_list_of_all_commands_has_a_line_for_each()
+    public void The_list_of_all_commands_has_each_in_a_group_within_80_columns()
     {
         using var signals = new EndSignals();
         var root = QuollCommand.Create(signals);
-        var listed = HelpOf(root, "--help").Split('\n').SkipWhile(line => line != "Commands:").Skip(1).TakeWhile(line => line.Length > 0);
-        Assert.Equal(root.Subcommands.Select(command => command.Name), listed.Select(line => line.Trim().Split(' ')[0]));
+        var lines = HelpOf(root, "--help").Split('\n');
+        var listed = lines.SkipWhile(line => line != "Everyday:").Where(line => line is [' ', ' ', >= 'a', ..])
+            .Select(line => line.Trim().Split(' ')[0]).ToList();
+        Assert.Equal(root.Subcommands.Select(command => command.Name).Order(), listed.Order());
+        Assert.Equal("status", listed[0]);
+        Assert.DoesNotContain("Other:", lines);
+        Assert.DoesNotContain(lines, line => line.Length > 80);
     }
 
     [Fact]

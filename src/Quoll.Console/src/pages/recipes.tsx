@@ -1,10 +1,24 @@
 import { useState } from 'preact/hooks';
 import type { RecipeMember, Recipe, Recipes, Server } from '../answers';
 import { serverNow } from '../api';
-import { hasOneHolder } from '../holds';
 import { Lanes, useHistory } from '../lanes';
 import { Facts, Meter, Trouble, ZnodeLink } from '../parts';
-import { briefOf, GROUPS, isFading, isQueue, mostUrgent, nameOfMember, pathOfMember, silentPart, summaryOf, verdictOf } from '../recipes';
+import {
+  briefOf,
+  caveatsOf,
+  GROUPS,
+  isFading,
+  isQueue,
+  isWaiting,
+  mostUrgent,
+  nameOfMember,
+  pathOfMember,
+  pathToTake,
+  silentPart,
+  soleHolderOf,
+  summaryOf,
+  verdictOf,
+} from '../recipes';
 import { addressOf, parentOf } from '../route';
 import { useAnswer } from '../useAnswer';
 import { count, exact, host, shortNames, time } from '../words';
@@ -19,6 +33,7 @@ export function RecipesPage({ path, servers }: { path: string; servers: Server[]
     { data } = answer;
   const all = data?.recipes ?? [],
     chosen = path ? all.find(recipe => recipe.path === path) : mostUrgent(all);
+  const caveats = data ? caveatsOf(data) : [];
   if (!data && answer.error)
     return (
       <div class="page">
@@ -30,23 +45,23 @@ export function RecipesPage({ path, servers }: { path: string; servers: Server[]
     return (
       <div class="page">
         <h1>Recipes</h1>
-        <Nothing />
+        {caveats.length ? <p class="warn">{caveats.join(' ')}</p> : <Nothing />}
       </div>
     );
   return (
     <div class={`split ${path ? 'looking' : ''}`}>
       <section class="list" aria-label="Recipes">
         <h1>Recipes</h1>
-        <p>{data?.recipes.length ? summaryOf(all) : 'Locks, leaders and groups that programs keep here.'}</p>
+        <p>{data?.recipes.length ? summaryOf(all, caveats.length > 0) : 'Locks, leaders and groups that programs keep here.'}</p>
         <Trouble answer={answer} what="the recipes" />
+        {caveats.length > 0 && <p class="warn">{caveats.join(' ')}</p>}
         <List recipes={all} chosen={chosen?.path} />
-        {data?.more && <p class="third">There are more than 10,000 ephemeral znodes. The list shows the recipes of the first.</p>}
       </section>
       <section class="one page" aria-label={chosen?.path ?? 'Recipe'}>
         {chosen ? (
           <Detail key={chosen.path} recipe={chosen} again={answer.again} short={shortNames(servers.map(server => server.name))} />
         ) : (
-          data && path && <Gone path={path} />
+          data && path && <Gone path={path} caveats={caveats} />
         )}
       </section>
     </div>
@@ -61,7 +76,7 @@ const Nothing = () => (
   </div>
 );
 
-const Gone = ({ path }: { path: string }) => (
+const Gone = ({ path, caveats }: { path: string; caveats: string[] }) => (
   <>
     <h2>
       <a class="back link" href={addressOf('recipes')}>
@@ -71,9 +86,9 @@ const Gone = ({ path }: { path: string }) => (
     </h2>
     <div class="note">
       <p>
-        Nobody holds it, and nobody waits.{' '}
+        {caveats.length ? `It is not in the list. ${caveats.join(' ')}` : 'No session holds it or waits for it.'}{' '}
         <a class="link" href={addressOf('changes', path)}>
-          See what happened here
+          See recent changes
         </a>
       </p>
     </div>
@@ -154,8 +169,9 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
   const now = serverNow(),
     { history, state, read } = useHistory(recipe),
     held = history?.holds.at(-1);
-  const known =
-    history && held && held.until === null && recipe.members[0]?.node === held.node ? { from: held.from, usual: history.usual } : undefined;
+  const holder = soleHolderOf(recipe);
+  const isCurrent = held?.until === null && holder?.node === held.node;
+  const known = history && isCurrent ? { from: held.from, usual: history.usual } : undefined;
   const { title, warning, text } = verdictOf(recipe, now, known),
     hidden = recipe.count - recipe.members.length;
   // The dialog is about the holder of the moment at which it was opened.
@@ -175,7 +191,7 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
           {warning && <span class="warn">{warning} </span>}
           {text}
         </p>
-        {hasOneHolder(recipe) && recipe.members[0]?.holds && (
+        {pathToTake(recipe) && (
           <button class="button take" onClick={() => whenWriting(() => take(recipe))}>
             Take it away…
           </button>
@@ -186,9 +202,9 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
           <span />
           <span>{isQueue(recipe) ? 'Who' : 'Member'}</span>
           <span>Client</span>
-          <span>Here for</span>
+          <span>Age</span>
           <span>Last heard</span>
-          <span />
+          <span>{isQueue(recipe) && 'Role'}</span>
         </li>
         {recipe.members.map((member, i) => (
           <Row key={member.node} {...{ recipe, member, i, now, short }} />
@@ -196,11 +212,11 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
         {hidden > 0 && (
           <li class="hidden">
             <span />
-            <span class="third">{count(hidden)} more behind them</span>
+            <span class="third">{count(hidden)} more, not listed</span>
           </li>
         )}
       </ol>
-      {hasOneHolder(recipe) && (
+      {holder && holder.path !== recipe.path && (
         <section>
           <div class="line">
             <h2>Who {recipe.kind === 'election' ? 'led' : 'held it'} in the last 30 minutes</h2>
@@ -221,18 +237,19 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
           ['Kind', recipe.kind],
           [
             'Fencing',
-            hasOneHolder(recipe) && recipe.members[0] && (
+            holder && (
               <>
-                <code>{recipe.members[0].czxid}</code> created the holder’s znode. Quoll.Recipes uses it as the fencing token.
+                <code>{holder.czxid}</code> created the holder’s znode. Quoll.Recipes uses it as the fencing token.
               </>
             ),
           ],
-          ['Made by', recipe.madeBy],
+          ['Blocked by', recipe.blocker && <ZnodeLink path={recipe.blocker} />],
+          ['Library', recipe.madeBy],
           ['Recognized', `by ${recipe.by}`],
           [
             'Changes',
             <a class="link" href={addressOf('changes', recipe.path)}>
-              See who came and went
+              See recent changes
             </a>,
           ],
         ]}
@@ -242,18 +259,18 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
 }
 
 function Row({ recipe, member, i, now, short }: { recipe: Recipe; member: RecipeMember; i: number; now: number; short: Short }) {
-  const holders = recipe.members.filter(one => one.holds).length,
-    leads = recipe.kind === 'election',
-    holds = isQueue(recipe) && member.holds;
-  const place = !isQueue(recipe) ? '' : holds ? (leads ? 'leads' : 'holds') : i === holders ? 'next' : '';
+  const holds = isQueue(recipe) && member.holds,
+    place = isWaiting(member) ? recipe.members.slice(0, i + 1).filter(isWaiting).length : 0;
+  const [ofHolder, ofWaiter] = recipe.kind === 'election' ? ['leads', 'standby'] : ['holds', 'waits'];
+  const role = holds ? ofHolder : place ? ofWaiter : 'unknown';
   return (
     <li class={holds ? 'first' : ''}>
-      <span class="third">{isQueue(recipe) && !holds ? i - holders + 1 : ''}</span>
+      <span class="third">{place || ''}</span>
       <a class="link cut" href={addressOf('znodes', pathOfMember(recipe, member))} title={member.node}>
         {nameOfMember(member)}
       </a>
       <a class="link cut" href={addressOf('sessions', `/${member.session}`)} title={`Session ${member.session}`}>
-        {member.client ? host(member.client) : 'not known'}
+        {member.client ? host(member.client) : 'unknown'}
         {member.server && <span class="third"> on {short(member.server)}</span>}
       </a>
       <span>{exact(now - member.since)}</span>
@@ -267,7 +284,7 @@ function Row({ recipe, member, i, now, short }: { recipe: Recipe; member: Recipe
           </>
         )}
       </span>
-      <span class="third">{place}</span>
+      <span class="third">{isQueue(recipe) && role}</span>
     </li>
   );
 }

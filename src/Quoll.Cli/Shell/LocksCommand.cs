@@ -1,0 +1,98 @@
+using System.CommandLine;
+using Quoll.Client;
+using Quoll.Tools.Locks;
+using Quoll.Tools.Subtrees;
+
+namespace Quoll.Cli.Shell;
+
+/// <summary><c>locks</c>: reads the locks of a subtree as an ordinary client, so it works with every server.</summary>
+internal static class LocksCommand
+{
+    private const int ReadsAhead = 256;
+
+    public static Command Create(ShellContext shell)
+    {
+        var path = ShellCommands.PathOrRoot(shell);
+        var all =
+            new Option<bool>("--all") { Description = $"List whole queues, not only the first {LockText.Shown}." };
+        var help = "Show who holds each lock or leads, and who waits.\nquoll locks /app";
+        return shell.Define("locks", help, async invocation =>
+        {
+            var (client, root) = (await invocation.ConnectAsync(), invocation.Get(path));
+            await client.SyncAsync(root, invocation.Stop);
+            var parents = new Dictionary<string, RecipeParent>();
+            foreach (var part in (await FindQueuesAsync(invocation, root)).SelectMany(RecipeRules.PartsOf).Distinct())
+            {
+                if (await ReadParentAsync(client, part, invocation.Stop) is { } parent)
+                    parents[part] = parent;
+            }
+
+            var found = RecipeRules.Find(parents).FindAll(recipe => recipe.Kind.HasHolders && Touches(recipe, root));
+            foreach (var recipe in found.OrderBy(recipe => recipe.Blocker is null))
+            {
+                invocation.Show(
+                    () => LockText.Write(recipe, DateTimeOffset.UtcNow, invocation.Get(all)),
+                    () => LockText.ToJson(recipe));
+            }
+
+            if (found.Count == 0)
+                invocation.Console.Note($"Found no lock, election or semaphore in use in {root}.");
+        }, path, all);
+    }
+
+    private static bool Touches(FoundRecipe recipe, string root) =>
+        ZnodeCopy.IsWithin(recipe.Path, root) || recipe.Places.Any(place => ZnodeCopy.IsWithin(place.Znode.Path, root));
+
+    private static async Task<HashSet<string>> FindQueuesAsync(Invocation invocation, string root)
+    {
+        var (queues, count) = (new HashSet<string>(), 0);
+        await foreach (var visited in ReadableWalk.OfAsync(invocation, root))
+        {
+            invocation.Console.Progress(++count, "znodes read");
+            if (visited.Children.Any(name => ContenderName.Parse(name) is not null))
+                queues.Add(visited.Path);
+            if (visited.Path.EndsWith(RecipeRules.KazooInner, StringComparison.Ordinal))
+                queues.Add(visited.Path);
+
+            // Only the siblings or the neighbours show what these ephemerals are.
+            if (visited.IsEphemeral && (visited.Depth <= 1 || visited.Name == RecipeZnode.ControllerName))
+                queues.Add(visited.Path[..Math.Max(1, visited.Path.LastIndexOf('/'))]);
+        }
+
+        return queues;
+    }
+
+    private static async Task<RecipeParent?> ReadParentAsync(
+        ZooKeeperClient client, string path, CancellationToken stop)
+    {
+        try
+        {
+            if (await client.TryGetAsync(path, stop) is not { } own)
+                return null;
+            var names = (await client.TryGetChildrenAsync(path, stop))?.Names ?? [];
+
+            // In this order, the first znode that still exists had none ahead of it when it was read.
+            var children = new List<RecipeZnode?>();
+            foreach (var some in ContenderName.InQueueOrder(names).Chunk(ReadsAhead))
+                children.AddRange(await Task.WhenAll(some.Select(ReadChildAsync)));
+            return new RecipeParent(path, [.. children.OfType<RecipeZnode>()]) { Says = RecipeZnode.TextIn(own.Data) };
+        }
+        catch (NoAuthException)
+        {
+            return RecipeParent.Refused(path);
+        }
+
+        async Task<RecipeZnode?> ReadChildAsync(string name)
+        {
+            try
+            {
+                var read = await client.TryGetAsync(Subtree.Join(path, name), stop);
+                return read is { } znode ? RecipeZnode.Of(path, name, znode.Stat, znode.Data) : null;
+            }
+            catch (NoAuthException)
+            {
+                return new RecipeZnode(path, name);
+            }
+        }
+    }
+}
