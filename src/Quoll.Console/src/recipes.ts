@@ -76,7 +76,8 @@ export function briefOf(recipe: Recipe, now: number): Brief {
   if (!first) return { who: `${nounOf(recipe)} unknown`, more: `${recipe.count} in the queue`, isBad };
   return {
     who: holders.length > 1 ? plural(holdingIn(recipe), 'holder') : nameOfMember(first),
-    more: `joined ${time(now - first.since)} ago, ${wait}`,
+    // The standbys of Kafka's controller have no znodes.
+    more: `joined ${time(now - first.since)} ago${first.path === recipe.path ? '' : `, ${wait}`}`,
     isBad,
   };
 }

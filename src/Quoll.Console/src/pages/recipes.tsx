@@ -187,7 +187,7 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
           <ZnodeLink path={recipe.path} />
         </p>
         <h2 class="answer">{title}</h2>
-        <p class="second">
+        <p class="second" style={{ overflowWrap: 'anywhere' }}>
           {warning && <span class="warn">{warning} </span>}
           {text}
         </p>
