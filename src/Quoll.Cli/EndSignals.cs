@@ -14,10 +14,17 @@ internal sealed class EndSignals : IDisposable
     private CancellationTokenSource? _part;
     private bool _isOver;
 
-    public EndSignals() => _registrations =
-    [
-        PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal), PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
-    ];
+    public EndSignals()
+    {
+        // SIGHUP must not end a server, not even while it parses its command line.
+        if (Environment.GetCommandLineArgs() is [_, "serve", ..])
+            HangUpSignal.Disarm();
+        _registrations =
+        [
+            PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
+            PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
+        ];
+    }
 
     /// <summary>Cancelled when the whole program must end.</summary>
     public CancellationToken Stop => _all.Token;

@@ -19,6 +19,9 @@ internal static class ServeCommand
     /// <summary>SIGXFSZ, on Linux and macOS.</summary>
     private const PosixSignal FileTooLarge = (PosixSignal)25;
 
+    /// <summary>Reloads are logged whatever the level is: the sender of SIGHUP gets no other answer.</summary>
+    private const string Reloads = "Quoll.Server.Reload";
+
     public static Command Create()
     {
         var file = ShellCommands.Last<string?>(
@@ -28,14 +31,14 @@ internal static class ServeCommand
             Description = "Override a setting of the file: key=value. Can be used several times.",
             AllowMultipleArgumentsPerToken = false,
         };
-        var level = new Option<LogLevel>("--log-level")
+        var level = new Option<LogLevel?>("--log-level")
         {
-            Description = "Lowest level of messages to log.",
-            DefaultValueFactory = _ => LogLevel.Information,
+            Description = "Lowest level of messages to log. Overrides the key logLevel, whose default is Information.",
         };
         var command = new Command(
             "serve",
-            "Run a server. SIGTERM or Ctrl+C stops it cleanly.\nquoll serve /etc/zookeeper/conf/zoo.cfg --set dataDir=/data")
+            "Run a server. SIGTERM or Ctrl+C stops it cleanly. SIGHUP reloads its configuration.\n"
+            + "quoll serve /etc/zookeeper/conf/zoo.cfg --set dataDir=/data")
         {
             file, set, level,
         };
@@ -43,21 +46,31 @@ internal static class ServeCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(string? file, string[] settings, LogLevel level)
+    private static ILoggerFactory CreateLoggers(Func<LogLevel> lowest) => LoggerFactory.Create(logging => logging
+        .AddFilter(level => level >= lowest())
+        .AddFilter("Microsoft", LogLevel.Warning)
+        .AddFilter(Reloads, LogLevel.Information)
+        .AddSimpleConsole(console =>
+        {
+            console.SingleLine = true;
+            console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff'Z' ";
+            console.UseUtcTimestamp = true;
+            console.ColorBehavior =
+                Console.IsOutputRedirected ? LoggerColorBehavior.Disabled : LoggerColorBehavior.Default;
+        }));
+
+    private static async Task<int> RunAsync(string? file, string[] settings, LogLevel? level)
     {
-        using var loggers = LoggerFactory.Create(logging => logging
-            .SetMinimumLevel(level)
-            .AddFilter("Microsoft", LogLevel.Warning)
-            .AddSimpleConsole(console =>
-            {
-                console.SingleLine = true;
-                console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff'Z' ";
-                console.UseUtcTimestamp = true;
-                console.ColorBehavior = Console.IsOutputRedirected ? LoggerColorBehavior.Disabled : LoggerColorBehavior.Default;
-            }));
+        using var hangUp = new HangUpSignal();
         if (!TrySplit(settings, out var overrides))
             return ExitCode.Usage;
-        var read = ServerConfigReader.Read(file, overrides, Environment.GetEnvironmentVariable);
+        if (level is not null)
+            overrides.Add(new("logLevel", $"{level}"));
+        var source = new ConfigSource(file, overrides, Environment.GetEnvironmentVariable);
+        var read = source.Read();
+        var firstLevel = read.Config?.LogLevel ?? level ?? LogLevel.Information;
+        Reloader? reloader = null;
+        using var loggers = CreateLoggers(() => reloader?.Config.LogLevel ?? firstLevel);
         var logger = loggers.CreateLogger("Quoll.Server");
         foreach (var warning in read.Warnings)
             logger.ConfigWarning(warning.ToString());
@@ -74,9 +87,10 @@ internal static class ServeCommand
         // TLS takes several times as long as the rest of a request, and any core can do it.
         var usesAllCores = config.Tls.ForClients && config.Listen.Threads == 0;
         SocketSettings.UseThreads(usesAllCores ? Environment.ProcessorCount : config.Listen.ThreadCount);
+        reloader = new Reloader(source, config, hangUp.Take, loggers.CreateLogger(Reloads));
         while (true)
         {
-            if (await ServeAsync(config, loggers) is { } code)
+            if (await ServeAsync(reloader, loggers) is { } code)
                 return code;
         }
     }
@@ -100,7 +114,7 @@ internal static class ServeCommand
     }
 
     // Null if the server must start again, with a restored snapshot.
-    private static async Task<int?> ServeAsync(ServerConfig config, ILoggerFactory loggers)
+    private static async Task<int?> ServeAsync(Reloader reloader, ILoggerFactory loggers)
     {
         // If a file reaches its size limit, the write must return an error, as in a Java process, and not end the process silently.
         using var tooLarge = OperatingSystem.IsWindows()
@@ -109,7 +123,7 @@ internal static class ServeCommand
         using var stop = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
-        using var start = new ServerStart(config, loggers);
+        using var start = new ServerStart(reloader.Config, loggers);
         var started = new TaskCompletionSource<ServerHost>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Operators send SIGQUIT to see the state: a Java process prints its threads and continues.
@@ -133,12 +147,12 @@ internal static class ServeCommand
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            await Console.Error.WriteLineAsync($"quoll: {WhyNoPort(config, e)}");
+            await Console.Error.WriteLineAsync($"quoll: {WhyNoPort(reloader.Config, e)}");
             return ExitCode.Port;
         }
 
         await using var host = await started.Task;
-        await Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, stop.Token), host.Failed, host.Restarts);
+        await ReloadUntilEndAsync(reloader, host, stop.Token);
         if (host.Failed.IsCompleted)
             return ExitCode.Failed;
         await host.StopAsync();
@@ -149,6 +163,18 @@ internal static class ServeCommand
             context.Cancel = true;
             stop.Cancel();
         }
+    }
+
+    private static async Task ReloadUntilEndAsync(Reloader reloader, ServerHost host, CancellationToken stop)
+    {
+        using var ended = new CancellationTokenSource();
+        var reloads = reloader.RunAsync(host, ended.Token);
+        var stopped = Task.Delay(Timeout.InfiniteTimeSpan, stop);
+        await Task.WhenAny(stopped, host.Failed, host.Restarts);
+        await ended.CancelAsync();
+
+        // The next start needs the result of a reload in progress. The end of the process does not wait for one.
+        await Task.WhenAny(stopped, host.Failed, reloads);
     }
 
     // Clients are served before the start has ended, so a signal may have to wait for that.

@@ -228,6 +228,12 @@ public enum NoticeKind
 
     /// <summary>All watches take more bytes than the value, so the server closes the connection with most.</summary>
     TooManyWatches,
+
+    /// <summary>The identity or address in the text exceeds the rate limit, which is the value, and waits.</summary>
+    RateLimited,
+
+    /// <summary>The same, but the rate limit only logs.</summary>
+    RateExceeded,
 }
 
 /// <summary>A state change for the host to log.</summary>

@@ -1,4 +1,5 @@
 using Quoll.Core.Access;
+using Quoll.Core.Connections;
 using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Core.Requests;
@@ -10,6 +11,18 @@ namespace Quoll.Core;
 /// <summary>The configuration of a peer. Durations are in milliseconds. The defaults are Apache's.</summary>
 public sealed record PeerOptions
 {
+    // A reload changes these, so no part of a server may keep a copy of one.
+    private int _minSessionTimeout = 6000;
+    private int _maxSessionTimeout = 60000;
+    private int _outstandingLimit = 1000;
+    private MemoryLimits _memory = new();
+    private string? _superDigest;
+    private string? _superSubject;
+    private AdmissionOptions _admission = new();
+    private ThrottleOptions _throttle = new();
+    private RateLimitOptions _rateLimit;
+    private SaslOptions _sasl = new();
+
     /// <summary>The seed of all random numbers in the peer.</summary>
     public ulong Seed { get; init; } = 1;
 
@@ -75,9 +88,9 @@ public sealed record PeerOptions
     /// <summary>The unit of session expiry.</summary>
     public int TickTime { get; init; } = 3000;
 
-    public int MinSessionTimeout { get; init; } = 6000;
+    public int MinSessionTimeout { get => _minSessionTimeout; init => _minSessionTimeout = value; }
 
-    public int MaxSessionTimeout { get; init; } = 60000;
+    public int MaxSessionTimeout { get => _maxSessionTimeout; init => _maxSessionTimeout = value; }
 
     /// <summary>
     /// The longest transaction, in bytes; a longer one in a log counts as damage (<c>jute.maxbuffer</c> and its <c>extrasize</c> together).
@@ -88,12 +101,12 @@ public sealed record PeerOptions
     public int MaxIdentities { get; init; } = 1000;
 
     /// <summary>Outstanding requests above which connections that have one are no longer read (<c>globalOutstandingLimit</c>).</summary>
-    public int OutstandingLimit { get; init; } = 1000;
+    public int OutstandingLimit { get => _outstandingLimit; init => _outstandingLimit = value; }
 
     /// <summary>Bytes of outstanding requests above which no connection is read, whatever their number.</summary>
     public long OutstandingBytesLimit { get; init; } = 64 * 1024 * 1024;
 
-    internal MemoryLimits Memory { get; init; } = new();
+    internal MemoryLimits Memory { get => _memory; init => _memory = value; }
 
     /// <summary>For the simulator: keeps even short lists of children, and compares each with a fresh one.</summary>
     internal bool ChecksKeptLists { get; init; }
@@ -113,7 +126,7 @@ public sealed record PeerOptions
     public bool EnforceQuota { get; init; }
 
     /// <summary><c>super:&lt;base64&gt;</c>: the digest identity that may do everything; null for none.</summary>
-    public string? SuperDigest { get; init; }
+    public string? SuperDigest { get => _superDigest; init => _superDigest = value; }
 
     public bool DigestAuthenticationEnabled { get; init; } = true;
 
@@ -127,19 +140,22 @@ public sealed record PeerOptions
     internal bool AcceptsCertificates { get; init; }
 
     /// <summary>The subject of the certificate whose owner may do everything; null for none.</summary>
-    internal string? SuperSubject { get; init; }
+    internal string? SuperSubject { get => _superSubject; init => _superSubject = value; }
 
     /// <summary>Limits on the clients that begin or resume a session at a time (<c>connection_throttle_tokens</c>).</summary>
-    internal AdmissionOptions Admission { get; init; } = new();
+    internal AdmissionOptions Admission { get => _admission; init => _admission = value; }
 
     /// <summary>Limits on the changes that are processed at a time (<c>request_throttle_max_requests</c>).</summary>
-    internal ThrottleOptions Throttle { get; init; } = new();
+    internal ThrottleOptions Throttle { get => _throttle; init => _throttle = value; }
+
+    /// <summary>The limit on the requests of each identity or address (<c>rateLimit.requestsPerSecond</c>).</summary>
+    internal RateLimitOptions RateLimit { get => _rateLimit; init => _rateLimit = value; }
 
     /// <summary>The secret that passwords of sessions are made with; null for Apache's passwords, which anybody can compute.</summary>
     internal SessionSecret? SessionSecret { get; init; }
 
     /// <summary>Logins by SASL.</summary>
-    internal SaslOptions Sasl { get; init; } = new();
+    internal SaslOptions Sasl { get => _sasl; init => _sasl = value; }
 
     /// <summary>Transactions between two snapshots: a random number each time, between half of this and all of it.</summary>
     public int SnapCount { get; init; } = 100_000;
@@ -159,4 +175,22 @@ public sealed record PeerOptions
     internal bool Audits { get; init; }
 
     internal EphemeralOwner OwnerTypes => new(ExtendedTypesEnabled, Emulate353TtlNodes);
+
+    /// <summary>
+    /// Copies the options that can change while a server runs. All its parts share this object, also those of later
+    /// roles and databases.
+    /// </summary>
+    internal void CopyReloadable(PeerOptions next)
+    {
+        _minSessionTimeout = next.MinSessionTimeout;
+        _maxSessionTimeout = next.MaxSessionTimeout;
+        _outstandingLimit = next.OutstandingLimit;
+        _memory = next.Memory;
+        _superDigest = next.SuperDigest;
+        _superSubject = next.SuperSubject;
+        _admission = next.Admission;
+        _throttle = next.Throttle;
+        _rateLimit = next.RateLimit;
+        _sasl = next.Sasl;
+    }
 }

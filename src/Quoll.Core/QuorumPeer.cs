@@ -50,6 +50,8 @@ public sealed class QuorumPeer
     /// <summary>This server's state in its ensemble; null for a standalone server.</summary>
     public ServerState? State => _member?.Roles.State;
 
+    internal Connections.RateLimiter Limiter => _replica.Limiter;
+
     internal LeaderReport? LeaderReport => _member?.Report;
 
     internal long? Follows => _member?.Roles.Learner is { Phase: LearnerPhase.Active } learner ? learner.Master : null;
@@ -91,7 +93,8 @@ public sealed class QuorumPeer
 
     /// <summary>
     /// False while the host must not read the connection: its session is being created, too much is outstanding or on
-    /// the client lane, or the server waits for a leader. The data stays in the socket, and TCP slows the client.
+    /// the client lane, the rate limit pauses it, or the server waits for a leader. The data stays in the socket, and
+    /// TCP slows the client.
     /// </summary>
     public bool Accepts(Client client) => _replica.Accepts(client);
 
@@ -110,6 +113,7 @@ public sealed class QuorumPeer
     {
         var reads = new SharedReads(Outbox.Clients);
         _replica.Shared.Add(reads);
+        Limiter.AddReader(reads);
         return reads;
     }
 
@@ -188,6 +192,12 @@ public sealed class QuorumPeer
 
     /// <inheritdoc cref="Connections.ClientService.OnCrowd"/>
     internal void OnCrowd() => _replica.Service?.OnCrowd();
+
+    /// <summary>
+    /// Takes the options that can change at run time. Closes the connections of users whom they remove or change, and
+    /// returns the number of those.
+    /// </summary>
+    internal int ChangeOptions(PeerOptions next) => _replica.ChangeOptions(next);
 
     /// <summary>Begins an <see cref="OrderlyStop"/>. The host goes on until <see cref="HasLeft"/>.</summary>
     internal void BeginStop()

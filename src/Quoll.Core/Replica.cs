@@ -34,7 +34,8 @@ internal sealed class Replica
         _options = options;
         _prng = new Prng(options.Seed);
         var ids = new SessionIds(options.ServerId, wallClock);
-        _context = new ClientContext(new ClientRegistry(), ids, outbox, HandOver);
+        Limiter = new RateLimiter(options, outbox.Notices);
+        _context = new ClientContext(new ClientRegistry(), ids, outbox, HandOver, Limiter);
         _lastAdvance = now;
         Now = now;
         WallClock = wallClock;
@@ -59,6 +60,8 @@ internal sealed class Replica
     public Zxid? NewestSnapshot { get; set; }
 
     public ClientRegistry Clients => _context.Clients;
+
+    public RateLimiter Limiter { get; }
 
     /// <summary>
     /// One entry for each reader thread. Each step first collects the watches and session activity that these threads
@@ -162,7 +165,27 @@ internal sealed class Replica
         Leading is { } route ? route.Leader.HandOverTo(server) : "this server does not lead";
 
     /// <inheritdoc cref="QuorumPeer.Accepts"/>
-    public bool Accepts(Client client) => ReadsRequests && (Serves ? Service!.Accepts(client) : !IsHolding);
+    public bool Accepts(Client client) =>
+        !RateLimiter.Delays(client, _lastAdvance) && ReadsRequests && (Serves ? Service!.Accepts(client) : !IsHolding);
+
+    /// <inheritdoc cref="QuorumPeer.ChangeOptions"/>
+    public int ChangeOptions(PeerOptions next)
+    {
+        if (next.RateLimit != _options.RateLimit)
+            Limiter.Reset(Clients.All);
+        _options.CopyReloadable(next);
+        var access = new AccessControl(_options);
+        var revoked = Clients.All
+            .Where(client => client.State != ClientState.Closed && access.AreRevoked(client.Identities))
+            .ToList();
+        foreach (var client in revoked)
+        {
+            Outbox.Clients.Discard(client);
+            Disconnect(client);
+        }
+
+        return revoked.Count;
+    }
 
     /// <summary>
     /// The time (ms) that a slow server may need to close the largest session. All other transactions are no larger
@@ -232,6 +255,7 @@ internal sealed class Replica
         }
 
         Now += passed;
+        Limiter.Advance(now);
         WallClock = Outbox.Peers.Stats.WallClock = wallClock;
         if (_options.ServesReadOnly && _aloneSince is { } since && Now - since >= Math.Max(LeastTimeAlone, _options.TickTime))
             ServeReadOnly();

@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Core.Connections;
 using Quoll.Core.Election;
 using Quoll.Core.Requests;
 using Quoll.Hosting;
@@ -52,6 +53,7 @@ internal sealed class SimServer
             PreferredLeaders = simulation.Traits.PreferredLeaders,
             PreferredLeaderDelay = 3_000,
             Throttle = new ThrottleOptions { MaxRequests = simulation.Traits.MaxChangesAtOnce },
+            RateLimit = new RateLimitOptions(simulation.Traits.RateLimit),
             MinSessionTimeout = 2000,
             MaxSessionTimeout = 20_000,
             SnapCount = simulation.Traits.SnapCount,
@@ -325,9 +327,17 @@ internal sealed class SimServer
             return;
         if (_simulation.Traits.ReplyBudgetIsShort)
             Peer!.Outbox.Clients.Budget.Held = _simulation.Chance(0.5) ? Options.Memory.Replies : 0;
+        if (_simulation.Traits.RateLimit > 0 && _simulation.Chance(0.005))
+            Do(Reload);
         Do(_ => { });
         _simulation.After(20_000, () => Tick(life));
     }
+
+    private void Reload(QuorumPeer peer) => peer.ChangeOptions(Options with
+    {
+        RateLimit = new RateLimitOptions(_simulation.Chance(0.7) ? _simulation.Traits.RateLimit : 0),
+        Throttle = new ThrottleOptions { MaxRequests = _simulation.Chance(0.5) ? 2 : 0 },
+    });
 
     private void Drain()
     {

@@ -41,6 +41,7 @@ internal sealed class Traits
         PreferredLeaders = random.Next(8) == 0 ? [1] : [];
         MaxChangesAtOnce = random.Next(8) == 0 ? 2 : 0;
         ReplyBudgetIsShort = random.Next(4) == 0;
+        RateLimit = random.Next(5) == 0 ? 10 << random.Next(6) : 0;
     }
 
     /// <summary>Observers connect to followers, not to the leader. This is so in half of the runs with observers.</summary>
@@ -120,6 +121,12 @@ internal sealed class Traits
 
     /// <summary>Further changes wait in the throttle; 0 if there is no limit.</summary>
     public int MaxChangesAtOnce { get; }
+
+    /// <summary>
+    /// The requests per second of all clients of a server; 0 if there is no limit. If there is one, reloads turn it and
+    /// the throttle off and on.
+    /// </summary>
+    public int RateLimit { get; }
 
     /// <summary>The budget for replies is tiny, and taken for half of the time, as by slow clients.</summary>
     public bool ReplyBudgetIsShort { get; }

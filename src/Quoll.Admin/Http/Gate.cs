@@ -49,7 +49,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         Caller caller, string user, string password, Func<ProvedIdentity[], Task<bool>> isKnown)
     {
         CheckTls(caller);
-        ProvedIdentity[] bySasl = options.Sasl.Users?.HasPassword(user, password) == true ? _access.WithSaslUser(user, []) : [];
+        var bySasl = WithSaslUser(user, password, []) ?? [];
         var byDigest = Authenticate("digest", $"{user}:{password}", []) ?? [];
 
         // The entry "auth" of an ACL would store the digest, which outlives a change of the JAAS file.
@@ -108,6 +108,8 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
     {
         if (scheme == "token")
         {
+            if (SignIns.Find(secret) is var earlier && _access.AreRevoked(earlier.Identities))
+                SignIns.Remove(earlier);
             var signIn = SignIns.Find(secret);
             return caller with { Identities = [.. caller.Identities.Union(signIn.Identities)], SignIn = signIn };
         }
@@ -121,10 +123,15 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
 
         if (secret.Split(':', 2) is not [var user, var password])
             throw ApiException.BadRequest("Expected the header Authorization: sasl user:password.");
-        return options.Sasl.Users?.HasPassword(user, password) == true
-            ? caller with { Identities = _access.WithSaslUser(user, caller.Identities) }
+        return WithSaslUser(user, password, caller.Identities) is { } proved
+            ? caller with { Identities = proved }
             : throw Failed(caller, scheme, user, "The user or the password is wrong.");
     }
+
+    private ProvedIdentity[]? WithSaslUser(string user, string password, ProvedIdentity[] known) =>
+        options.Sasl.Users is { } users && users.HasPassword(user, password)
+            ? _access.WithSaslUser(user, known, users)
+            : null;
 
     private ApiException Failed(Caller caller, string scheme, string? user, string text)
     {

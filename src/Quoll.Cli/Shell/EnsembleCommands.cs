@@ -11,7 +11,7 @@ internal static class EnsembleCommands
     public static IEnumerable<Command> All(ShellContext shell) =>
     [
         Config(shell), ReconfigCommand.Create(shell), ReplaceCommand.Create(shell), LeaderCommand.Create(shell),
-        BalanceCommand.Create(shell),
+        BalanceCommand.Create(shell), ReloadCommand.Create(shell),
     ];
 
     private static Command Config(ShellContext shell)

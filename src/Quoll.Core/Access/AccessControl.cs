@@ -7,7 +7,11 @@ using Quoll.Protocol.Jute;
 namespace Quoll.Core.Access;
 
 /// <summary>An identity of a connection: a name in one scheme.</summary>
-internal sealed record ProvedIdentity(string Scheme, string Name);
+internal sealed record ProvedIdentity(string Scheme, string Name)
+{
+    /// <summary>The hash of the SASL password that has proved the identity; null for other proofs.</summary>
+    public byte[]? Secret { get; init; }
+}
 
 /// <summary>Checks permissions and validates ACLs, for the schemes world, auth, digest, ip, sasl, x509 and super.</summary>
 internal sealed class AccessControl(PeerOptions options)
@@ -89,12 +93,43 @@ internal sealed class AccessControl(PeerOptions options)
     }
 
     /// <summary>The identities of a connection after a user has logged in by SASL.</summary>
-    public ProvedIdentity[] WithSaslUser(string user, ProvedIdentity[] identities) =>
-        With(new ProvedIdentity(Sasl, user), options.Sasl.SuperUsers.Contains(user), identities);
+    /// <param name="user">The user.</param>
+    /// <param name="identities">The identities so far.</param>
+    /// <param name="checkedBy">The list against which the password was checked; null for Kerberos.</param>
+    public ProvedIdentity[] WithSaslUser(string user, ProvedIdentity[] identities, SaslUsers? checkedBy = null) =>
+        With(new ProvedIdentity(Sasl, user) { Secret = checkedBy?.SecretOf(user) }, identities);
 
     /// <summary>The identities of a connection whose client has shown a certificate with this subject.</summary>
     public ProvedIdentity[] WithCertificate(string subject, ProvedIdentity[] identities) =>
-        With(new ProvedIdentity(X509, subject), subject == options.SuperSubject, identities);
+        With(new ProvedIdentity(X509, subject), identities);
+
+    /// <summary>True if a reload has removed or changed the superuser or a SASL user among these identities.</summary>
+    public bool AreRevoked(ProvedIdentity[] identities) => Array.Exists(identities, identity => identity switch
+    {
+        { Scheme: Super } => !Array.Exists(identities, IsSuperUser),
+        { Secret: { } secret } => !secret.AsSpan().SequenceEqual(options.Sasl.Users?.SecretOf(identity.Name)),
+        _ => false,
+    });
+
+    /// <summary>
+    /// The identity that a client cannot have invented: its SASL user, else its certificate, else the superuser. Null
+    /// if it has none. Any password makes a digest identity.
+    /// </summary>
+    public static (string Scheme, string Name)? VerifiedNameIn(ProvedIdentity[] identities)
+    {
+        (string, string)? found = null;
+        foreach (var (scheme, name) in identities)
+        {
+            if (scheme == Sasl)
+                return (scheme, name);
+            if (scheme == X509)
+                found = (scheme, name);
+            else if (scheme == Super)
+                found ??= (Digest, Super);
+        }
+
+        return found;
+    }
 
     /// <summary>The list as a caller without ADMIN sees it: no hashes of passwords.</summary>
     public static AclRow[] Redact(AclRow[] entries) =>
@@ -109,8 +144,16 @@ internal sealed class AccessControl(PeerOptions options)
     public static string NameOf(ProvedIdentity identity) =>
         identity.Scheme == Digest ? identity.Name.Split(':')[0] : identity.Name;
 
-    private static ProvedIdentity[] With(ProvedIdentity proved, bool isSuper, ProvedIdentity[] identities) =>
-        [.. identities.Append(proved).Concat(isSuper ? [new ProvedIdentity(Super, "")] : []).Distinct()];
+    private bool IsSuperUser(ProvedIdentity identity) => identity.Scheme switch
+    {
+        Digest => identity.Name == options.SuperDigest,
+        Sasl => options.Sasl.SuperUsers.Contains(identity.Name),
+        X509 => identity.Name == options.SuperSubject,
+        _ => false,
+    };
+
+    private ProvedIdentity[] With(ProvedIdentity proved, ProvedIdentity[] identities) =>
+        [.. identities.Append(proved).Concat(IsSuperUser(proved) ? [new ProvedIdentity(Super, "")] : []).Distinct()];
 
     private ErrorCode Add(AclRow entry, ProvedIdentity[] identities, List<AclRow> result)
     {

@@ -16,6 +16,9 @@ internal sealed class SaslExchange(SaslUsers users, string nonce)
 
     private bool _isOver;
 
+    /// <summary>The users at the begin of the login.</summary>
+    public SaslUsers Users => users;
+
     /// <summary>The user that the client claims to be; null before it has named one.</summary>
     public string? ClaimedUser { get; private set; }
 

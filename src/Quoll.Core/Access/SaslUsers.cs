@@ -43,6 +43,9 @@ internal sealed class SaslUsers
         return isKnown;
     }
 
+    /// <summary>The hash of a user's password; null for an unknown user.</summary>
+    public byte[]? SecretOf(string user) => _secrets.GetValueOrDefault(user).Utf8;
+
     /// <summary>True if this is the user's password.</summary>
     public bool HasPassword(string user, string password) =>
         TryFind(user, out var secrets)

@@ -72,6 +72,9 @@ public sealed class Client
     /// <summary>The client has sent a request that is not part of a login.</summary>
     internal bool HasRequested { get; set; }
 
+    /// <summary>Null until the rate limit has counted a request.</summary>
+    internal ClientPace? Pace { get; set; }
+
     internal bool SentReadOnlyFlag { get; set; }
 
     /// <summary>Set by the host while the client does not accept data: its waiting reads are not answered.</summary>

@@ -130,7 +130,12 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
 
         if (client.Login.Finish(token) is not { } end)
             return null;
-        client.Identities = access.WithSaslUser(end.User, client.Identities);
+        var identities = access.WithSaslUser(end.User, client.Identities, client.Login.Users);
+
+        // A reload may have come between the challenge and the response.
+        if (access.AreRevoked(identities))
+            return null;
+        client.Identities = identities;
         return end.Token;
     }
 

@@ -16,8 +16,9 @@ namespace Quoll.Core.Connections;
 /// <param name="Ids">The source of session ids.</param>
 /// <param name="Outbox">Receives the replies.</param>
 /// <param name="HandOver">Begins to hand the leadership over to a server. Returns why it cannot, or null.</param>
+/// <param name="Limiter">The rate limit.</param>
 internal sealed record ClientContext(
-    ClientRegistry Clients, SessionIds Ids, Outbox Outbox, Func<long, string?> HandOver);
+    ClientRegistry Clients, SessionIds Ids, Outbox Outbox, Func<long, string?> HandOver, RateLimiter Limiter);
 
 /// <summary>
 /// Serves clients: their connections, sessions and requests. It ends with its role, unless the connections outlive that
@@ -37,6 +38,7 @@ internal sealed class ClientService : ISessionEvents
     private readonly Handshake _handshake;
     private readonly Authentication _authentication;
     private readonly RequestThrottle _throttle;
+    private readonly RateLimiter _limiter;
     private readonly LeaseGuard _guard;
     private readonly Maintenance _maintenance;
     private Instant? _began;
@@ -57,7 +59,8 @@ internal sealed class ClientService : ISessionEvents
         var access = new AccessControl(_options);
         var watches = new WatchManager(_options, _outbox, context.Clients, access);
         Pipeline = new RequestPipeline(database, proposals, route, watches, _outbox, this) { Sessions = Sessions };
-        _throttle = new RequestThrottle(_options.Throttle, Pipeline, _outbox.Clients);
+        _throttle = new RequestThrottle(_options, Pipeline, _outbox.Clients);
+        _limiter = context.Limiter;
         _authentication = new Authentication(_options, access, _outbox);
         _handshake = new Handshake(database, this, context.Ids, _outbox);
         Hold = new ElectionHold(this, _throttle, context);
@@ -162,10 +165,13 @@ internal sealed class ClientService : ISessionEvents
             return false;
         if (client.IsDismissed || !Hold.HasLease(now) || IsOverdue(client.Session!, now))
             return false;
+        if (!_limiter.MayShare(client))
+            return false;
         var read = new ClientRequest(client, header.Xid, (OpCode)header.Type, client.Identities, reader.Rest);
         var isAdmitted = Pipeline.Admission.Admits(read, reads.Lane);
         if (!isAdmitted || !reads.TryAnswer(read, _database, Pipeline.Watches, Pipeline.Now))
             return false;
+        _limiter.OnSharedRead(reads, client, read.Op, now);
         client.Stats.OnReceived();
         client.HasRequested = true;
         reads.Lane.Stats.OnReceived(frame.Length + 4);
@@ -330,6 +336,8 @@ internal sealed class ClientService : ISessionEvents
             return;
         }
 
+        if (_limiter.IsOn)
+            _limiter.OnRequest(client, (OpCode)header.Type, RealTime);
         switch ((OpCode)header.Type)
         {
             case OpCode.Auth or OpCode.Sasl:

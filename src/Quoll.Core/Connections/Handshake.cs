@@ -18,8 +18,8 @@ internal sealed class Handshake
     private readonly ClientService _service;
     private readonly Outbox _outbox;
     private readonly SessionIds _ids;
-    private readonly SessionAdmission _admission;
     private readonly SessionPasswords _passwords;
+    private SessionAdmission _admission;
 
     public Handshake(Database database, ClientService service, SessionIds ids, Outbox outbox)
     {
@@ -39,7 +39,9 @@ internal sealed class Handshake
     {
         var reader = new JuteReader(frame);
         var request = ConnectRequest.Read(ref reader);
-        if (reader.Malformed)
+
+        // A request by HTTP brings identities that were checked earlier, perhaps before a reload.
+        if (reader.Malformed || _service.Pipeline.Watches.Access.AreRevoked(client.Identities))
         {
             _service.Disconnect(client);
             return;
@@ -63,6 +65,8 @@ internal sealed class Handshake
         }
 
         var options = _database.Options;
+        if (_admission.Options != options.Admission)
+            _admission = new SessionAdmission(options.Admission);
         if (!_admission.Admits(_service.Pipeline.Now, request.SessionId == 0, IsReadOnly || options.LocalSessions))
         {
             var refused = new Notice(NoticeKind.SessionRefused, request.SessionId, 1, client.Address);

@@ -20,7 +20,7 @@ internal sealed record ThrottleOptions
 /// Lets a limited number of changes be processed at a time. The others wait here in the order of their arrival, and so do later requests of
 /// their sessions. A request that has waited too long fails with ThrottledOp and is not executed, so its client knows that nothing changed.
 /// </summary>
-internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline pipeline, ClientLane lane)
+internal sealed class RequestThrottle(PeerOptions options, RequestPipeline pipeline, ClientLane lane)
 {
     private readonly Queue<ThrottledRequest> _waiting = new(0);
 
@@ -34,12 +34,16 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
     /// </summary>
     public bool HasMore => _waiting.Count > 0 && HasCapacity;
 
-    private bool HasCapacity => pipeline.ChangesUnderWay < options.MaxRequests && !pipeline.IsSuspended;
+    /// <summary>Requests may still wait after a reload has turned the throttle off.</summary>
+    private bool IsOff => options.Throttle.MaxRequests == 0;
+
+    private bool HasCapacity =>
+        (IsOff || pipeline.ChangesUnderWay < options.Throttle.MaxRequests) && !pipeline.IsSuspended;
 
     /// <summary>Processes a request from an open connection, or lets it wait.</summary>
     public void Submit(Client client, in RequestHeader header, ReadOnlySpan<byte> body)
     {
-        if (options.MaxRequests == 0 || !MustWait(client.Session!.Requests, (OpCode)header.Type))
+        if ((IsOff && _waiting.Count == 0) || !MustWait(client.Session!.Requests, (OpCode)header.Type))
         {
             pipeline.Submit(new ClientRequest(client, header.Xid, (OpCode)header.Type, client.Identities, body));
             return;
@@ -115,7 +119,7 @@ internal sealed class RequestThrottle(ThrottleOptions options, RequestPipeline p
         var waited = pipeline.Now - request.Arrival;
         lane.Stats.ThrottleTime.Add(waited);
         var op = (OpCode)request.Header.Type;
-        if (options.MaxWait > 0 && waited > options.MaxWait && CanFail(op))
+        if (options.Throttle.MaxWait > 0 && waited > options.Throttle.MaxWait && CanFail(op))
         {
             lane.Stats.ThrottledRequests++;
 

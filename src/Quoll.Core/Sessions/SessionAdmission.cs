@@ -39,6 +39,8 @@ internal sealed class SessionAdmission(AdmissionOptions options)
     private long _tokens = options.Tokens * options.Costs.New;
     private Instant _filled;
 
+    public AdmissionOptions Options => options;
+
     public bool Admits(Instant now, bool isNew, bool isLocal)
     {
         if (options.Tokens == 0)

@@ -19,7 +19,8 @@ namespace Quoll.Server.Clients;
 /// Accepts connections on the ports for clients, within the limits, secures them, and distinguishes clients from four-letter words.
 /// </summary>
 internal sealed class ClientListener(
-    ServerConfig config, PeerLoop loop, FourLetterWords words, RefusalLog refusals, ConnectionSecurity? security)
+    Func<ServerConfig> configuration, PeerLoop loop, FourLetterWords words, RefusalLog refusals,
+    ConnectionSecurity? security)
 {
     /// <summary>The number of connections of each address, and of each owner of a certificate.</summary>
     private readonly ConcurrentDictionary<string, int> _bySource = new();
@@ -29,9 +30,11 @@ internal sealed class ClientListener(
 
     public int Open => _open.Count;
 
+    private ServerConfig Config => configuration();
+
     /// <summary>Serves a connection to the client port.</summary>
     public Task OnConnectedAsync(ConnectionContext connection) =>
-        AdmitAsync(connection, config.Tls.OnClientPort ? Protection.Optional : Protection.None);
+        AdmitAsync(connection, Config.Tls.OnClientPort ? Protection.Optional : Protection.None);
 
     /// <summary>Serves a connection to the port for TLS clients.</summary>
     public Task OnSecureConnectedAsync(ConnectionContext connection) => AdmitAsync(connection, Protection.Demanded);
@@ -84,7 +87,7 @@ internal sealed class ClientListener(
     {
         foreach (var (connection, since) in _ending)
         {
-            var late = PeerLoop.Now - since > config.Listen.SessionlessTimeout.TotalMilliseconds;
+            var late = PeerLoop.Now - since > Config.Listen.SessionlessTimeout.TotalMilliseconds;
             if (late)
                 connection.Abort();
             if (late || SocketOf(connection) is not { SafeHandle.IsClosed: false })
@@ -115,7 +118,7 @@ internal sealed class ClientListener(
 
     private string? LimitReached(int fromHere)
     {
-        var limits = config.Limits;
+        var limits = Config.Limits;
         if (limits.ConnectionsPerAddress > 0 && fromHere > limits.ConnectionsPerAddress)
             return $"it has {limits.ConnectionsPerAddress} connections already (maxClientCnxns)";
         return limits.Connections > 0 && Open > limits.Connections
@@ -132,7 +135,7 @@ internal sealed class ClientListener(
 
     private async Task ServeAdmittedAsync(ConnectionContext connection, string address, Protection protection)
     {
-        if (config.Listen.TcpKeepAlive)
+        if (Config.Listen.TcpKeepAlive)
             KeepAlive(connection);
         if (protection == Protection.None && connection is AcceptedSocket raw && await TryPollAsync(raw, address))
             return;
@@ -154,7 +157,7 @@ internal sealed class ClientListener(
         {
             var first = await FirstByteAsync(socket);
             if (first == 0 && !_isStopping)
-                await new EpollConnection(socket, loop, address, config.Limits.MaxFrame).RunAsync();
+                await new EpollConnection(socket, loop, address, Config.Limits.MaxFrame).RunAsync();
             return first <= 0;
         }
         catch (IOException e)
@@ -166,7 +169,7 @@ internal sealed class ClientListener(
 
     private async Task<int> FirstByteAsync(AcceptedSocket socket)
     {
-        using var timeout = new CancellationTokenSource(config.Listen.SessionlessTimeout);
+        using var timeout = new CancellationTokenSource(Config.Listen.SessionlessTimeout);
         var first = await socket.PeekAsync(timeout.Token);
         words.Counters.SessionlessExpired += timeout.IsCancellationRequested ? 1 : 0;
         return first;
@@ -180,7 +183,7 @@ internal sealed class ClientListener(
             await using var connection = await SecureAsync(plain);
             if (FaultIn(connection, address) is { } fault)
                 Refuse(address, fault);
-            else if (config.Limits.ConnectionsPerCertificate > 0 && connection.Subject is { } owner)
+            else if (connection.Subject is { } owner)
                 await ServeOwnerAsync(connection, address, owner);
             else
                 await ServeSecuredAsync(connection, address);
@@ -211,15 +214,17 @@ internal sealed class ClientListener(
         }
     }
 
-    // Many clients may share one address. A client with a certificate counts for the certificate's owner instead.
+    // Many clients may share one address. With a limit for certificates, a client counts only for the owner of its
+    // certificate. It counts there without a limit, too, because a reload may set one.
     private async Task ServeOwnerAsync(SecureConnection connection, string address, string owner)
     {
-        var max = config.Limits.ConnectionsPerCertificate;
-        Leave(address);
+        var max = Config.Limits.ConnectionsPerCertificate;
+        if (max > 0)
+            Leave(address);
         var count = Enter(owner);
         try
         {
-            if (count > max)
+            if (max > 0 && count > max)
                 Refuse(address, $"{owner} has {max} connections already (maxClientCnxnsPerCertificate)");
             else
                 await ServeSecuredAsync(connection, address);
@@ -227,7 +232,8 @@ internal sealed class ClientListener(
         finally
         {
             Leave(owner);
-            Enter(address);
+            if (max > 0)
+                Enter(address);
         }
     }
 
@@ -245,7 +251,7 @@ internal sealed class ClientListener(
     /// <summary>The first four bytes and those that came with them; null if the client sent fewer in time.</summary>
     private async Task<ReadOnlySequence<byte>?> FirstBytesAsync(ConnectionContext connection)
     {
-        using var timeout = new CancellationTokenSource(config.Listen.SessionlessTimeout);
+        using var timeout = new CancellationTokenSource(Config.Listen.SessionlessTimeout);
         try
         {
             var first = (await connection.Transport.Input.ReadAtLeastAsync(4, timeout.Token)).Buffer;
@@ -271,7 +277,7 @@ internal sealed class ClientListener(
         if (_isStopping)
             return;
         (connection as SecureConnection)?.EndRecordsWithFrames();
-        await new PipeConnection(connection, loop, address, config.Limits.MaxFrame).RunAsync(first);
+        await new PipeConnection(connection, loop, address, Config.Limits.MaxFrame).RunAsync(first);
     }
 
     private static int CodeOf(ReadOnlySequence<byte> bytes)

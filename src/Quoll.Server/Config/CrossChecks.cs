@@ -6,7 +6,7 @@ internal static class CrossChecks
     public static ServerConfig Complete(ServerConfig config, ConfigReport report)
     {
         CheckRequired(config, report);
-        config = WithCommands(WithSessionTimeouts(config, report), report);
+        config = WithDerived(config, report);
         CheckAuth(config, report);
         WarnOfSkippedAcls(config, report);
         config = SessionSecretKeys.Complete(config, report);
@@ -24,6 +24,8 @@ internal static class CrossChecks
         DirectoryChecks.Check(config.Storage, report);
         if (config.Peer.Throttle is { MaxRequests: 0, MaxWait: > 0 } && report.Find("throttled_op_wait_time") is { } wait)
             report.Warn(wait, $"{wait.Key} has no effect without request_throttle_max_requests: no request waits");
+        if (config.Peer.RateLimit is { PerSecond: 0, OnlyLogs: true } && report.Find("rateLimit.mode") is { } mode)
+            report.Warn(mode, $"{mode.Key} has no effect without rateLimit.requestsPerSecond");
         WarnOfPreferredLeaders(config, report);
         if (config.Quorum.HasOthers)
         {
@@ -33,6 +35,10 @@ internal static class CrossChecks
 
         return config;
     }
+
+    /// <summary>Completes the session timeouts and the four-letter words, which depend on other keys.</summary>
+    public static ServerConfig WithDerived(ServerConfig config, ConfigReport report) =>
+        WithCommands(WithSessionTimeouts(config, report), report);
 
     private static void WarnOfPreferredLeaders(ServerConfig config, ConfigReport report)
     {

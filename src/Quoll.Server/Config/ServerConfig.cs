@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Core.Quorum;
@@ -18,6 +19,8 @@ internal sealed record ServerConfig
 
     /// <summary>The settings as the operator wrote them.</summary>
     public IReadOnlyList<Setting> Given { get; init; } = [];
+
+    public LogLevel LogLevel { get; init; } = LogLevel.Information;
 
     public ListenSettings Listen { get; init; } = new();
     public QuorumSettings Quorum { get; init; } = new();

@@ -8,6 +8,9 @@ namespace Quoll.Server.Config;
 /// </summary>
 internal static class ServerConfigReader
 {
+    /// <summary>The data directory of a server without a configuration file.</summary>
+    public const string DefaultDataDir = "quoll-data";
+
     /// <summary>No zoo.cfg is as large. The limit keeps the server from reading a wrong file, such as a log, into memory.</summary>
     private const int MaxFileSize = 1 << 20;
 
@@ -132,7 +135,7 @@ internal static class ServerConfigReader
         {
             Listen = config.Listen with { Address = IPAddress.Loopback, Port = 2181 },
             Tls = config.Tls with { Address = IPAddress.Loopback },
-            Storage = config.Storage with { DataDir = Path.GetFullPath("quoll-data") },
+            Storage = config.Storage with { DataDir = Path.GetFullPath(DefaultDataDir) },
         };
     }
 

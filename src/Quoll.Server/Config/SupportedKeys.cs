@@ -1,4 +1,5 @@
 using System.Globalization;
+using Microsoft.Extensions.Logging;
 using Quoll.Core.Election;
 using Quoll.Core.Sessions;
 using Quoll.Storage;
@@ -37,6 +38,8 @@ internal static class SupportedKeys
         Millis("nio.sessionlessCnxnTimeout", "10000", 1, (c, v) => c with { Listen = c.Listen with { SessionlessTimeout = v } }),
         Words("4lw.commands.whitelist", "srvr", (c, v) => c with { Commands = v.ToHashSet() }),
         Flag("readonlymode.enabled", "false", (c, v) => c with { Peer = c.Peer with { ServesReadOnly = v } }),
+        Choice("logLevel", "Information", Enum.GetNames<LogLevel>(), (c, v) =>
+            c with { LogLevel = Enum.Parse<LogLevel>(v) }),
     ];
 
     private static ConfigKey[] Quorum() =>
@@ -81,6 +84,10 @@ internal static class SupportedKeys
             c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxRequests = v } } }),
         Int("throttled_op_wait_time", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxWait = v } } }),
+        Int("rateLimit.requestsPerSecond", "0", 0, (c, v) =>
+            c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { PerSecond = v } } }),
+        Choice("rateLimit.mode", "delay", ["delay", "log"], (c, v) =>
+            c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { OnlyLogs = v == "log" } } }),
         Admission("tokens", "0", 0, (a, v) => a with { Tokens = v }),
         Admission("fill_time", "1", 1, (a, v) => a with { FillTime = v }),
         Admission("fill_count", "1", 1, (a, v) => a with { FillCount = v }),

@@ -48,7 +48,7 @@ internal sealed class Network : IDisposable
             peer.Directory, certificates, () => _loop.SerialPercent, () => _ensemble?.Ports.ConnectionCounts);
         Metrics = new ServerMetrics(context.Current, context.Counters, measured);
         var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints, Metrics);
-        Clients = new ClientListener(config, _loop, words, context.Refusals, certificates.ForClients);
+        Clients = new ClientListener(() => context.Config, _loop, words, context.Refusals, certificates.ForClients);
         if (config.Listen.UsesEpoll && Libc.IsSupported && !config.Tls.OnClientPort)
         {
             _epoll = new EpollSockets(_loop, config.Listen.ThreadCount, Backlog, context.Logger);

@@ -84,6 +84,12 @@ internal static class NoticeLog
             NoticeKind.TooManyWatches => new(460, Warning,
                 $"closed the connection of {text}, session 0x{id:x}: it has most of the watches, which exceed the "
                 + $"{value >> 20} MB that the server's memory leaves for them"),
+            NoticeKind.RateLimited => new(490, Warning,
+                $"{text} (session 0x{id:x}) exceeds rateLimit.requestsPerSecond={value}: the server delays its "
+                + $"requests (logged once a minute)"),
+            NoticeKind.RateExceeded => new(491, Warning,
+                $"{text} (session 0x{id:x}) exceeds rateLimit.requestsPerSecond={value}: the server delays nothing, "
+                + $"because rateLimit.mode=log (logged once a minute)"),
 
             // A failed login is logged from its audit record. The peer does not send the other kinds.
             NoticeKind.AuthenticationFailed => null,

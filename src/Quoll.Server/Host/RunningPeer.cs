@@ -29,8 +29,7 @@ internal sealed class RunningPeer
         (_context, Directory, Options) = (context, directory, options);
         _diskWatch = new DiskWatch(context.Logger, context.Counters, directory.Logs);
         _treeWatch = new TreeWatch(context.Logger);
-        if (MemoryLimits.Of(PeerSettings.Heap).TreeSize is var safe && options.Memory.TreeSize > safe)
-            context.Logger.TreeLimitIsUnsafe(safe >> 10, PeerSettings.Heap >> 20);
+        CheckTreeLimit(options);
         Files = FilesOf(directory, context.Config.Storage);
         var events = new FileEventLog(context.Logger, context.Counters);
         var (state, report) = Recover(events);
@@ -73,6 +72,13 @@ internal sealed class RunningPeer
             _snapshots.WriteFirst(_peer);
         _log.Start();
         _snapshots.Start();
+    }
+
+    /// <inheritdoc cref="QuorumPeer.ChangeOptions"/>
+    public Task<int> ChangeOptionsAsync(PeerOptions next)
+    {
+        CheckTreeLimit(next);
+        return Loop.ChangeOptionsAsync(next);
     }
 
     public void Tick()
@@ -119,6 +125,12 @@ internal sealed class RunningPeer
         if (state.Members is { } members)
             _context.OnMembersRead(members, Path.Combine(Directory.Snapshots, MembersFile.Name));
         return (state, report);
+    }
+
+    private void CheckTreeLimit(PeerOptions options)
+    {
+        if (MemoryLimits.Of(PeerSettings.Heap).TreeSize is var safe && options.Memory.TreeSize > safe)
+            _context.Logger.TreeLimitIsUnsafe(safe >> 10, PeerSettings.Heap >> 20);
     }
 
     private PeerLoop CreateLoop()

@@ -12,9 +12,10 @@ namespace Quoll.Server.Host;
 /// <summary>The configuration, the logs and the counters that all parts of a server share.</summary>
 internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
 {
+    private readonly Lock _changing = new();
     private volatile EnsembleConfig? _changedMembers;
 
-    /// <summary>The configuration of the start, with this server's current line in the ensemble.</summary>
+    /// <summary>The configuration of the start, with all reloads and this server's current line.</summary>
     public ServerConfig Config { get; private set; } = config;
 
     public ILoggerFactory Loggers { get; } = loggers;
@@ -42,7 +43,17 @@ internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
 
     public void OnMembersChanged(EnsembleConfig members) => _changedMembers = members;
 
-    public void OnMoved(Member self) => Config = EnsembleLines.WithLine(Config, self);
+    public void OnMoved(Member self)
+    {
+        lock (_changing)
+            Config = EnsembleLines.WithLine(Config, self);
+    }
+
+    public void OnReloaded(ServerConfig next)
+    {
+        lock (_changing)
+            Config = ReloadableKeys.Merge(Config, next);
+    }
 
     public void OnNotice(Notice notice)
     {

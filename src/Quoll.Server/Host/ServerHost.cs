@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Quoll.Server.Config;
 using Quoll.Server.Status;
 
 namespace Quoll.Server.Host;
@@ -6,11 +7,15 @@ namespace Quoll.Server.Host;
 /// <summary>A running server: its regular work, and its stop. <see cref="ServerStart"/> creates it.</summary>
 internal sealed class ServerHost : IAsyncDisposable
 {
+    /// <summary>A timer takes no longer period.</summary>
+    private static readonly TimeSpan MaxPeriod = TimeSpan.FromDays(49);
+
     private readonly ServerParts _parts;
     private readonly IAsyncDisposable _admin;
     private readonly ILogger _logger;
     private readonly HeapTrimmer _trimmer = new();
     private readonly List<Timer> _timers = [];
+    private readonly Timer _purging;
 
     /// <summary>Null unless systemd waits for the server's reports.</summary>
     private readonly ServiceManager? _service;
@@ -18,16 +23,11 @@ internal sealed class ServerHost : IAsyncDisposable
     public ServerHost(ServerParts parts, IAsyncDisposable admin)
     {
         (_parts, _admin, _logger) = (parts, admin, parts.Context.Logger);
-        var (peer, storage) = (parts.Peer, parts.Context.Config.Storage);
-        var tick = TimeSpan.FromMilliseconds(Math.Clamp(peer.Options.TickTime / 4, 10, 500));
+        var tick = TimeSpan.FromMilliseconds(Math.Clamp(parts.Peer.Options.TickTime / 4, 10, 500));
         _timers.Add(new Timer(_ => Tick(), null, tick, tick));
         _timers.Add(new Timer(_ => _ = TrimAsync(), null, HeapTrimmer.Interval, HeapTrimmer.Interval));
-        if (storage.PurgeInterval > TimeSpan.Zero)
-        {
-            var purging = new Purging(peer.Directory, storage.SnapshotsKept, peer.Loop, _logger);
-            _timers.Add(new Timer(_ => _ = purging.RunAsync(), null, TimeSpan.Zero, storage.PurgeInterval));
-        }
-
+        _purging = new Timer(_ => Purge());
+        SchedulePurges();
         _service = ServiceManager.Start(Environment.GetEnvironmentVariable, parts.AskStatusAsync);
     }
 
@@ -36,6 +36,20 @@ internal sealed class ServerHost : IAsyncDisposable
 
     /// <inheritdoc cref="ServerParts.Restarts"/>
     public Task Restarts => _parts.Restarts;
+
+    /// <summary>The configuration in force.</summary>
+    public ServerConfig Config => _parts.Context.Current();
+
+    /// <summary>Applies the <see cref="ReloadableKeys"/>. Returns the number of connections that it closes.</summary>
+    public async Task<int> ReloadAsync(ServerConfig next)
+    {
+        var storage = Config.Storage;
+        var closed = await _parts.Peer.ChangeOptionsAsync(PeerSettings.Of(next));
+        _parts.Context.OnReloaded(next);
+        if (Config.Storage != storage)
+            SchedulePurges();
+        return closed;
+    }
 
     /// <summary>Logs the server's state, for SIGQUIT.</summary>
     public async Task DescribeAsync()
@@ -65,7 +79,20 @@ internal sealed class ServerHost : IAsyncDisposable
     {
         foreach (var timer in _timers)
             await timer.DisposeAsync();
+        await _purging.DisposeAsync();
     }
+
+    private void SchedulePurges()
+    {
+        var interval = Config.Storage.PurgeInterval;
+        if (interval > TimeSpan.Zero)
+            _purging.Change(TimeSpan.Zero, interval < MaxPeriod ? interval : MaxPeriod);
+        else
+            _purging.Change(Timeout.Infinite, Timeout.Infinite);
+    }
+
+    private void Purge() =>
+        _ = new Purging(_parts.Peer.Directory, Config.Storage.SnapshotsKept, _parts.Peer.Loop, _logger).RunAsync();
 
     private void Tick()
     {

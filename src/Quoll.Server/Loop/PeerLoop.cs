@@ -28,6 +28,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     private readonly List<ClientConnection> _parked = [];
     private readonly List<ClientConnection> _served = [];
     private readonly StalledReaders _stalled;
+    private readonly PausedConnections _paused;
     private readonly QuorumPeer _peer;
     private readonly LogThread _log;
     private readonly SnapshotThread _snapshots;
@@ -53,6 +54,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         peer.Outbox.Clients.SharesBytes = true;
         Memory = new ReplyMemory(peer.Outbox.Clients.Budget);
         _stalled = new StalledReaders(Memory);
+        _paused = new PausedConnections(OnPauseEnded);
         _reads = [.. Enumerable.Range(0, _gate.Places).Select(_ => peer.AddReads())];
     }
 
@@ -195,6 +197,20 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         return done.Task;
     }
 
+    /// <inheritdoc cref="QuorumPeer.ChangeOptions"/>
+    public async Task<int> ChangeOptionsAsync(PeerOptions next)
+    {
+        var closed = 0;
+        await PostAsync(peer =>
+        {
+            closed = peer.ChangeOptions(next);
+            _paused.LookAgain();
+        });
+        return closed;
+    }
+
+    private void OnPauseEnded() => Post(_ => _paused.LookAgain());
+
     // A query changes nothing, so its failure concerns only the caller.
     private void Answer<T>(Func<QuorumPeer, T> question, TaskCompletionSource<T> answer)
     {
@@ -270,7 +286,8 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
             count++;
         var lane = _peer.Outbox.Clients;
         lane.Budget.Held = Memory.Bytes;
-        _peer.Advance(Now, WallClock);
+        var now = Now;
+        _peer.Advance(now, WallClock);
         for (var i = 0; i < count; i++)
         {
             (var input, _batch[i]) = (_batch[i], default);
@@ -278,10 +295,11 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         }
 
         Links?.Retry(_peer);
-        FeedParked();
+        FeedParked(now);
         _hasMore |= _peer.HasMore || lane.IsFull;
         _resumesBelow = _peer.AwaitsBudget ? lane.BudgetUsed : 0;
         Dispatch(replies);
+        _hasMore |= _paused.IsDue;
         _stalled.KeepHardLimit();
         if (_peer.AwaitsBudget)
             _stalled.CloseOverdue();
@@ -344,13 +362,15 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     }
 
     // The connection that has waited longest goes first. Otherwise others could take all free space again and again.
-    private void FeedParked()
+    private void FeedParked(Instant now)
     {
+        if (_paused.IsDue)
+            _paused.Resume(_parked, now);
         var kept = 0;
         for (var i = 0; i < _parked.Count; i++)
         {
             var fed = _parked[i].Feed(_peer);
-            if (fed == Fed.Blocked)
+            if (fed == Fed.Blocked && !_paused.TryKeep(_parked[i], now))
                 _parked[kept++] = _parked[i];
             else if (fed == Fed.Later)
                 _served.Add(_parked[i]);
@@ -419,6 +439,8 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     {
         connection.CloseWhenSent(lingers: _peer.IsStopping || connection.Client!.IsDismissed);
         SlowClients.OnClosing(connection);
+        if (connection.Client!.Pace is { HasWaited: true })
+            _paused.LookAgain();
     }
 
     private void Touch(ClientConnection connection)

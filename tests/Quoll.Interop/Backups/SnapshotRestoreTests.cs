@@ -46,6 +46,21 @@ public sealed class SnapshotRestoreTests
     }
 
     [Fact]
+    public async Task Reloaded_settings_outlive_a_restore()
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, AdminAt(port));
+        await Config.Observations.ReloadAsync(server, "maxClientCnxns=77", "tickTime=700");
+
+        var (_, download) = await SendAsync(port, "snapshot");
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(port, "restore", download)).Status);
+        await server.UntilServingAsync();
+
+        Assert.Contains("tickTime=500\nmaxClientCnxns=77\n", await server.AskAsync("conf"), StringComparison.Ordinal);
+        Assert.Equal(["needs a restart: tickTime: 500 -> 700"], (await Config.Observations.ReloadAsync(server))[1..]);
+    }
+
+    [Fact]
     public async Task A_server_refuses_a_snapshot_with_which_it_could_not_start()
     {
         var (from, to) = (LoopbackPorts.Free(), LoopbackPorts.Free());

@@ -4,6 +4,7 @@ using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
 
 namespace Quoll.Interop.Config;
 
@@ -28,6 +29,15 @@ internal static class Observations
         await server.StopAsync();
         server.Configure(settings);
         await server.StartAsync();
+    }
+
+    /// <summary>Sets these keys in the server's file, and returns the lines of <c>quoll reload</c>.</summary>
+    public static Task<string[]> ReloadAsync(ServerProcess server, params string[] settings)
+    {
+        var keys = settings.Select(setting => setting.Split('=')[0]);
+        var others = File.ReadAllLines(server.ConfigFile).ExceptBy(keys, line => line.Split('=')[0]);
+        File.WriteAllLines(server.ConfigFile, [.. others, .. settings]);
+        return new QuollShell(server.Address).DoAsync("reload", server.ConfigFile);
     }
 
     /// <summary>Returns null if the server closes the connection instead of answering.</summary>

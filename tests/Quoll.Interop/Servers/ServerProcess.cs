@@ -222,6 +222,8 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public void AskWhatItDoes() => Signals.AskWhatItDoes(_process!);
 
+    public void HangUp() => Signals.HangUp(_process!);
+
     /// <summary>Suspends the process until <see cref="Resume"/>.</summary>
     public void Suspend() => Signals.Suspend(_process!);
 

@@ -1,0 +1,84 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Quoll.Cli.Shell;
+using Quoll.Server.Config;
+using Quoll.Server.Files;
+
+namespace Quoll.Cli;
+
+/// <summary><c>quoll reload</c>: lets a local server reload its configuration, and prints its result.</summary>
+internal static class ReloadCommand
+{
+    private const string PackagedFile = "/etc/quoll/zoo.cfg";
+    private const string Hint = "Name the data directory of the running server with --data.";
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+
+    public static Command Create(ShellContext shell)
+    {
+        var file = ShellCommands.Last<string?>(
+            "file", $"The server's configuration file. Without one: the server of ./quoll-data, else {PackagedFile}.");
+        var data = ShellCommands.Value<string?>(
+            "--data", "The server's data directory, if the file does not name it.", "directory");
+        var wait = ShellCommands.Time("--wait", "How long to wait for the server's answer; by default 30s.");
+        var help = $"Apply a changed configuration to a running server on this machine.\nquoll reload {PackagedFile}";
+        return shell.Define("reload", help, async invocation =>
+        {
+            if (shell.IsInteractive || shell.Settings.IsConnectionGiven(invocation.Parsed))
+                throw new UsageException("reload uses no connection. Run quoll reload FILE on the server's machine.");
+            var dataDir = Path.GetFullPath(invocation.Get(data) ?? DataDirOf(invocation.Get(file)));
+            var result = await AskAsync(dataDir, invocation.Get(wait) ?? TimeSpan.FromSeconds(30), invocation.Stop);
+            if (!result.IsApplied)
+                throw new ShellException(string.Join('\n', result.Lines));
+            invocation.Show(() => string.Join('\n', result.Lines), () => JsonAnswer.Array(result.Lines));
+        }, file, data, wait);
+    }
+
+    // Errors in the file are for the server to report: only it knows its command line and its environment.
+    private static string DataDirOf(string? file)
+    {
+        if (file is null && (Directory.Exists(ServerConfigReader.DefaultDataDir) || !File.Exists(PackagedFile)))
+            return ServerConfigReader.DefaultDataDir;
+        file ??= PackagedFile;
+        var read = ServerConfigReader.ReadForTool(file, Environment.GetEnvironmentVariable);
+        if (read.Find("dataDir") is { Value: [_, ..] directory })
+            return directory;
+        var why = read.Errors.First(error => error.Key is null or "dataDir");
+        throw new UsageException($"{why}\nNothing was reloaded. {Hint}");
+    }
+
+    private static async Task<ReloadResult> AskAsync(string dataDir, TimeSpan wait, CancellationToken stop)
+    {
+        var request = Send(dataDir);
+        try
+        {
+            for (var clock = Stopwatch.StartNew(); clock.Elapsed < wait;)
+            {
+                await Task.Delay(LookEvery, stop);
+                if (request.ReadResult() is { } result)
+                    return result;
+            }
+
+            throw new ShellException(
+                $"The server has not confirmed the reload within {wait.TotalSeconds} s. Read its log.");
+        }
+        finally
+        {
+            request.Delete();
+        }
+    }
+
+    private static ReloadRequest Send(string dataDir)
+    {
+        try
+        {
+            // Listing the directory throws if it is closed to this user. Its lock would only seem to be missing.
+            if (!Directory.Exists(dataDir) || Directory.GetFiles(dataDir) is [] || !DataDirectory.IsLocked(dataDir))
+                throw new ShellException($"No server runs on {dataDir}, so nothing was reloaded. {Hint}");
+            return ReloadRequest.Send(dataDir);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            throw new ShellException($"Permission denied for {dataDir}. Run reload as the server's user, or as root.");
+        }
+    }
+}

@@ -1,0 +1,62 @@
+namespace Quoll.Server.Config;
+
+/// <summary>The sources of a server's configuration, for its start and for each reload.</summary>
+/// <param name="file">The configuration file or its directory; null for none.</param>
+/// <param name="overrides">The settings of the command line.</param>
+/// <param name="environment">Returns the value of an environment variable.</param>
+internal sealed class ConfigSource(
+    string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?> environment)
+{
+    private string? _path;
+    private byte[] _lastValid = [];
+
+    public ConfigReport Read()
+    {
+        var report = ServerConfigReader.Read(file, overrides, environment);
+        _path = report.Config?.File;
+        _lastValid = ReadBytes();
+        return report;
+    }
+
+    /// <summary>Reads all sources again. A file that looks half-written is an error.</summary>
+    /// <param name="pause">Gives a program that still writes the file the time to show that.</param>
+    public async Task<ConfigReport> ReadAgainAsync(Func<Task> pause)
+    {
+        var bytes = ReadBytes();
+        var report = ServerConfigReader.Read(_path, overrides, environment);
+        if (report.Config is null)
+            return report;
+        await pause();
+        if (DoubtAbout(bytes) is { } doubt)
+        {
+            report.Error(new ConfigProblem(doubt, null, _path, null));
+            report.Config = null;
+            return report;
+        }
+
+        _lastValid = bytes;
+        WarnOfOverrides(bytes, report);
+        return report;
+    }
+
+    // The reader reports a file that cannot be read.
+    private byte[] ReadBytes() => _path is null ? [] : ServerConfigReader.ReadBytes(_path, new ConfigReport()) ?? [];
+
+    private string? DoubtAbout(byte[] bytes)
+    {
+        if (!bytes.SequenceEqual(ReadBytes()))
+            return "changed while the server read it. Reload again when it is complete";
+        if (bytes.Length == 0 && _lastValid.Length > 0)
+            return "is empty. If that is intended, write a comment into it";
+        var hasLostItsEnd = _lastValid is [.., (byte)'\n'] && bytes is not [.., (byte)'\n'];
+        return hasLostItsEnd && _lastValid.AsSpan().StartsWith(bytes)
+            ? "seems to be cut off. If it is complete, end its last line with a line break"
+            : null;
+    }
+
+    private void WarnOfOverrides(byte[] bytes, ConfigReport report) => report.Warnings.AddRange(
+        from entry in ZooCfgFile.Parse(bytes).Entries
+        let key = ConfigKeys.Canonical(entry.Key)
+        where ReloadableKeys.Contains(key) && report.Find(key) is { FromCommandLine: true }
+        select new ConfigProblem($"{key} has no effect: the command line overrides it", key, _path, entry.Line));
+}
