@@ -86,6 +86,9 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     /// <summary>Replies have waited for the client at the end of the last turn that had some.</summary>
     public bool IsBehind { get; set; }
 
+    /// <summary>A request of this connection has had to wait for the rate limit.</summary>
+    public bool WasPaused { get; set; }
+
     /// <summary>On the loop's list of connections to flush.</summary>
     public bool Touched { get; set; }
 

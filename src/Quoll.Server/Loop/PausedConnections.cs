@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Quoll.Core;
 using Quoll.Core.Requests;
 
@@ -12,6 +13,8 @@ namespace Quoll.Server.Loop;
 internal sealed class PausedConnections(Action onDue)
 #pragma warning restore CA1001
 {
+    private const int TcpUserTimeout = 18;
+
     private readonly List<ClientConnection> _paused = [];
     private readonly Timer _timer = new(_ => onDue());
     private Instant? _firesAt;
@@ -25,6 +28,9 @@ internal sealed class PausedConnections(Action onDue)
         if (!AwaitPause(connection, now))
             return false;
         _paused.Add(connection);
+        if (!connection.WasPaused)
+            LimitRetransmissions(connection);
+        connection.WasPaused = true;
         return true;
     }
 
@@ -45,6 +51,22 @@ internal sealed class PausedConnections(Action onDue)
         }
 
         _paused.RemoveRange(kept, _paused.Count - kept);
+    }
+
+    // If the client's machine dies, its queued requests would renew its session for the 15 minutes that TCP tries.
+    private static void LimitRetransmissions(ClientConnection connection)
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        try
+        {
+            var timeout = BitConverter.GetBytes(connection.Client!.SessionTimeout);
+            connection.Socket?.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, timeout);
+        }
+        catch (Exception e) when (e is ObjectDisposedException or SocketException)
+        {
+            // The socket has closed, so the next reply ends the connection.
+        }
     }
 
     private bool AwaitPause(ClientConnection connection, Instant now)

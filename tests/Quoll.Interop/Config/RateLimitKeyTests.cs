@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography.X509Certificates;
 using Quoll.Client;
 using Quoll.Interop.Clients;
@@ -104,6 +105,34 @@ public sealed class RateLimitKeyTests
 
         // The last frame is the farewell.
         Assert.Equal(frames - 1, (await reader.GetAsync("/")).Stat.Version);
+    }
+
+    [Theory, EachTransport]
+    public async Task Queued_requests_do_not_keep_the_session_of_a_dead_process_or_machine(Transport transport)
+    {
+        await using var server = await transport.StartAsync($"{Rate}=1");
+        using var killed = await WireClient.OpenAsync(server.Port, timeout: 3_000);
+        using var cutOff = await WireClient.OpenAsync(server.Port, timeout: 3_000);
+        await SendReadsAsync(killed, 1_000);
+        await SendReadsAsync(cutOff, 1_000);
+        await ReceiveAsync(cutOff, 3);
+
+        killed.Dispose();
+        DropAllPackets(cutOff);
+
+        await server.UntilSaidAsync($"session 0x{killed.SessionId:x} expired");
+        await server.UntilSaidAsync($"session 0x{cutOff.SessionId:x} expired");
+    }
+
+    // Attaches a packet filter to the client's socket. Its one instruction is "return 0".
+    private static void DropAllPackets(WireClient client)
+    {
+        const int SocketLevel = 1, AttachFilter = 26, ReturnZero = 6;
+        var code = GC.AllocateArray<long>(1, pinned: true);
+        code[0] = ReturnZero;
+        ReadOnlySpan<nint> program = [code.Length, Marshal.UnsafeAddrOfPinnedArrayElement(code, 0)];
+        client.Socket.SetRawSocketOption(SocketLevel, AttachFilter, MemoryMarshal.AsBytes(program));
+        GC.KeepAlive(code);
     }
 
     private static Task SendReadsAsync(WireClient client, int count) => client.SendAsync(Enumerable.Range(0, count)

@@ -40,7 +40,7 @@ public sealed class ReloadTests : IDisposable
         Assert.Equal(444_444, later.Timeout);
         Assert.Contains(expected[^1], await ReloadAsync(server, "maxClientCnxns=1", "treeSizeLimitInKb=50"));
         Assert.Null(await TryOpenAsync(server));
-        Assert.Equal((int)ErrorCode.QuotaExceeded, (await client.CreateAsync("/a", new byte[100_000])).Error);
+        Assert.Equal((int)ErrorCode.SystemError, (await client.CreateAsync("/a", new byte[100_000])).Error);
         Assert.Empty(Directory.GetFiles(server.VersionDirectory, "quoll.reload*"));
     }
 

@@ -118,6 +118,10 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     {
         CheckCommitted(bytes);
 
+        // A reply to a closed socket causes a reset, which discards the requests that wait for the rate limit.
+        if (_left && _peer!.Pace is not null)
+            _requests.Clear();
+
         // Before the first change of its epoch, an Apache leader has the zxid E|0 in its replies.
         // It keeps no connection of an earlier epoch.
         var actsAsApache = simulation.Traits.NumbersAsApache && Greeted!.Epoch == server.Peer?.LeadsInEpoch;
