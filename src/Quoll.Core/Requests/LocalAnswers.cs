@@ -20,6 +20,7 @@ internal sealed class LocalAnswers(
             if (read.Client.State != ClientState.Closed)
                 lane.Reply(read.Client, read.Xid, database.LastProcessed.Value, ErrorCode.Ok);
             Count(read.Client, read.Op, read.Xid, now, now - arrival, isRead: true);
+            lane.Stats.OnOperation(read.Op);
             events.OnSessionClosed(session.Id, read.Client);
             return;
         }

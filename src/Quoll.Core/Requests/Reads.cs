@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quoll.Core.Access;
 using Quoll.Core.Clients;
 using Quoll.Core.Tree;
@@ -28,10 +29,16 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     /// <summary>The error for one that may fit later. Clients know that they may repeat such a read.</summary>
     public const ErrorCode NoRoom = ErrorCode.OperationTimeout;
 
+    /// <summary>Apache's metrics add a stat to each read, also if the answer has none.</summary>
+    private const int StatBytes = 68;
+
     private readonly DataTree _tree = database.Tree;
     private readonly WatchRequests _watchRequests = new(database, watches);
 
     public WatchSetter Watch { get; init; } = static (table, path, client) => table.Add(path, client, WatchModes.Standard);
+
+    /// <summary>Counts the reads by namespace.</summary>
+    public NamespaceBytes Counted { get; init; } = database.Tree.Namespaces.Reads;
 
     public AnswerSizes Sizes { get; } = new(database.Tree, access);
 
@@ -58,6 +65,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             OpCode.Error => ErrorCode.ThrottledOp,
             _ => throw new InvariantViolationException($"{read.Op} is not a read"),
         };
+        lane.Stats.OnOperation(read.Op);
         if (error == ErrorCode.Ok)
             return error;
         Invariant.Holds(lane.Bytes.Length >= mark);
@@ -85,8 +93,10 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read, out var node);
         if (error != ErrorCode.Ok)
             return error;
-        if (Reserve(_tree[node].DataLength) is { } refusal)
+        ref var znode = ref _tree[node];
+        if (Reserve(znode.DataLength) is { } refusal)
             return refusal;
+        Count(znode, request.Path, Math.Max(znode.DataLength, 0));
         if (request.Watch)
             Watch(watches.Data, request.Path.Span, read.Client);
         var writer = Begin(read);
@@ -105,6 +115,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             Watch(watches.Data, request.Path.AsEchoed().Span, read.Client);
         if (error != ErrorCode.Ok)
             return error;
+        Count(_tree[node], request.Path, 0);
         var writer = Begin(read);
         writer.Write(_tree.StatOf(node));
         lane.EndFrame(ref writer, read.Client);
@@ -122,6 +133,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var list = LongList(node);
         if (list is null && _tree.Lists.IsLong(node))
             return NoRoom;
+        Count(_tree[node], request.Path, _tree.Lengths.OfChildren(node));
         if (request.Watch)
             Watch(watches.Children, request.Path.Span, read.Client);
         if (list is not null)
@@ -253,6 +265,8 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             writer.Write(new GetDataResponse(DataOf(node), _tree.StatOf(node)));
         else
             WriteChildren(ref writer, node);
+        if (error == ErrorCode.Ok)
+            Count(_tree[node], path, op == OpCode.GetData ? _tree.DataOf(node).Length : _tree.Lengths.OfChildren(node));
         return true;
     }
 
@@ -284,6 +298,10 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         lane.Reply(read.Client, ReservedXid.Ping, Zxid, ErrorCode.Ok);
         return ErrorCode.Ok;
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void Count(in ZnodeRow znode, JuteBytes path, long bytes) =>
+        Counted.Add(znode.Namespace, _tree.Lengths.OfPath(path.Span) + bytes + StatBytes);
 
     // Returns the error if the server cannot answer. Otherwise the answer must be the next frame.
     private ErrorCode? Reserve(long size) =>

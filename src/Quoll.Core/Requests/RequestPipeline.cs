@@ -47,6 +47,7 @@ internal sealed class RequestPipeline
         _route = route;
         _outbox = outbox;
         Watches = watches;
+        Stats.Namespaces = database.Tree.Namespaces;
         _audit = database.Options.Audits ? new AuditTrail(outbox.Audited) : null;
         _digests = new DigestNotices(database, outbox.Notices);
         Applier = new TxnApplier(database);
@@ -315,6 +316,8 @@ internal sealed class RequestPipeline
         {
             _writes.RemoveFirst();
             askedFor = write.Client;
+            if (askedFor is not null && header.Type != (int)OpCode.Error)
+                Stats.OnOperation(write.Op);
             if (write.Audited is { } audited)
                 _audit!.OnApplied(audited, Applier, txn);
         }

@@ -1,8 +1,17 @@
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+
 namespace Quoll.Core.Requests;
 
 /// <summary>The numbers of frames received and sent, and the latencies of requests in milliseconds.</summary>
 public sealed class RequestStats
 {
+    /// <summary>The counted operations have numbers from -11 to 107, which differ in these bits.</summary>
+    private const int OpMask = 127;
+
+    private static readonly OpCode[] SharedOps = [.. Enum.GetValues<OpCode>().Where(SharedReads.MayAnswer)];
+    private readonly long[] _operations = new long[OpMask + 1];
+
     public long Received { get; set; }
 
     public long Sent { get; set; }
@@ -49,6 +58,13 @@ public sealed class RequestStats
     /// <summary>Throttled requests that were dropped, because their clients had disconnected.</summary>
     internal long StaleRequests { get; set; }
 
+    /// <summary>The table of the tree that is served.</summary>
+    internal NamespaceTable? Namespaces { get; set; }
+
+    internal long CountOf(OpCode op) => _operations[(int)op & OpMask];
+
+    internal void OnOperation(OpCode op) => _operations[(int)op & OpMask]++;
+
     internal void OnReceived(int bytes)
     {
         Received++;
@@ -63,7 +79,7 @@ public sealed class RequestStats
     }
 
     /// <summary>Takes over the numbers of reads that were answered at once.</summary>
-    internal void Take(RequestStats reads)
+    internal void Take(RequestStats reads, NamespaceBytes byNamespace)
     {
         if (reads.Received == 0)
             return;
@@ -74,6 +90,9 @@ public sealed class RequestStats
         LastResponseSize = reads.LastResponseSize;
         Latency.Add(0, reads.Received);
         ReadLatency.Add(0, reads.Received);
+        foreach (var op in SharedOps)
+            _operations[(int)op & OpMask] += reads.CountOf(op);
+        Namespaces?.Reads.Take(byNamespace, Namespaces.End);
         reads.Reset();
     }
 
@@ -82,6 +101,8 @@ public sealed class RequestStats
         Received = Sent = ThrottleWaits = ThrottledRequests = StaleRequests = 0;
         ReceivedBytes = ConnectRequests = ResumeRequests = Dropped = KeptInElections = 0;
         Array.Clear(Fallbacks);
+        Array.Clear(_operations);
+        Namespaces?.Reset();
         LastResponseSize = -1;
         ResponseSizes.Reset();
         ThrottleTime.Reset();

@@ -17,6 +17,7 @@ internal sealed class SharedReads(ClientLane ofPeer)
     private const int MaxPathBytes = 256 * 1024;
     private readonly List<(WatchTable Table, byte[] Path, Client Client)> _watches = [];
     private readonly List<Session> _active = [];
+    private readonly NamespaceBytes _counted = new();
     private WatchManager? _watched;   // those of the server's present role
     private Reads? _reads;
     private int _pathBytes;
@@ -37,7 +38,11 @@ internal sealed class SharedReads(ClientLane ofPeer)
     {
         var session = read.Client.Session!;
         if (_watched != watches)
-            (_watched, _reads) = (watches, new Reads(database, watches.Access, watches, Lane) { Watch = Keep });
+        {
+            _watched = watches;
+            _reads = new Reads(database, watches.Access, watches, Lane) { Watch = Keep, Counted = _counted };
+        }
+
         if (_reads!.Sizes.LongListOf(read) is > 0 and var node && database.Tree.Lists.Find(node) is null)
             return false;
         if (_active.Count == 0 || _active[^1] != session)
@@ -58,14 +63,18 @@ internal sealed class SharedReads(ClientLane ofPeer)
                 sessions.Touch(session, now);
         }
 
-        stats.Take(Lane.Stats);
+        stats.Take(Lane.Stats, _counted);
         _watches.Clear();
         _active.Clear();
         _pathBytes = 0;
     }
 
     /// <summary>The database is replaced: memory must not hold both.</summary>
-    public void Forget() => (_watched, _reads) = (null, null);
+    public void Forget()
+    {
+        (_watched, _reads) = (null, null);
+        _counted.Reset();
+    }
 
     private void Keep(WatchTable table, ReadOnlySpan<byte> path, Client client)
     {

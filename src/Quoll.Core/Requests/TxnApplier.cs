@@ -244,6 +244,7 @@ internal sealed class TxnApplier(Database database)
         var stat = new StatPersisted(_header.Zxid, _header.Zxid, time, time, 0, 0, 0, created.Owner, _header.Zxid);
         var node = _tree.Add(parent, path, created.Data.Span, created.Data.IsNull, acl, stat);
         _stat = _tree.StatOf(node);
+        CountWrite(node, path, created.Data.Span.Length);
         database.Quotas.OnCreated(path, created.Data.Length);
         Changes.Add(EventType.NodeCreated, path, _tree.Acls[acl]);
         Changes.Add(EventType.NodeChildrenChanged, parentPath, AclOf(parent));
@@ -277,6 +278,7 @@ internal sealed class TxnApplier(Database database)
             Delete(_tree.PathOf(_tree.LeafBelow(node)).ToArray());
         var acl = AclOf(node);
         var length = Math.Max(_tree[node].DataLength, 0);
+        CountWrite(node, path, 0);
         _tree.Remove(node, path);
         database.Quotas.OnDeleted(path, length);
         Changes.Add(EventType.NodeDeleted, path, acl);
@@ -293,6 +295,7 @@ internal sealed class TxnApplier(Database database)
         var before = Math.Max(_tree[node].DataLength, 0);
         _tree.SetData(node, RootAsEmpty(path), txn.Data.Span, txn.Data.IsNull, txn.Version, _header.Zxid, _header.Time);
         _stat = _tree.StatOf(node);
+        CountWrite(node, path, txn.Data.Span.Length);
         database.Quotas.OnDataChanged(path, txn.Data.Length - before);
         Changes.Add(EventType.NodeDataChanged, path, AclOf(node));
         return ErrorCode.Ok;
@@ -307,6 +310,9 @@ internal sealed class TxnApplier(Database database)
         _stat = _tree.StatOf(node);
         return ErrorCode.Ok;
     }
+
+    private void CountWrite(int node, ReadOnlySpan<byte> path, long bytes) =>
+        _tree.Namespaces.Writes.Add(_tree[node].Namespace, _tree.Lengths.OfPath(path) + bytes);
 
     private AclList AclOf(int node) => _tree.Acls[_tree[node].Acl];
 

@@ -30,6 +30,7 @@ internal sealed class DataTree : IHashChains
         Snapshot = new SnapshotCursor(this);
         Lists = new ChildLists(this, options.ChecksKeptLists);
         Counters = new ZnodeCounters(this);
+        Lengths = new NameLengths(this);
         var root = _nodes.Allocate();
         Invariant.Holds(root == Root);
         _nodes[root].ContentCrc = TreeDigest.Content(default, default);
@@ -46,6 +47,10 @@ internal sealed class DataTree : IHashChains
     public SnapshotCursor Snapshot { get; }
 
     public ChildLists Lists { get; }
+
+    public NamespaceTable Namespaces { get; } = new();
+
+    public NameLengths Lengths { get; }
 
     /// <summary>The sequence numbers and versions that are near their end.</summary>
     public ZnodeCounters Counters { get; }
@@ -191,6 +196,7 @@ internal sealed class DataTree : IHashChains
         ref var z = ref _nodes[node];
         z.SnapshotMark = Snapshot.Mark;
         z.Parent = parent;
+        z.Namespace = parent == Root ? Namespaces.Open(name) : _nodes[parent].Namespace;
         z.NameLength = name.Length;
         z.Hash = HashIndex.Hash(_seed, parent, name);
         z.Blob = _blobs.Allocate(name.Length + data.Length);
@@ -209,6 +215,7 @@ internal sealed class DataTree : IHashChains
         up.FirstChild = node;
         up.ChildCount++;
         Lists.OnChildAdded(parent, ref up, name.Length);
+        Lengths.OnChild(parent, name, 1);
         _index.Add(node);
         Count++;
         DataSize += path.Length + data.Length;
@@ -242,6 +249,9 @@ internal sealed class DataTree : IHashChains
             _nodes[z.NextSibling].PreviousSibling = z.PreviousSibling;
         up.ChildCount--;
         Lists.OnChildRemoved(z.Parent, ref up, z.NameLength);
+        Lengths.OnChild(z.Parent, NameOf(node), -1);
+        if (z.Parent == Root)
+            Namespaces.Close(z.Namespace);
         ZnodeBytes -= SizeOf(node, path);
         if (z.Branch != 0)
         {

@@ -34,6 +34,12 @@ internal static class MetricRows<TSource>
         name, MetricKind.Summary, unit, help,
         (metric, source) => [new Reading(metric) { Summary = SummaryValues.Of(read(source)) }]);
 
+    /// <summary>One summary for each label.</summary>
+    public static Metric<TSource> Summaries(
+        string name, string unit, string help, Func<TSource, IEnumerable<(string, SummaryValues)>> read) =>
+        new(name, MetricKind.Summary, unit, help,
+        (metric, source) => read(source).Select(each => new Reading(metric, each.Item1) { Summary = each.Item2 }));
+
     /// <summary>A summary of milliseconds whose quantiles are in <c>mntr</c>.</summary>
     public static Metric<TSource> Latency(string name, string help, Func<TSource, Summary> read) =>
         Summary(name, "ms", help, read) with { QuantilesInMntr = true };

@@ -10,8 +10,12 @@ namespace Quoll.Server.Status;
 
 /// <summary>What metrics read on the peer's turn. They must not wait for the system there.</summary>
 internal sealed record TurnSource(
-    Introspection About, ServerStatus Status, ServerCounters Counters, QuorumSettings Quorum)
+    Introspection About, ServerStatus Status, ServerCounters Counters, ServerConfig Config)
 {
+    public QuorumSettings Quorum => Config.Quorum;
+
+    public NamespaceLabels Namespaces { get; } = new(About, Config);
+
     public RequestStats Requests => About.Requests;
 
     public ProtocolStats Protocol => About.Protocol;

@@ -94,7 +94,14 @@ internal static class MetricTable
         TurnRow.Labelled(
             "quota_exceeded_error_per_namespace", MetricKind.Counter, "",
             "Changes that a quota refused, by the first part of their path.",
-            s => s.Counters.QuotaRefusals.Select(each => (each.Key, each.Value))),
+            s => s.Namespaces.Of(s.Counters.QuotaRefusals)),
+        TurnRow.Summaries(
+            "read_per_namespace", "bytes", "Size of each read, by the first part of its path.",
+            s => s.Namespaces.Reads),
+        TurnRow.Summaries(
+            "write_per_namespace", "bytes", "Size of each applied change, by the first part of its path.",
+            s => s.Namespaces.Writes),
+        .. OperationMetrics.Rows,
 
         // Connections and sessions
         TurnRow.Counter(

@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Quoll.Core.Election;
 
 namespace Quoll.Server.Status;
 
 /// <summary>The form of metrics in <c>mntr</c> and the admin server's <c>monitor</c>: one key for each value.</summary>
-internal static class MonitorReport
+internal static partial class MonitorReport
 {
     /// <summary>The quantiles of a summary, as Apache's servers name them.</summary>
     private static readonly (string Prefix, double Share)[] Quantiles =
@@ -15,7 +16,7 @@ internal static class MonitorReport
     /// <summary>Moves each label into the name, and splits each summary into its numbers.</summary>
     public static IEnumerable<Reading> Flatten(IEnumerable<Reading> readings) => readings.SelectMany(reading =>
     {
-        var metric = reading.Metric with { Name = KeyOf(reading.Metric.Name, reading.Label) };
+        var metric = reading.Metric with { Name = KeyOf(reading.Metric, reading.Label) };
         return metric.Kind == MetricKind.Summary
             ? PartsOf(metric, reading.Summary)
             : [reading with { Metric = metric, Label = null }];
@@ -29,12 +30,24 @@ internal static class MonitorReport
         _ => "looking - election",
     };
 
-    // The names of znodes are in some labels.
-    private static string KeyOf(string key, string? label) =>
-        label is null ? key : $"{string.Concat(label.Select((c, place) => FitsKey(c, place) ? c : '_'))}_{key}";
+    // The names of znodes are in some labels, and no two labels may have one key.
+    private static string KeyOf(Metric metric, string? label) => label switch
+    {
+        null => metric.Name,
+        NamespaceLabels.Other or NamespaceLabels.Hidden => $"_{label[1..]}__{metric.Name}",
+        ['-' or '.', ..] when metric.Kind != MetricKind.Summary =>
+            $"{Escape(label[0])}{Escape(label[1..])}_{metric.Name}",
+        _ => $"{Escape(label)}_{metric.Name}",
+    };
 
-    // Telegraf reads nothing if one line has another character in its key.
-    private static bool FitsKey(char c, int place) => char.IsAsciiLetterOrDigit(c) || (place > 0 && c is '-' or '.');
+    private static string Escape(string label) => Escaped().Replace(label, match => Escape(match.ValueSpan[0]));
+
+    private static string Escape(char c) => $"_x{(int)c:X4}_";
+
+    // Telegraf reads nothing if one key has another character, or begins with a dash or a dot. An underscore is
+    // escaped where it would begin an escape, or the key of one of the server's own labels.
+    [GeneratedRegex(@"[^A-Za-z0-9_.-]|_(?=x[0-9A-F]{4})|^_(?=(other|hidden)_\z)")]
+    private static partial Regex Escaped();
 
     private static IEnumerable<Reading> PartsOf(Metric metric, SummaryValues values)
     {

@@ -12,7 +12,7 @@ internal sealed class ServerMetrics(Func<ServerConfig> configuration, ServerCoun
     public Measurement Copy(Introspection about, int asking = 0)
     {
         var status = new ServerStatus(about, counters, asking);
-        var copied = MetricTable.ReadOnTurn(new TurnSource(about, status, counters, configuration().Quorum));
+        var copied = MetricTable.ReadOnTurn(new TurnSource(about, status, counters, configuration()));
         return new Measurement(status, copied, files => new HostSource(parts, counters, files));
     }
 }

@@ -92,10 +92,12 @@ public sealed partial class AdminCommandTests : IAsyncLifetime
 
         Assert.All(text.TrimEnd('\n').Split('\n'), line => Assert.Matches(Metric(), line));
         Assert.Contains("\nznode_count 6\n", text, StringComparison.Ordinal);
+        Assert.Contains("\nwrite_per_namespace_sum{key=\"a\"} 3\n", text, StringComparison.Ordinal);
         Assert.Matches("\nupdatelatency_count [1-9]", text);
         Assert.Matches("\nfsynctime{quantile=\"0.99\"} [0-9]+\n", text);
         using var monitor = JsonDocument.Parse(await GetAsync(ServerKind.Quoll, "/commands/monitor"));
         var numbers = monitor.RootElement.EnumerateObject().Where(field => field.Value.ValueKind == JsonValueKind.Number)
+            .Where(field => !field.Name.EndsWith("_per_namespace", StringComparison.Ordinal))
             .Select(field => SummaryPart().Replace(field.Name, ""));
         Assert.All(numbers, name => Assert.Contains($"# TYPE {name} ", text, StringComparison.Ordinal));
     }

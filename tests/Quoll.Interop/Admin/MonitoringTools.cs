@@ -88,6 +88,6 @@ internal static partial class MonitoringTools
             new Uri($"http://127.0.0.1:{port}/commands/{command}"), TestContext.Current.CancellationToken));
     }
 
-    [GeneratedRegex(@"^zk_([A-Za-z0-9_]+)\s+([A-Za-z0-9_.-]+)")]
+    [GeneratedRegex(@"^zk_([A-Za-z0-9_][A-Za-z0-9_.-]*)\s+([A-Za-z0-9_.-]+)")]
     private static partial Regex TelegrafLine();
 }

@@ -5,7 +5,6 @@ using Quoll.Server.Config;
 using Quoll.Server.Host;
 using Quoll.Server.Status;
 using Quoll.Tests.Core;
-using Quoll.Tests.Core.Zab;
 
 namespace Quoll.Tests.Server.Status;
 
@@ -15,26 +14,24 @@ public sealed class MonitorReportTests
     [Fact]
     public void The_name_of_a_znode_cannot_break_a_line_of_mntr()
     {
-        using var server = new SteppedServer(SteppedServer.Options(1, SteppedServer.Config(1)));
         var counters = new ServerCounters();
         counters.AddQuotaRefusal("/my app\n/a");
-        var readings = Read(server, counters);
+        var readings = Read(new PeerDriver(), counters);
 
         var lines = MonitorReport.Render(MonitorReport.Flatten(readings)).TrimEnd('\n').Split('\n');
         var labels = readings.Select(reading => reading.Label);
 
-        Assert.All(lines, line => Assert.Matches("^zk_[a-z0-9_]+\t", line));
-        Assert.Contains("zk_my_app__quota_exceeded_error_per_namespace\t1", lines);
+        Assert.All(lines, line => Assert.Matches("^zk_[A-Za-z0-9_]+\t", line));
+        Assert.Contains("zk_my_x0020_app_x000A__quota_exceeded_error_per_namespace\t1", lines);
         Assert.Contains("my app\n", labels);
     }
 
     [Theory]
-    [InlineData("/team:a", "zk_team_a_")]
+    [InlineData("/team:a", "zk_team_x003A_a_")]
     [InlineData("/team-a.b", "zk_team-a.b_")]
-    [InlineData("/.hidden", "zk__hidden_")]
+    [InlineData("/.hidden", "zk__x002E_hidden_")]
     public void A_refusal_by_a_quota_counts_under_the_whole_name_of_its_znode(string path, string prefix)
     {
-        using var server = new SteppedServer(SteppedServer.Options(1, SteppedServer.Config(1)));
         var context = new ServerContext(new ServerConfig(), NullLoggerFactory.Instance);
         var driver = new PeerDriver(new PeerOptions { EnforceQuota = true });
         var client = driver.Connect();
@@ -46,17 +43,32 @@ public sealed class MonitorReportTests
 
         driver.Notices.ForEach(context.OnNotice);
 
-        var report = MonitorReport.Render(MonitorReport.Flatten(Read(server, context.Counters)));
+        var report = MonitorReport.Render(MonitorReport.Flatten(Read(driver, context.Counters)));
         Assert.Contains($"{prefix}quota_exceeded_error_per_namespace\t1", report.Split('\n'));
+    }
+
+    [Fact]
+    public void Different_names_never_share_a_key()
+    {
+        string[] parts = ["", "_", ":", " ", ".", "-", "ä", "ö", "x003A", "_x003A_", "_x002E_", "other", "hidden"];
+        var names = from a in parts from b in parts from c in parts select a + b + c;
+        var metric = new Metric("count", MetricKind.Counter, "", "");
+        var labels = names.Union([NamespaceLabels.Other, NamespaceLabels.Hidden]);
+
+        var keys = MonitorReport.Flatten(labels.Select(label => new Reading(metric, label)))
+            .Select(reading => reading.Metric.Name).ToList();
+
+        Assert.Equal(keys.Count, keys.Distinct().Count());
+        Assert.All(keys, key => Assert.Matches("^[A-Za-z0-9_][A-Za-z0-9_.-]*$", key));
     }
 
     [Fact]
     public void The_configuration_knows_each_word_that_the_server_answers() => Assert.Equal(FourLetterWords.Names, WordNames.All);
 
-    private static Reading[] Read(SteppedServer server, ServerCounters counters)
+    private static Reading[] Read(PeerDriver server, ServerCounters counters)
     {
         var about = server.Peer.Introspection;
         var status = new ServerStatus(about, counters);
-        return MetricTable.ReadOnTurn(new TurnSource(about, status, counters, new QuorumSettings()));
+        return MetricTable.ReadOnTurn(new TurnSource(about, status, counters, new ServerConfig()));
     }
 }
