@@ -1,133 +1,88 @@
-using System.Text.Json;
 using Quoll.Server.Status;
+using static Quoll.Admin.Metrics.OtlpField;
 
 namespace Quoll.Admin.Metrics;
 
-/// <summary>The numbers of <see cref="MetricTable"/> as an OTLP request in JSON.</summary>
-/// <param name="service">The name of the service.</param>
+/// <summary>The numbers of <see cref="MetricTable"/> as an OTLP request.</summary>
+/// <param name="settings">The attributes, the temporality and the encoding.</param>
 /// <param name="instance">Tells this server from the others of the service.</param>
 /// <param name="started">The time from which counters count.</param>
-internal sealed class OtlpReport(string service, string instance, DateTimeOffset started)
+internal sealed class OtlpReport(OtlpSettings settings, string instance, DateTimeOffset started)
 {
+    private const int Delta = 1;
     private const int Cumulative = 2;
+    private readonly Dictionary<(string Name, string? Label), (DateTimeOffset At, decimal Number)> _reported = [];
 
     public byte[] Write(DateTimeOffset now, IEnumerable<Reading> readings)
     {
-        using var bytes = new MemoryStream();
-        using (var json = new Utf8JsonWriter(bytes))
+        var resource = new Dictionary<string, string>
         {
-            json.WriteStartObject();
-            json.WriteStartArray("resourceMetrics");
-            json.WriteStartObject();
-            json.WriteStartObject("resource");
-            WriteAttributes(
-                json, ("service.name", service), ("service.version", ServerCounters.OwnVersion), ("service.instance.id", instance));
-            json.WriteEndObject();
-            json.WriteStartArray("scopeMetrics");
-            json.WriteStartObject();
-            json.WriteStartArray("metrics");
-            foreach (var values in readings.GroupBy(reading => reading.Metric))
-                WriteMetric(json, values.Key, values, now);
-            json.WriteEndArray();
-            json.WriteEndObject();
-            json.WriteEndArray();
-            json.WriteEndObject();
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-
-        return bytes.ToArray();
+            ["service.name"] = "quoll",
+            ["service.version"] = ServerCounters.OwnVersion,
+            ["service.instance.id"] = instance,
+        };
+        foreach (var (key, value) in settings.Resource)
+            resource[key] = value;
+        var attributes = Repeated(1, "attributes", resource.Select(each => AttributeOf(each.Key, each.Value)));
+        var metrics = readings.GroupBy(reading => reading.Metric).Select(values => MetricOf(values.Key, values, now));
+        var scopes = Repeated(2, "scopeMetrics", [[Repeated(2, "metrics", metrics)]]);
+        OtlpField[] request = [Repeated(1, "resourceMetrics", [[Message(1, "resource", attributes), scopes]])];
+        return settings.Protocol == OtlpSettings.Json ? ToJson(request) : ToProtobuf(request);
     }
 
     // The unit is only in the description: collectors would add a unit of its own to the name, which alerts rely on.
-    private void WriteMetric(Utf8JsonWriter json, Metric metric, IEnumerable<Reading> readings, DateTimeOffset now)
+    private OtlpField[] MetricOf(Metric metric, IEnumerable<Reading> readings, DateTimeOffset now)
     {
-        json.WriteStartObject();
-        json.WriteString("name", metric.Name);
-        json.WriteString("description", metric.Description);
-        if (metric.Kind == MetricKind.Summary)
-            WriteSummaries(json, readings, now);
-        else
-            WriteNumbers(json, metric, readings, now);
-        json.WriteEndObject();
+        var points = Repeated(1, "dataPoints", readings.Select(
+            reading => metric.Kind == MetricKind.Summary ? SummaryOf(reading, now) : NumberOf(reading, now)));
+        var temporality = new OtlpField(2, "aggregationTemporality", settings.SendsDeltas ? Delta : Cumulative);
+        var data = metric.Kind switch
+        {
+            MetricKind.Summary => Message(11, "summary", points),
+            MetricKind.Counter => Message(7, "sum", points, temporality, new(3, "isMonotonic", true)),
+            _ => Message(5, "gauge", points),
+        };
+        return [new(1, "name", metric.Name), new(2, "description", metric.Description), data];
     }
 
-    private void WriteNumbers(Utf8JsonWriter json, Metric metric, IEnumerable<Reading> readings, DateTimeOffset now)
+    private OtlpField[] NumberOf(Reading reading, DateTimeOffset now)
     {
-        var isCounter = metric.Kind == MetricKind.Counter;
-        json.WriteStartObject(isCounter ? "sum" : "gauge");
-        if (isCounter)
+        var (since, number) = (started, reading.Number);
+        if (settings.SendsDeltas && reading.Metric.Kind == MetricKind.Counter)
         {
-            json.WriteNumber("aggregationTemporality", Cumulative);
-            json.WriteBoolean("isMonotonic", true);
+            // A counter that has fallen was reset.
+            var key = (reading.Metric.Name, reading.Label);
+            if (_reported.TryGetValue(key, out var last))
+                (since, number) = (last.At, number < last.Number ? number : number - last.Number);
+            _reported[key] = (now, reading.Number);
         }
 
-        json.WriteStartArray("dataPoints");
-        foreach (var reading in readings)
-        {
-            BeginPoint(json, reading.Label, now);
-            if (metric.Format == Metric.Whole)
-                json.WriteString("asInt", reading.Value);
-            else
-                json.WriteNumber("asDouble", (double)reading.Number);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        json.WriteEndObject();
+        OtlpField value = reading.Metric.Format == Metric.Whole
+            ? new(6, "asInt", (long)Math.Round(number, MidpointRounding.AwayFromZero))
+            : new(4, "asDouble", (double)number);
+        return PointOf(reading.Label, since, now, value);
     }
 
-    private void WriteSummaries(Utf8JsonWriter json, IEnumerable<Reading> readings, DateTimeOffset now)
+    private OtlpField[] SummaryOf(Reading reading, DateTimeOffset now)
     {
-        json.WriteStartObject("summary");
-        json.WriteStartArray("dataPoints");
-        foreach (var reading in readings)
-        {
-            var values = reading.Summary;
-            BeginPoint(json, reading.Label, now);
-            json.WriteString("count", $"{values.Count}");
-            json.WriteNumber("sum", values.Sum);
-            json.WriteStartArray("quantileValues");
-            foreach (var (value, share) in (values.Quantiles ?? []).Zip(SummaryValues.Shares))
-            {
-                json.WriteStartObject();
-                json.WriteNumber("quantile", share);
-                json.WriteNumber("value", value);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        json.WriteEndObject();
+        var values = reading.Summary;
+        var quantiles = (values.Quantiles ?? []).Zip(
+            SummaryValues.Shares,
+            OtlpField[] (value, share) => [new(1, "quantile", share), new(2, "value", (double)value)]);
+        return PointOf(
+            reading.Label, started, now, new(4, "count", values.Count), new(5, "sum", (double)values.Sum),
+            Repeated(6, "quantileValues", quantiles));
     }
 
-    private void BeginPoint(Utf8JsonWriter json, string? label, DateTimeOffset now)
-    {
-        json.WriteStartObject();
-        json.WriteString("startTimeUnixNano", NanosecondsOf(started));
-        json.WriteString("timeUnixNano", NanosecondsOf(now));
-        if (label is not null)
-            WriteAttributes(json, ("key", label));
-    }
+    private static OtlpField[] PointOf(
+        string? label, DateTimeOffset since, DateTimeOffset now, params OtlpField[] values) =>
+    [
+        new(2, "startTimeUnixNano", NanosecondsOf(since)), new(3, "timeUnixNano", NanosecondsOf(now)), .. values,
+        Repeated(7, "attributes", label is null ? [] : [AttributeOf("key", label)]),
+    ];
 
-    private static void WriteAttributes(Utf8JsonWriter json, params ReadOnlySpan<(string Key, string Value)> attributes)
-    {
-        json.WriteStartArray("attributes");
-        foreach (var (key, value) in attributes)
-        {
-            json.WriteStartObject();
-            json.WriteString("key", key);
-            json.WriteStartObject("value");
-            json.WriteString("stringValue", value);
-            json.WriteEndObject();
-            json.WriteEndObject();
-        }
+    private static OtlpField[] AttributeOf(string key, string value) =>
+        [new(1, "key", key), Message(2, "value", new OtlpField(1, "stringValue", value))];
 
-        json.WriteEndArray();
-    }
-
-    private static string NanosecondsOf(DateTimeOffset time) => $"{time.ToUnixTimeMilliseconds()}000000";
+    private static long NanosecondsOf(DateTimeOffset time) => time.ToUnixTimeMilliseconds() * 1_000_000;
 }

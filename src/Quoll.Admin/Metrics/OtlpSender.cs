@@ -1,4 +1,3 @@
-using System.Net.Http.Headers;
 using Microsoft.Extensions.Logging;
 using Quoll.Server;
 
@@ -7,14 +6,12 @@ namespace Quoll.Admin.Metrics;
 /// <summary>Sends the metrics to a collector of OpenTelemetry, again and again.</summary>
 internal sealed class OtlpSender : IAsyncDisposable
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
     private readonly OtlpSettings _settings;
     private readonly Func<Task<byte[]>> _measure;
     private readonly ILogger _logger;
-    private readonly HttpClient _http = new() { Timeout = WaitTimeout };
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _sending;
-    private bool _failed;
+    private string? _fault;
 
     /// <param name="settings">The collector.</param>
     /// <param name="measure">Writes a request with the current values.</param>
@@ -29,7 +26,6 @@ internal sealed class OtlpSender : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _sending;
-        _http.Dispose();
         _stop.Dispose();
     }
 
@@ -39,7 +35,7 @@ internal sealed class OtlpSender : IAsyncDisposable
         try
         {
             while (await timer.WaitForNextTickAsync(_stop.Token))
-                OnSent(await SendAsync(await _measure()));
+                OnSent(await OtlpCall.SendAsync(_settings, await _measure(), _stop.Token));
         }
         catch (OperationCanceledException)
         {
@@ -47,31 +43,11 @@ internal sealed class OtlpSender : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns the reason for a failure; null if there was none.</summary>
-    private async Task<string?> SendAsync(byte[] report)
-    {
-        try
-        {
-            using var content = new ByteArrayContent(report);
-            content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-            using var response = await _http.PostAsync(_settings.Address, content, _stop.Token);
-            return response.IsSuccessStatusCode ? null : $"it answered {(int)response.StatusCode}";
-        }
-        catch (HttpRequestException e)
-        {
-            return e.Message;
-        }
-        catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
-        {
-            return $"it did not answer within {WaitTimeout.TotalSeconds} s";
-        }
-    }
-
-    // Only the first of several failures is logged.
+    // Only the first of several equal failures is logged.
     private void OnSent(string? fault)
     {
-        if (fault is not null && !_failed)
-            _logger.MetricsNotSent(_settings.Address, fault);
-        _failed = fault is not null;
+        if (fault is not null && fault != _fault)
+            _logger.MetricsNotSent(_settings.Origin, fault.TrimEnd('.'));
+        _fault = fault;
     }
 }

@@ -10,21 +10,35 @@ internal static class OtlpStart
     public static OtlpSender? StartSender(AdminSubject subject, ILogger logger)
     {
         var (_, counters, _, bound, loop, _) = subject;
-        var (collector, fault) = OtlpSettings.Read(Environment.GetEnvironmentVariable);
-        if (fault is not null)
-            logger.MetricsOff(fault);
-        var names = Environment.GetEnvironmentVariables().Keys.Cast<string>();
-        if (OtlpSettings.Ignored(names).ToList() is [_, ..] ignored)
-            logger.VariablesIgnored(string.Join(", ", ignored));
-        if (collector is null)
+        var environment = Environment.GetEnvironmentVariables().Keys.Cast<string>()
+            .ToDictionary(name => name, name => Environment.GetEnvironmentVariable(name) ?? "");
+        if (ReadSettings(environment, logger) is not { } collector)
             return null;
-        var report = new OtlpReport(collector.Service, $"{Environment.MachineName}:{bound()[0].Port}", counters.Started);
+        var report = new OtlpReport(collector, $"{Environment.MachineName}:{bound()[0].Port}", counters.Started);
         return new OtlpSender(collector, MeasureAsync, logger);
 
         async Task<byte[]> MeasureAsync()
         {
             var measurement = await loop.AskAsync(peer => subject.Metrics.Copy(peer.Introspection));
             return report.Write(DateTimeOffset.UtcNow, measurement.ForCollectors());
+        }
+    }
+
+    /// <summary>Logs what cannot be used. Returns null if no metrics are to be sent.</summary>
+    public static OtlpSettings? ReadSettings(IReadOnlyDictionary<string, string> environment, ILogger logger)
+    {
+        try
+        {
+            var variables = new OtlpVariables(environment);
+            var settings = OtlpSettings.Read(variables);
+            if (variables.Ignored.ToList() is [_, ..] ignored)
+                logger.VariablesIgnored(string.Join(", ", ignored));
+            return settings;
+        }
+        catch (OtlpException e)
+        {
+            logger.MetricsOff(e.Message);
+            return null;
         }
     }
 }

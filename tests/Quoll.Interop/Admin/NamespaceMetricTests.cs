@@ -1,4 +1,4 @@
-using Quoll.Interop.Clients;
+using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Admin;

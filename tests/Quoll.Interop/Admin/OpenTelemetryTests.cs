@@ -20,6 +20,7 @@ public sealed class OpenTelemetryTests
         var environment = new Dictionary<string, string>
         {
             ["OTEL_EXPORTER_OTLP_ENDPOINT"] = address,
+            ["OTEL_EXPORTER_OTLP_HEADERS"] = "x-api-key=not-for-the-log",
             ["OTEL_SERVICE_NAME"] = "coordination",
             ["OTEL_METRIC_EXPORT_INTERVAL"] = "100",
         };
@@ -33,6 +34,8 @@ public sealed class OpenTelemetryTests
         context.Response.Close();
 
         Assert.Equal(("/v1/metrics", "application/json"), (context.Request.Url!.AbsolutePath, context.Request.ContentType));
+        Assert.Equal("not-for-the-log", context.Request.Headers["x-api-key"]);
+        Assert.DoesNotContain("not-for-the-log", server.WholeOutput, StringComparison.Ordinal);
         var resource = report.RootElement.GetProperty("resourceMetrics")[0];
         Assert.Equal("coordination", resource.GetProperty("resource").GetProperty("attributes")[0].GetProperty("value")
             .GetProperty("stringValue").GetString());

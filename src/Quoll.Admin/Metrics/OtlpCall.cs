@@ -1,0 +1,100 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.IO.Compression;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Quoll.Admin.Metrics;
+
+/// <summary>Sends one report on a new connection, so that renewed certificates and new addresses take effect.</summary>
+internal static class OtlpCall
+{
+    private const int MaxAnswerBytes = 1024 * 1024;
+
+    /// <summary>Returns the reason for a failure, or null. It never quotes the answer, which may echo a key.</summary>
+    public static async Task<string?> SendAsync(OtlpSettings settings, byte[] report, CancellationToken stop)
+    {
+        X509Certificate2Collection certificates = [];
+        try
+        {
+            // A redirect would take the headers to another host.
+            using var handler = new SocketsHttpHandler { AllowAutoRedirect = settings.Headers.Count == 0 };
+            if (settings.Tls is { } tls)
+                handler.SslOptions = tls.Load(certificates);
+            using var http = new HttpClient(handler);
+            (http.Timeout, http.MaxResponseContentBufferSize) = (settings.TimeLimit, MaxAnswerBytes);
+            using var request = RequestOf(settings, settings.Compresses ? Compress(report) : report);
+            using var response = await http.SendAsync(request, stop);
+            if (!response.IsSuccessStatusCode)
+                return $"it answered {(int)response.StatusCode}";
+            return settings.Protocol == OtlpSettings.Grpc ? GrpcFaultOf(response) : null;
+        }
+        catch (OtlpException e)
+        {
+            return e.Message;
+        }
+        catch (HttpRequestException e)
+        {
+            return e switch
+            {
+                { InnerException: AuthenticationException cause } => cause.Message,
+                { HttpRequestError: HttpRequestError.InvalidResponse } => $"it does not speak {settings.Protocol}",
+                _ => e.Message,
+            };
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            return $"it did not answer within {settings.TimeLimit.TotalMilliseconds} ms";
+        }
+        finally
+        {
+            foreach (var certificate in certificates)
+                certificate.Dispose();
+        }
+    }
+
+    private static HttpRequestMessage RequestOf(OtlpSettings settings, byte[] body)
+    {
+        var request = new HttpRequestMessage(HttpMethod.Post, settings.Address);
+        foreach (var (key, value) in settings.Headers)
+            request.Headers.TryAddWithoutValidation(key, value);
+        if (settings.Protocol == OtlpSettings.Grpc)
+        {
+            (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
+            request.Headers.Add("te", "trailers");
+            request.Headers.Add("grpc-encoding", settings.Compresses ? "gzip" : "identity");
+            byte[] frame = [Convert.ToByte(settings.Compresses), 0, 0, 0, 0, .. body];
+            BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(1), body.Length);
+            request.Content = ContentOf(frame, "grpc");
+            return request;
+        }
+
+        request.Content = ContentOf(body, settings.Protocol == OtlpSettings.Json ? "json" : "x-protobuf");
+        if (settings.Compresses)
+            request.Content.Headers.ContentEncoding.Add("gzip");
+        return request;
+    }
+
+    private static ByteArrayContent ContentOf(byte[] body, string type) =>
+        new(body) { Headers = { ContentType = new MediaTypeHeaderValue($"application/{type}") } };
+
+    // An answer without a body has the status in its headers.
+    private static string? GrpcFaultOf(HttpResponseMessage response)
+    {
+        var headers = response.Headers.Contains("grpc-status") ? response.Headers : response.TrailingHeaders;
+        var text = headers.TryGetValues("grpc-status", out var values) ? values.First() : null;
+        if (!int.TryParse(text, CultureInfo.InvariantCulture, out var status))
+            return "it answered without a gRPC status";
+        return status == 0 ? null : $"it answered with the gRPC status {status}";
+    }
+
+    private static byte[] Compress(byte[] report)
+    {
+        using var bytes = new MemoryStream();
+        using (var gzip = new GZipStream(bytes, CompressionLevel.Optimal))
+            gzip.Write(report);
+        return bytes.ToArray();
+    }
+}
