@@ -1,4 +1,5 @@
 # Alerts for Prometheus. Its configuration needs this file in rule_files, and all servers in a job with the name "quoll".
+# The patterns with _total also match the counters of servers with metricsProvider.counterSuffix=true.
 groups:
   - name: quoll
     rules:
@@ -33,7 +34,7 @@ groups:
         annotations:
           summary: "One of a hundred writes at {{ $labels.instance }} takes over {{ $value }} ms."
       - alert: DataDiffer
-        expr: increase(digest_mismatches_count[10m]) > 0
+        expr: increase({__name__=~"digest_mismatches_count(_total)?"}[10m]) > 0
         annotations:
           summary: "The data of {{ $labels.instance }} differ from those of its leader or of its log."
       - alert: DiskFillsUp
@@ -45,6 +46,26 @@ groups:
         expr: tree_size_bytes > 0.8 * tree_size_limit_bytes
         annotations:
           summary: "The tree of {{ $labels.instance }} takes {{ $value | humanize1024 }}B. At its limit, the leader refuses to let it grow. The log names the largest subtree."
+      - alert: RepliesFillMemory
+        expr: quoll_waiting_reply_bytes > 0.8 * quoll_reply_budget_bytes
+        for: 5m
+        annotations:
+          summary: "{{ $value | humanize1024 }}B of replies wait for slow clients of {{ $labels.instance }}. At the limit, large reads wait."
+      - alert: ManyZnodes
+        expr: znode_count > 5e6
+        for: 15m
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize }} znodes. Run quoll du / to see where they are."
+      - alert: ManyWatches
+        expr: watch_count > 1e6
+        for: 15m
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize }} watches. The console shows their sessions."
+      - alert: RequestsQueueUp
+        expr: outstanding_requests > 500
+        for: 5m
+        annotations:
+          summary: "{{ $value }} requests wait at {{ $labels.instance }}. Run quoll top to see the busiest clients."
       - alert: ZnodeCountersRunOut
         expr: znode_counters_left < 5e8
         annotations:
@@ -54,7 +75,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has taken part in {{ $value | humanize }} elections within an hour. Its log says why."
       - alert: FilesRunOut
-        expr: open_file_descriptor_count > 0.8 * max_file_descriptor_count
+        expr: open_file_descriptor_count > 0.8 * (max_file_descriptor_count > 0)
         for: 5m
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} files and connections open, and soon accepts no more."

@@ -2,12 +2,14 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Crash;
 using Quoll.Interop.Ensembles;
+using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Admin;
 
-/// <summary>Prometheus reads the servers of an ensemble, with the alerts and the dashboard of this repository.</summary>
+/// <summary>Prometheus reads real servers, with the alerts and the dashboard of this repository.</summary>
 [Trait("server", "Quoll")]
 public sealed partial class PrometheusTests : IDisposable
 {
@@ -20,6 +22,43 @@ public sealed partial class PrometheusTests : IDisposable
     {
         _files.Dispose();
         _http.Dispose();
+    }
+
+    [Fact]
+    public async Task Each_alert_fires_beyond_its_limit_and_not_before()
+    {
+        using var promtool = ClientProgram.Start("promtool", "test", "rules", PathOf("alerts.test.yml"));
+        await promtool.FinishAsync();
+
+        var tested = Repository("alerts.test.yml");
+        Assert.All(Alerts().Keys, name => Assert.Contains($"\"{name}\"", tested, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_standalone_server_has_the_metrics_also_if_its_counters_end_in_total()
+    {
+        using var authority = new TestAuthority();
+        var port = LoopbackPorts.Free();
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, "metricsProvider.className=PrometheusMetricsProvider", $"metricsProvider.httpPort={port}",
+            "metricsProvider.httpHost=127.0.0.1", "metricsProvider.counterSuffix=true",
+            $"secureClientPort={LoopbackPorts.Free()}", "secureClientPortAddress=127.0.0.1",
+            $"ssl.keyStore.location={authority.Issue("CN=server", ["localhost"], to: 5)}",
+            $"ssl.trustStore.location={authority.Trust}");
+        await File.WriteAllTextAsync(
+            Path.Combine(server.DataDirectory, "quoll.backup"), $"{DateTimeOffset.UtcNow.AddDays(-2):O}",
+            TestContext.Current.CancellationToken);
+        using var session = await RawSession.OpenAsync(server.EndPoint);
+        await session.CreateAsync("/a", "x");
+        await session.GetAsync("/a");
+
+        using var prometheus = ClientProgram.Start("prometheus", Arguments([port]));
+
+        await UntilAllHaveValuesAsync(except: ["NoLeader", "VoterMissing"]);
+        await UntilFiringAsync("CertificateEnds|BackupIsOld", 2);
+
+        // The other alerts depend on the machine.
+        await UntilAsync("ALERTS{alertname!~\"Slow.*|Disk.*\"}", results => results == 2);
     }
 
     [Fact]
@@ -39,18 +78,37 @@ public sealed partial class PrometheusTests : IDisposable
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, clients: 2);
             using var prometheus = ClientProgram.Start("prometheus", Arguments(ports));
-            foreach (var query in QueriesOf(Repository("dashboard.json")))
-                await UntilAsync(query, results => results > 0);
+            await UntilAllHaveValuesAsync(except: ["NoLeader", "CertificateEnds", "BackupIsOld"]);
+            await UntilFiringAsync("ServerDown|VoterMissing|NoLeader", 0);
             foreach (var (server, port) in ensemble.Servers.Zip(adminPorts))
                 await MonitoringTools.AssertReadableAsync(server, port);
 
             ensemble.Servers[0].Kill();
-            await UntilAsync("ALERTS{alertname=\"ServerDown\",alertstate=\"firing\"}", results => results == 1);
+            await UntilFiringAsync("ServerDown|VoterMissing", 2);
             ensemble.Servers[0].Begin();
             await ensemble.AgreeAsync();
             await load.FinishAsync();
+
+            ensemble.Servers[0].Kill();
+            ensemble.Servers[1].Kill();
+            await UntilFiringAsync("ServerDown|NoLeader", 3);
         });
     }
+
+    // With "bool", a comparison has a result whenever both sides exist and their labels match.
+    private async Task UntilAllHaveValuesAsync(string[] except)
+    {
+        var alerts = Alerts().ExceptBy(except, alert => alert.Key)
+            .Select(alert => Comparison().Replace(alert.Value, "$0bool ", count: 1));
+        foreach (var query in QueriesOf(Repository("dashboard.json")).Concat(alerts))
+            await UntilAsync(query, results => results > 0);
+    }
+
+    private Task UntilFiringAsync(string names, int count) =>
+        UntilAsync($"ALERTS{{alertname=~\"{names}\",alertstate=\"firing\"}}", results => results == count);
+
+    private static Dictionary<string, string> Alerts() => Repository("alerts.yml").Split("- alert: ").Skip(1)
+        .ToDictionary(rule => rule.Split('\n')[0], rule => rule.Split("expr: ")[1].Split('\n')[0]);
 
     // The alerts fire at once, and the numbers are read more often than usual.
     private string[] Arguments(int[] servers)
@@ -96,7 +154,12 @@ public sealed partial class PrometheusTests : IDisposable
         ];
     }
 
-    private static string Repository(string name) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "monitoring", name));
+    private static string Repository(string name) => File.ReadAllText(PathOf(name));
+
+    private static string PathOf(string name) => Path.Combine(AppContext.BaseDirectory, "monitoring", name);
+
+    [GeneratedRegex(" (==|<|>) ")]
+    private static partial Regex Comparison();
 
     [GeneratedRegex("for: [0-9]+[smh]")]
     private static partial Regex For();

@@ -1,0 +1,55 @@
+# Run with: promtool test rules alerts.test.yml
+# The server is healthy for two hours. Then each value crosses the limit of its alert.
+rule_files: [alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="quoll"}', values: 1x120 0x70 }
+      - { series: 'quoll_info{state="leader"}', values: 1x120 }
+      - { series: 'quoll_info{state="looking"}', values: _x121 1x70 }
+      - { series: quorum_size, values: 3x190 }
+      - { series: synced_followers, values: 2x190 }
+      - { series: synced_non_voting_followers, values: 0x120 1x70 }
+      - { series: log_disk_waits_ms, values: 0x120 6000x70 }
+      - { series: 'fsynctime{quantile="0.99"}', values: 100x120 101x70 }
+      - { series: 'updatelatency{quantile="0.99"}', values: 200x120 201x70 }
+      - { series: digest_mismatches_count, values: 1x120 1+1x70 }
+      - { series: quoll_disk_free_bytes, values: 2e9x120 1e9x70 }
+      - { series: tree_size_limit_bytes, values: 100x190 }
+      - { series: tree_size_bytes, values: 80x120 81x70 }
+      - { series: quoll_reply_budget_bytes, values: 100x190 }
+      - { series: quoll_waiting_reply_bytes, values: 80x120 81x70 }
+      - { series: znode_count, values: 5e6x120 6e6x70 }
+      - { series: watch_count, values: 1e6x120 2e6x70 }
+      - { series: outstanding_requests, values: 500x120 501x70 }
+      - { series: znode_counters_left, values: 500000000x120 499999999x70 }
+      - { series: election_time_count, values: 9x120 9+1x70 }
+      - { series: max_file_descriptor_count, values: -1x60 100x130 }
+      - { series: open_file_descriptor_count, values: 80x120 81x70 }
+      - { series: client_certificate_days_left, values: 14x120 13x70 }
+      - { series: quoll_backup_age_seconds, values: 93600x120 93601x70 }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[2h])
+        eval_time: 2h
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 190m
+        exp_samples:
+          - { labels: '{alertname="ServerDown"}', value: 1 }
+          - { labels: '{alertname="NoLeader"}', value: 1 }
+          - { labels: '{alertname="VoterMissing"}', value: 1 }
+          - { labels: '{alertname="DiskHangs"}', value: 1 }
+          - { labels: '{alertname="SlowDisk"}', value: 1 }
+          - { labels: '{alertname="SlowWrites"}', value: 1 }
+          - { labels: '{alertname="DataDiffer"}', value: 1 }
+          - { labels: '{alertname="DiskFillsUp"}', value: 1 }
+          - { labels: '{alertname="TreeFillsMemory"}', value: 1 }
+          - { labels: '{alertname="RepliesFillMemory"}', value: 1 }
+          - { labels: '{alertname="ManyZnodes"}', value: 1 }
+          - { labels: '{alertname="ManyWatches"}', value: 1 }
+          - { labels: '{alertname="RequestsQueueUp"}', value: 1 }
+          - { labels: '{alertname="ZnodeCountersRunOut"}', value: 1 }
+          - { labels: '{alertname="NoStableLeader"}', value: 1 }
+          - { labels: '{alertname="FilesRunOut"}', value: 1 }
+          - { labels: '{alertname="CertificateEnds"}', value: 1 }
+          - { labels: '{alertname="BackupIsOld"}', value: 1 }
