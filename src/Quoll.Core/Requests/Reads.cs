@@ -100,7 +100,8 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         if (request.Watch)
             Watch(watches.Data, request.Path.Span, read.Client);
         var writer = Begin(read);
-        writer.Write(new GetDataResponse(DataOf(node), _tree.StatOf(node)));
+        var data = znode.DataLength < 0 ? default : new JuteBytes(_tree.DataOf(node));
+        writer.Write(new GetDataResponse(data, _tree.StatOf(node)));
         lane.EndFrame(ref writer, read.Client);
         return ErrorCode.Ok;
     }
@@ -128,10 +129,12 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read, out var node);
         if (error != ErrorCode.Ok)
             return error;
-        if (_tree.Lists.SizeOf(node) > lane.Budget.MaxAnswer)
+        var size = _tree.Lists.SizeOf(node);
+        if (size > lane.Budget.MaxAnswer)
             return TooLarge;
-        var list = LongList(node);
-        if (list is null && _tree.Lists.IsLong(node))
+        var isLong = _tree.Lists.IsLong(node);
+        var list = isLong ? LongList(node) : null;
+        if (isLong && list is null)
             return NoRoom;
         Count(_tree[node], request.Path, _tree.Lengths.OfChildren(node));
         if (request.Watch)
@@ -144,7 +147,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         }
 
         var writer = Begin(read);
-        WriteChildren(ref writer, node);
+        _tree.Lists.Write(node, writer.Fixed((int)size));
         if (read.Op == OpCode.GetChildren2)
             writer.Write(_tree.StatOf(node));
         lane.EndFrame(ref writer, read.Client);
@@ -301,7 +304,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Count(in ZnodeRow znode, JuteBytes path, long bytes) =>
-        Counted.Add(znode.Namespace, _tree.Lengths.OfPath(path.Span) + bytes + StatBytes);
+        Counted.Add(znode.Namespace, NameLengths.OfPath(znode, path.Span) + bytes + StatBytes);
 
     // Returns the error if the server cannot answer. Otherwise the answer must be the next frame.
     private ErrorCode? Reserve(long size) =>

@@ -312,7 +312,7 @@ internal sealed class TxnApplier(Database database)
     }
 
     private void CountWrite(int node, ReadOnlySpan<byte> path, long bytes) =>
-        _tree.Namespaces.Writes.Add(_tree[node].Namespace, _tree.Lengths.OfPath(path) + bytes);
+        _tree.Namespaces.Writes.Add(_tree[node].Namespace, NameLengths.OfPath(_tree[node], path) + bytes);
 
     private AclList AclOf(int node) => _tree.Acls[_tree[node].Acl];
 

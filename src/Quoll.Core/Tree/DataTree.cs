@@ -1,3 +1,4 @@
+using System.Text;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 
@@ -176,12 +177,15 @@ internal sealed class DataTree : IHashChains
     /// <summary>The stat for clients: cversion counts creations and deletions, and only sessions appear as owners.</summary>
     public Stat StatOf(int node)
     {
-        var s = PersistedStatOf(node);
-        var children = ChildCountOf(node);
-        var owner = OwnerTypes.KindOf(s.EphemeralOwner) == OwnerKind.Session ? s.EphemeralOwner : 0;
+        ref var z = ref _nodes[node];
+        var length = Math.Max(z.DataLength, 0);
+        if (z.Branch == 0)
+            return new Stat(z.Czxid, z.Mzxid, z.Ctime, z.Mtime, z.Version, 0, 0, 0, length, 0, z.Czxid);
+        ref var b = ref _branches[z.Branch];
+        var owner = OwnerTypes.KindOf(b.EphemeralOwner) == OwnerKind.Session ? b.EphemeralOwner : 0;
         return new Stat(
-            s.Czxid, s.Mzxid, s.Ctime, s.Mtime, s.Version, unchecked((s.Cversion * 2) - children), s.Aversion,
-            owner, Math.Max(_nodes[node].DataLength, 0), children, s.Pzxid);
+            z.Czxid, z.Mzxid, z.Ctime, z.Mtime, z.Version, unchecked((b.Cversion * 2) - b.ChildCount), b.Aversion,
+            owner, length, b.ChildCount, b.Pzxid);
     }
 
     /// <summary>True if a znode can have this path, given that its parent exists: absolute, and without an empty name.</summary>
@@ -196,7 +200,8 @@ internal sealed class DataTree : IHashChains
         ref var z = ref _nodes[node];
         z.SnapshotMark = Snapshot.Mark;
         z.Parent = parent;
-        z.Namespace = parent == Root ? Namespaces.Open(name) : _nodes[parent].Namespace;
+        z.Namespace = parent == Root ? (byte)Namespaces.Open(name) : _nodes[parent].Namespace;
+        z.HasWidePath = !Ascii.IsValid(path);
         z.NameLength = name.Length;
         z.Hash = HashIndex.Hash(_seed, parent, name);
         z.Blob = _blobs.Allocate(name.Length + data.Length);
@@ -215,7 +220,8 @@ internal sealed class DataTree : IHashChains
         up.FirstChild = node;
         up.ChildCount++;
         Lists.OnChildAdded(parent, ref up, name.Length);
-        Lengths.OnChild(parent, name, 1);
+        if (z.HasWidePath)
+            Lengths.OnChild(parent, name, 1);
         _index.Add(node);
         Count++;
         DataSize += path.Length + data.Length;
@@ -249,7 +255,8 @@ internal sealed class DataTree : IHashChains
             _nodes[z.NextSibling].PreviousSibling = z.PreviousSibling;
         up.ChildCount--;
         Lists.OnChildRemoved(z.Parent, ref up, z.NameLength);
-        Lengths.OnChild(z.Parent, NameOf(node), -1);
+        if (z.HasWidePath)
+            Lengths.OnChild(z.Parent, NameOf(node), -1);
         if (z.Parent == Root)
             Namespaces.Close(z.Namespace);
         ZnodeBytes -= SizeOf(node, path);

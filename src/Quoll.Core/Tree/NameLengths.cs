@@ -1,16 +1,16 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Quoll.Core.Tree;
 
-/// <summary>Lengths in characters, which Apache's metrics count. While all names are ASCII, no text is read.</summary>
+/// <summary>Lengths in characters, which Apache's metrics count. Only text that is not ASCII is read.</summary>
 internal sealed class NameLengths(DataTree tree)
 {
     // For each parent of names that are not ASCII: their bytes minus their characters.
     private readonly Dictionary<int, long> _surplus = [];
-    private bool _isAscii = true;
 
-    /// <summary>The length of the path of a znode that exists.</summary>
-    public int OfPath(ReadOnlySpan<byte> path) => _isAscii ? path.Length : Encoding.UTF8.GetCharCount(path);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static int OfPath(in ZnodeRow znode, ReadOnlySpan<byte> path) => znode.HasWidePath ? Of(path) : path.Length;
 
     /// <summary>The lengths of the names of all children.</summary>
     public long OfChildren(int node)
@@ -19,19 +19,20 @@ internal sealed class NameLengths(DataTree tree)
             return 0;
         ref var branch = ref tree.BranchOf(node);
         var bytes = branch.ListBytes - ((long)sizeof(int) * branch.ChildCount);
-        return _isAscii ? bytes : bytes - _surplus.GetValueOrDefault(node);
+        return _surplus.Count > 0 && _surplus.TryGetValue(node, out var surplus) ? bytes - surplus : bytes;
     }
 
     /// <summary>A child was added (1) or removed (-1).</summary>
     public void OnChild(int parent, ReadOnlySpan<byte> name, int change)
     {
-        if (Ascii.IsValid(name))
-            return;
-        var surplus = _surplus.GetValueOrDefault(parent) + (change * (name.Length - Encoding.UTF8.GetCharCount(name)));
+        var surplus = _surplus.GetValueOrDefault(parent) + (change * (name.Length - Of(name)));
         if (surplus == 0)
             _surplus.Remove(parent);
         else
             _surplus[parent] = surplus;
-        _isAscii = _surplus.Count == 0;
     }
+
+    // Inlined, the decoder slows down the reads of ASCII paths, too.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static int Of(ReadOnlySpan<byte> text) => Encoding.UTF8.GetCharCount(text);
 }

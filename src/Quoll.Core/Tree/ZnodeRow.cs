@@ -21,7 +21,8 @@ internal struct ZnodeRow
     public SlabRef Blob;        // the name, then the data
     public int DataLength;      // -1: null, which clients can distinguish from empty
     public uint ContentCrc;     // CRC-32 over path and data: the first part of the znode's digest
-    public int Namespace;       // the slot of its top-level znode in the NamespaceTable
+    public byte Namespace;      // the slot of its top-level znode in the NamespaceTable
+    public bool HasWidePath;    // its path is not ASCII
     private int _nameLength;    // bit 31: the snapshot mark
 
     private const int MarkBit = int.MinValue;

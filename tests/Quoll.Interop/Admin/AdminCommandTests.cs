@@ -59,13 +59,16 @@ public sealed partial class AdminCommandTests : IAsyncLifetime
         }
 
         // Tools know the numbers by Apache's names; names of our own are for the console and quoll doctor.
+        // Only Apache's development version counts operations.
         Assert.Equal(
             [
                 ".disk_free_bytes: Number", ".disk_size_bytes: Number", ".log_disk_waits_ms: Number",
                 ".serial_work_percent: Number", ".tree_size_bytes: Number", ".tree_size_limit_bytes: Number",
+                ".znode_counters_left: Number",
             ],
             (await FieldsAsync(ServerKind.Quoll, "monitor")).Except(await FieldsAsync(ServerKind.Apache, "monitor"))
-                .Order(StringComparer.Ordinal));
+                .Order(StringComparer.Ordinal)
+                .Where(field => !field.StartsWith(".op_count_", StringComparison.Ordinal)));
         sessions.ForEach(session => session.Dispose());
     }
 

@@ -36,13 +36,12 @@ public sealed class RequestMetricTests
     }
 
     [Fact]
-    public void A_local_session_counts_when_it_begins_and_when_it_ends()
+    public void A_local_session_counts_when_it_ends()
     {
         var driver = new PeerDriver(new PeerOptions { LocalSessions = true });
         driver.Connect().Call(Ask.Close);
 
-        var stats = driver.Peer.Introspection.Requests;
-        Assert.Equal((1, 1), (stats.CountOf(OpCode.CreateSession), stats.CountOf(OpCode.CloseSession)));
+        Assert.Equal(1, driver.Peer.Introspection.Requests.CountOf(OpCode.CloseSession));
     }
 
     [Fact]
