@@ -153,7 +153,9 @@ public sealed class Scenario
         _reader?.Stop();
         foreach (var client in _clients)
             client.Stop();
-        _simulation.Run(Aftermath);
+
+        // Under a rate limit, the queued requests of a vanished client renew its session for one more timeout.
+        _simulation.Run(_simulation.Traits.RateLimit > 0 ? 2 * Aftermath : Aftermath);
         if (_simulation.Violations.Count > 0)
             return;
         foreach (var server in _simulation.Servers.Where(server => !server.ServesChanges))

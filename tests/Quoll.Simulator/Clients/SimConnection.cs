@@ -89,7 +89,20 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     }
 
     /// <summary>The client gives the connection up, and the server does not learn of that.</summary>
-    public void Abandon() => _closed = true;
+    public void Abandon()
+    {
+        _closed = true;
+
+        // The real host lets TCP give a paused connection up after the session's timeout.
+        if (simulation.Traits.RateLimit > 0 && _peer is { SessionTimeout: > 0 and var timeout })
+            simulation.After(timeout * 1000L, DropPausedRequests);
+    }
+
+    private void DropPausedRequests()
+    {
+        if (_peer!.Pace is not null)
+            _requests.Clear();
+    }
 
     /// <summary>Passes received requests to the server while it accepts them. The others wait.</summary>
     public void Feed()
@@ -119,8 +132,8 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         CheckCommitted(bytes);
 
         // A reply to a closed socket causes a reset, which discards the requests that wait for the rate limit.
-        if (_left && _peer!.Pace is not null)
-            _requests.Clear();
+        if (_left)
+            DropPausedRequests();
 
         // Before the first change of its epoch, an Apache leader has the zxid E|0 in its replies.
         // It keeps no connection of an earlier epoch.
