@@ -24,6 +24,8 @@ const views = {
   sessions: '#/sessions',
   changes: '#/changes',
   servers: '#/servers',
+  load: '#/load',
+  memory: '#/memory',
 };
 
 let wrong = 0;

@@ -12,6 +12,8 @@ for (const [name, view, seconds] of [
   ['console-sessions', 'sessions', 5],
   ['console-changes', `changes/app?since=${changes.find(change => change.kind === 'set').zxid}`, 2],
   ['console-servers', 'servers', 2],
+  ['console-load', 'load', 2],
+  ['console-memory', 'memory', 2],
 ]) {
   await page.goto(`${address}/#/${view}`);
   if (name === 'console-recipes') await page.click('text=Read it from the log');

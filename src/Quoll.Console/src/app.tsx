@@ -2,24 +2,27 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { HistoryAnswer, Overview } from './answers';
 import { ask, setServerTime, SILENT_AFTER, silence } from './api';
 import { Band } from './band';
+import { whyStale } from './ensemble';
 import { firstSight } from './firstSight';
 import { joinHistory, remember, type Sample } from './history';
 import { areKeysOn, isTyping } from './keys';
 import { Palette } from './palette';
 import { ChangesPage } from './pages/changes';
+import { LoadPage } from './pages/load';
+import { MemoryPage } from './pages/memory';
 import { OverviewPage } from './pages/overview';
 import { RecipesPage } from './pages/recipes';
 import { ServersPage } from './pages/servers';
 import { SessionsPage } from './pages/sessions';
 import { ZnodesPage } from './pages/znodes';
 import { addressOf, PAGES, placeOf, type Place } from './route';
-import { Switch } from './switch';
+import { ChangesAreOff, Switch } from './switch';
 import { useAnswer } from './useAnswer';
 import { plural } from './words';
 import { signOut, stopWriting, useUser, whenWriting } from './writing';
 
 const OFTEN = 2000,
-  SELDOM = 10_000;
+  SELDOM = 5000;
 
 function usePlace(): Place {
   const [place, set] = useState(placeOf(location.hash));
@@ -49,7 +52,7 @@ function State({ of, isSilent }: { of: Overview | null; isSilent: boolean }) {
   const weight = headline.weight === 'fault' ? 'fault' : headline.weight === 'warn' || findings.length ? 'warn' : 'second';
   return (
     <span class={`cut ${weight}`}>
-      {/^[^,.]*/.exec(headline.text)}
+      {headline.text.split(/[,.:](?: |$)/)[0]}
       {headline.weight === 'fault' ? '' : warnings}
     </span>
   );
@@ -71,6 +74,9 @@ export function App() {
   const name = data?.self ?? 'Quoll',
     isSilent = useSilent(),
     user = useUser();
+  const servers = data?.servers ?? [],
+    stale = data && whyStale(data),
+    isReadOnly = data?.takesChanges === false;
   // The charts begin with what the server remembers. Without an answer they begin now.
   useEffect(() => {
     firstSight
@@ -113,7 +119,7 @@ export function App() {
       >
         Skip to content
       </a>
-      <Band server={name} />
+      <Band server={name} stale={stale} />
       <nav aria-label="Pages">
         <div class="ensemble">
           <b class="cut">{name}</b>
@@ -145,12 +151,14 @@ export function App() {
       <main id="main" tabIndex={-1} ref={main}>
         {page === 'overview' && <OverviewPage answer={overview} history={history.current} isSilent={isSilent} />}
         {page === 'znodes' && <ZnodesPage path={path} search={search} />}
-        {page === 'recipes' && <RecipesPage path={path} servers={data?.servers ?? []} />}
-        {page === 'sessions' && <SessionsPage id={path.slice(1)} servers={data?.servers ?? []} />}
-        {page === 'changes' && <ChangesPage key={path} below={path} since={since} />}
+        {page === 'recipes' && <RecipesPage path={path} servers={servers} />}
+        {page === 'sessions' && <SessionsPage id={path.slice(1)} isStale={stale !== null} servers={servers} />}
+        {page === 'changes' && <ChangesPage key={path} below={path} since={since} isReadOnly={isReadOnly} />}
         {page === 'servers' && <ServersPage overview={data} />}
+        {page === 'load' && <LoadPage servers={servers} />}
+        {page === 'memory' && <MemoryPage path={path || '/'} servers={servers} />}
       </main>
-      {user.waiting && <Switch />}
+      {user.waiting && (isReadOnly ? <ChangesAreOff /> : <Switch />)}
       {searched !== null && <Palette start={searched} close={() => search(null)} />}
     </>
   );

@@ -1,13 +1,14 @@
 import { serverNow, SILENT_AFTER, silence } from './api';
 import { useTick } from './parts';
+import { addressOf } from './route';
 import { UNKNOWN } from './signIn';
 import { clock, time } from './words';
 import { closeNotice, signOut, stopWriting, useUser } from './writing';
 
 const MINUTE = 60_000;
 
-/** Says above everything what is not as usual: an old answer, a user who may change things, a sign-in that ended. */
-export function Band({ server }: { server: string }) {
+/** Says above everything what is not as usual: stale data, a user who may change things, a sign-in that ended. */
+export function Band({ server, stale }: { server: string; stale: string | null }) {
   useTick();
   const { forMs, heard } = silence(),
     { name, isKnown, until, wasSignedOut } = useUser();
@@ -16,6 +17,11 @@ export function Band({ server }: { server: string }) {
       {forMs >= SILENT_AFTER && heard > 0 && (
         <p>
           {server} has not answered for {time(forMs)}. What you see is from {clock(heard)}.
+        </p>
+      )}
+      {stale && (
+        <p>
+          {stale} The data on this page may be stale. <a href={addressOf('overview')}>Overview</a>
         </p>
       )}
       {until > 0 && (

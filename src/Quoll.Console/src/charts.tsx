@@ -1,14 +1,29 @@
 import { useMemo, useState } from 'preact/hooks';
+import { colourOf, combine } from './ensemble';
 import { behind, lineOf, rate, spanOf, topOf, type Measure, type Point, type Sample } from './history';
-import { count, few, short, time } from './words';
+import { addressOf, type Page } from './route';
+import { count, few, orDash, short, shortNames, size, time } from './words';
 
-const CHARTS: [string, Measure, (value: number) => string][] = [
-  ['Requests per second', rate, few],
-  ['Latency', now => now.latencyMs, time],
-  ['Disk sync', now => now.syncMs, time],
-  ['Transactions behind', behind, short],
-  ['Requests waiting', now => now.outstanding, count],
-  ['Connections', now => now.connections, count],
+interface Kind {
+  title: string;
+  measure: Measure;
+  words: (value: number) => string;
+  /** How the servers' numbers become the ensemble's. */
+  by: 'total' | 'highest';
+  /** The page that explains the number. */
+  link?: [Page, string];
+}
+
+const CHARTS: Kind[] = [
+  { title: 'Requests/s', measure: rate, words: few, by: 'total', link: ['load', 'Busiest clients'] },
+  { title: 'Latency', measure: now => now.latencyMs, words: time, by: 'highest' },
+  { title: 'Connections', measure: now => now.connections, words: count, by: 'total' },
+  { title: 'Memory', measure: now => now.memoryBytes, words: size, by: 'highest' },
+  { title: 'Znodes', measure: now => now.znodes, words: short, by: 'highest', link: ['memory', 'Largest subtrees'] },
+  { title: 'Watches', measure: now => now.watches, words: short, by: 'total', link: ['memory', 'Most watches'] },
+  { title: 'Disk sync', measure: now => now.syncMs, words: time, by: 'highest' },
+  { title: 'Transactions behind', measure: behind, words: short, by: 'highest' },
+  { title: 'Outstanding requests', measure: now => now.outstanding, words: count, by: 'total' },
 ];
 const WIDTH = 300,
   HEIGHT = 100;
@@ -27,51 +42,57 @@ function pathOf(line: Point[], from: number, span: number, top: number) {
 interface ChartProps {
   history: Sample[];
   names: string[];
+  /** The server whose numbers are shown; empty for the ensemble's. */
   chosen: string;
   pointed: number | null;
 }
 
-function Chart({
-  title,
-  measure,
-  words,
-  history,
-  names,
-  chosen,
-  pointed,
-}: ChartProps & { title: string; measure: Measure; words: (n: number) => string }) {
+/** The value nearest to a time; without a time, the newest. */
+function valueAt(line: Point[], at: number | null) {
+  if (at === null || !line.length) return line.at(-1)?.value;
+  return line.reduce((best, point) => (Math.abs(point.at - at) <= Math.abs(best.at - at) ? point : best)).value;
+}
+
+function Chart({ title, measure, words, by, link, history, names, chosen, pointed }: ChartProps & Kind) {
   const span = spanOf(history),
     from = (history.at(-1)?.at ?? 0) - span;
-  const { own, paths, top } = useMemo(() => {
-    // The chosen line comes last, so that it lies above the others.
-    const lines = names
-      .map(name => ({ name, line: lineOf(history, name, measure) }))
-      .sort((a, b) => +(a.name === chosen) - +(b.name === chosen));
-    const top = topOf(Math.max(0, ...lines.flatMap(({ line }) => line.map(point => point.value ?? 0))));
-    return { own: lines.at(-1)?.line ?? [], top, paths: lines.map(({ name, line }) => ({ name, path: pathOf(line, from, span, top) })) };
-  }, [history, chosen, names.join()]);
-  const at = pointed === null ? Infinity : from + pointed * span;
-  const near = own.reduce<Point | undefined>(
-    (best, point) => (!best || Math.abs(point.at - at) <= Math.abs(best.at - at) ? point : best),
-    undefined,
-  );
-  const value = pointed === null ? own.at(-1)?.value : near?.value;
-  const told = value == null ? '–' : words(value);
+  const { lines, paths, top } = useMemo(() => {
+    const lines = names.map(name => lineOf(history, name, measure));
+    // A smaller scale would be labelled as zero.
+    const top = topOf(Math.max(1, ...lines.flat().map(point => point.value ?? 0)));
+    return { lines, top, paths: lines.map(line => pathOf(line, from, span, top)) };
+  }, [history, names.join()]);
+  const at = pointed === null ? null : from + pointed * span,
+    shown = lines.filter((_, i) => !chosen || names[i] === chosen),
+    { value, known } = combine(
+      shown.map(line => valueAt(line, at)),
+      by,
+    );
+  const ensemble = known < names.length ? `${by}, ${known} of ${names.length} servers` : by,
+    scope = chosen ? shortNames(names)(chosen) : ensemble;
   return (
-    <figure class="chart" role="img" aria-label={`${title} of ${chosen}: ${told}`}>
+    <figure class={chosen ? 'chart focused' : 'chart'}>
       <figcaption>
         <span>{title}</span>
-        <b>{told}</b>
+        <b>{orDash(value, words)}</b>
       </figcaption>
+      <div class="scale">
+        <span aria-hidden="true">{words(top)}</span>
+        <span class="cut-start">{known ? names.length > 1 && scope : 'unknown'}</span>
+      </div>
       <div class="plot">
         <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">
-          {paths.map(({ name, path }) => (
-            <path key={name} class={name === chosen ? 'chosen' : ''} d={path} />
+          {names.map((name, i) => (
+            <path key={name} class={name === chosen ? 'chosen' : ''} style={{ stroke: colourOf(i) }} d={paths[i]} />
           ))}
         </svg>
-        <span class="top">{words(top)}</span>
         {pointed !== null && <i class="cross" style={{ left: `${pointed * 100}%` }} />}
       </div>
+      {link && (
+        <a class="link" href={addressOf(link[0])}>
+          {link[1]}
+        </a>
+      )}
     </figure>
   );
 }
@@ -89,8 +110,8 @@ export function Charts({ history, names, chosen, marked }: Omit<ChartProps, 'poi
   return (
     <section aria-label="Numbers of the last minutes">
       <div class="charts" onPointerMove={move} onPointerLeave={() => point(null)}>
-        {CHARTS.map(([title, measure, words]) => (
-          <Chart key={title} {...{ title, measure, words, history, names, chosen, pointed }} />
+        {CHARTS.map(kind => (
+          <Chart key={kind.title} {...kind} {...{ history, names, chosen, pointed }} />
         ))}
       </div>
       <div class="axis">

@@ -2,21 +2,23 @@ import { useState } from 'preact/hooks';
 import type { Difference, ZnodeDifference } from './answers';
 import { bytesOf } from './data';
 import { linesOf } from './editing';
-import { Trouble, ZnodeLink } from './parts';
+import { PathLink, Trouble } from './parts';
 import { addressOf } from './route';
 import { useAnswer } from './useAnswer';
 import { clock, count, plural } from './words';
 import { DifferenceView } from './write/difference';
-import { RestoreZnodes, type RestoreScope } from './write/restore';
+import { RestoreByCommand, RestoreZnodes, type RestoreScope } from './write/restore';
 import { whenWriting } from './writing';
 
 /** How were the znodes below a path before a change, and how are they now? */
-export function ThenAndNow({ below, since }: { below: string; since: string }) {
+export function ThenAndNow({ below, since, isReadOnly }: { below: string; since: string; isReadOnly: boolean }) {
   const answer = useAnswer<Difference>(`difference?below=${encodeURIComponent(below)}&since=${encodeURIComponent(since)}`),
     { data } = answer,
     [scope, ask] = useState<RestoreScope | null>(null);
+  const Restore = isReadOnly ? RestoreByCommand : RestoreZnodes,
+    restore = (what: RestoreScope) => (isReadOnly ? ask(what) : whenWriting(() => ask(what)));
   return (
-    <aside class="comparison" aria-label="Then and now">
+    <aside class="comparison" aria-label="Difference">
       <div class="head">
         <div>
           <h2>
@@ -37,21 +39,21 @@ export function ThenAndNow({ below, since }: { below: string; since: string }) {
       <Trouble answer={answer} what="the earlier state" />
       {data && data.total > 0 && (
         <div class="tools">
-          <button class="button" onClick={() => whenWriting(() => ask({ path: below || '/', alone: false }))}>
+          <button class="button" onClick={() => restore({ path: below || '/', alone: false })}>
             Restore all…
           </button>
         </div>
       )}
-      {data && scope && <RestoreZnodes scope={scope} since={since} seen={data} close={() => ask(null)} restored={() => answer.again()} />}
+      {data && scope && <Restore scope={scope} since={since} seen={data} close={() => ask(null)} restored={() => answer.again()} />}
       {data?.znodes.map(znode => (
         <section key={znode.path} class="viewer">
           <header>
             <span class="cut">
-              <ZnodeLink path={znode.path} />
+              <PathLink path={znode.path} />
             </span>
             <span class="third">{znode.kind}</span>
             {znode.kind !== 'created' && (
-              <button class="link" onClick={() => whenWriting(() => ask({ path: znode.path, alone: true }))}>
+              <button class="link" onClick={() => restore({ path: znode.path, alone: true })}>
                 Restore…
               </button>
             )}

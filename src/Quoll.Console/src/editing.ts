@@ -25,7 +25,7 @@ export function toSave(edited: string, before: string): string {
   return hasWindowsLines(before) ? edited.replaceAll('\n', '\r\n') : edited;
 }
 
-/** This was JSON, and is none any more. */
+/** The data was valid JSON before the edit, and is not now. */
 export const isBroken = (edited: string, before: string) => layOut(before) !== null && layOut(edited) === null;
 
 export const dataOf = (znode: Znode) => bytesOf(znode.data ?? '');

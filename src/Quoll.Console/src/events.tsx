@@ -1,5 +1,7 @@
+import { useState } from 'preact/hooks';
 import type { Events, Server } from './answers';
 import { serverNow } from './api';
+import { Trouble } from './parts';
 import { useAnswer } from './useAnswer';
 import { clock, count, time } from './words';
 
@@ -12,9 +14,11 @@ interface Props {
   point: (at: number | null) => void;
 }
 
-/** What has happened on the servers that answer, newest first. */
+/** What has happened on the servers, newest first. */
 export function RecentEvents({ servers, short, point }: Props) {
-  const { data, error } = useAnswer<Events>('events', 5000);
+  const answer = useAnswer<Events>('events', 5000),
+    events = answer.data?.events ?? [],
+    [isOpen, open] = useState(false);
   const named = (text: string) =>
     text.replace(/\bserver (\d+)/g, (all, id) => {
       const server = servers.find(one => one.id === Number(id));
@@ -23,9 +27,9 @@ export function RecentEvents({ servers, short, point }: Props) {
   return (
     <section class="recent-events" aria-label="Recent events">
       <h2>Recent events</h2>
-      {error && !data && <p class="third">{error.message}</p>}
+      {answer.data ? <Trouble answer={answer} what="the events" /> : <p class="third">{answer.error?.message}</p>}
       <ol onPointerLeave={() => point(null)}>
-        {data?.events.slice(0, MAX).map((event, i) => (
+        {events.slice(0, isOpen ? undefined : MAX).map((event, i) => (
           <li key={i} onPointerEnter={() => point(event.at)}>
             <span class="third" title={clock(event.at)}>
               {time(Math.max(1000, serverNow() - event.at))}
@@ -40,6 +44,11 @@ export function RecentEvents({ servers, short, point }: Props) {
           </li>
         ))}
       </ol>
+      {events.length > MAX && (
+        <button class="link" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
+          {isOpen ? 'Show fewer' : `Show ${events.length - MAX} older`}
+        </button>
+      )}
     </section>
   );
 }

@@ -1,21 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { Children, Recipes, Sessions } from './answers';
-import { ask } from './api';
 import { useDialog } from './dialog';
 import { areKeysOn, switchKeys } from './keys';
-import { addressOf, below, encodePath, PAGES, parentOf } from './route';
-import { host } from './words';
+import { addressOf, PAGES } from './route';
+import { useSearch, type Entry } from './search';
 import { stopWriting, useUser, whenWriting } from './writing';
-
-interface Entry {
-  group: string;
-  text: string;
-  hint: string;
-  to: string | (() => void);
-}
-
-const MAX = 8,
-  PAUSE = 120;
 
 function turnTheme() {
   const root = document.documentElement,
@@ -39,58 +27,13 @@ const fixed = (isWriting: boolean): Entry[] => [
   },
 ];
 
-/** Znodes whose path begins as typed: the server finds them among a million. */
-async function findZnodes(text: string, stop: AbortSignal): Promise<Entry[]> {
-  const parent = parentOf(text),
-    start = text.slice(text.lastIndexOf('/') + 1),
-    entry = (path: string) => ({ group: 'Znodes', text: path, hint: '', to: addressOf('znodes', path) });
-  const typed = text.length > 1 ? [entry(text.replace(/\/+$/, ''))] : [];
-  const { children } = await ask<Children>(`children${encodePath(parent)}?limit=${MAX}&after=${encodeURIComponent(start)}`, stop).catch(
-    () => ({ children: [] }),
-  );
-  return [...typed, ...children.filter(child => child.name.startsWith(start)).map(child => entry(below(parent, child.name)))];
-}
-
-async function findOthers(text: string, stop: AbortSignal): Promise<Entry[]> {
-  const none = { recipes: [], sessions: [] };
-  const [{ recipes }, { sessions }] = await Promise.all([
-    ask<Recipes>('recipes', stop).catch(() => none),
-    ask<Sessions>(`sessions?limit=${MAX}&like=${encodeURIComponent(text)}`, stop).catch(() => none),
-  ]);
-  return [
-    ...recipes
-      .filter(recipe => `${recipe.path} ${recipe.members.map(member => member.says).join(' ')}`.toLowerCase().includes(text.toLowerCase()))
-      .sort((a, b) => +b.path.includes(text) - +a.path.includes(text))
-      .slice(0, MAX)
-      .map(recipe => ({ group: 'Recipes', text: recipe.path, hint: recipe.kind, to: addressOf('recipes', recipe.path) })),
-    ...sessions.map(session => ({
-      group: 'Sessions',
-      text: host(session.client),
-      hint: session.id,
-      to: addressOf('sessions', `/${session.id}`),
-    })),
-  ];
-}
-
 export function Palette({ start, close }: { start: string; close: () => void }) {
   const dialog = useDialog(),
     [text, type] = useState(start),
-    [found, find] = useState<Entry[]>([]),
+    found = useSearch(text.trim()),
     [at, move] = useState(0);
-  useEffect(() => {
-    const left = new AbortController(),
-      asked = text.trim();
-    const timer = setTimeout(async () => {
-      const entries = !asked ? [] : asked.startsWith('/') ? await findZnodes(asked, left.signal) : await findOthers(asked, left.signal);
-      if (!left.signal.aborted) find(entries);
-    }, PAUSE);
-    return () => {
-      clearTimeout(timer);
-      left.abort();
-    };
-  }, [text]);
   const words = text.trim().toLowerCase(),
-    entries = [...fixed(useUser().until > 0).filter(entry => entry.text.toLowerCase().includes(words)), ...(words ? found : [])];
+    entries = [...fixed(useUser().until > 0).filter(entry => entry.text.toLowerCase().includes(words)), ...found.entries];
   const chosen = Math.min(at, Math.max(0, entries.length - 1));
   const go = ({ to }: Entry) => {
     close();
@@ -127,7 +70,7 @@ export function Palette({ start, close }: { start: string; close: () => void }) 
         aria-controls="found"
         aria-activedescendant={entries.length ? `found-${chosen}` : undefined}
         aria-label="Search"
-        placeholder="A path, a client, a name or a page"
+        placeholder="A znode’s name, a path, a client or a page"
         spellcheck={false}
         autocomplete="off"
         value={text}
@@ -151,12 +94,15 @@ export function Palette({ start, close }: { start: string; close: () => void }) 
             aria-selected={i === chosen}
             onClick={() => go(entry)}
           >
-            <span class="cut">{entry.text}</span>
+            <span class="cut-start">{entry.text}</span>
             <kbd>{entry.hint}</kbd>
           </li>,
         ])}
       </ul>
-      {words && !entries.length && <p class="third">Nothing found. A path begins with /.</p>}
+      <p class="third" role="status">
+        {found.isSearching ? 'Searching… ' : !entries.length && 'Nothing found. '}
+        {found.notes.length > 0 && found.notes.join(' ')}
+      </p>
       <footer>
         <span>↑↓ choose</span>
         <span>↵ open</span>

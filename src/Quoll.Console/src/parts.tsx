@@ -1,11 +1,12 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { UnaskedServer } from './answers';
+import type { Server, UnaskedServer } from './answers';
 import type { Refusal } from './api';
+import { colourOf } from './ensemble';
 import { SignIn } from './signIn';
 import type { Answer } from './useAnswer';
 import { addressOf, type Page } from './route';
-import { clock, size } from './words';
+import { clock, shortNames, size } from './words';
 
 /** Draws again each second, for ages that grow. */
 export function useTick(every = 1000) {
@@ -69,6 +70,49 @@ export const ZnodeLink = ({ path, children }: { path: string; children?: Compone
     {children ?? <code>{path}</code>}
   </a>
 );
+
+/** A path on one line. If it does not fit, it loses its beginning. */
+export const PathLink = ({ path, to = addressOf('znodes', path) }: { path: string; to?: string }) => (
+  <a class="link cut-start" href={to} title={path}>
+    <code>{path}</code>
+  </a>
+);
+
+export const SessionLink = ({ id, client }: { id: string; client: string }) => (
+  <a class="link" href={addressOf('sessions', `/${id}`)} title={`Session ${id}`}>
+    {client}
+  </a>
+);
+
+/** A server's name, with the colour of its lines in the charts. */
+export function ServerName({ name, servers }: { name: string; servers: Server[] }) {
+  const names = servers.map(server => server.name);
+  return (
+    <span class="server-name" title={name}>
+      {names.includes(name) && <span class="swatch" style={{ color: colourOf(names.indexOf(name)) }} />}
+      <span class="cut-start">{shortNames(names)(name)}</span>
+    </span>
+  );
+}
+
+/** A path whose parts link to the same page for each ancestor. */
+export function Crumbs({ page, path }: { page: Page; path: string }) {
+  const parts = path.split('/').filter(Boolean);
+  return (
+    <h2 class="crumbs">
+      <a href={addressOf(page, '/')}>/</a>
+      {parts.map((part, i) =>
+        i === parts.length - 1 ? (
+          <b key={i}>{part}</b>
+        ) : (
+          <span key={i}>
+            <a href={addressOf(page, `/${parts.slice(0, i + 1).join('/')}`)}>{part}</a>/
+          </span>
+        ),
+      )}
+    </h2>
+  );
+}
 
 export function Facts({ of }: { of: [string, ComponentChildren][] }) {
   return (

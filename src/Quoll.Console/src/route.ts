@@ -7,6 +7,8 @@ export const PAGES = [
   ['sessions', 'Sessions'],
   ['changes', 'Changes'],
   ['servers', 'Servers'],
+  ['load', 'Load'],
+  ['memory', 'Memory'],
 ] as const;
 
 export type Page = (typeof PAGES)[number][0];

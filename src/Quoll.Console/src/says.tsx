@@ -1,3 +1,4 @@
+import { PathLink } from './parts';
 import { addressOf } from './route';
 
 /** "holds /locks/report", with a link to the recipe. */
@@ -7,9 +8,7 @@ export function Says({ text }: { text: string }) {
   return (
     <>
       <span class="second">{text.slice(0, at)}</span>
-      <a class="link" href={addressOf('recipes', text.slice(at))}>
-        <code>{text.slice(at)}</code>
-      </a>
+      <PathLink path={text.slice(at)} to={addressOf('recipes', text.slice(at))} />
     </>
   );
 }

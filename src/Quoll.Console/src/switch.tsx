@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Refusal } from './api';
 import { Dialog } from './dialog';
@@ -35,3 +36,19 @@ export function Switch() {
     </Dialog>
   );
 }
+
+/** Takes the place of the sign-in, because no password would help. */
+export const ChangesAreOff = ({ close = stayReading, children }: { close?: () => void; children?: ComponentChildren }) => (
+  <Dialog title="Changes are off" close={close}>
+    <p class="second">
+      This console is read-only. To allow changes, set <code>admin.console=write</code> in the server’s configuration, and restart the
+      server.
+    </p>
+    {children}
+    <div class="tools">
+      <button class="button" autofocus onClick={close}>
+        Close
+      </button>
+    </div>
+  </Dialog>
+);

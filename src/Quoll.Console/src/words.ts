@@ -67,11 +67,5 @@ export function shortNames(names: string[]): (name: string) => string {
   return differ ? host : name => name;
 }
 
-export const ROLES = {
-  leader: 'leader',
-  follower: 'follower',
-  observer: 'observer',
-  standalone: 'alone',
-  none: 'serves nobody',
-  silent: 'no answer',
-};
+/** An unknown number is a dash, never a zero. */
+export const orDash = (value: number | null | undefined, words: (n: number) => string) => (value == null ? '–' : words(value));

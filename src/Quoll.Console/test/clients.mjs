@@ -91,18 +91,18 @@ const SAYS = [
   'holds /locks/report',
   ...Array(5).fill('waits for /locks/report'),
   'holds /locks/migrations',
-  'leads /election/scheduler',
-  'would lead /election/scheduler',
-  'would lead /election/scheduler',
+  'leader of /election/scheduler',
+  'standby for /election/scheduler',
+  'standby for /election/scheduler',
 ];
 const ORDERS = {
   client: (a, b) => (a.client < b.client ? -1 : 1),
   silent: (a, b) => b.silentMs - a.silentMs,
   watches: (a, b) => b.watches - a.watches,
   ephemerals: (a, b) => b.ephemerals - a.ephemerals,
-  requests: (a, b) => b.requests - a.requests,
+  requests: (a, b) => b.requestsPerSecond - a.requestsPerSecond,
 };
-export function sessions(query, { ended }) {
+export function sessions(query, { ended, state }) {
   const like = query.get('like') ?? '',
     limit = Number(query.get('limit') ?? 50),
     seconds = (Date.now() - started) / 1000;
@@ -113,14 +113,38 @@ export function sessions(query, { ended }) {
     timeoutMs: i > 6 ? 20000 : 10000,
     silentMs,
     requests: 900 + Math.round(rate * seconds),
-    watches: 4 * i,
+    requestsPerSecond: rate,
+    user: i ? null : 'reports',
+    watches: i === 7 ? 15_000 : 4 * i,
     ephemerals: 1,
     says: [SAYS[i]],
   }))
     .filter(one => !ended.has(one.id))
     .sort(ORDERS[query.get('sort') ?? 'requests']);
+  if (state === 'many') {
+    const rows = Array.from({ length: limit }, (_, i) => ({ ...all[i % all.length], id: sessionOf(i) }));
+    return { total: 100_000, more: true, sessions: rows, unasked: [] };
+  }
   const found = all.filter(one => `${one.id} ${one.client}`.includes(like));
   return { total: like ? found.length : 412, more: !like, sessions: found.slice(0, limit), unasked: UNASKED };
+}
+
+const REQUESTS = [
+  ['getData', '/clickhouse/tables/01/events/replicas/ch-1/log_pointer'],
+  ['create', '/jobs/done/*'],
+  ['ping', null],
+];
+export function load() {
+  const rows = CLIENTS.map(([, address, rate], i) => ({
+    server: serverOf(i),
+    session: sessionOf(i),
+    client: `10.0.4.${address}:${47000 + i}`,
+    operation: REQUESTS[i % 3][0],
+    path: REQUESTS[i % 3][1],
+    requestsPerSecond: rate,
+    bytesPerSecond: 140 * rate,
+  })).sort(ORDERS.requests);
+  return { seconds: 10, sampled: true, requestsPerSecond: 2140, more: true, rows, unasked: UNASKED };
 }
 
 /** More locks than a list shows at once. */

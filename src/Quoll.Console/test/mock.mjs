@@ -1,9 +1,9 @@
 // A sample ensemble that answers as docs/api.md says, for looking at the page without a server: node test/mock.mjs [port] [state]
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { curator, recipes, sessionOf, sessions, UNASKED } from './clients.mjs';
+import { curator, load, recipes, sessionOf, sessions, UNASKED } from './clients.mjs';
 import { signIns, userOf, write } from './writing.mjs';
-import { children, exportLines, planOf, Refused, znode } from './znodes.mjs';
+import { children, exportLines, planOf, Refused, search, sizes, znode } from './znodes.mjs';
 
 const SECOND = 1000,
   MINUTE = 60 * SECOND,
@@ -38,7 +38,10 @@ function overview({ state }) {
           uptimeMs: 6 * DAY + at - started,
           znodes: 1404331,
           dataBytes: 412e6,
-          watches: 6230,
+          watches: 6230 * id,
+          memoryBytes: 780e6 + id * 40e6,
+          treeBytes: 610e6,
+          treeLimitBytes: 1500e6,
           sessions: 412,
           diskFreeBytes: id === 3 ? 6e9 : 41e9,
           diskSizeBytes: 50e9,
@@ -61,6 +64,10 @@ function overview({ state }) {
     diskFreeBytes: null,
     diskSizeBytes: null,
     leadsForMs: null,
+    memoryBytes: null,
+    treeBytes: null,
+    treeLimitBytes: null,
+    isAsked: true,
   };
   const silent = id => ({
     weight: 'fault',
@@ -71,10 +78,12 @@ function overview({ state }) {
   return {
     at,
     self: 'zk1:2181',
+    hasQuorum: !isLost,
+    takesChanges: state !== 'read-only',
     votes: { voters: [1, 2, 3], needed: 2 },
     servers: servers.map(server => ({ ...nothing, ...server })),
     headline: isLost
-      ? { weight: 'fault', text: 'Nobody leads, so nothing can be changed. 1 of 3 voters answer.' }
+      ? { weight: 'fault', text: 'No quorum: 1 of 3 voters answer, and no client is served.' }
       : { weight: 'ok', text: 'Serving, and can lose one more server.' },
     findings: isLost
       ? [silent(2), silent(3)]
@@ -199,7 +208,7 @@ function history(mock) {
 function answer(topic, path, query, user, mock) {
   const { state } = mock;
   if (topic === 'overview') return overview(mock);
-  if (state === 'lost' && ['znodes', 'children'].includes(topic))
+  if (state === 'lost' && ['znodes', 'children', 'sizes', 'search'].includes(topic))
     throw new Refused(503, 'no-quorum', 'This server has no quorum, and serves no clients.');
   if (state === 'closed' && user?.user !== 'ops') throw new Refused(403, 'no-auth', 'Only those who may read the znode / see this.');
   if (state === 'empty') {
@@ -219,6 +228,14 @@ function answer(topic, path, query, user, mock) {
       return recipes(mock);
     case 'sessions':
       return sessions(query, mock);
+    case 'load':
+      return load();
+    case 'sizes':
+      return sizes(path);
+    case 'search':
+      return search(query);
+    case 'servers':
+      return settings(1);
     case 'changes':
       return changes(query);
     case 'difference':
@@ -237,7 +254,7 @@ function answer(topic, path, query, user, mock) {
   throw new Refused(404, 'no-topic', `There is no /api/v1/${topic}.`);
 }
 
-/** Starts on loopback. `state` may be changed while it runs: well, lost, silent, closed, empty or many. */
+/** Starts on loopback. `state` may be changed while it runs: well, lost, silent, closed, read-only, empty or many. */
 export async function start(port = 0, state = 'well') {
   const mock = { state, asked: [], ended: new Set(), signIns: signIns() };
   const server = createServer(async (request, response) => {

@@ -12,6 +12,27 @@ export async function checkStates({ mock, open, visit, check, screens }) {
   await visit('lost', '#/overview');
   let page = await open('#/znodes/app');
   check('without a quorum znodes say so', (await words(page)).includes('no quorum'));
+  for (const view of ['recipes', 'sessions', 'changes', 'servers', 'load', 'memory', 'overview']) {
+    await page.click(`nav a[href="#/${view}"]`);
+    check(`without a quorum ${view} may be stale`, (await words(page, '.band')).includes('may be stale'));
+  }
+
+  enter('read-only');
+  page = await open('#/overview');
+  await page.click('text=Change things…');
+  check(
+    'a read-only console asks for no password',
+    (await words(page, 'dialog')).includes('Changes are off') && !(await page.locator('[name=password]').count()),
+  );
+  await visit('undo', '#/changes?since=0x1c4d4f2657', screens, async page => {
+    await page.click('text=Restore…');
+    await page.waitForSelector('.command');
+  });
+
+  enter('many');
+  page = await open('#/sessions');
+  check('a cut list of sessions says so', (await words(page)).includes('Showing 50 of 100,000'));
+  await visit('many', '#/recipes', light);
 
   enter('closed');
   await visit('closed', '#/recipes');
@@ -65,11 +86,11 @@ export async function checkStates({ mock, open, visit, check, screens }) {
   await page.locator('tbody .server').first().click();
   check(
     'choosing a server draws its line',
-    (await page.getAttribute('tbody .server >> nth=0', 'aria-pressed')) === 'true' && (await page.locator('path.chosen').count()) === 6,
+    (await page.getAttribute('tbody .server >> nth=0', 'aria-pressed')) === 'true' && (await page.locator('path.chosen').count()) === 9,
   );
 
   await page.hover('.recent-events li');
-  check('pointing at an event marks its time in all charts', (await page.locator('.cross').count()) === 6);
+  check('pointing at an event marks its time in all charts', (await page.locator('.cross').count()) === 9);
   check('an event calls servers by their names', (await words(page, '.recent-events')).includes('zk2 began to follow zk1'));
 
   page = await open('#/servers');
@@ -91,6 +112,7 @@ export async function checkStates({ mock, open, visit, check, screens }) {
 
   await checkZnodes({ open, check });
   await checkKeys({ open, check });
+  await checkWalks({ mock, open, check });
 
   page = await open('#/recipes/locks/report');
   await page.click('text=Read it from the log');
@@ -174,4 +196,18 @@ async function checkKeys({ open, check }) {
   check('single keys can be switched off', page.url().endsWith('#/recipes/locks/report'));
   await press('Control+k', 'Escape');
   check('Escape closes the search', (await page.locator('dialog').count()) === 0);
+}
+
+async function checkWalks({ mock, open, check }) {
+  const page = await open('#/znodes/jobs'),
+    asked = topic => mock.asked.filter(url => url.includes(`/v1/${topic}`)).length;
+  mock.asked.length = 0;
+  await page.click('text=Show its size');
+  await page.waitForSelector('text=Count again');
+  check('a znode leads to the size of its subtree', (await words(page)).includes('1,204,333 znodes'));
+  await page.keyboard.press('/');
+  await page.locator('dialog input').pressSequentially('PAYM');
+  await page.waitForSelector('dialog >> text=topics/payments');
+  check('a search by name says what it left out', (await words(page, 'dialog')).includes('1 protected znode'));
+  check('the server walks its tree once for each question', asked('sizes') === 1 && asked('search') === 1);
 }

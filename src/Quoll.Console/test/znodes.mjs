@@ -127,6 +127,33 @@ export function children(path, query) {
   };
 }
 
+const childrenOf = path => [...existing(path).children.keys()].map(name => `${path === '/' ? '' : path}/${name}`);
+const isOpen = path => !existing(path).closed;
+const subtree = path => [path, ...childrenOf(path).flatMap(subtree)];
+function sizeOf(path) {
+  const paths = subtree(path).filter(isOpen),
+    nodes = paths.map(find);
+  return {
+    path,
+    znodes: nodes.reduce((sum, node) => sum + 1 + (node.big ?? 0), 0),
+    bytes: nodes.reduce((sum, node) => sum + stat(node).length + 16 * (node.big ?? 0), 0),
+    mostIn: paths.slice(1).find(one => find(one).big) ?? null,
+  };
+}
+const withheldIn = path => subtree(path).filter(one => !isOpen(one)).length;
+export function sizes(path) {
+  const largest = childrenOf(path)
+    .filter(isOpen)
+    .map(sizeOf)
+    .sort((a, b) => b.bytes - a.bytes);
+  return { ...sizeOf(path), withheld: withheldIn(path), more: false, children: largest };
+}
+export function search(query) {
+  const found = subtree('/').filter(path => find(path).name.toLowerCase().includes(query.get('name').toLowerCase())),
+    paths = found.slice(0, Number(query.get('limit')));
+  return { total: found.length, more: found.length > paths.length, withheld: withheldIn('/'), paths };
+}
+
 // ---- changes ----
 let changes = 0;
 const nextZxid = () => `0x1c4d50${(4096 + ++changes).toString(16)}`;

@@ -39,7 +39,7 @@ public sealed class ConsoleTests : IAsyncLifetime
         Assert.Contains("\"retries\": </span>3", await ReadAsync("znodes/app"), StringComparison.Ordinal);
         Assert.Contains(" holds it</h2>", await ReadAsync("recipes/locks/report"), StringComparison.Ordinal);
         Assert.Contains("<h1>1 session</h1>", await ReadAsync("sessions"), StringComparison.Ordinal);
-        Assert.Contains("changes below /locks", await ReadAsync("changes/locks"), StringComparison.Ordinal);
+        Assert.Contains("<code>/locks/report</code>", await ReadAsync("changes/locks"), StringComparison.Ordinal);
         Assert.Contains("<code>maxClientCnxns</code>", await ReadAsync("servers"), StringComparison.Ordinal);
     }
 

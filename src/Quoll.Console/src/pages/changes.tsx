@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Change, Changes } from '../answers';
 import { ask, serverNow, type Refusal } from '../api';
 import { ThenAndNow } from '../comparison';
-import { Trouble, ZnodeLink } from '../parts';
+import { PathLink, Trouble } from '../parts';
 import { addressOf } from '../route';
 import { useAnswer } from '../useAnswer';
 import { clock, host, plural, time } from '../words';
@@ -12,7 +12,7 @@ const KINDS: Record<string, string> = {
   create: 'created',
   set: 'set',
   delete: 'deleted',
-  acl: 'access',
+  acl: 'ACL set',
   'session begins': 'began',
   'session ends': 'ended',
 };
@@ -21,7 +21,7 @@ const questionOf = (below: string, before?: string) =>
   `changes?limit=${AT_ONCE}&below=${encodeURIComponent(below)}${before ? `&before=${before}` : ''}`;
 
 /** Who did that, and how was it before? */
-export function ChangesPage({ below, since }: { below: string; since?: string }) {
+export function ChangesPage({ below, since, isReadOnly }: { below: string; since?: string; isReadOnly: boolean }) {
   const answer = useAnswer<Changes>(questionOf(below)),
     { data } = answer;
   const [typed, type] = useState(below),
@@ -53,11 +53,12 @@ export function ChangesPage({ below, since }: { below: string; since?: string })
       <div class="page">
         <div class="head">
           <div>
-            <h1>{data ? titleOf(changes, below) : 'Changes'}</h1>
+            <h1>Recent changes{below && ` below ${below}`}</h1>
             <p>
               {last?.reachesBack
                 ? `Read from this server’s log, which was searched back to ${clock(last.reachesBack)}.`
                 : 'Read from this server’s log.'}
+              {last?.more && ' The list is cut: the log goes further back.'}
               {withheld > 0 && ` Not shown: ${plural(withheld, 'change')} to znodes that you may not list.`}
             </p>
           </div>
@@ -97,17 +98,9 @@ export function ChangesPage({ below, since }: { below: string; since?: string })
           </p>
         )}
       </div>
-      {since && <ThenAndNow key={since} below={below} since={since} />}
+      {since && <ThenAndNow key={since} {...{ below, since, isReadOnly }} />}
     </div>
   );
-}
-
-function titleOf(changes: Change[], below: string) {
-  const [newest] = changes,
-    oldest = changes.at(-1),
-    where = below ? ` below ${below}` : '';
-  if (!newest || !oldest) return `No changes${where}`;
-  return `${plural(changes.length, 'change')}${where} in ${time(Math.max(1, serverNow() - oldest.at))}`;
 }
 
 function Table({ changes, below, since }: { changes: Change[]; below: string; since?: string }) {
@@ -116,13 +109,13 @@ function Table({ changes, below, since }: { changes: Change[]; below: string; si
     <table class="changes" aria-label="Newest changes">
       <thead>
         <tr>
-          <th scope="col">Ago</th>
-          <th scope="col">What</th>
-          <th scope="col">Where</th>
+          <th scope="col">Age</th>
+          <th scope="col">Change</th>
+          <th scope="col">Path</th>
           <th scope="col" class="wide">
-            Who
+            Client
           </th>
-          <th scope="col">Then</th>
+          <th scope="col">Diff</th>
         </tr>
       </thead>
       <tbody>
@@ -133,7 +126,7 @@ function Table({ changes, below, since }: { changes: Change[]; below: string; si
             </td>
             <td class="second">{KINDS[change.kind] ?? change.kind}</td>
             <td class="cut">
-              {change.path ? <ZnodeLink path={change.path} /> : 'a session'}
+              {change.path ? <PathLink path={change.path} /> : 'a session'}
               {change.detail && <span class="third wide"> {change.detail}</span>}
             </td>
             <td class="wide cut">

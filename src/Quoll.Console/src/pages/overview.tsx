@@ -1,12 +1,14 @@
 import { useState } from 'preact/hooks';
 import type { Overview, Server } from '../answers';
 import { Charts } from '../charts';
+import { roleOf } from '../ensemble';
 import { useIsSeen } from '../firstSight';
 import { behind, lineOf, rate, type Sample } from '../history';
 import { RecentEvents } from '../events';
-import { Room, Trouble } from '../parts';
+import { Room, ServerName, Trouble } from '../parts';
+import { Quorum, Recovery } from '../quorum';
 import type { Answer } from '../useAnswer';
-import { clock, count, few, plural, ROLES, short, shortNames, size, time } from '../words';
+import { clock, count, few, orDash, shortNames, size, time } from '../words';
 
 const SLOW_SYNC = 20,
   FAR_BEHIND = 1000;
@@ -33,8 +35,7 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
     );
   const names = data.servers.map(server => server.name),
     short = shortNames(names);
-  const worst = data.findings.find(finding => names.includes(finding.server) && roleOf(data, finding.server) !== 'silent')?.server;
-  const chosen = names.includes(picked) ? picked : (worst ?? data.self);
+  const chosen = names.includes(picked) ? picked : '';
   const leader = data.servers.find(server => server.role === 'leader');
   return (
     <div class="page">
@@ -57,42 +58,13 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
       </div>
       <Trouble answer={answer} what="the servers" />
       <Findings data={data} />
-      <ServerTable {...{ data, history, chosen, pick, short }} />
+      {data.hasQuorum === false && <Recovery />}
+      <ServerTable {...{ data, history, chosen, pick }} />
       <div class="past">
         {isSeen && <Charts history={history} names={names} chosen={chosen} marked={marked} />}
         {isSeen && <RecentEvents servers={data.servers} short={short} point={mark} />}
       </div>
       <Figures data={data} />
-    </div>
-  );
-}
-
-const roleOf = (data: Overview, name: string) => data.servers.find(server => server.name === name)?.role;
-
-function Quorum({ data, short }: { data: Overview; short: (name: string) => string }) {
-  if (!data.votes) return null;
-  const { needed, voters: ids } = data.votes,
-    voters = data.servers.filter(server => ids.includes(server.id!)),
-    there = voters.filter(server => server.role !== 'silent').length,
-    spare = there - needed;
-  const troubled = new Set(data.findings.map(finding => finding.server));
-  const words = spare < 0 ? `${needed} needed, ${there} there` : `${needed} needed`;
-  return (
-    <div class="quorum" role="img" aria-label={`${there} of ${voters.length} votes are there, ${needed} are needed`}>
-      <div class="votes">
-        {[...voters]
-          .sort((a, b) => +(a.role === 'silent') - +(b.role === 'silent'))
-          .map(server => (
-            <span key={server.name} class={server.role === 'silent' ? 'gone' : troubled.has(server.name) ? 'warn' : ''}>
-              {short(server.name)}
-            </span>
-          ))}
-      </div>
-      <div class="need">
-        <span style={{ flex: spare < 0 ? voters.length : needed }}>{words}</span>
-        {spare > 0 && <span style={{ flex: spare }}>{spare} to spare</span>}
-        {spare >= 0 && voters.length > there && <span class="none" style={{ flex: voters.length - there }} />}
-      </div>
     </div>
   );
 }
@@ -129,11 +101,10 @@ interface TableProps {
   history: Sample[];
   chosen: string;
   pick: (name: string) => void;
-  short: (name: string) => string;
 }
 
-function ServerTable({ data, history, chosen, pick, short }: TableProps) {
-  const heads = ['Behind', 'Disk sync', 'Latency', 'Waiting', 'Connections', 'Requests/s', 'Up for'];
+function ServerTable({ data, history, chosen, pick }: TableProps) {
+  const heads = ['Behind', 'Disk sync', 'Latency', 'Outstanding', 'Connections', 'Requests/s', 'Up for'];
   const isAlone = data.servers.length === 1,
     shown = isAlone ? heads.slice(1) : heads;
   return (
@@ -155,14 +126,17 @@ function ServerTable({ data, history, chosen, pick, short }: TableProps) {
         </thead>
         <tbody>
           {data.servers.map(server => (
-            <tr key={server.name} onClick={() => pick(server.name)}>
+            <tr
+              key={server.name}
+              class={server.name === chosen ? 'chosen' : ''}
+              onClick={() => pick(server.name === chosen ? '' : server.name)}
+            >
               <td>
-                <span class={`swatch ${server.name === chosen ? 'chosen' : ''}`} aria-hidden="true" />
                 <button class="server" aria-pressed={server.name === chosen} title="Show this server in the charts">
-                  {short(server.name)}
+                  <ServerName name={server.name} servers={data.servers} />
                 </button>
               </td>
-              <td class={server.role === 'silent' ? 'fault' : server.role === 'none' ? 'warn' : ''}>{ROLES[server.role]}</td>
+              <td class={roleOf(server).weight}>{roleOf(server).text}</td>
               {server.role === 'silent' ? (
                 <td class="second" colSpan={shown.length + 1}>
                   {server.why}
@@ -190,32 +164,29 @@ function ServerTable({ data, history, chosen, pick, short }: TableProps) {
 function cells(server: Server, data: Overview, history: Sample[]): [string, boolean?][] {
   const late = behind(server, undefined, 0, data.servers),
     now = lineOf(history.slice(-2), server.name, rate).at(-1)?.value;
-  const tell = (value: number | null | undefined, words: (n: number) => string) => (value == null ? '–' : words(value));
   return [
-    [server.role === 'leader' ? '–' : tell(late, count), (late ?? 0) >= FAR_BEHIND],
-    [tell(server.syncMs, time), (server.syncMs ?? 0) > SLOW_SYNC],
-    [tell(server.latencyMs, time)],
-    [tell(server.outstanding, count)],
-    [tell(server.connections, count)],
-    [tell(now, few)],
-    [tell(server.uptimeMs, time)],
+    [server.role === 'leader' ? '–' : orDash(late, count), (late ?? 0) >= FAR_BEHIND],
+    [orDash(server.syncMs, time), (server.syncMs ?? 0) > SLOW_SYNC],
+    [orDash(server.latencyMs, time)],
+    [orDash(server.outstanding, count)],
+    [orDash(server.connections, count)],
+    [orDash(now, few)],
+    [orDash(server.uptimeMs, time)],
   ];
 }
 
 function Figures({ data }: { data: Overview }) {
-  const self = data.servers.find(server => server.self),
-    sum = (of: (server: Server) => number | null) => data.servers.reduce((all, server) => all + (of(server) ?? 0), 0);
+  const self = data.servers.find(server => server.self);
   if (!self) return null;
   const figures: [string, string | null][] = [
-    ['Znodes', self.znodes === null ? null : short(self.znodes)],
-    ['Their data', self.dataBytes === null ? null : size(self.dataBytes)],
-    ['Sessions', self.sessions === null ? null : count(self.sessions)],
-    ['Connections', count(sum(server => server.connections))],
-    ['Watches', short(sum(server => server.watches))],
+    ['Data size', orDash(self.dataBytes, size)],
+    ['Tree in memory', orDash(self.treeBytes, size)],
+    ['Tree limit', orDash(self.treeLimitBytes, size)],
+    ['Sessions', orDash(self.sessions, count)],
     ['Last transaction', self.zxid],
   ];
   return (
-    <dl class="figures" aria-label={plural(data.servers.length, 'server')}>
+    <dl class="figures" aria-label="Numbers of this server">
       {figures.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>

@@ -2,10 +2,11 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Directory, Ensemble, Files, Overview, Server, Settings } from '../answers';
 import { serverNow } from '../api';
-import { Room, Trouble, Unasked } from '../parts';
+import { roleOf } from '../ensemble';
+import { Room, ServerName, Trouble, Unasked } from '../parts';
 import { isOdd, settingsOf, type Row } from '../settings';
 import { useAnswer } from '../useAnswer';
-import { count, plural, ROLES, shortNames, size, time } from '../words';
+import { count, plural, shortNames, size, time } from '../words';
 
 /** What is different between the servers? */
 export function ServersPage({ overview }: { overview: Overview | null }) {
@@ -41,12 +42,16 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
                 <td />
                 {servers.map(server => (
                   <th key={server.name} scope="col">
-                    <b>{short(server.name)}</b> <span class={server.role === 'silent' ? 'fault' : ''}>{ROLES[server.role]}</span>
+                    <b>
+                      <ServerName name={server.name} servers={servers} />
+                    </b>
+                    <div class={roleOf(server).weight}>{roleOf(server).text}</div>
                   </th>
                 ))}
               </tr>
             </thead>
             <tbody>
+              {servers.length > 1 && line('Id', ({ id }) => id)}
               {line('Version', ({ version }) => version && <span class={isOdd(version, versions) ? 'warn' : ''}>{version}</span>)}
               {line('Up for', ({ uptimeMs }) => (uptimeMs === null ? null : time(uptimeMs)))}
               {line('Znodes', ({ znodes }) => (znodes === null ? null : count(znodes)))}
@@ -81,12 +86,20 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
           </table>
         </div>
       )}
+      {servers.length > 1 && <Restart leader={servers.find(server => server.role === 'leader')} />}
       <p class="third">
         Before you add or remove a server, <code>quoll reconfig --dry-run</code> checks whether a quorum remains.
       </p>
     </div>
   );
 }
+
+const Restart = ({ leader }: { leader: Server | undefined }) => (
+  <p class="third restart">
+    Restart one server at a time, and the leader last. <code>quoll status --can-stop {leader?.id ?? 'ID'}</code> checks whether a quorum
+    remains without {leader ? 'the leader' : 'a server'}.
+  </p>
+);
 
 // The page may say that all agree only if it has compared all.
 function titleOf(servers: number, compared: number, differences: number) {

@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Server, Session, Sessions } from '../answers';
-import { Facts, Meter, Trouble, Unasked } from '../parts';
+import { Facts, Meter, ServerName, Trouble, Unasked } from '../parts';
 import { isFading, silentPart } from '../recipes';
 import { addressOf } from '../route';
 import { Says } from '../says';
@@ -13,36 +13,16 @@ const PAUSE = 250;
 /** The columns, and how the server calls their order. */
 const COLUMNS: [title: string, sort: string, style?: string][] = [
   ['Client', 'client'],
-  ['What it is here', ''],
-  ['Server', ''],
+  ['Role', '', 'wide'],
+  ['Server', '', 'wide'],
   ['Requests/s', 'requests', 'num'],
   ['Watches', 'watches', 'num'],
   ['Ephemerals', 'ephemerals', 'num'],
   ['Last heard', 'silent'],
 ];
 
-/** Requests a second between two answers. */
-function useRates(data: Sessions | null, at: number) {
-  const before = useRef<{ data: Sessions; at: number } | null>(null),
-    rates = useRef(new Map<string, number>());
-  if (data && before.current?.data !== data) {
-    const last = before.current,
-      seconds = last ? (at - last.at) / 1000 : 0;
-    rates.current = new Map(
-      data.sessions.flatMap(session => {
-        const known = last?.data.sessions.find(one => one.id === session.id);
-        return known && seconds > 0 && session.requests >= known.requests
-          ? [[session.id, (session.requests - known.requests) / seconds] as const]
-          : [];
-      }),
-    );
-    before.current = { data, at };
-  }
-  return rates.current;
-}
-
 /** Who is connected, what do they do, who is about to go? */
-export function SessionsPage({ id, servers }: { id: string; servers: Server[] }) {
+export function SessionsPage({ id, servers, isStale }: { id: string; servers: Server[]; isStale: boolean }) {
   const short = shortNames(servers.map(server => server.name));
   const [typed, type] = useState(''),
     [like, search] = useState(''),
@@ -58,13 +38,12 @@ export function SessionsPage({ id, servers }: { id: string; servers: Server[] })
   // A session of a link may not be among the first 50.
   const isListed = data?.sessions.some(session => session.id === id),
     single = useAnswer<Sessions>(id && data && !isListed ? `sessions?like=${encodeURIComponent(id)}` : null, 2000);
-  const rates = useRates(data, answer.at),
-    listed = data?.sessions ?? [],
+  const listed = data?.sessions ?? [],
     sessions = [...listed.filter(isFading), ...listed.filter(session => !isFading(session))];
   const chosen = sessions.find(session => session.id === id) ?? single.data?.sessions.find(session => session.id === id);
   const soon = sessions.filter(isFading),
-    top = Math.max(1, ...rates.values());
-  const title = data ? titleOf(data, like, soon.length) : 'Sessions';
+    top = Math.max(1, ...sessions.map(session => session.requestsPerSecond));
+  const title = data && !isStale ? titleOf(data, like, soon.length) : 'Sessions';
   return (
     <div class="drawer">
       <div class="page">
@@ -87,15 +66,7 @@ export function SessionsPage({ id, servers }: { id: string; servers: Server[] })
         </div>
         <Trouble answer={answer} what="the sessions" />
         <Unasked servers={data?.unasked} what="sessions" page="sessions" short={short} />
-        {data && !data.total && (
-          <div class="note">
-            <p>
-              {like
-                ? 'No session has that in its address or id.'
-                : 'No client is connected. Connect one with the address that stands at the top left.'}
-            </p>
-          </div>
-        )}
+        {data && !data.total && <p class="note">{whyEmpty(data, like, isStale)}</p>}
         {sessions.length > 0 && (
           <div class="scroll" tabIndex={0} role="region" aria-label="Sessions">
             <table class="rows">
@@ -115,10 +86,7 @@ export function SessionsPage({ id, servers }: { id: string; servers: Server[] })
               </thead>
               <tbody>
                 {sessions.map(session => (
-                  <Row
-                    key={session.id}
-                    {...{ session, server: short(session.server), rate: rates.get(session.id), top, isChosen: session === chosen }}
-                  />
+                  <Row key={session.id} {...{ session, servers, top, isChosen: session === chosen }} />
                 ))}
               </tbody>
             </table>
@@ -126,22 +94,29 @@ export function SessionsPage({ id, servers }: { id: string; servers: Server[] })
         )}
         {data?.more && (
           <p class="third">
-            These are {sessions.length} of {count(data.total)}. Sort or search to find others.
+            Showing {sessions.length} of {count(data.total)}
+            {soon.length > 0 && ', first those that may expire soon'}. Sort or search to find others.
           </p>
         )}
       </div>
       {id && data && (
-        <aside aria-label="Chosen session">
-          {chosen ? <Chosen session={chosen} rate={rates.get(chosen.id)} again={answer.again} /> : <Missing id={id} />}
-        </aside>
+        <aside aria-label="Chosen session">{chosen ? <Chosen session={chosen} again={answer.again} /> : <Missing id={id} />}</aside>
       )}
     </div>
   );
 }
 
-function titleOf({ total, unasked }: Sessions, like: string, soon: number) {
-  const where = like ? ` like “${like}”` : '';
-  return `${unasked.length ? 'At least ' : ''}${plural(total, 'session')}${where}${soon ? `, ${soon} may end soon` : ''}`;
+function titleOf({ total, unasked, more, sessions }: Sessions, like: string, soon: number) {
+  if (!total && unasked.length) return 'Sessions';
+  const where = like ? ` like “${like}”` : '',
+    expiring = more && soon === sessions.length ? `${soon} or more` : soon;
+  return `${unasked.length ? 'At least ' : ''}${plural(total, 'session')}${where}${soon ? `, ${expiring} may expire soon` : ''}`;
+}
+
+function whyEmpty({ unasked }: Sessions, like: string, isStale: boolean) {
+  if (like) return 'No session was found with that in its address or id.';
+  const none = unasked.length ? 'No client is connected to the servers that answered.' : 'No client is connected.';
+  return isStale ? `${none} Sessions do not expire while there is no quorum.` : none;
 }
 
 const Ending = ({ session }: { session: Session }) => (
@@ -153,7 +128,8 @@ const Ending = ({ session }: { session: Session }) => (
     {time(Math.max(0, session.timeoutMs - session.silentMs))}
     {session.says[0] && (
       <>
-        : it <Says text={session.says[0]} />
+        {' '}
+        (<Says text={session.says[0]} />)
       </>
     )}
     .
@@ -162,13 +138,12 @@ const Ending = ({ session }: { session: Session }) => (
 
 interface RowProps {
   session: Session;
-  server: string;
-  rate: number | undefined;
+  servers: Server[];
   top: number;
   isChosen: boolean;
 }
 
-function Row({ session, server, rate, top, isChosen }: RowProps) {
+function Row({ session, servers, top, isChosen }: RowProps) {
   const weight = isFading(session) ? 'warn' : '';
   const open = (event: Event) => {
     if (!(event.target as Element).closest('a')) location.hash = addressOf('sessions', `/${session.id}`);
@@ -180,13 +155,17 @@ function Row({ session, server, rate, top, isChosen }: RowProps) {
           {session.client}
         </a>
       </td>
-      <td class="cut says">
-        {session.says[0] ? <Says text={session.says[0]} /> : <span class="third">{session.ephemerals ? 'keeps ephemerals' : '–'}</span>}
-        {session.says.length > 1 && <span class="third"> +{session.says.length - 1}</span>}
+      <td class="wide">
+        <div class="says">
+          {session.says[0] ? <Says text={session.says[0]} /> : <span class="third">{session.ephemerals ? 'owns ephemerals' : '–'}</span>}
+          {session.says.length > 1 && <span class="third"> +{session.says.length - 1}</span>}
+        </div>
       </td>
-      <td class="second">{server}</td>
+      <td class="second wide">
+        <ServerName name={session.server} servers={servers} />
+      </td>
       <td class="num">
-        {rate === undefined ? '–' : few(rate)} <Meter part={(rate ?? 0) / top} />
+        {few(session.requestsPerSecond)} <Meter part={session.requestsPerSecond / top} />
       </td>
       <td class="num">{count(session.watches)}</td>
       <td class="num">{count(session.ephemerals)}</td>
@@ -198,7 +177,7 @@ function Row({ session, server, rate, top, isChosen }: RowProps) {
   );
 }
 
-function Chosen({ session, rate, again }: { session: Session; rate: number | undefined; again: () => void }) {
+function Chosen({ session, again }: { session: Session; again: () => void }) {
   const [ending, end] = useState<Session | null>(null);
   return (
     <>
@@ -209,17 +188,18 @@ function Chosen({ session, rate, again }: { session: Session; rate: number | und
       </div>
       <Facts
         of={[
+          ['User', session.user],
           ['Server', session.server],
           ['Timeout', time(session.timeoutMs)],
           ['Last heard', `${time(session.silentMs)} ago`],
-          ['Requests', `${count(session.requests)}${rate === undefined ? '' : `, ${few(rate)} a second`}`],
+          ['Requests', `${few(session.requestsPerSecond)} per second, ${count(session.requests)} in total`],
           ['Watches', count(session.watches)],
           ['Ephemerals', session.ephemerals ? `${count(session.ephemerals)}, deleted when the session ends` : 'none'],
         ]}
       />
       {session.says.length > 0 && (
         <section>
-          <h2>What it is here</h2>
+          <h2>Roles</h2>
           <ul class="plain">
             {session.says.map(text => (
               <li key={text}>

@@ -5,7 +5,7 @@ import { bytesOf, textOf } from '../data';
 import { DataViewer } from '../dataViewer';
 import { useKey } from '../keys';
 import { meaningOf, rightsOf, whoOf } from '../meaning';
-import { Facts, Trouble } from '../parts';
+import { Crumbs, Facts, Trouble } from '../parts';
 import { verdictOf } from '../recipes';
 import { addressOf, encodePath, parentOf } from '../route';
 import { Tree } from '../treeView';
@@ -41,27 +41,6 @@ export function ZnodesPage({ path, search }: { path: string; search: (text: stri
   );
 }
 
-function Crumbs({ path }: { path: string }) {
-  const parts = path.split('/').filter(Boolean);
-  return (
-    <h2 class="crumbs">
-      <a class="back link" href={addressOf('znodes')}>
-        ‹ Znodes
-      </a>
-      <a href={addressOf('znodes', '/')}>/</a>
-      {parts.map((part, i) =>
-        i === parts.length - 1 ? (
-          <b key={i}>{part}</b>
-        ) : (
-          <span key={i}>
-            <a href={addressOf('znodes', `/${parts.slice(0, i + 1).join('/')}`)}>{part}</a>/
-          </span>
-        ),
-      )}
-    </h2>
-  );
-}
-
 function Detail({ path, search, renew }: { path: string; search: (text: string) => void; renew: () => void }) {
   const [isWhole, whole] = useState(false),
     answer = useAnswer<Znode>(`znodes${encodePath(path)}${isWhole ? '?data=all' : ''}`),
@@ -93,7 +72,12 @@ function Detail({ path, search, renew }: { path: string; search: (text: string) 
   return (
     <section class="detail" aria-label={path}>
       <div class="head">
-        <Crumbs path={path} />
+        <div>
+          <a class="back link" href={addressOf('znodes')}>
+            ‹ Znodes
+          </a>
+          <Crumbs page="znodes" path={path} />
+        </div>
         {znode && (
           <div class="tools">
             <button
@@ -188,9 +172,9 @@ function RecipeHere({ path }: { path: string }) {
     <p class="reads">
       {verdictOf(recipe, serverNow()).title}
       <small>
-        A {recipe.kind}.{' '}
+        Recipe: {recipe.kind}.{' '}
         <a class="link" href={addressOf('recipes', path)}>
-          See who is in it
+          See its clients
         </a>
       </small>
     </p>
@@ -221,6 +205,14 @@ function About({ znode, changeAcl }: { znode: Znode; changeAcl: (() => void) | n
           ['Version', count(znode.version)],
           ['Children', znode.children > 0 && count(znode.children)],
           [
+            'Subtree',
+            znode.children > 0 && (
+              <a class="link" href={addressOf('memory', znode.path)}>
+                Show its size
+              </a>
+            ),
+          ],
+          [
             'Kind',
             znode.kind === 'container'
               ? 'container: deleted after its last child'
@@ -229,7 +221,7 @@ function About({ znode, changeAcl }: { znode: Znode; changeAcl: (() => void) | n
         ]}
       />
       <section>
-        <h2>Who may do what</h2>
+        <h2>Permissions (ACL)</h2>
         {znode.acl.map(entry => (
           <p key={`${entry.scheme}:${entry.id}`} class="second">
             <b>{whoOf(entry)}</b> may {rightsOf(entry.permissions)}

@@ -69,7 +69,7 @@ export function Editor({ path, isNew, close, saved }: Props) {
     isBusy,
     save,
     leave,
-    hint: isBroken(text, before) && !file ? 'This was JSON, and is none any more.' : '',
+    hint: isBroken(text, before) && !file ? 'The data is no longer valid JSON.' : '',
   };
   return (
     <div ref={box}>

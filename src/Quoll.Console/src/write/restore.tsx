@@ -1,7 +1,11 @@
 import { useState } from 'preact/hooks';
-import type { Difference } from '../answers';
+import type { Difference, Settings } from '../answers';
 import { Ask } from '../dialog';
+import { Trouble } from '../parts';
 import { encodePath } from '../route';
+import { ChangesAreOff } from '../switch';
+import { undoCommand } from '../undo';
+import { useAnswer } from '../useAnswer';
 import { clock } from '../words';
 import { change } from '../writing';
 
@@ -37,5 +41,20 @@ export function RestoreZnodes({ scope: { path, alone }, since, seen, close, rest
         </label>
       )}
     </Ask>
+  );
+}
+
+/** A read-only console shows the command that restores the znodes. */
+export function RestoreByCommand({ scope: { path }, since, close }: RestoreProps) {
+  const answer = useAnswer<Settings>('servers');
+  return (
+    <ChangesAreOff close={close}>
+      <p>
+        Or run this command on the server’s machine. It restores <code>{path}</code> <b>and all znodes below it</b>, after it has shown the
+        difference and asked you.
+      </p>
+      <Trouble answer={answer} what="the data directory" />
+      {answer.data && <pre class="command">{undoCommand(answer.data, path, since)}</pre>}
+    </ChangesAreOff>
   );
 }

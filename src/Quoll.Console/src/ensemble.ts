@@ -1,0 +1,29 @@
+import type { Overview, Server } from './answers';
+
+// What the pages say about the ensemble and its servers.
+
+/** The number of `--server-N` colours in base.css. */
+const COLOURS = 9;
+
+/** A server has the same colour on all pages. */
+export const colourOf = (index: number) => `var(--server-${index % COLOURS})`;
+
+export function roleOf({ role, isAsked }: Server): { text: string; weight: string } {
+  if (!isAsked) return { text: 'unknown', weight: 'third' };
+  if (role === 'silent') return { text: 'no answer', weight: 'fault' };
+  return role === 'none' ? { text: 'not serving', weight: 'warn' } : { text: role, weight: '' };
+}
+
+/** Why this server's data may be stale; null if it serves in a quorum. */
+export function whyStale({ hasQuorum, servers }: Overview): string | null {
+  if (hasQuorum === false) return 'The ensemble has no quorum.';
+  if (servers.some(server => server.self && server.role === 'none')) return 'This server is not part of a quorum.';
+  return hasQuorum === null ? 'This server cannot tell whether the ensemble has a quorum.' : null;
+}
+
+/** Combines the servers' numbers. `known` counts the servers that have reported one. */
+export function combine(values: (number | null | undefined)[], by: 'total' | 'highest') {
+  const known = values.filter(value => value != null);
+  const value = by === 'total' ? known.reduce((sum, one) => sum + one, 0) : Math.max(...known);
+  return { value: known.length ? value : null, known: known.length };
+}

@@ -1,0 +1,132 @@
+import { useState } from 'preact/hooks';
+import type { Load, LoadRow, Server } from '../answers';
+import { GROUPINGS, groupsOf, znodeOf, type Grouping } from '../load';
+import { Meter, PathLink, ServerName, SessionLink, Trouble, Unasked } from '../parts';
+import { addressOf } from '../route';
+import { useAnswer } from '../useAnswer';
+import { few, plural, shortNames, size, time } from '../words';
+
+/** Who floods the servers, and where? */
+export function LoadPage({ servers }: { servers: Server[] }) {
+  const answer = useAnswer<Load>('load?limit=100', 2000),
+    { data } = answer,
+    [by, group] = useState<Grouping | null>(null);
+  return (
+    <div class="page">
+      <div class="head">
+        <div>
+          <h1>{data ? titleOf(data) : 'Load'}</h1>
+          {data && (
+            <p>
+              Rates of the last {time(data.seconds * 1000)}
+              {data.sampled && ', estimated from a sample of the requests'}.
+            </p>
+          )}
+        </div>
+        <div class="tabs" role="group" aria-label="Grouping">
+          {[null, ...(Object.keys(GROUPINGS) as Grouping[])].map(name => (
+            <button key={name} aria-pressed={name === by} onClick={() => group(name)}>
+              {name ? `By ${name.toLowerCase()}` : 'Details'}
+            </button>
+          ))}
+        </div>
+      </div>
+      <Trouble answer={answer} what="the load" />
+      <Unasked servers={data?.unasked} what="requests" page="load" short={shortNames(servers.map(one => one.name))} />
+      {data?.more && (
+        <p class="second">
+          The list is cut: {by ? 'these sums cover only' : 'it shows'} the {plural(data.rows.length, 'busiest row')}.
+        </p>
+      )}
+      {data?.rows.length === 0 && <p class="note">No requests were recorded in that time.</p>}
+      {data?.rows[0] && (by ? <Groups load={data} by={by} /> : <Details load={data} servers={servers} />)}
+      {data?.rows.some(row => row.path?.endsWith('/*')) && (
+        <p class="third">
+          <code>/*</code> stands for many paths below a znode, or for names that you may not see.
+        </p>
+      )}
+    </div>
+  );
+}
+
+function titleOf({ requestsPerSecond, unasked }: Load) {
+  const rate = few(requestsPerSecond);
+  return `${unasked.length ? 'At least ' : ''}${rate} ${rate === '1' ? 'request' : 'requests'} per second`;
+}
+
+const Where = ({ path }: { path: string | null }) =>
+  path ? <PathLink path={path} to={addressOf('znodes', znodeOf(path))} /> : <span class="third">no path</span>;
+
+const RateHeads = () => (
+  <>
+    <th scope="col" class="num">
+      Requests/s
+    </th>
+    <th scope="col" class="num wide">
+      Traffic
+    </th>
+  </>
+);
+
+const Rates = ({ of, load }: { of: Pick<LoadRow, 'requestsPerSecond' | 'bytesPerSecond'>; load: Load }) => (
+  <>
+    <td class="num">
+      {few(of.requestsPerSecond)} <Meter part={of.requestsPerSecond / (load.requestsPerSecond || 1)} />
+    </td>
+    <td class="num wide">{size(of.bytesPerSecond)}/s</td>
+  </>
+);
+
+const Details = ({ load, servers }: { load: Load; servers: Server[] }) => (
+  <table class="load" aria-label="Busiest clients">
+    <thead>
+      <tr>
+        <th scope="col">Client</th>
+        <th scope="col" class="wide">
+          Server
+        </th>
+        <th scope="col">Operation</th>
+        <th scope="col" class="fill">
+          Path
+        </th>
+        <RateHeads />
+      </tr>
+    </thead>
+    <tbody>
+      {load.rows.map((row, i) => (
+        <tr key={i}>
+          <td>
+            <SessionLink id={row.session} client={row.client} />
+          </td>
+          <td class="wide second">
+            <ServerName name={row.server} servers={servers} />
+          </td>
+          <td>{row.operation}</td>
+          <td class="fill">
+            <Where path={row.path} />
+          </td>
+          <Rates of={row} load={load} />
+        </tr>
+      ))}
+    </tbody>
+  </table>
+);
+
+const Groups = ({ load, by }: { load: Load; by: Grouping }) => (
+  <table aria-label={`Load by ${by.toLowerCase()}`}>
+    <thead>
+      <tr>
+        <th scope="col">{by}</th>
+        <RateHeads />
+      </tr>
+    </thead>
+    <tbody>
+      {groupsOf(load.rows, by).map(group => (
+        <tr key={group.name}>
+          <td class="fill cut">{by === 'Path' ? <Where path={group.name} /> : group.name}</td>
+          <Rates of={group} load={load} />
+        </tr>
+      ))}
+    </tbody>
+  </table>
+);

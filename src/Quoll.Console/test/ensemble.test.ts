@@ -1,0 +1,46 @@
+import { execFileSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+import type { LoadRow, Overview, Server, Settings } from '../src/answers';
+import { combine, roleOf, whyStale } from '../src/ensemble';
+import { groupsOf, znodeOf } from '../src/load';
+import { undoCommand } from '../src/undo';
+
+test('the number of an ensemble counts only the servers that reported one', () => {
+  expect(combine([0, 248, null], 'total')).toEqual({ value: 248, known: 2 });
+  expect(combine([3, 9, 4], 'highest')).toEqual({ value: 9, known: 3 });
+  expect(combine([null, undefined], 'total')).toEqual({ value: null, known: 0 });
+});
+
+test('a server that was not asked is not called dead', () => {
+  expect(roleOf({ role: 'silent', isAsked: false } as Server).text).toBe('unknown');
+  expect(roleOf({ role: 'silent', isAsked: true } as Server).text).toBe('no answer');
+});
+
+test('data may be stale unless this server serves in a quorum', () => {
+  const why = (hasQuorum: boolean | null, role: Server['role']) => whyStale({ hasQuorum, servers: [{ self: true, role }] } as Overview);
+  expect(why(true, 'follower')).toBeNull();
+  expect(why(false, 'none')).toContain('no quorum');
+  expect(why(true, 'none')).toContain('not part of a quorum');
+  expect(why(null, 'follower')).toContain('cannot tell');
+});
+
+test('many small sessions of one address outweigh a large one', () => {
+  const row = (client: string, requestsPerSecond: number) => ({ client, requestsPerSecond, bytesPerSecond: 1 }) as LoadRow;
+  expect(groupsOf([row('a:1', 50), row('b:1', 30), row('b:2', 30)], 'Address')).toEqual([
+    { name: 'b', requestsPerSecond: 60, bytesPerSecond: 2 },
+    { name: 'a', requestsPerSecond: 50, bytesPerSecond: 1 },
+  ]);
+});
+
+test('a row for many paths links to their parent', () => {
+  expect(['/jobs/*', '/*', '/a*'].map(znodeOf)).toEqual(['/jobs', '/', '/a*']);
+});
+
+test('a shell passes any path of the undo command unchanged', () => {
+  const settings = { server: 'zk1:2181', dataDir: { path: '/my data' }, logDir: { path: '/logs' } } as Settings,
+    path = `/it's $(echo x); "*"`;
+  const words = execFileSync('sh', ['-c', `printf '%s|' ${undoCommand(settings, path, '0x7fffffff00000010')}`]);
+  expect(String(words)).toBe(
+    `quoll|restore|/my data|--data-log|/logs|--at|0x7fffffff0000000f|--subtree|${path}|--overwrite|--server|zk1:2181|`,
+  );
+});
