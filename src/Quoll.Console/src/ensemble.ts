@@ -9,9 +9,8 @@ const COLOURS = 9;
 export const colourOf = (index: number) => `var(--server-${index % COLOURS})`;
 
 export function roleOf({ role, isAsked }: Server): { text: string; weight: string } {
-  if (!isAsked) return { text: 'unknown', weight: 'third' };
-  if (role === 'silent') return { text: 'no answer', weight: 'fault' };
-  return role === 'none' ? { text: 'not serving', weight: 'warn' } : { text: role, weight: '' };
+  if (role === 'silent') return isAsked ? { text: 'no answer', weight: 'fault' } : { text: 'unknown', weight: 'third' };
+  return role === 'none' ? { text: 'no quorum', weight: 'warn' } : { text: role, weight: '' };
 }
 
 /** Why this server's data may be stale; null if it serves in a quorum. */

@@ -38,8 +38,12 @@ export function lineOf(history: Sample[], name: string, measure: Measure): Point
 }
 
 /** Requests since the last answer, for each second. After a restart the count begins again: no rate. */
-export const rate: Measure = (now, before, seconds) =>
-  now.received === null || before?.received == null || now.received < before.received ? null : (now.received - before.received) / seconds;
+export const rate: Measure = (now, before, seconds) => {
+  if (now.received === null || before?.received == null || now.received < before.received) return null;
+  // The server rounds the times of its samples. Its uptime is exact.
+  const passedMs = (now.uptimeMs ?? 0) - (before.uptimeMs ?? Infinity);
+  return (now.received - before.received) / (passedMs > 0 ? passedMs / 1000 : seconds);
+};
 
 const counterOf = (zxid: string) => BigInt(zxid) & 0xffffffffn;
 const epochOf = (zxid: string) => BigInt(zxid) >> 32n;

@@ -2,7 +2,8 @@ import type { LoadRow } from './answers';
 import { host } from './words';
 
 export const GROUPINGS = {
-  Address: (row: LoadRow) => host(row.client),
+  // A row of closed connections has neither a session nor a port.
+  Address: (row: LoadRow) => (row.session ? host(row.client) : row.client.replace(/^\[|\]$/g, '')),
   Operation: (row: LoadRow) => row.operation,
   Path: (row: LoadRow) => row.path ?? '',
 };

@@ -6,7 +6,7 @@ export function Quorum({ data, short }: { data: Overview; short: (name: string) 
   const { needed, voters: ids } = data.votes,
     voters = data.servers.filter(server => ids.includes(server.id!)),
     up = voters.filter(server => server.role !== 'silent').length,
-    unknown = voters.filter(server => !server.isAsked).length;
+    unknown = voters.filter(server => server.role === 'silent' && !server.isAsked).length;
   const words = `${up} of ${ids.length} voters up${unknown ? `, ${unknown} unknown` : ''}; a quorum needs ${needed}`;
   const styleOf = ({ role, name }: Server) => {
     if (role === 'silent') return 'gone';

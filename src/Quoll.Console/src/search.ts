@@ -51,13 +51,13 @@ const findNames: Finder = async (text, stop) => {
 };
 
 const findRecipes: Finder = async (text, stop) => {
-  const { recipes, more } = await ask<Recipes>('recipes', stop);
-  const found = recipes
+  const answer = await ask<Recipes>('recipes', stop);
+  const found = answer.recipes
     .filter(({ path, members }) => `${path} ${members.map(one => one.says).join(' ')}`.toLowerCase().includes(text.toLowerCase()))
     .sort((a, b) => +b.path.includes(text) - +a.path.includes(text));
   return {
     entries: found.slice(0, MAX).map(({ path, kind }) => ({ group: 'Recipes', text: path, hint: kind, to: addressOf('recipes', path) })),
-    notes: [...cutNote(MAX, found.length, 'recipes'), ...(more ? ['Not all recipes were searched.'] : [])],
+    notes: [...cutNote(MAX, found.length, 'recipes'), ...(answer.more || answer.withheld ? ['Not all recipes were searched.'] : [])],
   };
 };
 

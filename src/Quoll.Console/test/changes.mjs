@@ -212,7 +212,7 @@ async function checkDialogs({ mock, open, visit, check, screens }) {
   await ask('Take it away…')(page);
   check(
     'taking a lock away says first what is true',
-    (await words(page, 'dialog')).includes('report-7 may go on working until it notices'),
+    (await words(page, 'dialog')).includes('report-7 may continue its work until it notices'),
   );
   await choose(page, 'Take it away');
   check(

@@ -155,4 +155,16 @@ const MANY = Array.from({ length: 60 }, (_, i) => ({
   count: 1,
   members: [member(i % 6, i * MINUTE, curator(i % 6), true)],
 }));
-export const recipes = ({ state }) => ({ more: false, recipes: state === 'many' ? [...RECIPES, ...MANY] : RECIPES });
+const STUCK = {
+  path: '/clickhouse/tables/01/events/replicas/locks/copied',
+  kind: 'lock',
+  ...by('lock'),
+  count: 1,
+  state: 'stuck',
+  holders: 0,
+  waiting: 1,
+  blocker: `/clickhouse/tables/01/events/replicas/locks/copied/${curator(0)}`,
+  note: 'A persistent znode is first in the queue.',
+  members: [member(1, HOUR, curator(1))],
+};
+export const recipes = ({ state }) => ({ more: false, recipes: state === 'many' ? [STUCK, ...RECIPES, ...MANY] : RECIPES });

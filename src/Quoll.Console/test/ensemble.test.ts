@@ -13,6 +13,7 @@ test('the number of an ensemble counts only the servers that reported one', () =
 
 test('a server that was not asked is not called dead', () => {
   expect(roleOf({ role: 'silent', isAsked: false } as Server).text).toBe('unknown');
+  expect(roleOf({ role: 'follower', isAsked: false } as Server).text).toBe('follower');
   expect(roleOf({ role: 'silent', isAsked: true } as Server).text).toBe('no answer');
 });
 
@@ -25,7 +26,7 @@ test('data may be stale unless this server serves in a quorum', () => {
 });
 
 test('many small sessions of one address outweigh a large one', () => {
-  const row = (client: string, requestsPerSecond: number) => ({ client, requestsPerSecond, bytesPerSecond: 1 }) as LoadRow;
+  const row = (client: string, requestsPerSecond: number) => ({ client, session: '0x1', requestsPerSecond, bytesPerSecond: 1 }) as LoadRow;
   expect(groupsOf([row('a:1', 50), row('b:1', 30), row('b:2', 30)], 'Address')).toEqual([
     { name: 'b', requestsPerSecond: 60, bytesPerSecond: 2 },
     { name: 'a', requestsPerSecond: 50, bytesPerSecond: 1 },

@@ -83,8 +83,8 @@ function overview({ state }) {
     votes: { voters: [1, 2, 3], needed: 2 },
     servers: servers.map(server => ({ ...nothing, ...server })),
     headline: isLost
-      ? { weight: 'fault', text: 'No quorum: 1 of 3 voters answer, and no client is served.' }
-      : { weight: 'ok', text: 'Serving, and can lose one more server.' },
+      ? { weight: 'fault', text: 'No quorum, so clients are not served. 1 of 3 voters answer.' }
+      : { weight: 'ok', text: 'Serving with a quorum, and can lose one more server.' },
     findings: isLost
       ? [silent(2), silent(3)]
       : [
@@ -198,6 +198,7 @@ function history(mock) {
       servers: servers.map(server => ({
         ...server,
         received: server.received && server.received - n * 5 * 6300 + Math.round(2000 * Math.sin(n / 9)),
+        uptimeMs: server.uptimeMs && server.uptimeMs - n * 5000,
         latencyMs: server.latencyMs && 4.2 + Math.sin(n / 11),
         syncMs: server.syncMs && (server.id === 3 && n < 90 ? 190 + 30 * Math.sin(n / 5) : 3 + Math.sin(n / 7)),
       })),

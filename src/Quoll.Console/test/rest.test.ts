@@ -27,6 +27,11 @@ test('requests a second are told between two near answers of the same run', () =
   expect(lineOf(history, 'zk1', rate).map(point => point.value)).toEqual([null, 100, null, 10]);
 });
 
+test('the rounded time of a sample does not lower the rate', () => {
+  const history = [answer(0, { received: 0, uptimeMs: 4000 }), answer(5000, { received: 100, uptimeMs: 5000 })];
+  expect(lineOf(history, 'zk1', rate).at(-1)?.value).toBe(100);
+});
+
 test('a pause and a server without an answer are gaps', () => {
   const history = [answer(0, { connections: 5 }), answer(60_000, { connections: 6 }), answer(62_000)];
   expect(lineOf(history, 'zk1', now => now.connections)).toEqual([

@@ -32,7 +32,7 @@ export async function checkStates({ mock, open, visit, check, screens }) {
   enter('many');
   page = await open('#/sessions');
   check('a cut list of sessions says so', (await words(page)).includes('Showing 50 of 100,000'));
-  await visit('many', '#/recipes', light);
+  await visit('many', '#/recipes');
 
   enter('closed');
   await visit('closed', '#/recipes');
@@ -125,7 +125,7 @@ export async function checkStates({ mock, open, visit, check, screens }) {
     location.hash = '#/recipes/locks/gone';
   });
   await settle(page);
-  check('a recipe that is gone says so', (await words(page)).includes('Nobody holds it'));
+  check('a recipe that is gone says so', (await words(page)).includes('No session holds it'));
 }
 
 async function checkZnodes({ open, check }) {

@@ -43,11 +43,11 @@ public sealed class ConsoleBuildTests(ConsoleCopy copy) : IClassFixture<ConsoleC
             var leader = await ensemble.LeaderAsync();
             var asked = Enumerable.Range(1, 3).First(number => number != ensemble.NumberOf(leader));
             using var page = ClientProgram.Start("node", Path.Combine(copy.Path, "test/live.mjs"), $"http://127.0.0.1:{ports[asked - 1]}/");
-            await page.ExpectAsync("Serving, and can lose one more server");
+            await page.ExpectAsync("Serving with a quorum, and can lose one more server");
             leader.Kill();
-            await page.ExpectAsync("Serving. If one more voter fails, nobody serves");
+            await page.ExpectAsync("Serving. If one more voter fails, the quorum is lost");
             leader.Begin();
-            await page.ExpectAsync("Serving, and can lose one more server");
+            await page.ExpectAsync("Serving with a quorum, and can lose one more server");
 
             using var api = new ApiPort(ports[asked - 1]);
             await Deadline.UntilAsync(TimeSpan.FromSeconds(20), "a history of all servers", async () =>

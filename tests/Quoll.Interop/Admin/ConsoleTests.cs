@@ -66,7 +66,7 @@ public sealed class ConsoleTests : IAsyncLifetime
         });
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "the page has the sentence", async () =>
-            (await http.GetStringAsync("/")).Contains("&quot;Serving, and can lose one more server.&quot;", StringComparison.Ordinal));
+            (await http.GetStringAsync("/")).Contains("can lose one more server.&quot;", StringComparison.Ordinal));
 
         ensemble.Servers[1].Suspend();
         Assert.Contains("data-overview=\"\"", await http.GetStringAsync("/"), StringComparison.Ordinal);

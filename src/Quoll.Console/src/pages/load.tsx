@@ -96,7 +96,13 @@ const Details = ({ load, servers }: { load: Load; servers: Server[] }) => (
       {load.rows.map((row, i) => (
         <tr key={i}>
           <td>
-            <SessionLink id={row.session} client={row.client} />
+            {row.session ? (
+              <SessionLink id={row.session} client={row.client} />
+            ) : (
+              <>
+                {row.client} <span class="third">closed connections</span>
+              </>
+            )}
           </td>
           <td class="wide second">
             <ServerName name={row.server} servers={servers} />

@@ -43,7 +43,7 @@ function Subtrees({ path }: { path: string }) {
       {data && (
         <p class="second">
           <ZnodeLink path={path}>{path === '/' ? 'The tree' : 'This subtree'}</ZnodeLink> had {data.withheld > 0 && 'at least '}
-          {plural(data.znodes, 'znode')} and {size(data.bytes)} at {clock(answer.at)}.{' '}
+          {plural(data.znodes, 'znode')} in {size(data.bytes)} of memory at {clock(answer.at)}.{' '}
           {data.withheld > 0 && `Not counted: ${plural(data.withheld, 'protected znode')}. `}
           <button class="link" disabled={isCounting} onClick={again}>
             {isCounting ? 'Counting…' : 'Count again'}
@@ -65,7 +65,7 @@ const SizeTable = ({ of }: { of: Sizes }) => (
           Znodes
         </th>
         <th scope="col" class="num">
-          Size
+          Memory
         </th>
       </tr>
     </thead>
