@@ -3,7 +3,7 @@ import { launch } from './browser.mjs';
 
 const [address, directory] = process.argv.slice(2);
 const browser = await launch();
-const page = await browser.newPage({ viewport: { width: 1440, height: 800 }, reducedMotion: 'reduce' });
+const page = await browser.newPage({ viewport: { width: 1440, height: 840 }, reducedMotion: 'reduce' });
 const { changes } = await (await fetch(`${address}/api/v1/changes?below=/app`)).json();
 for (const [name, view, seconds] of [
   ['console', 'overview', 35],

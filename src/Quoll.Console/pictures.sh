@@ -20,7 +20,6 @@ for id in 1 2 3; do
   echo "$id" > "$home/$id/myid"
   cat > "$home/$id.cfg" << END
 dataDir=$home/$id
-4lw.commands.whitelist=*
 admin.serverAddress=127.0.0.$id
 tickTime=2000
 initLimit=10

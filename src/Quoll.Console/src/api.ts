@@ -98,7 +98,10 @@ async function request<T>(question: string, read: (answer: Response) => Promise<
 
 const json = (answer: Response) => answer.json();
 
-export const ask = <T>(question: string, left?: AbortSignal, timeout = SOME_TIME): Promise<T> =>
+/** A walk through a tree of many millions of znodes takes minutes. */
+const timeFor = (question: string) => (/^(sizes|search)\b/.test(question) ? LONG : SOME_TIME);
+
+export const ask = <T>(question: string, left?: AbortSignal, timeout = timeFor(question)): Promise<T> =>
   request(question, json, { signal: left }, timeout);
 
 /** Sends a change. The body is an object, a file, or text that is JSON already. */

@@ -18,10 +18,18 @@ export function remember(history: Sample[], answer: Sample): Sample[] {
 }
 
 /** Puts the server's own samples before those of this page. */
-export const joinHistory = (samples: Sample[], history: Sample[]): Sample[] => [
-  ...samples.filter(({ at }) => at < (history[0]?.at ?? Infinity)),
-  ...history,
-];
+export function joinHistory(samples: Sample[], history: Sample[]): Sample[] {
+  // The servers take a sample at different moments, so the newest one may still lack some of them.
+  const isPartial = (samples.at(-1)?.servers.length ?? 0) < (samples.at(-2)?.servers.length ?? 0);
+  const older = samples.slice(0, isPartial ? -1 : undefined).filter(({ at }) => at < (history[0]?.at ?? Infinity));
+  return [...older.map((sample, i) => withEarlierLeader(sample, older[i - 1])), ...history];
+}
+
+/** A follower that took its sample first only seems to lag. It does lag if it lacks the leader's previous zxid. */
+function withEarlierLeader({ at, servers }: Sample, previous: Sample | undefined): Sample {
+  const zxid = previous?.servers.find(server => server.role === 'leader')?.zxid ?? null;
+  return { at, servers: servers.map(server => (server.role === 'leader' ? { ...server, zxid } : server)) };
+}
 
 /** One server's line. A point without a value is a gap: a server that does not answer has no number, and not zero. */
 export function lineOf(history: Sample[], name: string, measure: Measure): Point[] {
@@ -32,7 +40,10 @@ export function lineOf(history: Sample[], name: string, measure: Measure): Point
     if (previous && !isNear) line.push({ at: previous.at + 1, value: null });
     const now = answer.servers.find(server => server.name === name);
     const before = isNear ? previous.servers.find(server => server.name === name) : undefined;
-    line.push({ at: answer.at, value: now ? measure(now, before, (answer.at - (previous?.at ?? 0)) / 1000, answer.servers) : null });
+    line.push({
+      at: answer.at,
+      value: now ? measure(now, before, (answer.at - (previous?.at ?? 0)) / 1000, answer.servers) : null,
+    });
   });
   return line;
 }
@@ -58,7 +69,7 @@ export const behind: Measure = (now, _before, _seconds, all) => {
 /** The time that the charts show: it grows with what is known. */
 export const spanOf = (history: Sample[]) => {
   const known = (history.at(-1)?.at ?? 0) - (history[0]?.at ?? 0);
-  return [15_000, 60_000, 300_000].find(span => known <= span) ?? KEPT;
+  return [15_000, 60_000, 120_000, 300_000].find(span => known <= span) ?? KEPT;
 };
 
 /** A round number at or above the largest value, for the top of a chart. */

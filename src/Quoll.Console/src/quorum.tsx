@@ -31,12 +31,12 @@ export const Recovery = () => (
   <section class="note" aria-label="Recovery">
     <h2>Recover the quorum</h2>
     <p>
-      Start the missing servers with their data: then no confirmed change is lost. If they are running, run <code>quoll doctor</code> on
-      their machines.
+      Start the missing servers with their data: then no confirmed change is lost. If they are running, run{' '}
+      <code>quoll doctor</code> on their machines.
     </p>
     <p>
-      If they are lost for good, follow “Losing a data centre and getting it back” in <code>docs/operations.md</code>. The Debian package
-      installs that manual in <code>/usr/share/doc/quoll</code>.
+      If they are lost for good, follow “Losing a data centre and getting it back” in <code>docs/operations.md</code>.
+      The Debian package installs that manual in <code>/usr/share/doc/quoll</code>.
     </p>
   </section>
 );

@@ -29,13 +29,17 @@ const LONG_PAUSE = 400;
 
 const znode = (path: string): Entry => ({ group: 'Znodes', text: path, hint: '', to: addressOf('znodes', path) });
 
-const cutNote = (shown: number, total: number, what: string) => (total > shown ? [`Showing ${shown} of ${count(total)} ${what}.`] : []);
+const cutNote = (shown: number, total: number, what: string) =>
+  total > shown ? [`Showing ${shown} of ${count(total)} ${what}.`] : [];
 
 /** Znodes whose path begins as typed: the server finds them among a million. */
 const findPaths: Finder = async (text, stop) => {
   const parent = parentOf(text),
     start = text.slice(text.lastIndexOf('/') + 1);
-  const { children } = await ask<Children>(`children${encodePath(parent)}?limit=${MAX + 1}&after=${encodeURIComponent(start)}`, stop);
+  const { children } = await ask<Children>(
+    `children${encodePath(parent)}?limit=${MAX + 1}&after=${encodeURIComponent(start)}`,
+    stop,
+  );
   const found = children.filter(child => child.name.startsWith(start));
   return {
     entries: found.slice(0, MAX).map(child => znode(below(parent, child.name))),
@@ -44,7 +48,10 @@ const findPaths: Finder = async (text, stop) => {
 };
 
 const findNames: Finder = async (text, stop) => {
-  const { paths, total, withheld } = await ask<Search>(`search?limit=${MAX_NAMES}&name=${encodeURIComponent(text)}`, stop);
+  const { paths, total, withheld } = await ask<Search>(
+    `search?limit=${MAX_NAMES}&name=${encodeURIComponent(text)}`,
+    stop,
+  );
   const notes = cutNote(paths.length, total, 'znodes');
   if (withheld) notes.push(`Not searched: ${plural(withheld, 'protected znode')}.`);
   return { entries: paths.map(znode), notes };
@@ -53,20 +60,35 @@ const findNames: Finder = async (text, stop) => {
 const findRecipes: Finder = async (text, stop) => {
   const answer = await ask<Recipes>('recipes', stop);
   const found = answer.recipes
-    .filter(({ path, members }) => `${path} ${members.map(one => one.says).join(' ')}`.toLowerCase().includes(text.toLowerCase()))
+    .filter(({ path, members }) =>
+      `${path} ${members.map(one => one.says).join(' ')}`.toLowerCase().includes(text.toLowerCase()),
+    )
     .sort((a, b) => +b.path.includes(text) - +a.path.includes(text));
   return {
-    entries: found.slice(0, MAX).map(({ path, kind }) => ({ group: 'Recipes', text: path, hint: kind, to: addressOf('recipes', path) })),
-    notes: [...cutNote(MAX, found.length, 'recipes'), ...(answer.more || answer.withheld ? ['Not all recipes were searched.'] : [])],
+    entries: found
+      .slice(0, MAX)
+      .map(({ path, kind }) => ({ group: 'Recipes', text: path, hint: kind, to: addressOf('recipes', path) })),
+    notes: [
+      ...cutNote(MAX, found.length, 'recipes'),
+      ...(answer.more || answer.withheld ? ['Not all recipes were searched.'] : []),
+    ],
   };
 };
 
 const findSessions: Finder = async (text, stop) => {
-  const { sessions, total, unasked } = await ask<Sessions>(`sessions?limit=${MAX}&like=${encodeURIComponent(text)}`, stop);
+  const { sessions, total, unasked } = await ask<Sessions>(
+    `sessions?limit=${MAX}&like=${encodeURIComponent(text)}`,
+    stop,
+  );
   const notes = cutNote(sessions.length, total, 'sessions');
   if (unasked.length) notes.push(`The sessions of ${plural(unasked.length, 'server')} are missing.`);
   return {
-    entries: sessions.map(({ id, client }) => ({ group: 'Sessions', text: host(client), hint: id, to: addressOf('sessions', `/${id}`) })),
+    entries: sessions.map(({ id, client }) => ({
+      group: 'Sessions',
+      text: host(client),
+      hint: id,
+      to: addressOf('sessions', `/${id}`),
+    })),
     notes,
   };
 };
@@ -78,7 +100,10 @@ function useFound(find: Finder, text: string, pause = PAUSE): Found | null {
     if (!text) return;
     const left = new AbortController();
     const timer = setTimeout(async () => {
-      const found = await find(text, left.signal).catch((refusal: Refusal) => ({ entries: [], notes: [refusal.message] }));
+      const found = await find(text, left.signal).catch((refusal: Refusal) => ({
+        entries: [],
+        notes: [refusal.message],
+      }));
       if (!left.signal.aborted) set({ text, found });
     }, pause);
     return () => {
@@ -93,7 +118,12 @@ function useFound(find: Finder, text: string, pause = PAUSE): Found | null {
 /** Completes a path, or else finds recipes, sessions and znodes by a part of their names. */
 export function useSearch(text: string): Found & { isSearching: boolean } {
   const [path, name] = text.startsWith('/') ? [text, ''] : ['', text];
-  const all = [useFound(findPaths, path), useFound(findRecipes, name), useFound(findSessions, name), useFound(findNames, name, LONG_PAUSE)];
+  const all = [
+    useFound(findPaths, path),
+    useFound(findRecipes, name),
+    useFound(findSessions, name),
+    useFound(findNames, name, LONG_PAUSE),
+  ];
   const typed = path.length > 1 ? [znode(path.replace(/\/+$/, '') || '/')] : [];
   return {
     entries: [...typed, ...all.flatMap(found => found?.entries ?? [])],

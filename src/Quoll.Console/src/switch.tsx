@@ -13,7 +13,8 @@ export function Switch() {
   return (
     <Dialog title="Change things for 15 minutes" close={stayReading}>
       <p class="second">
-        You get the rights that the ACLs give to {isKnown && name ? name : 'this user'}, and no others. The switch ends by itself.
+        You get the rights that the ACLs give to {isKnown && name ? name : 'this user'}, and no others. The switch ends
+        by itself.
       </p>
       {name && isKnown ? (
         <div class="tools">
@@ -38,11 +39,17 @@ export function Switch() {
 }
 
 /** Takes the place of the sign-in, because no password would help. */
-export const ChangesAreOff = ({ close = stayReading, children }: { close?: () => void; children?: ComponentChildren }) => (
+export const ChangesAreOff = ({
+  close = stayReading,
+  children,
+}: {
+  close?: () => void;
+  children?: ComponentChildren;
+}) => (
   <Dialog title="Changes are off" close={close}>
     <p class="second">
-      This console is read-only. To allow changes, set <code>admin.console=write</code> in the server’s configuration, and restart the
-      server.
+      This console is read-only. To allow changes, set <code>admin.console=write</code> in the server’s configuration,
+      and restart the server.
     </p>
     {children}
     <div class="tools">

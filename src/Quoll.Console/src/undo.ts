@@ -7,7 +7,19 @@ const quoted = (word: string) => (/^[\w/.:-]+$/.test(word) ? word : `'${word.rep
 export function undoCommand({ dataDir, logDir, server }: Settings, path: string, since: string) {
   const logs = logDir.path === dataDir.path ? [] : ['--data-log', logDir.path],
     before = `0x${(BigInt(since) - 1n).toString(16)}`;
-  return ['quoll', 'restore', dataDir.path, ...logs, '--at', before, '--subtree', path, '--overwrite', '--server', server]
+  return [
+    'quoll',
+    'restore',
+    dataDir.path,
+    ...logs,
+    '--at',
+    before,
+    '--subtree',
+    path,
+    '--overwrite',
+    '--server',
+    server,
+  ]
     .map(quoted)
     .join(' ');
 }

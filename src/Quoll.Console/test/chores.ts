@@ -20,7 +20,11 @@ const CHORES: Record<string, Chore> = {
   subtree: { clicks: ['text=Largest subtrees'], answer: '[aria-label="Largest subtrees"] tbody tr' },
   watches: { clicks: ['text=Most watches', '[aria-label="Most watches"] tbody a >> nth=0'], answer: 'aside' },
   undo: {
-    clicks: [menu('Changes'), 'tr:has-text("/app/config") .compare >> nth=0', '.viewer:has-text("/app/config") >> text=Restore…'],
+    clicks: [
+      menu('Changes'),
+      'tr:has-text("/app/config") .compare >> nth=0',
+      '.viewer:has-text("/app/config") >> text=Restore…',
+    ],
     answer: 'dialog .command',
   },
   restart: { clicks: [menu('Servers')], answer: '.restart code' },

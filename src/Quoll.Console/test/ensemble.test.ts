@@ -18,7 +18,8 @@ test('a server that was not asked is not called dead', () => {
 });
 
 test('data may be stale unless this server serves in a quorum', () => {
-  const why = (hasQuorum: boolean | null, role: Server['role']) => whyStale({ hasQuorum, servers: [{ self: true, role }] } as Overview);
+  const why = (hasQuorum: boolean | null, role: Server['role']) =>
+    whyStale({ hasQuorum, servers: [{ self: true, role }] } as Overview);
   expect(why(true, 'follower')).toBeNull();
   expect(why(false, 'none')).toContain('no quorum');
   expect(why(true, 'none')).toContain('not part of a quorum');
@@ -26,7 +27,8 @@ test('data may be stale unless this server serves in a quorum', () => {
 });
 
 test('many small sessions of one address outweigh a large one', () => {
-  const row = (client: string, requestsPerSecond: number) => ({ client, session: '0x1', requestsPerSecond, bytesPerSecond: 1 }) as LoadRow;
+  const row = (client: string, requestsPerSecond: number) =>
+    ({ client, session: '0x1', requestsPerSecond, bytesPerSecond: 1 }) as LoadRow;
   expect(groupsOf([row('a:1', 50), row('b:1', 30), row('b:2', 30)], 'Address')).toEqual([
     { name: 'b', requestsPerSecond: 60, bytesPerSecond: 2 },
     { name: 'a', requestsPerSecond: 50, bytesPerSecond: 1 },

@@ -60,6 +60,12 @@ test('the charts begin with what the server remembers', () => {
   expect(joinHistory([answer(0)], []).length).toBe(1);
 });
 
+test('samples of different moments show neither a gap nor a lag that did not exist', () => {
+  const both = (at: number, leader: string, zxid: string) => answer(at, { zxid: leader }, { name: 'zk2', role: 'follower', zxid });
+  const samples = [both(0, '0x3', '0x1'), both(5000, '0x7', '0x5'), both(10_000, '0x9', '0x5'), answer(15_000, {})];
+  expect(lineOf(joinHistory(samples, []), 'zk2', behind).map(point => point.value)).toEqual([null, 0, 2]);
+});
+
 const running = (settings: Record<string, string>, ...members: string[]) =>
   ({ members, settings: Object.entries(settings).map(([key, value]) => ({ key, value, isDefault: false })) }) as Settings;
 

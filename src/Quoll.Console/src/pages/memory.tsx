@@ -42,7 +42,8 @@ function Subtrees({ path }: { path: string }) {
       <Trouble answer={answer} what="the server to count the znodes" />
       {data && (
         <p class="second">
-          <ZnodeLink path={path}>{path === '/' ? 'The tree' : 'This subtree'}</ZnodeLink> had {data.withheld > 0 && 'at least '}
+          <ZnodeLink path={path}>{path === '/' ? 'The tree' : 'This subtree'}</ZnodeLink> had{' '}
+          {data.withheld > 0 && 'at least '}
           {plural(data.znodes, 'znode')} in {size(data.bytes)} of memory at {clock(answer.at)}.{' '}
           {data.withheld > 0 && `Not counted: ${plural(data.withheld, 'protected znode')}. `}
           <button class="link" disabled={isCounting} onClick={again}>
@@ -162,7 +163,9 @@ const Usage = ({ servers }: { servers: Server[] }) => (
               <ServerName name={name} servers={servers} />
             </td>
             <td class="num">{orDash(memoryBytes, size)}</td>
-            <td class={(treeBytes ?? 0) >= NEARLY_FULL * (treeLimitBytes || Infinity) ? 'num warn' : 'num'}>{orDash(treeBytes, size)}</td>
+            <td class={(treeBytes ?? 0) >= NEARLY_FULL * (treeLimitBytes || Infinity) ? 'num warn' : 'num'}>
+              {orDash(treeBytes, size)}
+            </td>
             <td class="num">{orDash(treeLimitBytes, size)}</td>
           </tr>
         ))}
