@@ -156,14 +156,14 @@ const MANY = Array.from({ length: 60 }, (_, i) => ({
   members: [member(i % 6, i * MINUTE, curator(i % 6), true)],
 }));
 const STUCK = {
-  path: '/clickhouse/tables/01/events/replicas/locks/copied',
+  path: '/locks/copied-from-the-ensemble-of-last-year',
   kind: 'lock',
   ...by('lock'),
   count: 1,
   state: 'stuck',
   holders: 0,
   waiting: 1,
-  blocker: `/clickhouse/tables/01/events/replicas/locks/copied/${curator(0)}`,
+  blocker: `/locks/copied-from-the-ensemble-of-last-year/${curator(0)}`,
   note: 'A persistent znode is first in the queue.',
   members: [member(1, HOUR, curator(1))],
 };

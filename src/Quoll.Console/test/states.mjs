@@ -32,7 +32,7 @@ export async function checkStates({ mock, open, visit, check, screens }) {
   enter('many');
   page = await open('#/sessions');
   check('a cut list of sessions says so', (await words(page)).includes('Showing 50 of 100,000'));
-  await visit('many', '#/recipes');
+  await visit('stuck', '#/recipes');
 
   enter('closed');
   await visit('closed', '#/recipes');
