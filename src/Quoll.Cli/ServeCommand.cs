@@ -26,11 +26,7 @@ internal static class ServeCommand
     {
         var file = ShellCommands.Last<string?>(
             "file", "Configuration file (zoo.cfg). Without one, the data is in ./quoll-data, and the port is 2181 on loopback.");
-        var set = new Option<string[]>("--set")
-        {
-            Description = "Override a setting of the file: key=value. Can be used several times.",
-            AllowMultipleArgumentsPerToken = false,
-        };
+        var set = SetOption();
         var level = new Option<LogLevel?>("--log-level")
         {
             Description = "Lowest level of messages to log. Overrides the key logLevel, whose default is Information.",
@@ -45,6 +41,12 @@ internal static class ServeCommand
         command.SetAction((result, _) => RunAsync(result.GetValue(file), result.GetValue(set) ?? [], result.GetValue(level)));
         return command;
     }
+
+    public static Option<string[]> SetOption() => new("--set")
+    {
+        Description = "Override a setting of the file: key=value. Can be used several times.",
+        AllowMultipleArgumentsPerToken = false,
+    };
 
     private static ILoggerFactory CreateLoggers(Func<LogLevel> lowest) => LoggerFactory.Create(logging => logging
         .AddFilter(level => level >= lowest())
@@ -95,7 +97,7 @@ internal static class ServeCommand
         }
     }
 
-    private static bool TrySplit(string[] settings, out List<KeyValuePair<string, string>> overrides)
+    public static bool TrySplit(string[] settings, out List<KeyValuePair<string, string>> overrides)
     {
         overrides = [];
         foreach (var setting in settings)

@@ -82,6 +82,8 @@ public sealed class Introspection
     /// <inheritdoc cref="Database.RefusedGrowth"/>
     internal long RefusedGrowth => _replica.Database.RefusedGrowth;
 
+    internal Connections.RateLimiter Limiter => _replica.Limiter;
+
     internal ReplyBudget ReplyBudget => _peer.Outbox.Clients.Budget;
 
     /// <summary>True if the ACL of a znode allows this to one of the identities.</summary>

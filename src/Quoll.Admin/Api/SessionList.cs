@@ -105,6 +105,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
 
     private static string Describe(RecipeAnswer recipe, RecipeMember member) => recipe.Kind switch
     {
+        _ when member.Role == "unknown" => $"in the queue of {recipe.Path}",
         "election" => member.Holds ? $"leader of {recipe.Path}" : $"standby for {recipe.Path}",
         "service" => $"offers {recipe.Path}",
         "group" => $"member of {recipe.Path}",

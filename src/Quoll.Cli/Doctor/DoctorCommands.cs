@@ -17,16 +17,21 @@ internal static class DoctorCommands
     private static Command Doctor(ShellContext shell)
     {
         var file = ShellCommands.Last<string?>("file", "The server's configuration file. Without one, only running servers are checked.");
+        var set = ServeCommand.SetOption();
         var help = "Say what is wrong with a server or an ensemble, and what to do; the exit code is 1 for a fault.\n"
             + "quoll doctor /etc/quoll/zoo.cfg\nquoll doctor --server zk1:2181";
         return shell.Define("doctor", help, async invocation =>
         {
+            if (!ServeCommand.TrySplit(invocation.Get(set) ?? [], out var overrides))
+                throw new UsageException("Nothing was checked.");
+            if (overrides.Count > 0 && invocation.Get(file) is null)
+                throw new UsageException("--set needs a configuration file.");
             var findings = new List<Finding>();
             var servers = StatusCommands.Servers(invocation).ToArray();
             EnsembleConfig? members = null;
             if (invocation.Get(file) is { } path)
             {
-                var report = ServerConfigReader.ReadForTool(path, Environment.GetEnvironmentVariable);
+                var report = ServerConfigReader.ReadForTool(path, Environment.GetEnvironmentVariable, overrides);
                 findings.AddRange(MachineChecks.CheckConfiguration(report));
                 if (report.Config is { } config)
                 {
@@ -46,7 +51,7 @@ internal static class DoctorCommands
                 invocation.Show(finding.ToString, () => ToJson(finding));
             if (findings.Exists(finding => finding.Weight == Weight.Fault))
                 invocation.ExitCode = ExitCode.Refused;
-        }, file);
+        }, file, set);
     }
 
     private static Command Health(ShellContext shell)

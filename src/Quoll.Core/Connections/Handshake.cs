@@ -117,6 +117,7 @@ internal sealed class Handshake
         {
             client.Session = _service.Sessions.Local.Add(NewSessionId(), timeout, _service.Pipeline.Now);
             client.Session.IsLocal = true;
+            _outbox.Clients.Stats.OnOperation(OpCode.CreateSession);
             client.Session.Client = client;
             _outbox.Notices.Add(new Notice(NoticeKind.SessionCreated, client.SessionId, timeout, client.Address));
             Complete(client);

@@ -90,6 +90,12 @@ internal static class MetricTable
         TurnRow.Counter(
             "stale_requests_dropped", "", "Throttled requests whose clients had disconnected.",
             s => s.Requests.StaleRequests),
+        TurnRow.Counter(
+            "rate_limit_exceeded_count", "", "Requests above the rate limit, also if it only logs.",
+            s => s.About.Limiter.Exceeded),
+        TurnRow.Counter(
+            "rate_limit_delayed_count", "", "Requests that waited for the rate limit, without those behind them.",
+            s => s.About.Limiter.Delayed),
         TurnRow.Counter("large_requests_rejected", "", "Always 0: the server delays large requests.", _ => 0),
         TurnRow.Labelled(
             "quota_exceeded_error_per_namespace", MetricKind.Counter, "",
