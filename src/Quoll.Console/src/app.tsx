@@ -52,7 +52,7 @@ function State({ of, isSilent }: { of: Overview | null; isSilent: boolean }) {
   const weight = headline.weight === 'fault' ? 'fault' : headline.weight === 'warn' || findings.length ? 'warn' : 'second';
   return (
     <span class={`cut ${weight}`}>
-      {headline.text.split(/[,.:](?: |$)/)[0]}
+      {headline.text.split(/[,.:](?: |$)| with /)[0]}
       {headline.weight === 'fault' ? '' : warnings}
     </span>
   );
