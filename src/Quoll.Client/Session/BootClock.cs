@@ -25,9 +25,10 @@ internal sealed partial class BootClock : TimeProvider
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     private static partial int GetTime(int clock, out Time time);
 
+    // Both are C's long, which has 32 bits on a 32-bit system.
     private struct Time
     {
-        public long Seconds;
-        public long Nanoseconds;
+        public nint Seconds;
+        public nint Nanoseconds;
     }
 }

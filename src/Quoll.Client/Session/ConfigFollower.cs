@@ -40,7 +40,8 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
         ServerAddress[] servers;
         try
         {
-            servers = MemberLines.AddressesIn(text, client.Options.Tls is not null);
+            var current = ServerAddresses.ParseServer(client.State.Server ?? "");
+            servers = MemberLines.AddressesIn(text, client.Options.Tls is not null, current);
         }
         catch (ArgumentException e)
         {
@@ -50,7 +51,7 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
 
         if (servers.Length == 0)
         {
-            client.Logger.ServersNotFollowed("it has no addresses for clients");
+            client.Logger.ServersNotFollowed("it has no addresses for clients that this one can use");
             return;
         }
 

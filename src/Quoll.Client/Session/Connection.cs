@@ -2,6 +2,8 @@ using System.Buffers;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+using System.Security.Authentication;
 
 namespace Quoll.Client.Session;
 
@@ -47,11 +49,12 @@ internal sealed class Connection
         var stream = await dial(server.Host, server.Port, cancellation).ConfigureAwait(false);
         if (options.Tls is not { } tls)
             return stream;
-        var settings = tls();
-        settings.TargetHost ??= server.Host;
         var secured = new SslStream(stream, leaveInnerStreamOpen: false);
         try
         {
+            // The program may return the same options for all servers.
+            var settings = (SslClientAuthenticationOptions)MemberwiseClone(tls());
+            settings.TargetHost ??= server.Host;
             await secured.AuthenticateAsClientAsync(settings, cancellation).ConfigureAwait(false);
             return secured;
         }
@@ -61,6 +64,10 @@ internal sealed class Connection
             throw;
         }
     }
+
+    // A copy by properties would drop those that a newer .NET adds.
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern object MemberwiseClone(object original);
 
     private static async ValueTask<Stream> DialTcpAsync(string host, int port, CancellationToken cancellation)
     {
@@ -143,7 +150,7 @@ internal sealed class Connection
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _host.OnClosed(this, e.Message);
+            _host.OnClosed(this, (e is AuthenticationException ? e.GetBaseException() : e).Message);
             return null;
         }
     }

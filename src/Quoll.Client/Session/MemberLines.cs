@@ -6,19 +6,34 @@ namespace Quoll.Client.Session;
 /// <c>server.1=zk1:2888:3888:participant;0.0.0.0:2181;0.0.0.0:2281</c>. The last address is for TLS.</summary>
 internal static class MemberLines
 {
-    /// <summary>Returns the addresses, without those that no client on another machine can use.</summary>
+    /// <summary>Returns the addresses, without those that this client cannot use.</summary>
+    /// <param name="text">The configuration.</param>
+    /// <param name="isTls">The client uses TLS.</param>
+    /// <param name="current">The address that works for it.</param>
     /// <exception cref="ArgumentException">A line is invalid.</exception>
-    public static ServerAddress[] AddressesIn(string text, bool isTls) =>
-    [
-        .. text.Split('\n', StringSplitOptions.TrimEntries)
-            .Where(line => line.StartsWith("server.", StringComparison.Ordinal))
-            .Select(line => AddressIn(line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..].Split(';'), isTls))
-            .OfType<ServerAddress>(),
-    ];
-
-    private static ServerAddress? AddressIn(string[] parts, bool isTls)
+    public static ServerAddress[] AddressesIn(string text, bool isTls, ServerAddress current)
     {
-        var forClients = isTls && parts.ElementAtOrDefault(2) is { Length: > 0 } secure ? secure : parts.ElementAtOrDefault(1);
+        var members = text.Split('\n', StringSplitOptions.TrimEntries)
+            .Where(line => line.StartsWith("server.", StringComparison.Ordinal))
+            .Select(line => line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..].Split(';'))
+            .Select(parts => (Plain: AddressIn(parts, 1), Secure: isTls ? AddressIn(parts, 2) : null))
+            .ToList();
+
+        // Most lines lack the port for TLS. It is the same on all servers, unless their plain ports take TLS, too.
+        var keepsPort = isTls && !members.Exists(member => member.Plain?.Port == current.Port);
+        return
+        [
+            .. members.Select(member => member.Secure ?? WithPort(member.Plain)).OfType<ServerAddress>()
+                .Where(server => IsLoopback(current.Host) || !IsLoopback(server.Host)),
+        ];
+
+        ServerAddress? WithPort(ServerAddress? plain) =>
+            keepsPort && plain is not null ? plain with { Port = current.Port } : plain;
+    }
+
+    private static ServerAddress? AddressIn(string[] parts, int place)
+    {
+        var forClients = parts.ElementAtOrDefault(place);
         if (string.IsNullOrEmpty(forClients))
             return null;
 

@@ -128,10 +128,10 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
     }
 
     /// <summary>Fails requests whose deadline has passed. A request that was sent keeps its place until its answer arrives.</summary>
-    public void Expire(TimeSpan now, TimeSpan timeout)
+    public void Expire(TimeSpan now, TimeSpan timeout, string remark)
     {
-        Expire(_sent, now, timeout);
-        Expire(_waiting, now, timeout);
+        Expire(_sent, now, timeout, remark);
+        Expire(_waiting, now, timeout, remark);
     }
 
     /// <summary>The earliest deadline of a pending request.</summary>
@@ -217,7 +217,7 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
 
     private static RequestOutcome OutcomeOf(Request request) => request.Xid == 0 ? RequestOutcome.NotSent : RequestOutcome.Unknown;
 
-    private void Expire(Queue<Request> requests, TimeSpan now, TimeSpan timeout)
+    private void Expire(Queue<Request> requests, TimeSpan now, TimeSpan timeout, string remark)
     {
         foreach (var request in requests)
         {
@@ -228,7 +228,8 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
             var outcome = OutcomeOf(request);
             if (outcome == RequestOutcome.NotSent)
                 _dead++;
-            Finish(request, new Failure(ErrorCode.RequestTimeout, outcome, null, $"no answer within {timeout.TotalSeconds:0.###} s"));
+            var why = $"no answer within {timeout.TotalSeconds:0.###} s{remark}";
+            Finish(request, new Failure(ErrorCode.RequestTimeout, outcome, null, why));
         }
     }
 

@@ -7,6 +7,12 @@ namespace Quoll.Client.Session;
 internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random random, ZooKeeperClientOptions options)
 {
     private ServerAddress[] _servers = Shuffled(servers, random);
+    private IReadOnlyList<ServerAddress> _given = servers;
+    private ServerAddress? _served;
+
+    /// <summary>The program's own servers and the last that worked, if the ensemble's list lacks them.</summary>
+    private Queue<ServerAddress> _waysBack = new();
+    private int _sinceWayBack;
     private int _next;
     private int _failures;
     private TimeSpan _probePause;
@@ -18,13 +24,21 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
 
     public ServerAddress Next()
     {
+        // If no learnt address is known to work, a whole round of timeouts could cost the session.
+        if (_waysBack.Count > 0 && ++_sinceWayBack > (_servers.Any(IsKnown) ? _servers.Length : 1))
+        {
+            _sinceWayBack = 0;
+            _waysBack.Enqueue(_waysBack.Peek());
+            return _waysBack.Dequeue();
+        }
+
         var server = _servers[_next];
         _next = (_next + 1) % _servers.Length;
         return server;
     }
 
     /// <summary>A server accepted the client: the next failure counts as the first.</summary>
-    public void OnServed() => _failures = 0;
+    public void OnServed(ServerAddress server) => (_served, _failures, _sinceWayBack) = (server, 0, 0);
 
     /// <summary>Counts a failure, and returns the pause before the next attempt.</summary>
     public TimeSpan Pause()
@@ -42,7 +56,7 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
     public bool Replace(IReadOnlyList<ServerAddress> others, ServerAddress? current)
     {
         _servers = Shuffled(others, random);
-        (_next, _failures) = (0, 0);
+        (_given, _served, _waysBack, _next, _failures) = (others, null, new(), 0, 0);
         return current is not null && !others.Contains(current);
     }
 
@@ -54,7 +68,8 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
     {
         var (before, shuffled) = (_servers, Shuffled(others, random));
         var (old, added) = (shuffled.Where(before.Contains).ToArray(), shuffled.Except(before).ToArray());
-        (_servers, _next, _failures) = (shuffled, 0, 0);
+        (_servers, _next, _failures, _sinceWayBack) = (shuffled, 0, 0, 0);
+        _waysBack = new(_given.Prepend(_served).OfType<ServerAddress>().Except(shuffled));
         var (isListed, grows) = (shuffled.Contains(current), shuffled.Length > before.Length);
         if (isListed && !(grows && random.NextDouble() < 1 - ((double)before.Length / shuffled.Length)))
             return false;
@@ -80,6 +95,8 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
         if (at >= 0)
             _next = at;
     }
+
+    private bool IsKnown(ServerAddress server) => server == _served || _given.Contains(server);
 
     // The order in which the client tries the servers: each time an old one with this probability, while there are both.
     private ServerAddress[] Mixed(ServerAddress[] old, ServerAddress[] added, double toOld)

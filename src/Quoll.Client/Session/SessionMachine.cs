@@ -23,6 +23,7 @@ internal sealed class SessionMachine
     private readonly Seen _seen;
     private readonly WatchKeeper _watches;
     private readonly ReplyReader _incoming;
+    private string _lastFailure = "";
     private bool _closing;
     private ErrorCode _refusal = ErrorCode.SessionExpired;
 
@@ -66,7 +67,7 @@ internal sealed class SessionMachine
     public void Advance()
     {
         var now = Now;
-        _requests.Expire(now, _options.RequestTimeout);
+        _requests.Expire(now, _options.RequestTimeout, _phase == ConnectionPhase.Open ? "" : _lastFailure);
         _credentials.Expire(now);
         if (_phase != ConnectionPhase.Over && _life.CheckLease(now) is { } lapsed)
             Effects.Work.Add(lapsed);
@@ -239,6 +240,7 @@ internal sealed class SessionMachine
         Connection++;
         Effects.Drop = true;
         Effects.Output.ResetWrittenCount();
+        _lastFailure = $" (no connection; {_server}: {why})";
         if (!wasOpen)
         {
             Effects.Attempts.Add((Server, why));
@@ -275,7 +277,7 @@ internal sealed class SessionMachine
         if (_life.Session is { } asked && asked.Id != response.SessionId)
             EndSession("the server created another session instead");
         _seen.OnServed();
-        _servers.OnServed();
+        _servers.OnServed(Server);
         _life.OnGreeted(response, readOnly, Now);
         if (_credentials.Login.Begin(Effects, Server.Host))
             _phase = ConnectionPhase.LoggingIn;

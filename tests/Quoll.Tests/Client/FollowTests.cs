@@ -81,7 +81,36 @@ public sealed class FollowTests
     [InlineData("server.1=zk1:2888:3888\nserver.2=zk2:2888:3888;127.0.0.1:2181", false, "")]
     [InlineData("server.1=127.0.0.1:2888:3888;127.0.0.1:2181", false, "127.0.0.1:2181")]
     public void Members_that_clients_cannot_reach_are_skipped(string text, bool isTls, string expected) =>
-        Assert.Equal(expected, string.Join(' ', MemberLines.AddressesIn(text, isTls).AsEnumerable()));
+        The_working_address_decides_which_others_are_usable(text, isTls, "localhost:2181", expected);
+
+    [Theory]
+    [InlineData("server.1=zk1:2888:3888;2181\nserver.2=zk2:2888:3888;2181", true, "zk1:2281", "zk1:2281 zk2:2281")]
+    [InlineData("server.1=zk1:2888:3888;2181\nserver.2=zk2:2888:3888;2182", true, "zk1:2181", "zk1:2181 zk2:2182")]
+    [InlineData("server.1=localhost:2888:3888;2181", false, "zk1:2181", "")]
+    [InlineData("server.1=[::1]:2888:3888;0.0.0.0:2181", false, "zk1:2181", "")]
+    public void The_working_address_decides_which_others_are_usable(
+        string text, bool isTls, string current, string expected)
+    {
+        var found = MemberLines.AddressesIn(text, isTls, ServerAddresses.ParseServer(current));
+        Assert.Equal(expected, string.Join(' ', found.AsEnumerable()));
+    }
+
+    [Fact]
+    public void A_client_returns_to_its_own_servers_if_the_learnt_ones_fail()
+    {
+        var (servers, proxy) = (NewList(Addresses("other proxy"), new Random(1)), new ServerAddress("proxy", 1));
+        servers.OnServed(proxy);
+        servers.Rebalance(Addresses("a b c"), proxy);
+        Assert.Matches("^[abc] proxy [abc] other$", Attempts());
+
+        servers.OnServed(new ServerAddress("a", 1));
+        Assert.Matches("^[abc] [abc] [abc] proxy$", Attempts());
+
+        servers.Replace(Addresses("d"), null);
+        Assert.Equal("d d d d", Attempts());
+
+        string Attempts() => string.Join(' ', Enumerable.Range(0, 4).Select(_ => servers.Next().Host));
+    }
 
     private static void Path(ref Quoll.Protocol.Jute.JuteWriter writer) => writer.WriteBytes("/a"u8);
 
