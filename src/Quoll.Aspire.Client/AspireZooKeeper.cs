@@ -37,8 +37,8 @@ public static class AspireZooKeeper
 
     private static void Read(IConfiguration configuration, string name, ZooKeeperSettings settings, Action<ZooKeeperSettings>? configure)
     {
-        configuration.GetSection(Section).Bind(settings);
-        configuration.GetSection($"{Section}:{name}").Bind(settings);
+        SettingsSection.Read(configuration.GetSection(Section), settings, key => IsFlag(key) || key.Value is null);
+        SettingsSection.Read(configuration.GetSection($"{Section}:{name}"), settings, IsFlag);
         settings.ConnectionString = configuration.GetConnectionString(name) ?? settings.ConnectionString;
         configure?.Invoke(settings);
         if (string.IsNullOrEmpty(settings.ConnectionString))
@@ -48,9 +48,16 @@ public static class AspireZooKeeper
         }
     }
 
+    private static bool IsFlag(IConfigurationSection entry) =>
+        entry.Key.ToUpperInvariant() is "DISABLEHEALTHCHECKS" or "DISABLETRACING" or "DISABLEMETRICS";
+
     private static void AddMonitoring(IHostApplicationBuilder builder, string name, string? key)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
+
+        // A library and its program may both add the client.
+        if (!builder.Properties.TryAdd((Section, key), name))
+            return;
         if (!IsSet("DisableHealthChecks"))
             builder.Services.AddHealthChecks().AddZooKeeper(key, key is null ? "zookeeper" : $"zookeeper_{key}");
         if (!IsSet("DisableTracing"))

@@ -27,7 +27,7 @@ public static class ZooKeeperServices
 
     /// <summary>Adds a <see cref="ZooKeeperClient"/> as a singleton, with the settings of a configuration section.</summary>
     public static IServiceCollection AddZooKeeper(this IServiceCollection services, IConfiguration section) =>
-        services.AddZooKeeper(settings => section.Bind(settings));
+        services.AddZooKeeper(settings => SettingsSection.Read(section, settings));
 
     /// <summary>Adds one of several clients. Resolve it by its name (<c>[FromKeyedServices("name")]</c>).</summary>
     public static IServiceCollection AddKeyedZooKeeper(this IServiceCollection services, string name, Action<ZooKeeperSettings> configure)
@@ -39,7 +39,7 @@ public static class ZooKeeperServices
 
     /// <summary>Adds one of several clients, with the settings of a configuration section.</summary>
     public static IServiceCollection AddKeyedZooKeeper(this IServiceCollection services, string name, IConfiguration section) =>
-        services.AddKeyedZooKeeper(name, settings => section.Bind(settings));
+        services.AddKeyedZooKeeper(name, settings => SettingsSection.Read(section, settings));
 
     /// <summary>
     /// Adds a health check for a client. It is healthy when connected; degraded when connected to a server without a quorum, or

@@ -1,4 +1,6 @@
+using System.Text;
 using Quoll.Client;
+using Quoll.Protocol;
 
 namespace Quoll.Extensions;
 
@@ -26,6 +28,27 @@ public sealed class ZooKeeperSettings
     /// <summary>The user and password for the scheme <c>digest</c>, separated by a colon; null for none.</summary>
     public string? Digest { get; set; }
 
+    /// <summary>The user and password for a login by SASL (DIGEST-MD5), separated by a colon; null for none.</summary>
+    public string? Sasl { get; set; }
+
+    /// <summary>The ACL of new znodes, such as <c>auth::cdrwa,world:anyone:r</c>; null for an open one.</summary>
+    public string? DefaultAcl { get; set; }
+
+    /// <summary>True to connect with TLS. The client verifies the names of the servers.</summary>
+    public bool Tls { get; set; }
+
+    /// <summary>A PEM file with the CAs of the servers; null for those that the system trusts.</summary>
+    public string? TlsCaFile { get; set; }
+
+    /// <summary>A PEM file with the client's certificate, followed by its intermediate CAs; null for none.</summary>
+    public string? TlsCertificateFile { get; set; }
+
+    /// <summary>A PEM file with that certificate's key; null if the certificate's file has it.</summary>
+    public string? TlsKeyFile { get; set; }
+
+    /// <summary>The password of that key; null if it is not encrypted.</summary>
+    public string? TlsKeyPassword { get; set; }
+
     /// <summary>Sets options that a configuration section cannot: receives the options and returns the ones to use.</summary>
     public Func<ZooKeeperClientOptions, ZooKeeperClientOptions>? Adjust { get; set; }
 
@@ -39,8 +62,22 @@ public sealed class ZooKeeperSettings
             RequestTimeout = RequestTimeout,
             AllowReadOnly = AllowReadOnly,
             FollowsConfiguration = FollowsConfiguration,
-            Credentials = Digest is null ? [] : [new Credential("digest", System.Text.Encoding.UTF8.GetBytes(Digest))],
+            Credentials = [.. CredentialOf("sasl", Sasl), .. CredentialOf("digest", Digest)],
+            DefaultAcl = DefaultAcl?.Split(',', StringSplitOptions.TrimEntries).Select(ToAclEntry).ToArray(),
+            Tls = TlsFiles.Of(this),
         };
         return Adjust is null ? options : Adjust(options);
+    }
+
+    private static Credential[] CredentialOf(string scheme, string? secret) =>
+        secret is null ? [] : [new Credential(scheme, Encoding.UTF8.GetBytes(secret))];
+
+    private static AclEntry ToAclEntry(string text)
+    {
+        const string Letters = "rwcda";   // in the order of their bits
+        if (text.Split(':') is not [[_, ..] scheme, .. [_, ..] id, var letters] || letters.Except(Letters).Any())
+            throw new ArgumentException($"{nameof(DefaultAcl)}: expected scheme:id:permissions, such as auth::cdrwa.");
+        var permissions = letters.Distinct().Sum(letter => 1 << Letters.IndexOf(letter, StringComparison.Ordinal));
+        return new AclEntry((Permissions)permissions, scheme, string.Join(':', id));
     }
 }

@@ -27,6 +27,7 @@ public sealed class AspireClientTests
     {
         _builder.AddZooKeeperClient("east");
         _builder.AddKeyedZooKeeperClient("west");
+        _builder.AddKeyedZooKeeperClient("west");
         using var host = _builder.Build();
 
         var settings = host.Services.GetRequiredService<IOptionsMonitor<ZooKeeperSettings>>();

@@ -1,0 +1,63 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Quoll.Extensions;
+
+/// <summary>Reads the files of a client's settings for each connection, so that certificates can be renewed.</summary>
+internal static class TlsFiles
+{
+    /// <summary>Null if the settings ask for no TLS.</summary>
+    /// <exception cref="ArgumentException">The settings contradict each other, or a file is unusable.</exception>
+    public static Func<SslClientAuthenticationOptions>? Of(ZooKeeperSettings settings)
+    {
+        if (settings.TlsCertificateFile is null && (settings.TlsKeyFile ?? settings.TlsKeyPassword) is not null)
+            throw new ArgumentException("TlsKeyFile and TlsKeyPassword need TlsCertificateFile.");
+        if (!settings.Tls && (settings.TlsCaFile ?? settings.TlsCertificateFile) is not null)
+            throw new ArgumentException("TlsCaFile and TlsCertificateFile need \"Tls\": true.");
+        if (!settings.Tls)
+            return null;
+        Read(settings);
+        return () => Read(settings);
+    }
+
+    private static SslClientAuthenticationOptions Read(ZooKeeperSettings settings) => new()
+    {
+        CertificateChainPolicy = Read(nameof(settings.TlsCaFile), settings.TlsCaFile, TrustOf),
+        ClientCertificateContext = Read(
+            nameof(settings.TlsCertificateFile), settings.TlsCertificateFile,
+            chain => SslStreamCertificateContext.Create(WithKey(settings), chain, offline: true)),
+    };
+
+    private static T? Read<T>(string key, string? file, Func<X509Certificate2Collection, T> use)
+        where T : class
+    {
+        if (file is null)
+            return null;
+        try
+        {
+            var found = new X509Certificate2Collection();
+            found.ImportFromPemFile(file);
+            return found.Count > 0 ? use(found) : throw new CryptographicException("It has no certificate as PEM.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw new ArgumentException($"{key} {file}: {e.Message}", e);
+        }
+    }
+
+    private static X509ChainPolicy TrustOf(X509Certificate2Collection authorities)
+    {
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        policy.CustomTrustStore.AddRange(authorities);
+        return policy;
+    }
+
+    private static X509Certificate2 WithKey(ZooKeeperSettings settings) => settings.TlsKeyPassword is { } password
+        ? X509Certificate2.CreateFromEncryptedPemFile(settings.TlsCertificateFile!, password, settings.TlsKeyFile)
+        : X509Certificate2.CreateFromPemFile(settings.TlsCertificateFile!, settings.TlsKeyFile);
+}

@@ -1,0 +1,43 @@
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Quoll.Client;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Security;
+
+/// <summary>A program sets TLS, SASL and its ACL in its configuration alone.</summary>
+[Trait("server", "Quoll")]
+public sealed class ClientSettingsTests
+{
+    [Fact]
+    public async Task The_client_logs_in_protects_its_znodes_and_trusts_only_its_CA()
+    {
+        using var home = new TempDirectory();
+        using TestAuthority authority = new(), other = new();
+        var (port, jaas) = (LoopbackPorts.Free(), home.File("jaas.conf"));
+        await File.WriteAllTextAsync(
+            jaas, "Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob=\"secret\"; };");
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, $"secureClientPort={port}", "secureClientPortAddress=127.0.0.1",
+            $"ssl.keyStore.location={authority.Issue("CN=server", ["127.0.0.1"])}",
+            $"ssl.trustStore.location={authority.Trust}", $"java.security.auth.login.config={jaas}",
+            "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider");
+        string[] settings =
+        [
+            $"ConnectionString=127.0.0.1:{port}", "Tls=true", "Sasl=bob:secret", "DefaultAcl=auth::cdrwa",
+            $"TlsCertificateFile={authority.Issue("CN=app", [])}",
+        ];
+
+        await using var services = Build([.. settings, $"TlsCaFile={authority.Trust}"]);
+        var client = services.GetRequiredService<ZooKeeperClient>();
+        await client.CreateAsync("/mine");
+        Assert.Equal(["CN=app", "bob"], (await client.GetAclAsync("/mine")).Entries.Select(entry => entry.Id));
+
+        await using var doubting = Build([.. settings, $"TlsCaFile={other.Trust}", "RequestTimeout=00:00:03"]);
+        await Assert.ThrowsAsync<RequestTimeoutException>(
+            () => doubting.GetRequiredService<ZooKeeperClient>().ExistsAsync("/").AsTask());
+    }
+
+    private static ServiceProvider Build(string[] settings) => new ServiceCollection()
+        .AddZooKeeper(new ConfigurationBuilder().AddCommandLine(settings).Build()).BuildServiceProvider();
+}

@@ -1,0 +1,53 @@
+using System.Text.Json;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Quoll.Client;
+using Quoll.Extensions;
+using Quoll.Protocol;
+
+namespace Quoll.Tests.Extensions;
+
+public sealed class SettingsTests
+{
+    [Theory]
+    [InlineData("UseTls=true", "ZooKeeper:UseTls is not a setting")]
+    [InlineData("Tls:Enabled=true", "ZooKeeper:Tls:Enabled is not a setting")]
+    [InlineData("DefaultAcl:0=auth::cdrwa", "ZooKeeper:DefaultAcl:0 is not a setting")]
+    [InlineData("Tls=yes", "ZooKeeper:Tls")]
+    [InlineData("TlsCaFile=ca.pem", "need \"Tls\": true")]
+    [InlineData("Tls=true TlsCaFile=missing.pem", "TlsCaFile missing.pem")]
+    [InlineData("Tls=true TlsKeyFile=key.pem", "need TlsCertificateFile")]
+    [InlineData("Sasl=bob", "not user:password")]
+    [InlineData("DefaultAcl=world:anyone:x", "DefaultAcl: expected")]
+    [InlineData("DefaultAcl=auth:cdrwa", "DefaultAcl: expected")]
+    public void A_setting_that_would_not_protect_stops_the_start(string settings, string message) =>
+        Assert.Contains(message, Record.Exception(() => Read(settings))?.Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void Keys_may_have_any_case_and_ids_may_have_colons()
+    {
+        var options = Read("TLS=true defaultAcl=auth::cdrwa,ip:fd00::1:rd");
+
+        Assert.NotNull(options.Tls);
+        Assert.Equal(
+            [AclEntry.Creator[0], new(Permissions.Read | Permissions.Delete, "ip", "fd00::1")], options.DefaultAcl);
+    }
+
+    [Fact]
+    public void The_schema_has_all_keys()
+    {
+        var schema = File.ReadAllText(Path.Combine(Repository.Root, "src/Quoll.Extensions/ConfigurationSchema.json"));
+        var section = JsonElement.Parse(schema).GetProperty("properties").GetProperty("ZooKeeper");
+
+        Assert.Equal(SettingsSection.Keys, section.GetProperty("properties").EnumerateObject().Select(key => key.Name));
+    }
+
+    private static ZooKeeperClientOptions Read(string settings)
+    {
+        string[] arguments = [.. $"ConnectionString=zk {settings}".Split(' ').Select(each => $"ZooKeeper:{each}")];
+        var section = new ConfigurationBuilder().AddCommandLine(arguments).Build().GetSection("ZooKeeper");
+        using var provider = new ServiceCollection().AddZooKeeper(section).BuildServiceProvider();
+        return provider.GetRequiredService<IOptions<ZooKeeperSettings>>().Value.ToOptions();
+    }
+}
