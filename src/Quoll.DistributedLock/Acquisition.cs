@@ -8,19 +8,15 @@ internal sealed class Acquisition(
     string name, Func<CancellationToken, ValueTask<LockHandle>> acquire,
     Func<TimeSpan, CancellationToken, ValueTask<LockHandle?>> tryAcquire)
 {
-    public async ValueTask<IDistributedSynchronizationHandle?> TryAsync(TimeSpan timeout, CancellationToken cancellation)
-    {
-        if (timeout == Timeout.InfiniteTimeSpan)
-            return await AcquireAsync(null, cancellation).ConfigureAwait(false);
-        ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
-        return await tryAcquire(timeout, cancellation).ConfigureAwait(false) is { } held ? new Acquired(held) : null;
-    }
+    public ValueTask<IDistributedSynchronizationHandle?> TryAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        WaitAsync(Checked(timeout), cancellation);
 
-    public async ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellation)
+    public ValueTask<IDistributedSynchronizationHandle> AcquireAsync(TimeSpan? timeout, CancellationToken cancellation)
     {
-        if (timeout is null || timeout == Timeout.InfiniteTimeSpan)
-            return new Acquired(await acquire(cancellation).ConfigureAwait(false));
-        return await TryAsync(timeout.Value, cancellation).ConfigureAwait(false)
+        return DemandAsync(Checked(timeout ?? Timeout.InfiniteTimeSpan));
+
+        async ValueTask<IDistributedSynchronizationHandle> DemandAsync(TimeSpan wait) =>
+            await WaitAsync(wait, cancellation).ConfigureAwait(false)
             ?? throw new TimeoutException($"Others still hold {name} after {timeout}. Try again, or wait longer.");
     }
 
@@ -30,12 +26,35 @@ internal sealed class Acquisition(
     public IDistributedSynchronizationHandle Acquire(TimeSpan? timeout, CancellationToken cancellation) =>
         AcquireAsync(timeout, cancellation).AsTask().GetAwaiter().GetResult();
 
+    // Other providers throw at once, and not when their task is awaited.
+    private static TimeSpan Checked(TimeSpan timeout)
+    {
+        if (timeout != Timeout.InfiniteTimeSpan)
+            ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
+        return timeout;
+    }
+
+    private async ValueTask<IDistributedSynchronizationHandle?> WaitAsync(TimeSpan wait, CancellationToken cancellation)
+    {
+        var held = wait == Timeout.InfiniteTimeSpan
+            ? await acquire(cancellation).ConfigureAwait(false)
+            : await tryAcquire(wait, cancellation).ConfigureAwait(false);
+        return held is null ? null : new Acquired(held);
+    }
+
     private sealed class Acquired(LockHandle held) : IDistributedSynchronizationHandle
     {
-        public CancellationToken HandleLostToken => held.Lost;
+        private bool _isReleased;
 
-        public void Dispose() => held.DisposeAsync().AsTask().GetAwaiter().GetResult();
+        public CancellationToken HandleLostToken =>
+            _isReleased ? throw new ObjectDisposedException(held.Path, "The lock was released.") : held.Lost;
 
-        public ValueTask DisposeAsync() => held.DisposeAsync();
+        public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+        public ValueTask DisposeAsync()
+        {
+            _isReleased = true;
+            return held.DisposeAsync();
+        }
     }
 }

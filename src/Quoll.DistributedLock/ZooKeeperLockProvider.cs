@@ -48,8 +48,8 @@ public sealed class ZooKeeperLockProvider : IDistributedLockProvider, IDistribut
     // Names may have characters that paths cannot have.
     private string PathOf(string name)
     {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        var escaped = Uri.EscapeDataString(name);
+        ArgumentNullException.ThrowIfNull(name);
+        var escaped = name.Length == 0 ? "%" : Uri.EscapeDataString(name);
         return $"{_path}/{(escaped is "." or ".." ? escaped.Replace(".", "%2E", StringComparison.Ordinal) : escaped)}";
     }
 }

@@ -140,8 +140,16 @@ public sealed class TreeCache : IAsyncDisposable
 
     private async Task EndWithAsync(Func<Task> loop)
     {
-        if (await Background.UntilStoppedAsync(loop, _stop.Token).ConfigureAwait(false) is { } failure)
-            End(failure);
+        try
+        {
+            await loop().ConfigureAwait(false);
+        }
+#pragma warning disable CA1031 // The program's filter may throw anything. The cache's readers receive it.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            End(e);
+        }
     }
 
     private void End(Exception reason)
@@ -155,7 +163,7 @@ public sealed class TreeCache : IAsyncDisposable
         }
 
         _ready.TryFail(reason);
-        _latest.End(reason as ZooKeeperException);
+        _latest.End(reason is ObjectDisposedException ? null : reason);
         _stop.Cancel();
         Publish(null, null);
     }

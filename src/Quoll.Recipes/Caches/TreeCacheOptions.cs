@@ -11,6 +11,7 @@ public sealed record TreeCacheOptions
     /// <summary>
     /// Selects znodes below the cache's path by their paths. The cache reads neither a znode for which this returns false, nor its
     /// descendants. The result for a path must never change. By default, the cache keeps all znodes.
+    /// If the filter throws, the cache ends: it is no longer fresh, and its streams throw that exception.
     /// </summary>
     public Func<string, bool>? Filter { get; init; }
 

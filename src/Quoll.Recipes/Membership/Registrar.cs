@@ -52,7 +52,7 @@ internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptio
             if (znode.Stat.EphemeralOwner == session.Id)
                 await bound.SetAsync(path, data, znode.Stat.Version, CancellationToken.None).ConfigureAwait(false);
             else
-                await bound.TryDeleteAsync(path, znode.Stat.Version, CancellationToken.None).ConfigureAwait(false);
+                await ReplaceAsync(bound, data, znode.Stat.Version).ConfigureAwait(false);
         }
         catch (ZooKeeperException e) when (e is BadVersionException or NoNodeException or SessionExpiredException || IsLost(e))
         {
@@ -124,6 +124,20 @@ internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptio
         {
             var parent = ZnodePaths.ParentOf(path);
             await bound.CreateParentsAsync(parent, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    // In one transaction, so that no reader finds the znode missing.
+    private async ValueTask ReplaceAsync(ZooKeeperClient bound, byte[] data, int version)
+    {
+        try
+        {
+            var both = new Transaction().Delete(path, version).Create(path, data, options);
+            await bound.CommitAsync(both, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (TransactionFailedException e) when (e.Error is ErrorCode.NoNode or ErrorCode.BadVersion)
+        {
+            // The znode has changed meanwhile. The caller looks again.
         }
     }
 

@@ -24,7 +24,12 @@ internal static class Waiting
         ZooKeeperClient client, string path, TimeSpan wait, Func<CancellationToken, ValueTask> request, CancellationToken cancellation)
     {
         // A caller that does not want to wait for others still waits for the server's answer.
-        using var timeout = For(wait == TimeSpan.Zero ? client.Options.RequestTimeout : wait, client.Options.TimeProvider);
+        var isShort = wait > TimeSpan.Zero && wait < Background.Timeout;
+        if (wait == TimeSpan.Zero)
+            wait = client.Options.RequestTimeout;
+        else if (isShort && client.State.State == ConnectionState.Connected)
+            wait = Background.Timeout;
+        using var timeout = For(wait, client.Options.TimeProvider);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
         try
         {

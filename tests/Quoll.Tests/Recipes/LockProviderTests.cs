@@ -32,6 +32,7 @@ public sealed class LockProviderTests : IAsyncLifetime
     [InlineData("report")]
     [InlineData("orders/7 ü")]
     [InlineData("..")]
+    [InlineData("")]
     public async Task A_lock_has_one_holder_at_a_time(string name)
     {
         var theLock = _locks.CreateLock(name);
@@ -46,6 +47,17 @@ public sealed class LockProviderTests : IAsyncLifetime
 
         await using var next = await theLock.TryAcquireAsync(Timeout.InfiniteTimeSpan, Token);
         Assert.NotNull(next);
+    }
+
+    [Fact]
+    public async Task Wrong_uses_throw_at_once()
+    {
+        var report = _locks.CreateLock("report");
+        var handle = await report.AcquireAsync(cancellationToken: Token);
+        await handle.DisposeAsync();
+
+        Assert.Throws<ObjectDisposedException>(() => handle.HandleLostToken);
+        Assert.Throws<ArgumentOutOfRangeException>(() => report.AcquireAsync(-TimeSpan.FromDays(1), Token).AsTask().Id);
     }
 
     [Fact]
