@@ -11,15 +11,19 @@ internal static class LoadRows
     /// <summary>A path gets its own row with this share of a client's requests of one operation.</summary>
     private const double MinShare = 0.1;
 
+    /// <summary>With fewer samples of all clients, one request would make its path look busy.</summary>
+    private const int MinSamples = 3;
+
     /// <param name="server">The server's name.</param>
     /// <param name="samples">Those with the same session and address are of one client.</param>
     public static LoadAnswer Of(string server, IReadOnlyList<RequestSample> samples)
     {
+        var counts = samples.SelectMany(sample => CutsOf(sample.Path ?? "")).CountBy(path => path).ToDictionary();
         var rows =
             from sample in samples
             group sample by (sample.Session, sample.Address, Operation: NameOf(sample.Operation)) into alike
             let session = alike.Key.Session == 0 ? "" : $"0x{alike.Key.Session:x}"
-            from path in ByPath([.. alike])
+            from path in ByPath([.. alike], counts)
             select new LoadRow(
                 server, session, alike.Key.Address, alike.Key.Operation, path.Key, RateOf(path),
                 path.Sum(sample => (double)sample.Weight * sample.Bytes) / RequestSamples.Seconds);
@@ -39,18 +43,25 @@ internal static class LoadRows
     }
 
     // Rare paths count for their parent, or for the nearest ancestor that has enough of them.
-    private static IEnumerable<IGrouping<string?, RequestSample>> ByPath(List<RequestSample> left)
+    private static IEnumerable<IGrouping<string?, RequestSample>> ByPath(
+        List<RequestSample> left, Dictionary<string, int> counts)
     {
         var enough = MinShare * RateOf(left);
         for (var depth = left.Max(sample => sample.Path.AsSpan().Count('/')); left.Count > 0; depth--)
         {
             var groups = left.GroupBy(sample => CutAt(depth, sample.Path))
-                .ToLookup(group => depth == 0 || RateOf(group) >= enough);
+                .ToLookup(group => depth == 0 || (RateOf(group) >= enough && IsCertain(group)));
             foreach (var group in groups[true])
                 yield return group;
             left = [.. groups[false].SelectMany(group => group)];
         }
+
+        bool IsCertain(IGrouping<string?, RequestSample> group) =>
+            counts[group.Key ?? ""] >= MinSamples || group.All(sample => sample.Weight == 1);
     }
+
+    private static IEnumerable<string> CutsOf(string path) =>
+        Enumerable.Range(0, path.AsSpan().Count('/') + 1).Select(depth => CutAt(depth, path)!).Distinct();
 
     private static string? CutAt(int depth, string? path) => path is null || path.AsSpan().Count('/') <= depth
         ? path

@@ -59,6 +59,16 @@ public class LoadTests
     }
 
     [Fact]
+    public void One_sample_of_a_busy_server_names_only_a_path_that_others_confirm()
+    {
+        string[] paths = ["/a/1", "/a/2", "/a/3", "/hot", "/hot", "/hot"];
+
+        var load = LoadRows.Of("zk", [.. paths.Select((path, id) => new RequestSample(0, id, "", 64) { Path = path })]);
+
+        Assert.Equal(["/a/*", "/hot"], load.Rows.Select(row => row.Path).Distinct());
+    }
+
+    [Fact]
     public void Long_paths_are_cut_and_other_bytes_are_no_paths()
     {
         Send(1, Start, Frame(OpCode.GetData, $"/long/{new string('x', 200)}"));

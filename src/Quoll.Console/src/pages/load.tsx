@@ -63,7 +63,7 @@ const RateHeads = () => (
       Requests/s
     </th>
     <th scope="col" class="num wide">
-      Traffic
+      Request bytes
     </th>
   </>
 );
