@@ -55,7 +55,10 @@ internal sealed class Mount : IDisposable
         Run("umount", Path);
         _mounted.Remove(Path);
         File.Delete(System.IO.Path.Combine(Pool, "filler"));
-        Attach(Path, "-o", "loop", System.IO.Path.Combine(Pool, "image"));
+
+        // Another mount namespace may still have the failed file system, which the same image would bring back.
+        File.Copy(System.IO.Path.Combine(Pool, "image"), Image);
+        Attach(Path, "-o", "loop", Image);
     }
 
     public void Dispose()

@@ -38,8 +38,8 @@ public sealed class ServerCommandTests(RecipeServers servers)
         Assert.Contains(findings, line => line.StartsWith($"ok       A write to {server.DataDirectory} takes ", StringComparison.Ordinal));
         Assert.Contains((await shell.DoAsync("health", "--ready"))[0], new[] { "standalone", "leader", "follower" });
 
-        var (_, changed) = await shell.RunAsync("doctor", server.ConfigFile, "--set", "dataDir=/no/such/directory");
-        Assert.Contains("warning  /no/such/directory does not exist.", changed);
+        var (_, changed) = await shell.RunAsync("doctor", server.ConfigFile, "--set", "dataLogDir=/no/such/logs");
+        Assert.Contains("warning  /no/such/logs does not exist.", changed);
 
         var nobody = new QuollShell($"127.0.0.1:{LoopbackPorts.Free()}");
         var (code, printed) = await nobody.RunAsync("doctor");
