@@ -20,7 +20,8 @@ internal static class ReloadCommand
         var data = ShellCommands.Value<string?>(
             "--data", "The server's data directory, if the file does not name it.", "directory");
         var wait = ShellCommands.Time("--wait", "How long to wait for the server's answer; by default 30s.");
-        var help = $"Apply a changed configuration to a running server on this machine.\nquoll reload {PackagedFile}";
+        var help = "Apply a changed configuration to a running server on this machine; --server does not apply.\n"
+            + $"quoll reload {PackagedFile}";
         return shell.Define("reload", help, async invocation =>
         {
             if (shell.IsInteractive || shell.Settings.IsConnectionGiven(invocation.Parsed))
@@ -73,7 +74,7 @@ internal static class ReloadCommand
         {
             // Listing the directory throws if it is closed to this user. Its lock would only seem to be missing.
             if (!Directory.Exists(dataDir) || Directory.GetFiles(dataDir) is [] || !DataDirectory.IsLocked(dataDir))
-                throw new ShellException($"No server runs on {dataDir}, so nothing was reloaded. {Hint}");
+                throw new ShellException($"No Quoll server runs on {dataDir}, so nothing was reloaded. {Hint}");
             return ReloadRequest.Send(dataDir);
         }
         catch (UnauthorizedAccessException)

@@ -24,7 +24,7 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
         // The end of the newest file may be half written: read only what the server has confirmed.
         var last = await loop.AskAsync(peer => peer.LastProcessed);
         var clients = (await ConnectedClients.ReadAsync(loop)).ToLookup(
-            client => $"0x{client.SessionId:x}", client => ClientReport.RemoteOf(client)[1..]);
+            client => $"0x{client.SessionId:x}", ClientReport.AddressOf);
         var until = Math.Min(last.Value, before - 1 ?? long.MaxValue);
         var read = await WithholdAsync(await ReadFilesAsync(() => Read(below, until, limit, stop), stop), below, identities, stop);
         var elsewhere = await others.FindSessionsAsync(read.Changes.Select(each => each.Session).Where(id => !clients.Contains(id)), stop);

@@ -35,7 +35,7 @@ internal sealed class LoadReader(PeerLoop loop, OtherServers others, Overview ov
     // A program that connects for each request would otherwise be many quiet clients.
     private static RequestSample WithClient(RequestSample sample, Introspection about) =>
         about.ClientOf(sample.Session) is { } client
-            ? sample with { Address = ClientReport.RemoteOf(client)[1..] }
+            ? sample with { Address = ClientReport.AddressOf(client) }
             : sample with { Session = 0 };
 
     // A client can send any bytes as a path, and a terminal would obey some.

@@ -25,6 +25,10 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         }
     }
 
+    /// <summary>Null for a standalone server.</summary>
+    public MemberReport? Member =>
+        subject.Configuration().Quorum is { Ensemble: { } ensemble } own ? new(own.ServerId, $"{ensemble}") : null;
+
     public async Task<OverviewAnswer> ReadAsync(ProvedIdentity[] identities, CancellationToken stop)
     {
         var config = subject.Configuration();

@@ -62,7 +62,7 @@ internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview 
         var znode = place.Znode;
         return new RecipeMember(
             znode.Name, place.Role == RecipeRole.Holds, znode.Ctime, $"0x{znode.Session:x}",
-            client is null ? null : ClientReport.RemoteOf(client)[1..],
+            client is null ? null : ClientReport.AddressOf(client),
             client is null ? null : SessionList.SilentFor(client, now), client?.SessionTimeout, znode.Says)
         {
             Czxid = $"0x{znode.Czxid:x}",

@@ -118,7 +118,7 @@ internal sealed class SessionList(PeerLoop loop, RecipeFinder recipes, OtherServ
 
         public string Id => $"0x{connection.SessionId:x}";
 
-        public string Client => field ??= ClientReport.RemoteOf(connection)[1..];
+        public string Client => field ??= ClientReport.AddressOf(connection);
 
         public int TimeoutMs => connection.SessionTimeout;
 

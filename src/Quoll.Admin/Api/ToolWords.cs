@@ -22,6 +22,8 @@ internal sealed class ToolWords(ViewGuard guard, ServerViews views, Func<OwnCons
         try
         {
             var caller = await guard.IdentifyAsync(question, query.Hex("session"), query.Hex("pass"));
+            if (topic == "member")
+                return await guard.MayReadConfigAsync(caller) ? Member() : "it hides its members from this caller\n";
             return await guard.WhyRefusedAsync(question, caller) switch
             {
                 null => await AnswerAsync(topic, query, caller),
@@ -50,9 +52,13 @@ internal sealed class ToolWords(ViewGuard guard, ServerViews views, Func<OwnCons
             "load" => JsonSerializer.Serialize(
                 await views.Load.ReadOwnAsync(query.Limit(50), caller.Identities), json.LoadAnswer),
             "servers" => JsonSerializer.Serialize(views.Settings.Read(), json.SettingsAnswer),
-            _ => "it has only the topics self, clients, cons, load and servers\n",
+            _ => "it has only the topics self, member, clients, cons, load and servers\n",
         };
     }
+
+    private string Member() => views.Overview.Member is { } member
+        ? JsonSerializer.Serialize(member, SurveyJson.Default.MemberReport)
+        : "it is standalone\n";
 
     private async Task<string> ReportAsync(Caller? admitted) => JsonSerializer.Serialize(
         await views.Overview.ReportAsync(OpenFiles.Count(), admitted?.Identities), SurveyJson.Default.OwnReport);

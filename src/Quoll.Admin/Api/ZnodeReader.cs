@@ -187,7 +187,7 @@ internal sealed class ZnodeReader(PeerLoop loop)
     private static OwnerAnswer OwnerOf(Introspection about, long session)
     {
         var client = about.ClientOf(session);
-        return new OwnerAnswer($"0x{session:x}", client is null ? null : ClientReport.RemoteOf(client)[1..]);
+        return new OwnerAnswer($"0x{session:x}", client is null ? null : ClientReport.AddressOf(client));
     }
 
     private static string Letters(Permissions permissions)

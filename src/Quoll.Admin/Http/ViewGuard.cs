@@ -35,14 +35,26 @@ internal sealed class ViewGuard(AdminSubject subject)
             peer.Introspection.MayUse(DataTree.Root, Permissions.Read, caller.Identities)));
         if (!ownsRoot && WhyOnlyOwners(question, caller) is { } why)
             return why;
+        if (!IsAdmitted(caller))
+            return "it answers only users who have logged in";
+        return readsRoot ? null : "it answers only users who may read /";
+    }
+
+    /// <summary>True if the caller could read the members in a session, whose id also shows the server's.</summary>
+    public async Task<bool> MayReadConfigAsync(Caller caller) => IsAdmitted(caller) && await subject.Loop.AskAsync(
+        peer => peer.Introspection.Tree.Find(Database.ConfigPath) is not 0 and var config
+            && peer.Introspection.MayUse(config, Permissions.Read, caller.Identities));
+
+    private bool IsAdmitted(Caller caller)
+    {
         try
         {
             subject.Gate.Admit(caller);
-            return readsRoot ? null : "it answers only users who may read /";
+            return true;
         }
         catch (ApiException)
         {
-            return "it answers only users who have logged in";
+            return false;
         }
     }
 

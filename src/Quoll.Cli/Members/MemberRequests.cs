@@ -29,17 +29,16 @@ internal sealed class MemberRequests(Invocation invocation)
             : throw new UsageException($"There is no server {id}: the ensemble has {MemberPlan.Of(ids)}.");
     }
 
-    /// <summary>
-    /// Returns the state of each member that has an address in its line, or serves at one of <c>--server</c>.
-    /// </summary>
+    /// <summary>Returns the state of each member whose address is known.</summary>
     public async Task<Dictionary<long, AskedServer>> FindAsync(EnsembleConfig config)
     {
-        var found = (await States.AskAsync([.. config.Members.Values])).ToDictionary();
-        var others = StatusCommands.Servers(invocation).Except(found.Values.Select(server => server.Server));
-        foreach (var server in found.Count < config.Members.Count ? await States.AskAsync(others) : [])
+        await using var survey = new ShellSurvey(invocation) { Ensemble = config };
+        var state = await survey.RunAsync(StatusCommands.Servers(invocation));
+        var found = new Dictionary<long, AskedServer>();
+        foreach (var server in state.Servers)
         {
-            if (server.HasOthers && await IdOfAsync(server, config) is { } id)
-                found.TryAdd(id, server);
+            if (server is { HasAddress: true, Answer: { IsAsked: true, Id: { } id } } && config.Members.ContainsKey(id))
+                found.TryAdd(id, server.Asked);
         }
 
         return found;
@@ -84,11 +83,5 @@ internal sealed class MemberRequests(Invocation invocation)
     {
         var options = invocation.Shell.Settings.Client(invocation.Parsed) with { ConnectionString = server.Server };
         return await ZooKeeperClient.ConnectAsync(options, invocation.Stop);
-    }
-
-    private async Task<long?> IdOfAsync(AskedServer server, EnsembleConfig config)
-    {
-        var shortId = await ShortIdOfAsync(server);
-        return config.Members.Keys.Where(id => (id & 0xff) == shortId).ToArray() is [var id] ? id : null;
     }
 }

@@ -35,7 +35,7 @@ internal static class LocksCommand
                     () => LockText.ToJson(recipe));
             }
 
-            if (found.Count == 0)
+            if (found.Count == 0 && invocation.ExitCode == ExitCode.Clean)
                 invocation.Console.Note($"Found no lock, election or semaphore in use in {root}.");
         }, path, all);
     }

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Quoll.Admin.Shapes;
 using Quoll.Tools.StatusClient;
-using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
 
@@ -34,15 +33,15 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
     /// <summary>Returns the clients of a server, by <c>view</c> if it allows that, or else by <c>cons</c>.</summary>
     /// <param name="server">The server.</param>
     /// <param name="query">The order and the limit, for <c>view</c>.</param>
-    /// <param name="questions">Asks the server.</param>
+    /// <param name="survey">Asks the server.</param>
     /// <param name="invocation">The command.</param>
     public static async Task<ServerClients> AskAsync(
-        AskedServer server, string query, ServerQuestions questions, Invocation invocation)
+        AskedServer server, string query, ShellSurvey survey, Invocation invocation)
     {
-        var (name, stop) = (server.Server, invocation.Stop);
+        var (name, questions, stop) = (server.Server, survey.Questions, invocation.Stop);
         var (lines, why) = await questions.ViewAsync(server, $"cons?{query}", PeerJson.Default.ConnectionLines, stop);
         if (lines is not null)
-            return new([.. lines.Lines.SelectMany(line => Parse(name, line))], lines.Total, null);
+            return Others([.. lines.Lines.SelectMany(line => Parse(name, line))], lines.Total);
         var (answer, silence) = await FourLetterWord.AskAsync(name, "cons", invocation.Tls, stop);
         if (string.IsNullOrEmpty(answer))
             return new([], 0, $"{name} does not answer: {(answer is null ? silence : why)}");
@@ -51,7 +50,14 @@ internal sealed partial record ShellConnection(string Server, string Address, IR
 
         // Connections without a session, such as this one, are no clients.
         ShellConnection[] clients = [.. Parse(name, answer).Where(client => client.Session.Length > 0)];
-        return new(clients, clients.Length, null);
+        return Others(clients, clients.Length);
+
+        ServerClients Others(ShellConnection[] listed, int total)
+        {
+            var own = survey.Sessions;
+            var others = Array.FindAll(listed, client => !own.Contains(client.Session));
+            return new(others, total - listed.Length + others.Length, null);
+        }
     }
 
     public static IEnumerable<ShellConnection> Parse(string server, string answer) =>

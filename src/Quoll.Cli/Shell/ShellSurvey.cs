@@ -22,7 +22,7 @@ internal sealed class ShellSurvey : IAsyncDisposable
     {
         _options = invocation.Shell.Settings.Client(invocation.Parsed) with { RequestTimeout = Timeout };
         _stop = invocation.Stop;
-        Questions = new ServerQuestions(_options.Tls) { PassFor = PassForAsync };
+        Questions = new ServerQuestions(_options.Tls) { PassFor = PassForAsync, InSession = AskMemberAsync };
     }
 
     public ServerQuestions Questions { get; }
@@ -39,29 +39,32 @@ internal sealed class ShellSurvey : IAsyncDisposable
         var named = await Task.WhenAll(
             addresses.Select(async address => await Questions.AskAsync(address, _stop) with { IsNamed = true }));
         var best = named.OrderByDescending(
-            server => (server.Answer.Serves, server.Report is not null, server.Asked.Answers)).First();
-        Ensemble = await ReadMembersAsync(best) ?? Ensemble;
+            server => (server.Answer.Serves, server.Ensemble is not null, server.Asked.Answers)).First();
+        Ensemble = (await Questions.IdentifyAsync(best)).Ensemble ?? Ensemble;
         if (Ensemble is null || best.Answer.Role == "standalone")
             return new EnsembleState(named);
         var survey = new EnsembleSurvey(Questions, Ensemble, ClientAddresses.PortOf(best.Answer.Name));
         return await survey.CompleteAsync(named, _stop);
     }
 
-    /// <summary>Sentences about the servers of which something is unknown.</summary>
-    public IEnumerable<string> NotesOn(EnsembleState state) =>
-        state.Servers.Select(server => EnsembleState.SilenceOf(server.Answer)).OfType<string>().Concat(Failures.Values);
+    /// <inheritdoc cref="EnsembleState.Notes"/>
+    public IEnumerable<string> NotesOn(EnsembleState state) => state.Notes.Concat(Failures.Values);
+
+    /// <summary>The sessions that this survey has opened, as 0x….</summary>
+    public string[] Sessions => [.. _clients.Values.Select(client => $"0x{client.Value.Session?.Id:x}")];
 
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_clients.Values.Select(client => client.Value.DisposeAsync().AsTask()));
 
-    private async Task<EnsembleConfig?> ReadMembersAsync(SurveyedServer server)
+    // The highest byte of a session's id is the lowest of its server's.
+    private Task<MemberReport?> AskMemberAsync(string server) => TryAsync(server, async client =>
     {
-        if (server.Report?.Members is { } text)
-            return EnsembleConfig.Parse(text);
-        return server.Asked.HasOthers
-            ? await TryAsync(server.Answer.Name, async client => MemberChange.Parse(await client.GetConfigAsync(_stop)))
-            : null;
-    }
+        if (MemberChange.Parse(await client.GetConfigAsync(_stop)) is not { } config)
+            return null;
+        var session = await client.GetSessionAsync(_stop);
+        long[] ids = [.. config.Members.Keys.Where(id => (id & 0xff) == session.Id >>> 56)];
+        return new MemberReport(ids is [var own] ? own : null, $"{config}");
+    });
 
     private async Task<string> PassForAsync(string server)
     {

@@ -9,13 +9,14 @@ namespace Quoll.Cli.Shell;
 /// <summary>Commands that show the state of the servers.</summary>
 internal static class StatusCommands
 {
-    public static IEnumerable<Command> All(ShellContext shell) => [Status(shell), TopCommand.Create(shell), Sessions(shell)];
+    public static IEnumerable<Command> All(ShellContext shell) =>
+        [Status(shell), TopCommand.Create(shell), SessionsCommand.Create(shell)];
 
     private static Command Status(ShellContext shell)
     {
         var help = "Show the quorum, and the role and load of each member; the exit code is 1 if no server of --server "
             + "serves.\nquoll status --server zk1:2181";
-        var all = new Option<bool>("--all") { Description = "In a pipe or as JSON: also the members not in --server." };
+        var all = ViewLine.All();
         var canStop = ShellCommands.Value<long?>(
             "--can-stop", "Only check that there is a quorum without this server; the exit code is 1 if not.", "id");
         return shell.Define("status", help, async invocation =>
@@ -42,39 +43,22 @@ internal static class StatusCommands
         return named;
     }
 
-    // A script that looks for "leader" means the servers that it has named. So the others are remarks for it.
     private static async Task<AskedServer[]> ShowEnsembleAsync(Invocation invocation, bool showsAll)
     {
         await using var survey = new ShellSurvey(invocation);
         var state = await survey.RunAsync(Servers(invocation));
         AskedServer[] named = [.. state.Servers.Where(server => server.IsNamed).Select(server => server.Asked)];
-        var table = Table(state.Servers, invocation.Console).ToList();
-        var results = showsAll ? table.Count : named.Length + 1;
-        if (invocation.Format == OutputFormat.Text)
-            invocation.Console.Note(state.Headline.Text);
-        invocation.Show(() => string.Join('\n', table.Take(results)), () => JsonAnswer.Array(state.Servers, ToJson));
-        var notes = survey.NotesOn(state).Concat(TopView.Footnotes(state));
-        foreach (var line in invocation.Format == OutputFormat.Text ? table.Skip(results).Concat(notes) : [])
-            invocation.Console.Note(line);
-        return named;
-    }
-
-    private static Command Sessions(ShellContext shell)
-    {
-        var help = "List the clients of the servers in --server.\nquoll sessions --server zk1:2181,zk2:2181";
-        return shell.Define("sessions", help, async invocation =>
+        if (invocation.Format == OutputFormat.Json)
         {
-            await using var survey = new ShellSurvey(invocation);
-            var clients = new List<ShellConnection>();
-            foreach (var server in await new MemberStates(invocation).AskAsync(Servers(invocation)))
-            {
-                var (found, _, refusal) = await ShellConnection.AskAsync(server, "", survey.Questions, invocation);
-                var reasons = survey.Failures.Values.Prepend(refusal);
-                clients.AddRange(refusal is null ? found : throw new ShellException(string.Join('\n', reasons)));
-            }
+            invocation.Console.Line(JsonAnswer.Write(JsonAnswer.Array(state.Servers, ToJson)));
+            return named;
+        }
 
-            invocation.Show(() => Table(clients, invocation.Console), () => JsonAnswer.Array(clients, ToJson));
-        });
+        var table = showsAll ? Table(state.Servers, invocation.Console) : TableForScripts(state.Servers);
+        var rows = table.Select((line, place) => new ViewLine(line, showsAll || place <= named.Length));
+        var notes = survey.NotesOn(state).Concat(showsAll ? TopView.Footnotes(state) : []);
+        ViewLine.Write([new(state.Headline.Text), .. rows, .. notes.Select(ViewLine.Remark)], invocation.Console);
+        return named;
     }
 
     public static JsonObject ToJson(SurveyedServer server)
@@ -128,15 +112,16 @@ internal static class StatusCommands
             : TextTable.Write(heads, rows, TextTable.UsualWidth);
     }
 
-    private static string Table(IEnumerable<ShellConnection> clients, ShellConsole console)
-    {
-        string[] heads =
-            ["session", "client", "server", " timeout", " connected", " received", " queued", " latency min/avg/max", "last request"];
-        return string.Join('\n', TextTable.Write(heads, clients.Select(client => new[]
+    // Scripts rely on these heads, and on the values as srvr has them.
+    private static IEnumerable<string> TableForScripts(IEnumerable<SurveyedServer> servers) => TextTable.Write(
+        ["server", "mode", "version", " latency min/avg/max", " connections", " outstanding", " znodes", " zxid"],
+        from server in servers
+        let asked = server.Asked
+        let mode = asked.Why.Length > 0 ? $"{asked.Mode}: {asked.Why}" : asked.Mode
+        select new[]
         {
-            client.Session, client.Address, client.Server, client.Field("to"), TopView.Duration(client.Age(DateTimeOffset.UtcNow)),
-            client.Field("recved"), client.Field("queued"),
-            $"{client.Field("minlat")}/{client.Field("avglat")}/{client.Field("maxlat")}", client.Field("lop"),
-        }), TextTable.RoomOf(console), " latency min/avg/max", " queued", " timeout", "last request", " connected"));
-    }
+            asked.Server, server.IsNamed ? mode : TopView.RoleOf(server), server.Answer.Program,
+            asked.Field("Latency min/avg/max"), asked.Field("Connections"), asked.Field("Outstanding"),
+            asked.Field("Node count"), asked.Field("Zxid"),
+        });
 }

@@ -16,8 +16,8 @@ internal static class TopCommand
     {
         var every = ShellCommands.Time("--every", "Time between two updates.");
         every.DefaultValueFactory = _ => TimeSpan.FromSeconds(2);
-        var count = ShellCommands.Number("--count", "End after this number of updates.", int.MaxValue, "updates");
-        count.Aliases.Add("-n");
+        var count = ShellCommands.Value<int?>("--count", "End after this number of updates.", "updates", "-n");
+        var all = ViewLine.All();
         var sort = ShellCommands.Value<string>("--sort", "The order of the clients.", "requests|watches");
         sort.AcceptOnlyFromAmong("requests", "watches");
         var help = "Show the servers, and the busiest clients, operations and paths; q quits.\n"
@@ -26,17 +26,19 @@ internal static class TopCommand
         {
             var period = TimeSpan.FromSeconds(Math.Clamp(invocation.Get(every)!.Value.TotalSeconds, 0.1, 3600));
             await using var survey = new ShellSurvey(invocation);
-            if (invocation.Console.IsTerminal && invocation.Format == OutputFormat.Text && invocation.Get(count) > 1)
-                await ShowAsync(invocation, TakeAsync, period, invocation.Get(count));
+            var updates = invocation.Get(count) ?? int.MaxValue;
+            if (invocation.Console.IsTerminal && invocation.Format == OutputFormat.Text && updates > 1)
+                await ShowAsync(invocation, TakeAsync, period, updates);
             else
-                await WriteAsync(invocation, TakeAsync, period, invocation.Get(count));
+                await WriteAsync(invocation, TakeAsync, period, updates, invocation.Get(all));
 
             Task<TopSample> TakeAsync() => TopSample.TakeAsync(survey, invocation, invocation.Get(sort) ?? "requests");
-        }, every, count, sort);
+        }, every, count, sort, all);
     }
 
     // For a file, a pipe or a single view: writes one view after the other.
-    private static async Task WriteAsync(Invocation invocation, Func<Task<TopSample>> take, TimeSpan period, int count)
+    private static async Task WriteAsync(
+        Invocation invocation, Func<Task<TopSample>> take, TimeSpan period, int count, bool showsAll)
     {
         TopSample? before = null;
         for (var look = 0; look < count; look++)
@@ -44,9 +46,15 @@ internal static class TopCommand
             if (look > 0)
                 await Task.Delay(period, invocation.Stop);
             var now = await take();
-            var view = new TopView(before, now, isColoured: false, TextTable.RoomOf(invocation.Console));
+            var view = new TopView(before, now, isColoured: false, TextTable.RoomOf(invocation.Console))
+            {
+                IsForScripts = !showsAll && !invocation.Console.IsTerminal,
+            };
             var rows = invocation.Console.IsTerminal ? Math.Max(Console.WindowHeight - 2, 22) : int.MaxValue;
-            invocation.Show(() => string.Join('\n', view.Draw(rows).Append("")), () => ToJson(before, now));
+            if (invocation.Format == OutputFormat.Json)
+                invocation.Console.Line(JsonAnswer.Write(ToJson(before, now, showsAll)));
+            else
+                ViewLine.Write([.. view.Draw(rows), new("", IsResult: true)], invocation.Console);
             invocation.Console.Flush();
             before = now;
         }
@@ -66,7 +74,7 @@ internal static class TopCommand
                 var now = await take();
                 var footer = $"{DateTime.Now:T}, every {period.TotalSeconds} s{(keys is null ? "" : "; space: now; q: quit")}";
                 var lines = new TopView(before, now, isColoured: true, TextTable.RoomOf(invocation.Console))
-                    .Draw(Console.WindowHeight - 2).Append("").Append(footer);
+                    .Draw(Console.WindowHeight - 2).Select(line => line.Text).Append("").Append(footer);
                 invocation.Console.Draw($"\e[H{string.Concat(lines.Take(Console.WindowHeight).Select(line => $"{line}\e[K\n"))[..^1]}\e[J");
                 before = now;
                 if (keys is null && look + 1 < count)
@@ -82,9 +90,9 @@ internal static class TopCommand
     }
 
     // Scripts expect in "servers" and "clients" only the servers that they have named.
-    private static JsonObject ToJson(TopSample? before, TopSample now)
+    private static JsonObject ToJson(TopSample? before, TopSample now, bool showsAll)
     {
-        var servers = now.State.Servers.ToLookup(server => server.IsNamed);
+        var servers = now.State.Servers.ToLookup(server => server.IsNamed || showsAll);
         var clients = now.Busiest(before)
             .ToLookup(each => servers[true].Any(server => server.Answer.Name == each.Client.Server));
         return new JsonObject

@@ -18,6 +18,9 @@ internal sealed record TopSample(TimeSpan At, EnsembleState State, IReadOnlyList
 
     public LoadAnswer Load { get; init; } = LoadRows.Merge([], 0);
 
+    /// <summary>The requests per second of each server that has reported its load.</summary>
+    public IReadOnlyDictionary<string, double> Rates { get; init; } = new Dictionary<string, double>();
+
     /// <summary>What is missing, and why.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
@@ -29,14 +32,14 @@ internal sealed record TopSample(TimeSpan At, EnsembleState State, IReadOnlyList
         var state = await survey.RunAsync(StatusCommands.Servers(invocation));
         var at = Stopwatch.GetElapsedTime(0);
         var serving = state.Servers.Where(server => server.Asked.Serves)
-            .DistinctBy(server => server.Report?.Server.Id ?? (object)server.Answer.Name)
+            .DistinctBy(server => server.Answer.Id ?? (object)server.Answer.Name)
             .Select(server => server.Asked).ToList();
         var query = invocation.Console.IsTerminal ? $"sort={sort}&limit=250" : $"sort={sort}";
         var clients = await Task.WhenAll(
-            serving.Select(server => ShellConnection.AskAsync(server, query, survey.Questions, invocation)));
+            serving.Select(server => ShellConnection.AskAsync(server, query, survey, invocation)));
         var loads = await Task.WhenAll(serving.Select(server =>
             survey.Questions.ViewAsync(server, $"load?limit={MaxRows}", PeerJson.Default.LoadAnswer, invocation.Stop)));
-        var (known, notes) = (new List<(string, LoadAnswer)>(), survey.NotesOn(state).ToList());
+        var (known, notes) = (new List<(string Server, LoadAnswer Load)>(), survey.NotesOn(state).ToList());
         foreach (var (server, listed, (load, why)) in serving.Zip(clients, loads))
         {
             if (load is not null)
@@ -49,6 +52,7 @@ internal sealed record TopSample(TimeSpan At, EnsembleState State, IReadOnlyList
         {
             Total = clients.Sum(each => each.Total),
             Load = LoadRows.Merge(known, MaxRows),
+            Rates = known.ToDictionary(each => each.Server, each => each.Load.RequestsPerSecond),
             Notes = notes,
             IsByWatches = sort == "watches",
         };

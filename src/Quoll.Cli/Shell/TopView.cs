@@ -16,35 +16,38 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     /// <summary>The lines of a table besides its rows: an empty one, the heads, and a remark.</summary>
     private const int Frame = 3;
 
-    private static readonly string[] ServerHeads =
-    [
-        "SERVER", "ROLE", " CLIENTS", " REQUESTS/S", " OUTSTANDING", " LATENCY", " ZNODES", " ZXID", " BEHIND",
-        "VERSION", " WATCHES", " MEMORY",
-    ];
-
     private static readonly string[] ClientHeads =
         ["CLIENT", "SERVER", "SESSION", " REQUESTS/S", " QUEUED", " LATENCY avg/max", " CONNECTED", "LAST", " WATCHES"];
 
     private static readonly string[] LoadHeads = [" REQUESTS/S", "OPERATION", "PATH", "CLIENT", "SERVER"];
 
+    /// <summary>The first line counts only the named servers. Roles and latencies are those of <c>srvr</c>.</summary>
+    public bool IsForScripts { get; init; }
+
     /// <summary>If the rows do not suffice, clients and paths are left out; in a narrow terminal, columns.</summary>
-    public IEnumerable<string> Draw(int rows)
+    public IEnumerable<ViewLine> Draw(int rows)
     {
-        var servers = now.State.Servers;
-        var leader = servers.FirstOrDefault(server => server.Answer.Role == "leader")?.Answer.Name;
-        var head = $"{servers.Count(server => server.Answer.Serves)} of {servers.Count} serve"
-            + (leader is null ? "" : $", {leader} leads");
-        var table = Table(
-            ServerHeads, servers.Select(Row), " ZXID", " OUTSTANDING", " BEHIND", " ZNODES", " LATENCY", " WATCHES");
-        var footnotes = table[0].Contains("LATENCY", StringComparison.Ordinal) ? Footnotes(now.State) : [];
-        List<string> lines =
+        var (servers, headline) = (now.State.Servers, now.State.Headline);
+        var latency = IsForScripts ? " LATENCY min/avg/max" : " LATENCY";
+        string[] heads =
         [
-            In(Bold, head), In(now.State.Headline.Weight == "ok" ? null : Red, now.State.Headline.Text), table[0],
-            .. table.Skip(1).Zip(servers, (line, server) => In(ColourOf(server.Answer), line)),
-            .. now.Notes.Concat(footnotes).SelectMany(note => note.Chunk(columns)).Select(part => new string(part)),
+            "SERVER", "ROLE", " CLIENTS", " REQUESTS/S", " OUTSTANDING", latency, " ZNODES", " ZXID", " BEHIND",
+            "VERSION", " WATCHES", " MEMORY",
+        ];
+        var table = Table(
+            heads, servers.Select(Row), " ZXID", " OUTSTANDING", " BEHIND", " ZNODES", latency, " WATCHES");
+        var hasFootnotes = !IsForScripts && table[0].Contains(latency, StringComparison.Ordinal);
+        var notes = Grouped(now.Notes).Concat(hasFootnotes ? Footnotes(now.State) : []);
+        ViewLine[] gap = IsForScripts ? [new("", IsResult: true)] : [];
+        List<ViewLine> lines =
+        [
+            new(In(Bold, Count()), IsResult: true), Addition(In(headline.Weight == "ok" ? null : Red, headline.Text)),
+            .. gap, new(table[0], IsResult: true),
+            .. servers.Zip(table.Skip(1), (each, line) => Of(each.Answer.Name, In(ColourOf(each.Answer), line))),
+            .. notes.SelectMany(note => Paragraph.Wrap("", note, columns)).Select(Addition),
         ];
         var load = LoadLines(((rows - lines.Count) / 2) - Frame);
-        return [.. lines, .. ClientLines(rows - lines.Count - load.Count - Frame), .. load];
+        return [.. lines, .. ClientLines(rows - lines.Count - load.Count - Frame), .. load.Select(Addition)];
     }
 
     public static string RoleOf(SurveyedServer server) => server.Answer switch
@@ -61,14 +64,42 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     public static IEnumerable<string> Footnotes(EnsembleState state) =>
         state.Servers.Any(server => LatencyOf(server).EndsWith('*')) ? ["* may be the average since the start"] : [];
 
-    private List<string> ClientLines(int room)
+    private ViewLine Addition(string text) => new(text, !IsForScripts);
+
+    private ViewLine Of(string server, string text) =>
+        new(text, !IsForScripts || now.State.Servers.Any(each => each.IsNamed && each.Answer.Name == server));
+
+    private string Count()
     {
-        if (now.Total == 0)
-            return [];
-        var shown = now.Busiest(before).Take(room).Select(each => Row(each.Client, each.Rate)).ToList();
-        var table = Table(ClientHeads, shown, " QUEUED", " CONNECTED", " LATENCY avg/max", "LAST", "SERVER");
-        string[] remark = shown.Count < now.Total ? [$"{shown.Count} of {now.Total} clients"] : [];
-        return shown.Count == 0 ? [.. remark] : ["", .. table, .. remark];
+        var servers = now.State.Servers.Where(server => server.IsNamed || !IsForScripts).ToList();
+        var serving = servers.Count(server => server.Answer.Serves || server.Asked.Serves);
+        var unknown = servers.Count(server => !server.IsNamed && RoleOf(server) == "unknown");
+        var count = $"{serving} of {servers.Count - unknown} serve";
+        if (servers.Find(server => server.Answer.Role == "leader") is { } leader)
+            count += $", {leader.Answer.Name} leads";
+        else if (servers.Count > 1 && serving > 0)
+            count += ", none of these leads";
+        return unknown == 0 ? count : $"{count}; {unknown} more unknown";
+    }
+
+    // Notes begin with their server, and several servers often have the same.
+    private static IEnumerable<string> Grouped(IEnumerable<string> notes) =>
+        from note in notes
+        let server = note.Split(' ')[0]
+        group server by note[server.Length..] into same
+        let first = same.First() + same.Key
+        select same.Count() == 1 ? first : $"{first} Also {string.Join(", ", same.Skip(1)).TrimEnd(':')}.";
+
+    private List<ViewLine> ClientLines(int room)
+    {
+        var shown = now.Busiest(before).Take(room).ToList();
+        var table = Table(
+            ClientHeads, shown.Select(each => Row(each.Client, each.Rate)),
+            " QUEUED", " CONNECTED", " LATENCY avg/max", "LAST", "SERVER");
+        var rows = shown.Zip(table.Skip(1), (each, line) => Of(each.Client.Server, line)).ToList();
+        var isResult = rows.Exists(row => row.IsResult);
+        ViewLine[] remark = shown.Count < now.Total ? [Addition($"{shown.Count} of {now.Total} clients")] : [];
+        return shown.Count == 0 ? [.. remark] : [new("", isResult), new(table[0], isResult), .. rows, .. remark];
     }
 
     private List<string> LoadLines(int room)
@@ -84,7 +115,9 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
             EndOf(row.Path ?? "", Math.Max(columns - others, 12)), ClientOf(row), row.Server,
         });
         var part = load.More || shown.Count < load.Rows.Count ? $"the {shown.Count} busiest" : "all requests";
-        var remark = $"{part} of the last {load.Seconds} s{(load.Sampled ? ", estimated from samples" : "")}";
+        var (known, all) = (now.Rates.Count, now.State.Servers.Count);
+        var where = known < all ? $" on {known} of {all} servers" : "";
+        var remark = $"{part} of the last {load.Seconds} s{where}{(load.Sampled ? ", estimated from samples" : "")}";
         return ["", .. Table(LoadHeads, rows, "SERVER"), remark];
     }
 
@@ -102,11 +135,17 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
 
     private string[] Row(SurveyedServer server) =>
     [
-        server.Answer.Name, RoleOf(server), server.Asked.Field("Connections"), Text(now.RateOf(server, before)),
-        server.Asked.Field("Outstanding"), LatencyOf(server), Text(server.Answer.Znodes), server.Asked.Field("Zxid"),
+        server.Answer.Name, IsForScripts && server.IsNamed ? server.Asked.Mode : RoleOf(server),
+        server.Asked.Field("Connections"), Text(now.RateOf(server, before) ?? OwnRateOf(server)),
+        server.Asked.Field("Outstanding"), IsForScripts ? server.Asked.Field("Latency min/avg/max") : LatencyOf(server),
+        Text(server.Answer.Znodes), server.Asked.Field("Zxid"),
         Behind(server.Asked), server.Answer.Program, Text(server.Answer.Watches),
         server.Answer.MemoryBytes is { } bytes ? $"{Text(bytes / (1 << 20))}MB" : "",
     ];
+
+    // In the first view of a script, the cell stays empty: a value would shift the fields that awk counts.
+    private double? OwnRateOf(SurveyedServer server) =>
+        !IsForScripts && now.Rates.TryGetValue(server.Answer.Name, out var rate) ? rate : null;
 
     private static string[] Row(ShellConnection client, double? rate) =>
     [

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Quoll.Server.Ports;
 
 namespace Quoll.Server.Peers;
 
@@ -22,7 +23,7 @@ internal sealed class ElectionConnection(long server, ConnectionContext context)
     public long Server => server;
 
     /// <summary>The other server's address, for the log.</summary>
-    public string Remote => context.RemoteEndPoint?.ToString() ?? "";
+    public string Remote => RemoteAddress.Of(context.RemoteEndPoint);
 
     /// <summary>
     /// Keeps the connection alive between elections, so that firewalls do not drop it, and closes it soon after a message was not

@@ -8,6 +8,7 @@ using Quoll.Core;
 using Quoll.Hosting;
 using Quoll.Server.Config;
 using Quoll.Server.Loop;
+using Quoll.Server.Ports;
 using Member = Quoll.Core.Quorum.Member;
 
 namespace Quoll.Server.Peers;
@@ -176,7 +177,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         WithContacts((contacts, now) => contacts.OnDialEnded(server, now));
     }
 
-    private static string RemoteOf(ConnectionContext connection) => connection.RemoteEndPoint?.ToString() ?? "";
+    private static string RemoteOf(ConnectionContext connection) => RemoteAddress.Of(connection.RemoteEndPoint);
 
     private static bool IsFromThisMachine(ConnectionContext connection) =>
         connection is { RemoteEndPoint: IPEndPoint remote, LocalEndPoint: IPEndPoint local }

@@ -79,7 +79,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
         }
         catch (Exception e) when (e is AuthenticationException or IOException or TimeoutException or SocketException)
         {
-            why = $"{plain.RemoteEndPoint}: {e.Message}";
+            why = $"{RemoteAddress.Of(plain.RemoteEndPoint)}: {e.Message}";
             await plain.DisposeAsync();
         }
 
@@ -130,12 +130,12 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
                 return await security.AcceptAsync(connection);
             if (!_tls.FromPeersToo)
                 throw new AuthenticationException("it does not use TLS, which this server demands (sslQuorum=true, portUnification=false)");
-            logger.PlainPeer(connection.RemoteEndPoint?.ToString() ?? "");
+            logger.PlainPeer(RemoteAddress.Of(connection.RemoteEndPoint));
             return connection;
         }
         catch (Exception e) when (e is AuthenticationException or IOException or TimeoutException or SocketException)
         {
-            logger.PeerRefused(connection.RemoteEndPoint?.ToString() ?? "", e.Message);
+            logger.PeerRefused(RemoteAddress.Of(connection.RemoteEndPoint), e.Message);
             return null;
         }
         finally

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Connections;
 using Quoll.Core;
 using Quoll.Core.Zab;
 using Quoll.Server.Loop;
+using Quoll.Server.Ports;
 
 namespace Quoll.Server.Peers;
 
@@ -70,7 +71,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     public async Task RunAsync(ConnectionContext context, Action<QuorumPeer> begin)
     {
         _context = context;
-        Remote = context.RemoteEndPoint?.ToString() ?? "";
+        Remote = RemoteAddress.Of(context.RemoteEndPoint);
         loop.Post(begin);
         try
         {

@@ -5,6 +5,7 @@ using Quoll.Core.Quorum;
 using Quoll.Core.Zab;
 using Quoll.Server.Config;
 using Quoll.Server.Loop;
+using Quoll.Server.Ports;
 
 namespace Quoll.Server.Peers;
 
@@ -143,14 +144,15 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
         {
             if (Interlocked.Increment(ref _open) > MaxLinks)
             {
-                _logger.PeerRefused(connection.RemoteEndPoint?.ToString() ?? "", $"there are {MaxLinks} connections already");
+                _logger.PeerRefused(
+                    RemoteAddress.Of(connection.RemoteEndPoint), $"there are {MaxLinks} connections already");
                 connection.Abort();
                 return;
             }
 
             if (await _connections.AcceptLoginAsync(connection) is { } fault)
             {
-                _logger.PeerRefused(connection.RemoteEndPoint?.ToString() ?? "", fault);
+                _logger.PeerRefused(RemoteAddress.Of(connection.RemoteEndPoint), fault);
                 return;
             }
 

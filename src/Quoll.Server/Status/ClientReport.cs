@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Quoll.Core;
 using Quoll.Server.Loop;
+using Quoll.Server.Ports;
 
 namespace Quoll.Server.Status;
 
@@ -20,18 +21,19 @@ internal sealed class ClientReport(Introspection about, EndPoint? from)
         var text = new StringBuilder();
         foreach (var client in _clients)
         {
-            text.Append(Brief(client));
+            text.Append(' ').Append(RemoteOf(client)).Append(Brief(client));
             if (hasDetails && client.SessionId != 0)
                 text.Append(Details(client));
             text.Append(")\n");
         }
 
-        return text.Append($" /{from}[0](queued=0,recved=1,sent=0)\n\n").ToString();
+        return text.Append($" {RemoteAddress.AsInJava(from)}[0](queued=0,recved=1,sent=0)\n\n").ToString();
     }
 
     /// <summary>The line of <c>cons</c>, with the client's present rate and its watches.</summary>
     public static string LineOf(Core.Requests.Client client, double rate) => string.Create(
-        CultureInfo.InvariantCulture, $"{Brief(client)}{Details(client)},rate={rate},watches={client.WatchCount})");
+        CultureInfo.InvariantCulture,
+        $" /{AddressOf(client)}{Brief(client)}{Details(client)},rate={rate},watches={client.WatchCount})");
 
     /// <summary>Writes the lists of connections without and with TLS.</summary>
     public void Write(Utf8JsonWriter json, bool hasDetails)
@@ -52,8 +54,13 @@ internal sealed class ClientReport(Introspection about, EndPoint? from)
             client.Stats.Reset();
     }
 
+    /// <summary>The client's address and port.</summary>
+    public static string AddressOf(Core.Requests.Client client) =>
+        client.Host is ClientConnection host ? RemoteAddress.Of(host.RemoteEndPoint) : client.Address;
+
+    /// <summary>The same, as Apache's server writes it.</summary>
     public static string RemoteOf(Core.Requests.Client client) =>
-        client.Host is ClientConnection connection ? $"/{connection.RemoteEndPoint}" : $"/{client.Address}";
+        client.Host is ClientConnection host ? RemoteAddress.AsInJava(host.RemoteEndPoint) : $"/{client.Address}";
 
     private static void Write(Utf8JsonWriter json, Core.Requests.Client client, bool hasDetails)
     {
@@ -83,7 +90,7 @@ internal sealed class ClientReport(Introspection about, EndPoint? from)
     }
 
     private static string Brief(Core.Requests.Client client) =>
-        $" {RemoteOf(client)}[1](queued={client.Outstanding},recved={client.Stats.Received},sent={client.Stats.Sent}";
+        $"[1](queued={client.Outstanding},recved={client.Stats.Received},sent={client.Stats.Sent}";
 
     private static string Details(Core.Requests.Client client)
     {

@@ -30,6 +30,8 @@ internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")]
         return CountSpare(ensemble, voters) switch
         {
             < 0 => Fault("A server reports a quorum, but too few voters answer here to confirm it."),
+            _ when servers.All(server => server.Role != "leader") =>
+                new("warn", "The leader does not answer here. Other servers still follow it."),
             0 => new("warn", "Serving. If one more voter fails, the quorum is lost."),
             1 => new("ok", "Serving with a quorum, and can lose one more server."),
             var spare => new("ok", $"Serving with a quorum, and can lose {spare} more servers."),

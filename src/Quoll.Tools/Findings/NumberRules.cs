@@ -60,6 +60,9 @@ internal static class NumberRules
                 "Raise its limit (LimitNOFILE, ulimit -n).");
         }
 
+        if (JudgeRateLimit(server, known) is { } limited)
+            yield return limited;
+
         var ended = known[RecentNumbers.EndedSessions];
         if (ended >= FewEnded && ended > known["zk_num_alive_connections"] / 10)
         {
@@ -68,6 +71,12 @@ internal static class NumberRules
                 "A network or a machine with many clients may be down.");
         }
     }
+
+    public static Finding? JudgeRateLimit(string server, MonitorNumbers? known) =>
+        known?[RecentNumbers.AboveRateLimit] is > 0 and var count
+            ? Finding.Warn(
+                $"{server}: {count} requests exceeded the rate limit in the last minute.", "Its log names the clients.")
+            : null;
 
     /// <summary>Warns of a disk that will soon be full.</summary>
     public static Finding? JudgeFreeSpace(string disk, long free, long size) => free >= Math.Min(MinFreeSpace, size / 10)

@@ -9,6 +9,9 @@ namespace Quoll.Tools.StatusClient;
 /// <summary>Sends a four-letter word to a server.</summary>
 internal static class FourLetterWord
 {
+    /// <summary>The reason if the server has closed the connection before it had read all bytes.</summary>
+    public const string Reset = "it has reset the connection";
+
     private const int Max = 128 << 20;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
@@ -36,6 +39,11 @@ internal static class FourLetterWord
             return answer.Length < Max
                 ? (Encoding.UTF8.GetString(answer.ToArray()), "")
                 : (null, $"its answer has more than {Max >> 20} MB");
+        }
+        catch (IOException e) when (
+            e.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+        {
+            return (null, Reset);
         }
         catch (Exception e) when (
             e is SocketException or IOException or AuthenticationException

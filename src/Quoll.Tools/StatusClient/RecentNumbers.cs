@@ -9,15 +9,19 @@ internal sealed class RecentNumbers
     /// <summary>The key of the sessions that have expired in the last minute.</summary>
     public const string EndedSessions = "ended_sessions";
 
+    /// <summary>The key of the requests that have exceeded the rate limit in the last minute.</summary>
+    public const string AboveRateLimit = "above_rate_limit";
+
     private const long Period = 4000;
     private const long Minute = 60_000;
     private readonly Dictionary<(string Server, string Key), State> _known = [];
     private readonly Dictionary<(string Server, string Key), Queue<(long At, double Count)>> _counts = [];
 
-    /// <summary>Replaces the averages since the start by recent ones, and adds <see cref="EndedSessions"/>.</summary>
+    /// <summary>Replaces the averages since the start by recent ones, and adds the recent counts.</summary>
     public MonitorNumbers Of(string server, MonitorNumbers numbers, long now) => numbers
         .With("zk_avg_latency", Rounded(AverageOf(server, numbers, now, "readlatency", "updatelatency")))
         .With("zk_avg_fsynctime", Rounded(AverageOf(server, numbers, now, "fsynctime")))
+        .With(AboveRateLimit, GrowthOf(server, numbers, now, "zk_rate_limit_exceeded_count"))
         .With(EndedSessions, GrowthOf(server, numbers, now, "zk_stale_sessions_expired"));
 
     /// <param name="server">The server's name.</param>

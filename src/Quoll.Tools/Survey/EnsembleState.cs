@@ -35,6 +35,13 @@ internal sealed class EnsembleState(
         }
     }
 
+    /// <summary>Sentences that explain a server's row in a table.</summary>
+    public IEnumerable<string> Notes =>
+        from server in servers
+        let limit = NumberRules.JudgeRateLimit(server.Answer.Name, server.Numbers)
+        from note in new[] { SilenceOf(server.Answer) ?? FaultOf(server.Answer)?.What, limit?.What }.OfType<string>()
+        select note;
+
     private IEnumerable<ServerAnswer> Answers => servers.Select(server => server.Answer);
 
     /// <summary>Why a server has not answered, in a sentence; null if it has.</summary>

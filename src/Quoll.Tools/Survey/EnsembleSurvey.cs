@@ -26,7 +26,8 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
 
         SurveyedServer[] all = [.. named, .. found];
         var leader = Array.Find(all, server => server.Answer.Role == "leader")?.Report;
-        all = [.. all.Select(server => leader is not null && IsSilent(server) ? SeenBy(leader, server) : server)];
+        if (all.Any(server => server.Answer.Serves))
+            all = [.. all.Select(server => IsSilent(server) ? SeenBy(leader, server) : server)];
         var members = all.Select(server => server.Answer).Where(server => areMembers || server.Id is not null);
         return new EnsembleState(all, members.Any(server => server.Serves) ? members : null, ensemble);
     }
@@ -42,7 +43,7 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
                 return server with { Answer = answer with { Id = member.Id } };
         }
 
-        return server;
+        return await questions.IdentifyAsync(server);
     }
 
     private async Task<SurveyedServer> AskAsync(Member member, CancellationToken stop)
@@ -50,23 +51,41 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
         if (_addresses.Of(member) is not { } address)
             return Unknown(member, _addresses.WhyUnknown);
         var server = await questions.AskAsync(address, stop);
-        if (IsSilent(server) && _addresses.IsGuess(member))
-            server = server with { Answer = server.Answer with { Why = $"{server.Answer.Why} (the port is a guess)" } };
+        if (_addresses.IsGuess(member))
+        {
+            server = IsSilent(server)
+                ? server with { Answer = server.Answer with { Why = $"{server.Answer.Why} (the port is a guess)" } }
+                : await questions.IdentifyAsync(server);
+            if (IsStranger(server, member))
+                return Unknown(member, $"a server of another ensemble answers at {address}");
+        }
+
         return (server.Answer.Id ?? member.Id) == member.Id
             ? server with { Answer = server.Answer with { Id = member.Id } }
             : Unknown(member, $"server {server.Answer.Id} answers at {address}");
     }
 
+    // Two servers of a machine cannot have the same port for followers. Their own lines may say 0.0.0.0.
+    private static bool IsStranger(SurveyedServer server, Member member) => server.Ensemble is { } own
+        ? own.Members.GetValueOrDefault(member.Id)?.Addresses[0].QuorumPort != member.Addresses[0].QuorumPort
+        : server.Answer.Role == "standalone";
+
     private static SurveyedServer Unknown(Member member, string why) =>
-        new(new ServerAnswer($"server {member.Id}", member.Id, false, "silent", why) { IsAsked = false });
+        new(new ServerAnswer($"server {member.Id}", member.Id, false, "silent", why) { IsAsked = false })
+        {
+            HasAddress = false,
+        };
 
     // The leader knows all voters that are in sync, but not the observers of its followers.
-    private SurveyedServer SeenBy(OwnReport leader, SurveyedServer server)
+    // Without its report, silence at a guessed port proves nothing.
+    private SurveyedServer SeenBy(OwnReport? leader, SurveyedServer server)
     {
         if (server.Answer is not { Id: { } id } answer)
             return server;
-        var (votes, isInSync) = (ensemble.Voters.Contains(id), leader.Learners.Contains(id));
         var isGuess = !server.IsNamed && _addresses.IsGuess(ensemble.Members[id]);
+        if (leader is null)
+            return isGuess ? server with { Answer = answer with { IsAsked = false } } : server;
+        var (votes, isInSync) = (ensemble.Voters.Contains(id), leader.Learners.Contains(id));
         if (isInSync && (isGuess || !answer.IsAsked))
             answer = answer with { IsAsked = false, Role = votes ? "follower" : "observer" };
         else if (isInSync)

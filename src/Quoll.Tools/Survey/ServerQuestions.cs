@@ -13,15 +13,23 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
 {
     public const string IsApache = "it runs Apache's server";
 
+    private const string LacksView = "it closes the connection, as Apache's server and older versions of Quoll do";
+
     private readonly RecentNumbers _recent = new();
 
     /// <summary>Without a quorum, the answer to <c>srvr</c> does not name the program.</summary>
     private readonly ConcurrentDictionary<string, bool> _wasQuoll = new();
 
+    /// <summary>The servers that did not know <c>view</c>, and log it. They are asked again after a minute.</summary>
+    private readonly ConcurrentDictionary<string, (string Version, long Until)> _lackView = new();
+
     public bool UsesTls => tls is not null;
 
     /// <summary>Returns the parameters that prove the caller's identities to a server; empty for none.</summary>
     public Func<string, Task<string>> PassFor { get; init; } = _ => Task.FromResult("");
+
+    /// <summary>Asks a member in a session. Returns null if that fails, or if the caller opens no sessions.</summary>
+    public Func<string, Task<MemberReport?>> InSession { get; init; } = _ => Task.FromResult<MemberReport?>(null);
 
     public async Task<SurveyedServer> AskAsync(string address, CancellationToken stop)
     {
@@ -34,12 +42,18 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
             return SurveyedServer.Of(report) with { Answer = answer, Asked = asked };
         }
 
+        var (member, _) = await ViewAsync(asked, "member?", SurveyJson.Default.MemberReport, stop);
+        var server = new SurveyedServer(answer) { Asked = asked }.With(member);
         var (text, _) = asked.Serves ? await FourLetterWord.AskAsync(address, "mntr", tls, stop) : default;
         if (MonitorNumbers.Parse(text) is not { } numbers)
-            return new SurveyedServer(answer) { Asked = asked, Refusal = why };
+            return server with { Refusal = why };
         numbers = _recent.Of(address, numbers, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        return new SurveyedServer(answer.With(numbers)) { Asked = asked, Numbers = numbers };
+        return server with { Answer = server.Answer.With(numbers), Numbers = numbers };
     }
+
+    /// <summary>Adds the id and the members of a server that does not report them. That costs a session.</summary>
+    public async Task<SurveyedServer> IdentifyAsync(SurveyedServer server) =>
+        server is { Ensemble: null, Asked.HasOthers: true } ? server.With(await InSession(server.Answer.Name)) : server;
 
     /// <summary>False for Apache's server, which logs each of Quoll's own words as a fault.</summary>
     public bool MayBeQuoll(AskedServer server)
@@ -47,7 +61,7 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
         if (server.Serves)
             _wasQuoll[server.Server] = server.IsQuoll;
         else if (!server.Answers)
-            _wasQuoll.TryRemove(server.Server, out _);
+            Forget(server.Server);
         return _wasQuoll.GetValueOrDefault(server.Server, true);
     }
 
@@ -64,15 +78,23 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
             return (null, IsApache);
         if (ServerAnswer.Of(server) is { Role: "silent" } silent)
             return (null, silent.Why);
+        var (version, now) = (server.Field("Zookeeper version"), Environment.TickCount64);
+        if (_lackView.TryGetValue(server.Server, out var lack) && lack.Version == version && now < lack.Until)
+            return (null, LacksView);
         var pass = server.Serves ? await PassFor(server.Server) : "";
         var line = $"{ViewQuestion.Word} {question}&{pass}\n";
         var (text, why) = await FourLetterWord.AskAsync(server.Server, line, tls, stop);
+        if (text is "" || why == FourLetterWord.Reset)
+        {
+            _lackView[server.Server] = (version, now + TimeSpan.MillisecondsPerMinute);
+            return (null, LacksView);
+        }
+
         try
         {
             return text switch
             {
                 null => (null, why),
-                "" => (null, "it runs Apache's server, or an older version of Quoll"),
                 ['{', ..] => (JsonSerializer.Deserialize(text, type), ""),
                 _ => (null, text.Trim()),
             };
@@ -81,5 +103,12 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
         {
             return (null, "its answer is incomplete, or comes from another version");
         }
+    }
+
+    // A silent server may come back as another program.
+    private void Forget(string server)
+    {
+        _wasQuoll.TryRemove(server, out _);
+        _lackView.TryRemove(server, out _);
     }
 }

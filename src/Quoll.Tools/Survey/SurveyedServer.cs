@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Quoll.Core.Quorum;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 
@@ -14,6 +15,11 @@ internal sealed record OwnReport(
     ServerAnswer Server, string? Members, IReadOnlyList<long> Learners, IReadOnlyDictionary<string, double> Numbers,
     IReadOnlyList<Finding> OfTree);
 
+/// <summary>What any client can find out about a member. It is the answer to <c>view member</c>.</summary>
+/// <param name="Id">Null if it is unknown.</param>
+/// <param name="Members">Its ensemble configuration.</param>
+internal sealed record MemberReport(long? Id, string Members);
+
 /// <summary>All that is known about one server.</summary>
 internal sealed record SurveyedServer(ServerAnswer Answer)
 {
@@ -23,6 +29,12 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
 
     /// <summary>Null for Apache's server, and if the caller may not ask.</summary>
     public OwnReport? Report { get; init; }
+
+    /// <summary>Its ensemble configuration, if it has reported that.</summary>
+    public EnsembleConfig? Ensemble { get; init; }
+
+    /// <summary>False for a member of which only the id is known.</summary>
+    public bool HasAddress { get; init; } = true;
 
     public MonitorNumbers? Numbers { get; init; }
 
@@ -35,12 +47,18 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
     public static SurveyedServer Of(OwnReport report) => new(report.Server)
     {
         Report = report,
+        Ensemble = report.Members is { } text ? EnsembleConfig.Parse(text) : null,
         Numbers = new MonitorNumbers(report.Numbers.Select(each => (each.Key, each.Value))),
     };
+
+    public SurveyedServer With(MemberReport? report) => report is null
+        ? this
+        : this with { Answer = Answer with { Id = report.Id }, Ensemble = EnsembleConfig.Parse(report.Members) };
 }
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true)]
 [JsonSerializable(typeof(OwnReport))]
+[JsonSerializable(typeof(MemberReport))]
 internal sealed partial class SurveyJson : JsonSerializerContext;

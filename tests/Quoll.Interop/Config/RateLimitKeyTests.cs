@@ -7,6 +7,7 @@ using Quoll.Interop.Ensembles;
 using Quoll.Interop.Faults;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
 using static Quoll.Interop.Config.Observations;
 
 namespace Quoll.Interop.Config;
@@ -44,6 +45,21 @@ public sealed class RateLimitKeyTests
 
         await ReceiveAsync(client, 1_000).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         await server.UntilSaidAsync($"127.0.0.1 (session 0x{client.SessionId:x}) exceeds {Rate}=1");
+    }
+
+    [Fact]
+    public async Task Top_and_doctor_report_requests_above_the_limit()
+    {
+        await using var server = await StartAsync($"{Rate}=1", "rateLimit.mode=log");
+        using var client = await WireClient.OpenAsync(server.Port);
+        var shell = new QuollShell(server.Address);
+        await shell.DoAsync("status");
+
+        await SendReadsAsync(client, 100);
+        await ReceiveAsync(client, 100);
+
+        Assert.Matches("requests exceeded the rate limit", string.Concat(await shell.DoAsync("top", "-n", "1")));
+        Assert.Matches("requests exceeded the rate limit", string.Concat((await shell.RunAsync("doctor")).Printed));
     }
 
     [Fact]

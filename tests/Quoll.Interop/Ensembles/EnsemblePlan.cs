@@ -30,6 +30,9 @@ internal sealed record EnsemblePlan(params ServerKind[] Voters)
     /// <summary>Each server's line ends with its address for clients, as the console needs it.</summary>
     public bool NamesClientPorts { get; init; }
 
+    /// <summary>The address of a server, by its number; null for the usual ones.</summary>
+    public Func<int, ServerPlace>? Places { get; init; }
+
     /// <summary>Relays between the servers; null for direct connections.</summary>
     public RelaySet? Relays { get; init; }
 
@@ -45,8 +48,9 @@ internal sealed record EnsemblePlan(params ServerKind[] Voters)
 
     public IEnumerable<string> Merge(IEnumerable<string> usual) => Override(usual, Settings);
 
-    private ServerPlace? PlaceOf(int number) =>
-        FollowersServeObservers ? new ServerPlace(IPAddress.Parse($"127.0.7.{number}")) : Lan?.PlaceOf(number);
+    private ServerPlace? PlaceOf(int number) => FollowersServeObservers
+        ? new ServerPlace(IPAddress.Parse($"127.0.7.{number}"))
+        : Lan?.PlaceOf(number) ?? Places?.Invoke(number);
 
     private static IEnumerable<string> Override(IEnumerable<string> usual, string[] own) =>
         usual.Where(line => !own.Any(other => other.Split('=')[0] == line.Split('=')[0])).Concat(own);

@@ -30,6 +30,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         Kind = kind;
         Place = place;
+        Port = place.Port ?? LoopbackPorts.Free();
         _environment = environment;
         Directory.CreateDirectory(DataDirectory);
         Configure(settings);
@@ -40,7 +41,7 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public ServerPlace Place { get; }
 
-    public int Port { get; } = LoopbackPorts.Free();
+    public int Port { get; }
 
     public IPEndPoint EndPoint => new(Place.Address, Port);
 

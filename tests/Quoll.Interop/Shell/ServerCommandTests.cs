@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Quoll.Client;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 
@@ -38,8 +39,8 @@ public sealed class ServerCommandTests(RecipeServers servers)
         Assert.Contains(findings, line => line.StartsWith($"ok       A write to {server.DataDirectory} takes ", StringComparison.Ordinal));
         Assert.Contains((await shell.DoAsync("health", "--ready"))[0], new[] { "standalone", "leader", "follower" });
 
-        var (_, changed) = await shell.RunAsync("doctor", server.ConfigFile, "--set", "dataLogDir=/no/such/logs");
-        Assert.Contains("warning  /no/such/logs does not exist.", changed);
+        var (_, changed) = await shell.RunAsync("doctor", server.ConfigFile, "--set", "tickTime=soon");
+        Assert.Matches("^fault .*tickTime.*soon", changed[0]);
 
         var nobody = new QuollShell($"127.0.0.1:{LoopbackPorts.Free()}");
         var (code, printed) = await nobody.RunAsync("doctor");
@@ -61,8 +62,9 @@ public sealed class ServerCommandTests(RecipeServers servers)
         Assert.Contains(printed[0], top);
 
         Assert.Equal(1, (await shell.RunAsync("sessions", "--auth", "digest:super:wrong")).Code);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         var own = await shell.DoAsync("sessions", "--auth", $"digest:super:{ServerProcess.SuperPassword}");
-        Assert.StartsWith("0x", own[1], StringComparison.Ordinal);
+        Assert.StartsWith($"0x{client.Session!.Id:x} ", Assert.Single(own[1..]), StringComparison.Ordinal);
     }
 
     [Theory]

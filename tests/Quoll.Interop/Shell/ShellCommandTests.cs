@@ -158,7 +158,7 @@ public sealed class ShellCommandTests(RecipeServers servers)
         Assert.Contains("status", printed[^1], StringComparison.Ordinal);
         (code, printed) = await nowhere.RunAsync("status");
         Assert.Equal(1, code);
-        Assert.Single(printed, line => line.Contains("Connection refused", StringComparison.Ordinal));
+        Assert.Single(printed, line => line.Contains("no answer: Connection refused", StringComparison.Ordinal));
         Assert.Equal(2, (await nowhere.RunAsync("get")).Code);
         Assert.Equal(2, (await nowhere.RunAsync("get", "/x", "--auth", "nobody")).Code);
         Assert.Equal(2, (await nowhere.RunAsync("get", "/x", "--server", "a:b:c")).Code);

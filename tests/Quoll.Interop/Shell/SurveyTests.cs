@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
@@ -36,8 +37,8 @@ public sealed class SurveyTests
             Assert.DoesNotContain("whitelist", printed, StringComparison.Ordinal);
         }
 
-        var (code, lines) = await new QuollShell(first.Address).RunAsync("status");
-        Assert.Equal(1, code);
+        var (code, lines) = await new QuollShell(first.Address).RunAsync("status", "--all");
+        Assert.Equal((1, 1), (code, (await new QuollShell(first.Address).RunAsync("sessions")).Code));
         Assert.All(lines, line => Assert.InRange(line.Length, 0, 80));
     }
 
@@ -58,6 +59,65 @@ public sealed class SurveyTests
         await UntilAsync(leader.Address, ["doctor"], "server 1 does not answer: it is not in sync with the leader");
         await UntilAsync(ensemble.Addresses, ["top", "-n", "1"], "^2 of 3 serve", "the quorum is lost");
     }
+
+    [Fact]
+    public async Task Servers_that_refuse_their_numbers_are_found_from_an_address_that_no_line_has()
+    {
+        var port = LoopbackPorts.Free();
+        await using var ensemble = await EnsembleRun.StartAsync(Classic(_ => port));
+        await using var relays = new RelaySet();
+        var aliases = ensemble.Servers.Select(server => $"127.0.0.1:{relays.To(server.EndPoint)}").ToList();
+
+        await UntilAsync(
+            $"{ensemble.Servers[1].Address},{aliases[2]}", ["top", "-n", "1", "--all"], "^3 of 3 serve", "lose one");
+        foreach (var server in ensemble.Servers)
+        {
+            await UntilAsync(server.Address, ["status", "--can-stop", "1"], "^Server 1 can stop");
+            await UntilAsync(server.Address, ["leader"], "^Server . leads");
+        }
+
+        ensemble.Servers[1].Kill();
+        ensemble.Servers[2].Kill();
+        await UntilAsync(aliases[0], ["status"], "1 of 3 voters answer", @"127\.0\.8\.2", @"127\.0\.8\.3");
+    }
+
+    [Fact]
+    public async Task A_wrong_guess_of_a_port_makes_a_member_neither_dead_nor_alive()
+    {
+        var port = LoopbackPorts.Free();
+        await using var ensemble = await EnsembleRun.StartAsync(Classic(id => id == 1 ? port : null));
+        await using var other = await EnsembleRun.StartAsync(Classic(id => id == 3 ? port : null));
+        var first = ensemble.Servers[0].Address;
+
+        await UntilAsync(
+            first, ["top", "-n", "1", "--all"], "^1 of 1 serve.*2 more unknown", "is partial", "another ensemble");
+        await UntilAsync(first, ["status", "--can-stop", "2"], "^Do not stop");
+    }
+
+    [Fact]
+    public async Task Only_those_who_may_read_the_configuration_get_the_members()
+    {
+        const string Refusal = "it hides its members from this caller\n";
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3));
+        await using var closed = await ServerProcess.StartAsync(
+            ServerKind.Quoll, "enforce.auth.enabled=true", "enforce.auth.schemes=digest");
+        var server = ensemble.Servers[0];
+        Assert.Matches("server.3=", await server.AskAsync("view member\n"));
+
+        await new QuollShell(server.Address).DoAsync(
+            "setAcl", "/zookeeper/config", "ip:10.0.0.1:r", "--auth", $"digest:super:{ServerProcess.SuperPassword}");
+
+        Assert.Equal(Refusal, await server.AskAsync("view member\n"));
+        Assert.Equal(Refusal, await closed.AskAsync("view member\n"));
+    }
+
+    // Each server has a host of its own, which is not that of the tools, and the lines have no ports for clients.
+    private static EnsemblePlan Classic(Func<int, int?> portOf) =>
+        new(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Apache)
+        {
+            Places = id => new ServerPlace(IPAddress.Parse($"127.0.8.{id}")) { Port = portOf(id) },
+            Settings = ["4lw.commands.whitelist=srvr"],
+        };
 
     // The servers need time to notice a loss.
     private static async Task<string> UntilAsync(string servers, string[] command, params string[] patterns)

@@ -35,10 +35,38 @@ public sealed class TopViewTests
             """,
             string.Join('\n', new TopView(before, now, isColoured: false).Draw(40).Select(Words)));
 
-        var few = new TopView(before, now, isColoured: false).Draw(11).ToList();
+        var few = new TopView(before, now, isColoured: false).Draw(11).Select(Words).ToList();
         Assert.Equal(11, few.Count);
         Assert.StartsWith("10.0.0.2:6", few[^2], StringComparison.Ordinal);
         Assert.Equal("1 of 2 clients", few[^1]);
+    }
+
+    [Fact]
+    public void The_results_of_a_script_are_the_tables_of_the_servers_that_it_has_named()
+    {
+        var servers = State(Server("a:1", "follower", 3, 9), Server("b:1", "leader", 6, 9)).Servers;
+        var now = new TopSample(
+            default, new([servers[0] with { IsNamed = true }, servers[1]]),
+            [Client("a:1", "10.0.0.1:5", "0x1", 9), Client("b:1", "10.0.0.2:6", "0x2", 7)])
+        {
+            Notes = ["a:1 is shy.", "b:1 is shy."],
+        };
+
+        var lines = new TopView(null, now, isColoured: false) { IsForScripts = true }.Draw(40)
+            .ToLookup(line => line.IsResult, Words);
+
+        Assert.Equal(
+            """
+            1 of 1 serve
+
+            SERVER ROLE CLIENTS REQUESTS/S OUTSTANDING LATENCY min/avg/max ZNODES ZXID BEHIND VERSION WATCHES MEMORY
+            a:1 follower 3 0 0/1/2 9 0x9 0 quoll-0.1.0
+
+            CLIENT SERVER SESSION REQUESTS/S QUEUED LATENCY avg/max CONNECTED LAST WATCHES
+            10.0.0.1:5 a:1 0x1 4 1/2 0:00:00 GETD
+            """,
+            string.Join('\n', lines[true]));
+        Assert.Contains("a:1 is shy. Also b:1.", lines[false]);
     }
 
     [Fact]
@@ -51,15 +79,15 @@ public sealed class TopViewTests
             [.. Enumerable.Repeat(Client(Name, row.Client, "0x1000a2b3c4d0001", 1), 100)])
         {
             Load = new LoadAnswer(5, true, 50, false, [.. Enumerable.Repeat(row, 10)], []),
-            Notes = [new string('n', 100)],
+            Notes = [$"{new string('n', 50)} {new string('n', 50)}"],
         };
 
-        var lines = new TopView(null, now, isColoured: false, 80).Draw(22).ToList();
+        var lines = new TopView(null, now, isColoured: false, 80).Draw(22).Select(line => line.Text).ToList();
 
         Assert.Equal(22, lines.Count);
         Assert.All(lines, line => Assert.InRange(line.Length, 0, 80));
         Assert.Contains("x/end", lines[^2], StringComparison.Ordinal);
-        Assert.Matches("^the . busiest of the last 5 s, estimated from samples$", lines[^1]);
+        Assert.Matches("^the . busiest of the last 5 s on 0 of 1 servers, estimated from samples$", lines[^1]);
     }
 
     [Fact]
@@ -92,8 +120,8 @@ public sealed class TopViewTests
 
     private static readonly Dictionary<string, string> NoFields = [];
 
-    private static string Words(string line) =>
-        string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+    private static string Words(ViewLine line) =>
+        string.Join(' ', line.Text.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
     private static EnsembleState State(params AskedServer[] servers) =>
         new([.. servers.Select(server => new SurveyedServer(ServerAnswer.Of(server)) { Asked = server })]);

@@ -1,0 +1,64 @@
+using System.CommandLine;
+using Quoll.Tools.Survey;
+
+namespace Quoll.Cli.Shell;
+
+/// <summary><c>sessions</c>: lists the clients of the servers.</summary>
+internal static class SessionsCommand
+{
+    private static readonly string[] Heads =
+    [
+        "session", "client", "server", " timeout", " connected", " received", " queued", " latency min/avg/max",
+        "last request",
+    ];
+
+    public static Command Create(ShellContext shell)
+    {
+        var all = ViewLine.All();
+        var help = "List the clients of the servers.\nquoll sessions --server zk1:2181";
+        return shell.Define("sessions", help, async invocation =>
+        {
+            await using var survey = new ShellSurvey(invocation);
+            var state = await survey.RunAsync(StatusCommands.Servers(invocation));
+            var showsAll = invocation.Get(all) || invocation is { Console.IsTerminal: true, Format: OutputFormat.Text };
+            var servers = state.Servers.Where(server => showsAll || server.IsNamed).ToList();
+            var (clients, notes) = (new List<ShellConnection>(), new List<string>());
+            foreach (var server in servers)
+            {
+                var (found, _, refusal) = await AskAsync(server, survey, invocation);
+                if (refusal is not null && server.IsNamed)
+                    throw new ShellException(string.Join('\n', survey.Failures.Values.Prepend(refusal)));
+                clients.AddRange(found);
+                if (refusal is not null || !server.Asked.Serves)
+                    notes.Add(refusal ?? $"{server.Answer.Name} has no quorum, and serves no clients.");
+            }
+
+            if (!servers.Exists(server => server.Asked.Serves))
+                throw new ShellException(string.Join('\n', notes));
+            if (servers.Count < state.Servers.Count && invocation.Format == OutputFormat.Text)
+                notes.Add($"These are the clients of {servers.Count} of {state.Servers.Count} servers: add --all.");
+            invocation.Show(
+                () => Table(clients, invocation.Console), () => JsonAnswer.Array(clients, StatusCommands.ToJson));
+            notes.ForEach(invocation.Console.Note);
+        }, all);
+    }
+
+    private static async Task<ServerClients> AskAsync(SurveyedServer server, ShellSurvey survey, Invocation invocation)
+    {
+        return server.Asked.Serves
+            ? await ShellConnection.AskAsync(server.Asked, "", survey, invocation)
+            : new([], 0, EnsembleState.SilenceOf(server.Answer));
+    }
+
+    private static string Table(IEnumerable<ShellConnection> clients, ShellConsole console)
+    {
+        var rows = clients.Select(client => new[]
+        {
+            client.Session, client.Address, client.Server, client.Field("to"),
+            TopView.Duration(client.Age(DateTimeOffset.UtcNow)), client.Field("recved"), client.Field("queued"),
+            $"{client.Field("minlat")}/{client.Field("avglat")}/{client.Field("maxlat")}", client.Field("lop"),
+        });
+        string[] less = [" latency min/avg/max", " queued", " timeout", "last request", " connected"];
+        return string.Join('\n', TextTable.Write(Heads, rows, TextTable.RoomOf(console), less));
+    }
+}
