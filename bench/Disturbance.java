@@ -93,6 +93,10 @@ public class Disturbance {
 
     static void report(List<Application> all, String disturbed) throws Exception {
         List<Application> survivors = all.stream().filter(application -> !application.port.equals(disturbed)).toList();
+        // After a frozen leader, Apache's servers can take longer than the measurement to serve again.
+        if (!survivors.get(0).client.blockUntilConnected(2, java.util.concurrent.TimeUnit.MINUTES)) {
+            throw new IllegalStateException("the ensemble does not serve again");
+        }
         long unanswered = 0;
         for (Application application : all) {
             List<String> made = survivors.get(0).client.getChildren().forPath(application.home);
