@@ -3,7 +3,7 @@
 # Prints the medians of all rounds as Markdown.
 # Needs libzookeeper-mt-dev, libzookeeper-st2 and python3-kazoo.
 #   bench/clients.sh [--quick] [--write] [--rounds N] [--seconds N] [part...]
-# Parts: reads locks delays; all by default. --write updates the tables in docs/benchmarks.md.
+# Parts: reads locks delays cache; all by default. --write updates the tables in docs/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 rounds=3
@@ -19,7 +19,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-[ ${#parts[@]} -gt 0 ] || parts=(reads locks delays)
+[ ${#parts[@]} -gt 0 ] || parts=(reads locks delays cache)
 delay=20   # milliseconds, one way
 proxy_port=29189
 
@@ -111,11 +111,30 @@ run_delays() {
   } | publish client-delays
 }
 
+run_cache() {
+  local kind
+  start apache
+  for kind in apache quoll; do
+    load "$kind" -c 50 -w 20 -t 0 -o fill -n 100000 -k 1000 -g 100 -s 100 -p /cached > /dev/null
+    quoll_client "127.0.0.1:${port[$kind]}" resume /cached "$rounds" | note cache "$kind"
+  done
+  stop apache
+  quoll_client "$address" resync /cached "$rounds" | note cache resync
+  {
+    echo "| 100,000 znodes, 100 changed | requests | until the cache is fresh |"
+    echo "|---|---|---|"
+    echo "| Apache | $(of cache apache requests) | $(of cache apache ms) ms |"
+    echo "| Quoll, if it no longer has the events | $(of cache resync requests) | $(of cache resync ms) ms |"
+    echo "| Quoll | $(of cache quoll requests) | $(of cache quoll ms) ms |"
+  } | publish client-cache
+}
+
 for part in "${parts[@]}"; do
   case $part in
     reads) run_reads ;;
     locks) run_locks ;;
     delays) run_delays ;;
+    cache) run_cache ;;
     *) echo "no such part: $part" >&2; exit 2 ;;
   esac
 done

@@ -66,6 +66,8 @@ public sealed class WatchSubscription : IAsyncEnumerable<WatchEvent>, IAsyncDisp
     private readonly SessionHost _host;
     private readonly EventBuffer<WatchEvent> _events;
     private readonly string _root;
+    private StreamPosition _position;
+    private long _resumedAt = -1;
 
     internal WatchSubscription(SessionHost host, string root, string path, WatchMode mode, int capacity)
     {
@@ -80,7 +82,16 @@ public sealed class WatchSubscription : IAsyncEnumerable<WatchEvent>, IAsyncDisp
     /// <summary>The changes that the stream reports.</summary>
     public WatchMode Mode { get; }
 
+    /// <summary>If true, the stream also has events of the kind <see cref="WatchEventKind.Resumed"/>.</summary>
+    public bool ReportsResumes { get; set; }
+
+    /// <summary>The zxid at which the stream has resumed on the newest connection; -1 if it has not.</summary>
+    public long ResumedAt => Volatile.Read(ref _resumedAt);
+
     internal string FullPath { get; }
+
+    /// <summary>A server has confirmed the watch. Before that, the stream takes no events.</summary>
+    internal bool IsStarted { get; set; }
 
     /// <summary>Returns the events. Ends when the stream is disposed of or the client is closed.</summary>
     public IAsyncEnumerator<WatchEvent> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>
@@ -93,7 +104,28 @@ public sealed class WatchSubscription : IAsyncEnumerable<WatchEvent>, IAsyncDisp
         return ValueTask.CompletedTask;
     }
 
-    internal IThreadPoolWorkItem? Offer(WatchEvent next) => _events.Offer(next);
+    internal IThreadPoolWorkItem? Offer(WatchEvent next)
+    {
+        if (!IsStarted)
+            return null;
+        _position = _position.After(next);
+        return _events.Offer(next);
+    }
+
+    internal void OnNewConnection() => Volatile.Write(ref _resumedAt, -1);
+
+    /// <summary>Reports the events from a point up to a zxid. Returns the reader if it was waiting.</summary>
+    internal IThreadPoolWorkItem? Resume(List<WatchEvent> events, ResumePoint from, long zxid)
+    {
+        if (!IsStarted)
+            return null;
+        if (_position.NewAmong(events, from.First) is not { } missed)
+            return Offer(new WatchEvent(WatchEventKind.Resync, Path, -1, ResyncReason.Reconnected));
+        Volatile.Write(ref _resumedAt, zxid);
+        if (ReportsResumes)
+            missed.Add(new WatchEvent(WatchEventKind.Resumed, Path, zxid, ResyncReason.None));
+        return _events.OfferAll(missed);
+    }
 
     internal IThreadPoolWorkItem? End() => _events.End();
 

@@ -17,6 +17,12 @@ public enum WatchEventKind
 
     /// <summary>A child was created or deleted.</summary>
     ChildrenChanged = 4,
+
+    /// <summary>
+    /// The client has reconnected, and the stream has reported all events that it missed, up to this event's zxid. Only
+    /// for streams with <see cref="WatchSubscription.ReportsResumes"/>.
+    /// </summary>
+    Resumed = 5,
 }
 
 /// <summary>The client's reason to send a <see cref="WatchEventKind.Resync"/> event.</summary>
@@ -28,7 +34,7 @@ public enum ResyncReason
     /// <summary>The watch was just set. It does not report earlier changes.</summary>
     Initial,
 
-    /// <summary>The client has reconnected. A persistent watch does not report changes made while there was no connection.</summary>
+    /// <summary>The client has reconnected, and the server cannot provide the events of the meantime.</summary>
     Reconnected,
 
     /// <summary>The reader was too slow, and the buffer was full.</summary>

@@ -143,6 +143,14 @@ public sealed class Introspection
 
     public Zxid LastProcessed => _replica.Database.LastProcessed;
 
+    /// <summary>Null without a quorum: the tree may then have transactions that are never committed.</summary>
+    internal Zxid? LastCommitted => Serves && !IsReadOnly ? LastProcessed : null;
+
+    internal AccessControl Access => new(_replica.Database.Options);
+
+    /// <inheritdoc cref="EpochTable.After"/>
+    internal Zxid? TransactionAfter(Zxid zxid) => _peer.EpochTable?.After(zxid);
+
     /// <summary>Znodes; the root counts twice, as it does in Apache's server, where it has two names.</summary>
     public int ZnodeCount => _replica.Database.Tree.Count + 1;
 

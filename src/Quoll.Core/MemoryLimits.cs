@@ -17,6 +17,9 @@ internal sealed record MemoryLimits
     /// <summary>All replies and events that wait for their clients.</summary>
     public long Replies { get; init; } = 1024 * Megabyte;
 
+    /// <summary>The events that clients can get after a reconnect.</summary>
+    public long RecentChanges { get; init; } = 4 * Megabyte;
+
     /// <summary>Changes under way. The server has several copies of each.</summary>
     public long Requests => Math.Min(Replies / 8, 64 * Megabyte);
 
@@ -31,6 +34,7 @@ internal sealed record MemoryLimits
             TreeSize = treeSize > 0 ? treeSize : usable / 2,
             Tables = Math.Clamp(treeSize, usable / 2, long.MaxValue / 2) / 2 * 3,
             Replies = Math.Min(usable / 4, 1024 * Megabyte),
+            RecentChanges = Math.Min(usable / 64, 4 * Megabyte),
         };
     }
 }

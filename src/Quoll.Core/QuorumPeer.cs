@@ -58,6 +58,9 @@ public sealed class QuorumPeer
 
     internal Conflict? Conflict => _member?.Roles.Watch.Conflicts.Current;
 
+    /// <summary>Null for a standalone server.</summary>
+    internal EpochTable? EpochTable => _member?.Roles.Ensemble.Keeper.Table;
+
     /// <summary>The commit mark of a member of an ensemble.</summary>
     internal Zxid? Mark => _member?.Roles.Ensemble.Keeper.Mark;
 

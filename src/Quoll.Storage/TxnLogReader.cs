@@ -11,6 +11,7 @@ public sealed class TxnLogReader : IDisposable
     private readonly IDiskFile _file;
     private readonly string _path;
     private readonly int _maxLength;
+    private readonly int _ahead;
     private readonly long _length;
     private byte[] _buffer = [];
     private long _bufferStart;
@@ -21,7 +22,14 @@ public sealed class TxnLogReader : IDisposable
     /// <param name="path">The file.</param>
     /// <param name="maxLength">Longest valid transaction, in bytes.</param>
     public TxnLogReader(IDisk disk, string path, int maxLength)
+        : this(disk, path, maxLength, BlockSize)
     {
+    }
+
+    /// <summary>The same, with the number of bytes to read ahead.</summary>
+    internal TxnLogReader(IDisk disk, string path, int maxLength, int ahead)
+    {
+        _ahead = ahead;
         _file = disk.Open(path);
         _path = path;
         _maxLength = maxLength;
@@ -69,6 +77,9 @@ public sealed class TxnLogReader : IDisposable
         txn = body;
         return true;
     }
+
+    /// <summary>Continues after a transaction, at the position that an earlier reader had there.</summary>
+    internal void Seek(long position, Zxid last) => (Position, _last) = (position, last);
 
     /// <summary>The zxid of a log's first transaction; null if that record is not whole.</summary>
     internal static Zxid? FirstIn(IDisk disk, string path)
@@ -167,7 +178,7 @@ public sealed class TxnLogReader : IDisposable
         if (offset >= _bufferStart && offset + count <= _bufferStart + _buffered)
             return _buffer.AsSpan((int)(offset - _bufferStart), (int)count);
         if (_buffer.Length < count)
-            _buffer = new byte[Math.Min(count + BlockSize, Math.Min(_length, Array.MaxLength))];
+            _buffer = new byte[Math.Min(count + _ahead, Math.Min(_length, Array.MaxLength))];
         _buffered = _file.Read(offset, _buffer);
         _bufferStart = offset;
         return _buffer.AsSpan(0, (int)Math.Min(count, _buffered));

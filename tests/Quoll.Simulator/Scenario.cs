@@ -28,6 +28,8 @@ public sealed class Scenario
         _simulation = new Simulation(seed, servers, observers, election, withOptions: true, changesMembers);
         _clients = [.. Enumerable.Range(0, Clients).Select(number => new SimClient(_simulation, number))];
         _faults = new Faults(_simulation, _clients);
+        foreach (var maxPause in (int[])[300_000, 4_000_000])
+            new FeedChecker(_simulation, maxPause, new Random(seed ^ maxPause)).Look();
         _reader = _simulation.Traits.ServesReadOnly ? new SimAsker(_simulation, 200, xid => Wire.Read(xid, "/r0")) : null;
         var pause = !isHectic ? 3_000 : seed % 2 == 0 ? 100 : 600;
         _operator = _simulation.MembersChange ? new SimAsker(_simulation, pause, xid => Wire.Reconfig(xid, AnyMembers())) : null;

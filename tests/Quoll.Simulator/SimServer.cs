@@ -60,7 +60,13 @@ internal sealed class SimServer
             OutstandingLimit = simulation.Traits.OutstandingLimit,
             MaxTxn = MaxTxn,
             ChecksKeptLists = true,
-            Memory = simulation.Traits.ReplyBudgetIsShort ? new MemoryLimits { Replies = 6_000 } : new MemoryLimits(),
+            Memory = new MemoryLimits
+            {
+                Replies = simulation.Traits.ReplyBudgetIsShort ? 6_000 : new MemoryLimits().Replies,
+
+                // One server keeps a few events, and the next a few hundred, so that clients meet the edge.
+                RecentChanges = (id % 3) switch { 1 => 6_000, 2 => 32_000, _ => new MemoryLimits().RecentChanges },
+            },
         };
     }
 

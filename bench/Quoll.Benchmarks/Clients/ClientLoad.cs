@@ -16,6 +16,7 @@ internal static class ClientLoad
         client HOST:PORT locks PATH OUTSTANDING SECONDS
         client HOST:PORT lists PATH OUTSTANDING
         client HOST:PORT delays PATH DELAY_MS ROUNDS
+        client HOST:PORT resume|resync PATH ROUNDS
         client HOST:PORT proxy PORT DELAY_MS
         """;
 
@@ -36,6 +37,10 @@ internal static class ClientLoad
                 return 0;
             case [var server, "delays", var path, var delay, var rounds]:
                 await Delays.MeasureAsync(server, path, Milliseconds(delay), int.Parse(rounds, CultureInfo.InvariantCulture));
+                return 0;
+            case [var server, "resume" or "resync", var path, var rounds]:
+                await new CacheReturn(server, path)
+                    .MeasureAsync(int.Parse(rounds, CultureInfo.InvariantCulture), overflows: args[1] == "resync");
                 return 0;
             case [var server, "proxy", var port, var delay]:
                 await new DelayProxy(server, Milliseconds(delay)).RunAsync(int.Parse(port, CultureInfo.InvariantCulture));

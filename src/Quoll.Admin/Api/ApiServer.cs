@@ -132,14 +132,17 @@ internal sealed class ApiServer : IDisposable
             Of("clients", asked => sessions.ReadOwnAsync(asked.Query.Sessions()), json.SessionsAnswer),
             Of("load", asked => _views.Load.ReadAsync(asked.Query.Limit(50), asked.Identities, asked.Left),
                 json.LoadAnswer),
-            Of("changes", asked => changes.ReadAsync(
-                Below(asked), asked.Query.Hex("before"), asked.Query.Limit(100), asked.Identities, asked.Left),
-                json.ChangesAnswer),
+            new(HttpMethods.Get, "changes", Clearance.ReaderOfRoot, async asked => asked.Query.ContainsKey("after")
+                ? Feed(subject, asked)
+                : Answer(await NewestAsync(asked), json.ChangesAnswer)),
             Of("difference", asked => differences.ReadAsync(Below(asked), Since(asked), asked.Identities, asked.Left),
                 json.DifferenceAnswer),
             Of("servers", _ => Task.FromResult(settings.Read()), json.SettingsAnswer),
             Of("ensemble", asked => settings.ReadAllAsync(asked.Left), json.EnsembleAnswer),
         ];
+
+        Task<ChangesAnswer> NewestAsync(ApiRequest asked) => changes.ReadAsync(
+            Below(asked), asked.Query.Hex("before"), asked.Query.Limit(100), asked.Identities, asked.Left);
 
         static ApiRoute Of<T>(string topic, Func<ApiRequest, Task<T>> read, JsonTypeInfo<T> type) =>
             Get(topic, Clearance.ReaderOfRoot, read, type);
@@ -147,6 +150,30 @@ internal sealed class ApiServer : IDisposable
         static Zxid Since(ApiRequest asked) => new(Parameters.ReadHex("since", $"{asked.Query["since"]}")!.Value);
 
         static string Below(ApiRequest asked) => asked.Query["below"].ToString().TrimEnd('/');
+    }
+
+    private HttpAnswer Feed(AdminSubject subject, ApiRequest asked)
+    {
+        var (request, response) = (asked.Request, asked.Request.HttpContext.Response);
+        var query = FeedQuery.Of(asked.Query);
+        var feed = new ChangeFeed(
+            subject, HttpMethods.IsHead(request.Method) ? query with { Follows = false } : query,
+            async () => (await _guards.PassAsync(request, Clearance.ReaderOfRoot)).Identities,
+            bytes => response.Body.WriteAsync(bytes, asked.Left).AsTask());
+        return new HttpAnswer(StatusCodes.Status200OK, "application/x-ndjson", "") { Write = _ => WriteAsync() };
+
+        async Task WriteAsync()
+        {
+            try
+            {
+                await feed.RunAsync(asked.Left);
+            }
+            catch (ApiException e)
+            {
+                (response.StatusCode, response.ContentType, var text) = Refuse(e);
+                await response.WriteAsync(text, asked.Left);
+            }
+        }
     }
 
     private ApiRoute RouteOf(string method, string topic) =>

@@ -3,13 +3,15 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
+using Quoll.Core.Access;
 using Quoll.Server.Status;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Admin.Api;
 
 /// <summary>Answers Quoll's own four-letter words with JSON, or with a line that says why not.</summary>
-internal sealed class ToolWords(ViewGuard guard, ServerViews views, Func<OwnConsole> console) : IToolWords
+internal sealed class ToolWords(AdminSubject subject, ViewGuard guard, ServerViews views, Func<OwnConsole> console)
+    : IToolWords
 {
     public string History() => views.History.Render();
 
@@ -21,7 +23,9 @@ internal sealed class ToolWords(ViewGuard guard, ServerViews views, Func<OwnCons
         var (topic, query) = (parts[0], new QueryCollection(QueryHelpers.ParseQuery(parts.ElementAtOrDefault(1))));
         try
         {
-            var caller = await guard.IdentifyAsync(question, query.Hex("session"), query.Hex("pass"));
+            if (topic == "changes")
+                return await FeedAsync(question, query);
+            var (caller, _) = await guard.IdentifyAsync(question, query.Hex("session"), query.Hex("pass"));
             if (topic == "member")
                 return await guard.MayReadConfigAsync(caller) ? Member() : "it hides its members from this caller\n";
             return await guard.WhyRefusedAsync(question, caller) switch
@@ -52,8 +56,34 @@ internal sealed class ToolWords(ViewGuard guard, ServerViews views, Func<OwnCons
             "load" => JsonSerializer.Serialize(
                 await views.Load.ReadOwnAsync(query.Limit(50), caller.Identities), json.LoadAnswer),
             "servers" => JsonSerializer.Serialize(views.Settings.Read(), json.SettingsAnswer),
-            _ => "it has only the topics self, member, clients, cons, load and servers\n",
+            _ => "it has only the topics self, member, clients, cons, load, servers and changes\n",
         };
+    }
+
+    private async Task<string> FeedAsync(ViewQuestion question, QueryCollection query)
+    {
+        try
+        {
+            await new ChangeFeed(subject, FeedQuery.Of(query), IdentifyAsync, question.SendAsync).RunAsync(default);
+            return "";
+        }
+        catch (ApiException e)
+        {
+            var line = new FeedLine(FeedLine.Failure, $"{query["after"]}") { Error = new(e.Code, e.Message) };
+            return $"{JsonSerializer.Serialize(line, FeedJson.Default.FeedLine)}\n";
+        }
+
+        async Task<ProvedIdentity[]> IdentifyAsync()
+        {
+            var (caller, hasPass) = await guard.IdentifyAsync(question, query.Hex("session"), query.Hex("pass"));
+
+            // A feed without the identities would skip changes that its reader may see.
+            if (query.ContainsKey("pass") && !hasPass)
+                throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out", "The session has left.");
+            return await guard.WhyRefusedAsync(question, caller) is { } why
+                ? throw ApiException.NoAuth(why)
+                : caller.Identities;
+        }
     }
 
     private string Member() => views.Overview.Member is { } member

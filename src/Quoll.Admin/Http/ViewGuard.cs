@@ -16,7 +16,7 @@ internal sealed class ViewGuard(AdminSubject subject)
     private const string Owners = "the superuser and owners of / (--auth)";
 
     /// <summary>The sender, with the identities of its session's connection if it shows that one's pass.</summary>
-    public async Task<Caller> IdentifyAsync(ViewQuestion question, long? session, long? pass)
+    public async Task<(Caller Caller, bool HasPass)> IdentifyAsync(ViewQuestion question, long? session, long? pass)
     {
         var address = ClientListener.AddressOf(question.From);
         ProvedIdentity[] anyone = [new("ip", address)];
@@ -24,7 +24,8 @@ internal sealed class ViewGuard(AdminSubject subject)
             peer.Introspection.ClientOf(id) is { Pass: not 0 } known && (known.Pass, known.Address) == (pass, address)
                 ? known.Identities
                 : anyone);
-        return new Caller(question.From, identities) { To = question.To, IsEncrypted = question.IsEncrypted };
+        var caller = new Caller(question.From, identities) { To = question.To, IsEncrypted = question.IsEncrypted };
+        return (caller, identities != anyone);
     }
 
     /// <summary>Returns null if the caller may ask.</summary>

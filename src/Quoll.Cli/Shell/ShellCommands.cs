@@ -12,7 +12,7 @@ internal static class ShellCommands
         .. QuotaCommands.All(shell), .. WatchCommands.All(shell), .. TreeCommands.All(shell), .. CopyCommands.All(shell),
         .. ArchiveCommands.All(shell), .. RunCommands.All(shell), .. StatusCommands.All(shell), .. EnsembleCommands.All(shell),
         EditCommand.Create(shell), MoveAclCommand.Create(shell), BenchCommand.Create(shell),
-        UsageCommand.Create(shell), LocksCommand.Create(shell),
+        UsageCommand.Create(shell), LocksCommand.Create(shell), ChangesCommand.Create(shell),
     ];
 
     /// <summary>The path of a znode, with completion.</summary>

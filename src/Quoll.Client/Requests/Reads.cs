@@ -79,6 +79,7 @@ internal sealed class AddWatchRequest(string root, string path, WatchMode mode) 
     protected override void ReadBody(scoped ref JuteReader reader)
     {
         _ = ErrorResponse.Read(ref reader);
+        Stream.IsStarted = true;
         Stream.Offer(new WatchEvent(WatchEventKind.Resync, Path!, -1, ResyncReason.Initial));
     }
 }

@@ -20,6 +20,7 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
     private readonly Dictionary<string, List<Watch>> _child = [];
     private readonly Dictionary<string, List<WatchSubscription>> _persistent = [];
     private readonly Dictionary<string, List<WatchSubscription>> _recursive = [];
+    private readonly List<WatchSubscription> _matching = [];
 
     /// <summary>Paths of ended streams that the server still watches, because other callers need them. Old servers can only remove all
     /// watches of a path.</summary>
@@ -27,6 +28,9 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
 
     /// <summary>The number of watches that servers keep for this client.</summary>
     public int Count => _data.Count + _exist.Count + _child.Count + _persistent.Count + _recursive.Count;
+
+    public IEnumerable<WatchSubscription> Streams =>
+        _persistent.Values.Concat(_recursive.Values).SelectMany(list => list);
 
     /// <summary>A server has set a watch. If the znode does not exist, the watch fires when it is created.</summary>
     public void Add(Watch watch, bool exists)
@@ -64,7 +68,7 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
         return null;
     }
 
-    public void Fire(EventType type, string path, long zxid)
+    public void FireSingles(EventType type, string path, long zxid)
     {
         var kind = (WatchEventKind)type;
         if (type != EventType.NodeChildrenChanged)
@@ -75,14 +79,32 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
 
         if (type is EventType.NodeChildrenChanged or EventType.NodeDeleted)
             FireAll(_child, path, kind, zxid);
-        Offer(_persistent, path, kind, path, zxid);
-        if (_recursive.Count > 0 && type != EventType.NodeChildrenChanged)
-            OfferUpwards(path, kind, zxid);
+    }
+
+    public void FireStreams(EventType type, string path, long zxid)
+    {
+        foreach (var stream in StreamsFor(type, path))
+            Wake(stream.Offer(new WatchEvent((WatchEventKind)type, stream.Strip(path), zxid, ResyncReason.None)));
+    }
+
+    /// <summary>Gives each stream its part of the events from a point up to a zxid.</summary>
+    public void Resume(JuteVector<MissedEvent> events, ResumePoint from, long zxid)
+    {
+        var parts = Streams.ToDictionary(stream => stream, _ => new List<WatchEvent>());
+        foreach (var missed in events)
+        {
+            var path = missed.Path.ToString();
+            foreach (var stream in StreamsFor((EventType)missed.Type, path))
+                parts[stream].Add(new((WatchEventKind)missed.Type, stream.Strip(path), missed.Zxid, ResyncReason.None));
+        }
+
+        foreach (var (stream, part) in parts)
+            Wake(stream.Resume(part, from, zxid));
     }
 
     /// <summary>Writes the packets that set all watches at another server, and returns their number. The server at once fires watches that
-    /// have missed a change since <paramref name="zxid"/>.</summary>
-    public int WriteSetWatches(ArrayBufferWriter<byte> output, long zxid)
+    /// have missed a change since <paramref name="zxid"/>. The last packet ends with the trailer.</summary>
+    public int WriteSetWatches(ArrayBufferWriter<byte> output, long zxid, ReadOnlySpan<byte> trailer)
     {
         var packets = 0;
         var left = Paths().GetEnumerator();
@@ -103,7 +125,11 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
                 size += path.Length + 4;
             }
 
+            var start = output.WrittenCount;
             Write(output, zxid, counts, lists);
+            if (!more)
+                output.Write(trailer);
+            RequestQueue.SetLength(output, start);
             packets++;
         }
 
@@ -113,7 +139,7 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
     /// <summary>Sends a resync event to all streams.</summary>
     public void Resync(ResyncReason reason)
     {
-        foreach (var subscription in _persistent.Values.Concat(_recursive.Values).SelectMany(list => list))
+        foreach (var subscription in Streams)
             Wake(subscription.Offer(new WatchEvent(WatchEventKind.Resync, subscription.Path, -1, reason)));
     }
 
@@ -130,7 +156,7 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
 
     public void EndStreams()
     {
-        foreach (var subscription in _persistent.Values.Concat(_recursive.Values).SelectMany(list => list))
+        foreach (var subscription in Streams)
             Wake(subscription.End());
         _persistent.Clear();
         _recursive.Clear();
@@ -139,7 +165,6 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
     private static void Write(
         ArrayBufferWriter<byte> output, long zxid, ReadOnlySpan<int> counts, ReadOnlySpan<ArrayBufferWriter<byte>> lists)
     {
-        var start = output.WrittenCount;
         var hasStreams = counts[3] + counts[4] > 0;
         var writer = new JuteWriter(output);
         writer.WriteInt(0);
@@ -153,7 +178,6 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
         }
 
         writer.Commit();
-        RequestQueue.SetLength(output, start);
     }
 
     private IEnumerable<(int List, string Path)> Paths() =>
@@ -177,33 +201,27 @@ internal sealed class ClientWatches(List<IThreadPoolWorkItem> woken)
         woken.Add(watch.Fire(what));
     }
 
-    private void Offer(Dictionary<string, List<WatchSubscription>> table, string watched, WatchEventKind kind, string path, long zxid)
+    // The list is valid until the next call.
+    private List<WatchSubscription> StreamsFor(EventType type, string path)
     {
-        if (table.TryGetValue(watched, out var subscriptions))
-            Offer(subscriptions, kind, path, zxid);
-    }
-
-    private void Offer(List<WatchSubscription> subscriptions, WatchEventKind kind, string path, long zxid)
-    {
-        foreach (var subscription in subscriptions)
-            Wake(subscription.Offer(new WatchEvent(kind, subscription.Strip(path), zxid, ResyncReason.None)));
-    }
-
-    // Offers the event to streams on the path and on all its ancestors.
-    private void OfferUpwards(string path, WatchEventKind kind, long zxid)
-    {
+        _matching.Clear();
+        if (_persistent.TryGetValue(path, out var streams))
+            _matching.AddRange(streams);
+        if (_recursive.Count == 0 || type == EventType.NodeChildrenChanged)
+            return _matching;
         for (var length = path.Length; length > 0; length = path.LastIndexOf('/', length - 1))
         {
 #if NET8_0
-            if (_recursive.TryGetValue(path[..length], out var subscriptions))
+            if (_recursive.TryGetValue(path[..length], out streams))
 #else
-            if (_recursive.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(path.AsSpan(0, length), out var subscriptions))
+            if (_recursive.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(path.AsSpan(0, length), out streams))
 #endif
-                Offer(subscriptions, kind, path, zxid);
+                _matching.AddRange(streams);
         }
 
-        if (path.Length > 1)
-            Offer(_recursive, "/", kind, path, zxid);
+        if (path.Length > 1 && _recursive.TryGetValue("/", out streams))
+            _matching.AddRange(streams);
+        return _matching;
     }
 
     private void Wake(IThreadPoolWorkItem? reader)

@@ -10,6 +10,7 @@ internal sealed class EventBuffer<T>(int capacity, Action<Queue<T>> onFull, Sess
     private readonly Queue<T> _items = new();
     private PoolSignal? _reader;
     private bool _isEnded;
+    private int _extraRoom;
 
     /// <summary>Adds an item. Returns the reader if it was waiting; the caller must schedule it.</summary>
     public IThreadPoolWorkItem? Offer(T item)
@@ -18,9 +19,26 @@ internal sealed class EventBuffer<T>(int capacity, Action<Queue<T>> onFull, Sess
         {
             if (_isEnded)
                 return null;
-            if (_items.Count == capacity)
+            if (_items.Count == 0)
+                _extraRoom = 0;
+            if (_items.Count - _extraRoom >= capacity)
                 onFull(_items);
             _items.Enqueue(item);
+            return Wake();
+        }
+    }
+
+    /// <summary>Adds items that arrive at once. No reader could keep up with them, so they get extra room.</summary>
+    public IThreadPoolWorkItem? OfferAll(List<T> items)
+    {
+        lock (_gate)
+        {
+            if (_isEnded || items.Count == 0)
+                return null;
+            if (_items.Count > capacity)
+                onFull(_items);
+            _extraRoom = items.Count;
+            items.ForEach(_items.Enqueue);
             return Wake();
         }
     }

@@ -16,7 +16,6 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
     private TimeSpan _greetedAt;
     private TimeSpan _answeredAt;
     private bool _hasSeenQuorum;
-    private bool _wasOpen;
     private bool _lapsed;
 
     public ZooKeeperSession? Session { get; private set; }
@@ -127,14 +126,6 @@ internal sealed class Lifetime(ZooKeeperClientOptions options, long start, Callb
         _pings.Clear();
         (ReceivedAt, _sentAt) = (now, now);
         OnAnswered(_greetedAt);
-    }
-
-    /// <summary>The connection is ready for requests. Returns true if there was one before, so that events may be missing.</summary>
-    public bool OnOpen()
-    {
-        var wasOpen = _wasOpen;
-        _wasOpen = true;
-        return wasOpen;
     }
 
     /// <summary>If the lease has expired since the last call, returns the work item that signals this.</summary>

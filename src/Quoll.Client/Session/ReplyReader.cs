@@ -34,6 +34,7 @@ internal sealed class ReplyReader(
                 return "it has asked the client to move";
             case ReservedXid.Ping:
                 life.OnPong();
+                watches.OnReply(header.Zxid);
                 break;
             case ReservedXid.Auth when header.Error == 0:
                 credentials.OnTaken(server);
@@ -42,7 +43,8 @@ internal sealed class ReplyReader(
                 end = (ConnectionState.AuthenticationFailed, ErrorCode.AuthFailed, "the server refused the credentials");
                 break;
             case ClientWatches.SetWatchesXid:
-                watches.OnRenewed(header.Zxid, life.IsNew ? ResyncReason.NewSession : ResyncReason.Reconnected);
+                var reason = life.IsNew ? ResyncReason.NewSession : ResyncReason.Reconnected;
+                watches.OnRenewed(header.Zxid, ref reader, reason);
                 break;
             default:
                 if (reader.Malformed || requests.Answered(header.Xid) is not { } request)
@@ -59,6 +61,7 @@ internal sealed class ReplyReader(
     private void OnAnswer(Request request, in ReplyHeader header, ref JuteReader reader, int length, ServerAddress server)
     {
         seen.UpTo(header.Zxid);
+        watches.OnReply(header.Zxid);
         life.OnAnswered(request.SentAt);
         if (request.Watch is { } watch)
             watches.OnAnswer(watch, (ErrorCode)header.Error, request);

@@ -306,7 +306,7 @@ internal sealed class SessionMachine
     {
         (_phase, _next) = (ConnectionPhase.Open, Now + _servers.ProbePause(isFirst: true));
         _credentials.WriteAll(Effects.Output);
-        _watches.Renew(Effects.Output, _life.OnOpen());
+        _watches.Renew(Effects.Output, _options.MaxResponse);
         Change(_life.IsReadOnly ? ConnectionState.ConnectedReadOnly : ConnectionState.Connected, null);
         Pump();
     }
@@ -346,7 +346,7 @@ internal sealed class SessionMachine
             return;
         Effects.Work.Add(ended);
         _requests.FailAll(ended.Session, ErrorCode.SessionExpired, _server?.ToString(), why);
-        Watches.EndSingles(ResyncReason.NewSession);
+        _watches.OnSessionEnded();
         Change(ConnectionState.Connecting, $"session {ended.Session} has ended: {why}");
     }
 

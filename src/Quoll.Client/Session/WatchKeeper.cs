@@ -1,6 +1,9 @@
 using System.Buffers;
+using System.Text;
 using Quoll.Client.Requests;
 using Quoll.Protocol;
+using Quoll.Protocol.Jute;
+using Quoll.Protocol.Records;
 
 namespace Quoll.Client.Session;
 
@@ -10,30 +13,58 @@ namespace Quoll.Client.Session;
 /// </summary>
 internal sealed class WatchKeeper(ClientWatches watches, RequestQueue requests, Seen seen, Action<Request> submit)
 {
+    private const int ReplyOverhead = 32;
+    private const int MaxPrefix = 1024;
+
     private readonly List<(string Path, WatcherType Type)> _unwanted = [];
     private int _unconfirmed;
-    private bool _resyncsStreams;
 
-    /// <summary>Sets all watches on a new connection.</summary>
+    /// <summary>Null if the streams cannot resume, but must report a resync on the next connection.</summary>
+    private ResumePoint? _point;
+
+    /// <summary>Until the server has set all watches again, streams take no events: they would pass others.</summary>
+    private bool AreStreamsLive => _unconfirmed == 0;
+
+    /// <summary>Sets all watches on a new connection, and asks for the events that streams have missed.</summary>
     /// <param name="output">The bytes for the server.</param>
-    /// <param name="mayHaveMissed">True if events may be missing, so that streams must report a resync.</param>
-    public void Renew(ArrayBufferWriter<byte> output, bool mayHaveMissed)
+    /// <param name="maxResponse">The length of the longest answer that the client takes.</param>
+    public void Renew(ArrayBufferWriter<byte> output, int maxResponse)
     {
         _unwanted.Clear();
         watches.Ended.Clear();
-        _resyncsStreams |= mayHaveMissed;
-        _unconfirmed = watches.WriteSetWatches(output, seen.Zxid);
-        _resyncsStreams &= _unconfirmed > 0;
+        foreach (var stream in watches.Streams)
+            stream.OnNewConnection();
+        _unconfirmed = watches.WriteSetWatches(output, seen.Zxid, EncodeResume(maxResponse - ReplyOverhead));
     }
 
     /// <summary>The server acknowledged one packet of watches.</summary>
-    public void OnRenewed(long zxid, ResyncReason reason)
+    public void OnRenewed(long zxid, ref JuteReader body, ResyncReason reason)
     {
-        seen.UpTo(--_unconfirmed > 0 ? 0 : zxid);
-        if (_unconfirmed > 0 || !_resyncsStreams)
+        if (--_unconfirmed > 0)
             return;
-        _resyncsStreams = false;
-        watches.Resync(reason);
+        seen.UpTo(zxid);
+        var hasEvents = !body.AtEnd;
+        var missed = hasEvents ? ResumeResponse.Read(ref body).Events : default;
+        if (hasEvents && !body.Malformed && _point is { } from)
+            watches.Resume(missed, from, zxid);
+        else
+            watches.Resync(reason);
+        _point = null;
+        OnReply(zxid);
+    }
+
+    /// <summary>A server sends all events up to the zxid of a reply before that reply.</summary>
+    public void OnReply(long zxid)
+    {
+        if (AreStreamsLive && zxid > 0 && !(_point?.Zxid > zxid))
+            _point = new ResumePoint(zxid, IsWhole: true);
+    }
+
+    /// <summary>The next session may belong to another history.</summary>
+    public void OnSessionEnded()
+    {
+        _point = null;
+        watches.EndSingles(ResyncReason.NewSession);
     }
 
     /// <summary>The server answered a request that sets a watch.</summary>
@@ -53,7 +84,13 @@ internal sealed class WatchKeeper(ClientWatches watches, RequestQueue requests, 
     /// <summary>The server sent a watch event.</summary>
     public void OnEvent(EventType type, string path, long zxid)
     {
-        watches.Fire(type, path, zxid);
+        watches.FireSingles(type, path, zxid);
+        if (AreStreamsLive)
+        {
+            watches.FireStreams(type, path, zxid);
+            _point = zxid > 0 ? new ResumePoint(zxid, IsWhole: false) : null;
+        }
+
         ForgetEnded();
     }
 
@@ -63,6 +100,22 @@ internal sealed class WatchKeeper(ClientWatches watches, RequestQueue requests, 
         if (type is { } kind)
             Forget(path, kind);
         ForgetEnded();
+    }
+
+    // Each server changes the znodes in /zookeeper by itself, without events.
+    private ReadOnlySpan<byte> EncodeResume(int maxBytes)
+    {
+        var paths = watches.Streams.Select(stream => stream.FullPath).ToList();
+        if (_point is not { } from || paths is [] || paths.Exists(path => Paths.IsBelow("/zookeeper", path)))
+            return [];
+        var first = Encoding.UTF8.GetBytes(paths[0]);
+        var common = paths.Min(path => first.AsSpan().CommonPrefixLength(Encoding.UTF8.GetBytes(path)));
+        var prefix = new JuteBytes(first.AsSpan(0, Math.Min(common, MaxPrefix)));
+        var bytes = new ArrayBufferWriter<byte>();
+        var writer = new JuteWriter(bytes);
+        writer.Write(new ResumeRequest(ResumeRequest.Expected, from.Zxid, from.IsWhole, prefix, maxBytes));
+        writer.Commit();
+        return bytes.WrittenSpan;
     }
 
     // The server identifies watches by path. Removing one now would also remove a watch that a pending request is about to set there.

@@ -108,5 +108,18 @@ export const ask = <T>(question: string, left?: AbortSignal, timeout = timeFor(q
 export const send = <T>(method: 'POST' | 'PUT' | 'DELETE', question: string, body?: object | string): Promise<T> =>
   request(question, json, { method, body: typeof body === 'object' && !(body instanceof Blob) ? JSON.stringify(body) : body }, LONG);
 
+/** Reads an answer line by line, until it ends. */
+export async function readLines(question: string, left: AbortSignal, take: (line: string) => void) {
+  const headers = { ...(token && { Authorization: `token ${token}` }) },
+    answer = await fetch(`/api/v1/${question}`, { cache: 'no-store', headers, signal: left });
+  if (!answer.ok) throw await refusalOf(answer);
+  const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = '', part = await reader.read(); !part.done; part = await reader.read()) {
+    const lines = (rest + part.value).split('\n');
+    rest = lines.pop()!;
+    lines.forEach(take);
+  }
+}
+
 /** Reads an answer that becomes a file. A plain link would not send the token. */
 export const download = (question: string): Promise<Blob> => request(question, answer => answer.blob(), {}, LONG);

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { ask, onNewToken, Refusal, SOON } from './api';
 
 /** What is known about a question: the newest answer, and why there is no newer one. */
@@ -8,6 +8,8 @@ export interface Answer<T> {
   error: Refusal | null;
   /** Asks again, and shows until then what is known already. */
   again(known?: T): void;
+  /** Asks again, but only after the answer to a question that is under way. */
+  refresh(): void;
 }
 
 // Answers of the views that were left, so that going back shows something at once.
@@ -36,16 +38,18 @@ export function giveAnswer(question: string, data: unknown) {
 export function useAnswer<T>(question: string | null, every = 0): Answer<T> {
   const [state, set] = useState<{ question: string | null; error: Refusal | null }>({ question, error: null });
   const [turn, setTurn] = useState(0);
+  const refresh = useRef(() => {});
   useEffect(() => {
     if (question === null) return;
     const left = new AbortController();
     let timer = 0,
       asking = false,
+      isStale = false,
       due = 0;
     const next = async () => {
       clearTimeout(timer);
       if (asking || left.signal.aborted || (document.hidden && kept.has(question))) return;
-      asking = true;
+      [asking, isStale] = [true, false];
       let error: Refusal | null = null;
       try {
         keep(question, await ask<T>(question, left.signal, every ? SOON : undefined));
@@ -58,9 +62,13 @@ export function useAnswer<T>(question: string | null, every = 0): Answer<T> {
       if (left.signal.aborted) return;
       set({ question, error });
       const mayPass = error && !['no-auth', 'no-node', 'bad-request'].includes(error.code);
-      const pause = Math.max(every || (mayPass ? 5000 : 0), error?.retryAfterMs ?? 0);
+      const pause = Math.max(isStale ? 1000 : every || (mayPass ? 5000 : 0), error?.retryAfterMs ?? 0);
       due = Date.now() + pause;
       if (pause) timer = window.setTimeout(next, pause);
+    };
+    refresh.current = () => {
+      isStale = true;
+      next();
     };
     const seen = () => {
       if (!document.hidden && every && Date.now() >= due) next();
@@ -81,6 +89,7 @@ export function useAnswer<T>(question: string | null, every = 0): Answer<T> {
     data: (known?.data as T) ?? null,
     at: known?.at ?? 0,
     error: state.question === question ? state.error : null,
+    refresh: () => refresh.current(),
     again(known) {
       if (known !== undefined && question !== null) keep(question, known);
       setTurn(n => n + 1);

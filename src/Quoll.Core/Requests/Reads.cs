@@ -291,7 +291,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             OpCode.SetWatches or OpCode.SetWatches2 => _watchRequests.Set(read, ref reader),
             _ => _watchRequests.CheckOrRemove(read, ref reader),
         };
-        if (error == ErrorCode.Ok)
+        if (error == ErrorCode.Ok && !_watchRequests.TryResume(read, ref reader, lane))
             lane.Reply(read.Client, read.Xid, Zxid, ErrorCode.Ok);
         return error;
     }

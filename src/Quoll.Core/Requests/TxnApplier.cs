@@ -49,6 +49,7 @@ internal sealed class TxnApplier(Database database)
         Invariant.Holds(!reader.Malformed);
 
         _applied = (_applied.Count + 1, _applied.Bytes + txn.Length);
+        KeepChanges(new Zxid(_header.Zxid));
 
         if (Results.Exists(IsWrite) && _header.Zxid > database.LastWrite.Value)
             database.LastWrite = new Zxid(_header.Zxid);
@@ -65,6 +66,29 @@ internal sealed class TxnApplier(Database database)
         var applied = _applied;
         _applied = default;
         return applied;
+    }
+
+    // Over a fuzzy snapshot, which may be ahead of the transaction, it has other events than it had at first.
+    private void KeepChanges(Zxid zxid)
+    {
+        var isAhead = zxid <= database.DigestsComparableFrom || zxid <= database.LastWrite;
+        if (isAhead || zxid <= database.LastProcessed || HasMissedItsZnode())
+            return;
+        database.Recent.ContinueAt(database.LastProcessed);
+        database.Recent.Add(zxid, Changes);
+        if (_header.Type == (int)OpCode.CreateSession)
+            database.Recent.AddSession(_header.ClientId);
+    }
+
+    private bool HasMissedItsZnode()
+    {
+        foreach (var (_, error) in Changes.EndedEphemerals)
+        {
+            if (error != ErrorCode.Ok)
+                return true;
+        }
+
+        return Error != ErrorCode.Ok && Results[0].Type != OpCode.Error;
     }
 
     private static bool IsWrite(TxnResult result) =>

@@ -39,6 +39,21 @@ internal sealed class WatchRequests(Database database, WatchManager watches)
         return whole ? ErrorCode.Ok : ErrorCode.MarshallingError;
     }
 
+    /// <summary>Answers with the missed events, if the rest of a request asks for them and they are known.</summary>
+    public bool TryResume(in ClientRequest read, ref JuteReader reader, ClientLane lane)
+    {
+        if (read.Op != OpCode.SetWatches2 || reader.AtEnd)
+            return false;
+        var request = ResumeRequest.Read(ref reader);
+        var replay = new WatchReplay(watches, read.Client);
+        if (reader.Malformed || !replay.TryCollect(request, database, lane))
+            return false;
+        var writer = lane.BeginReply(read.Xid, database.LastProcessed.Value, ErrorCode.Ok);
+        writer.Write(new ResumeResponse(replay.Events));
+        lane.EndFrame(ref writer, read.Client);
+        return true;
+    }
+
     public ErrorCode CheckOrRemove(in ClientRequest read, ref JuteReader reader)
     {
         var request = WatchesRequest.Read(ref reader);

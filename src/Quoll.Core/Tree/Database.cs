@@ -19,6 +19,7 @@ internal sealed class Database
         Options = options;
         Tree = new DataTree(options);
         Quotas = new Quotas(Tree, options.Seed);
+        Recent = new RecentChanges(options.Memory.RecentChanges);
         AddInitialZnodes();
     }
 
@@ -27,6 +28,8 @@ internal sealed class Database
     public DataTree Tree { get; }
 
     public Quotas Quotas { get; }
+
+    public RecentChanges Recent { get; }
 
     /// <summary>Timeouts of the sessions, in milliseconds.</summary>
     public Dictionary<long, int> Sessions { get; } = [];

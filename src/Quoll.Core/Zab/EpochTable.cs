@@ -102,6 +102,15 @@ internal sealed class EpochTable
     public bool MayHave(Zxid zxid) =>
         zxid <= Last && (zxid.IsEpochStart || zxid.Epoch < FirstEpoch || RowOf(zxid.Epoch)?.Last >= zxid);
 
+    /// <summary>The transaction that follows one; null if there is none, or if its epoch is too old.</summary>
+    public Zxid? After(Zxid zxid)
+    {
+        var index = _rows.FindLastIndex(row => row.Last <= zxid) + 1;
+        if (zxid.Epoch < FirstEpoch || index == _rows.Count)
+            return null;
+        return _rows[index].Epoch == zxid.Epoch ? zxid.Next : Zxid.OfEpoch(_rows[index].Epoch).Next;
+    }
+
     /// <summary>True if both histories have an epoch, each with its own transactions.</summary>
     public bool Contradicts(EpochTable other) =>
         _rows.Exists(row => other.RowOf(row.Epoch) is { } theirs && row.First.Contradicts(theirs.First));

@@ -17,6 +17,8 @@ namespace Quoll.Recipes;
 /// </remarks>
 public sealed class TreeCache : IAsyncDisposable
 {
+    private const string ConfigPath = "/zookeeper/config";
+
     private readonly ZooKeeperClient _client;
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource<bool> _ready;
@@ -179,8 +181,15 @@ public sealed class TreeCache : IAsyncDisposable
         }
 
         await using var ending = ((IAsyncDisposable)events).ConfigureAwait(false);
+        events.ReportsResumes = true;
         await foreach (var change in events.WithCancellation(_stop.Token).ConfigureAwait(false))
         {
+            if (change.Kind == WatchEventKind.Resumed)
+            {
+                OnResumed(events, change.Zxid);
+                continue;
+            }
+
             if (change.Kind != WatchEventKind.Resync)
             {
                 if (_reader.Keeps(change.Path))
@@ -193,6 +202,18 @@ public sealed class TreeCache : IAsyncDisposable
         }
 
         End(new ObjectDisposedException(nameof(ZooKeeperClient)));
+    }
+
+    private void OnResumed(WatchSubscription events, long zxid)
+    {
+        // Each server writes this znode by itself, without an event.
+        if (Path == "/" && Snapshot.Find(ConfigPath) is not null)
+            _inbox.Add(ConfigPath);
+
+        // Read the state first: if it is that of a later connection, the stream has not resumed there at this zxid.
+        var state = _client.State;
+        if (events.ResumedAt == zxid)
+            _inbox.OnResumed(state);
     }
 
     private async ValueTask<WatchSubscription?> SubscribeAsync()
@@ -216,7 +237,7 @@ public sealed class TreeCache : IAsyncDisposable
         var attempts = new RetryPauses(_client);
         while (true)
         {
-            var paths = await _inbox.TakeAsync(_stop.Token).ConfigureAwait(false);
+            var (paths, resumedIn) = await _inbox.TakeAsync(_stop.Token).ConfigureAwait(false);
             var state = _client.State;
             var edit = new TreeEdit(Path, Snapshot.Root);
             try
@@ -232,7 +253,7 @@ public sealed class TreeCache : IAsyncDisposable
                 continue;
             }
 
-            Publish(edit, paths is null ? state : null);
+            Publish(edit, paths is null ? state : resumedIn);
             if (edit.Changes.Count > 0 || !_ready.Task.IsCompleted)
                 _latest.Publish(Snapshot);
             _ready.TrySetResult(true);

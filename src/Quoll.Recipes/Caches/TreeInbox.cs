@@ -1,3 +1,4 @@
+using Quoll.Client;
 using Quoll.Recipes.Watching;
 
 namespace Quoll.Recipes.Caches;
@@ -12,6 +13,7 @@ internal sealed class TreeInbox(int capacity, Func<TaskCompletionSource<bool>> n
     private readonly Pulse _pulse = new(newPromise);
     private SortedSet<string> _paths = new(StringComparer.Ordinal);
     private volatile bool _isAll;
+    private StateChange? _resumedIn;
 
     /// <summary>True if the cache must read everything.</summary>
     public bool IsAll => _isAll;
@@ -36,8 +38,17 @@ internal sealed class TreeInbox(int capacity, Func<TaskCompletionSource<bool>> n
         _pulse.Set();
     }
 
+    /// <summary>With the paths so far, the cache has all that changed before this connection.</summary>
+    public void OnResumed(StateChange state)
+    {
+        lock (_gate)
+            _resumedIn = state;
+        _pulse.Set();
+    }
+
     /// <summary>Waits for paths to read, and returns parents before their children; null for everything.</summary>
-    public async ValueTask<IReadOnlyCollection<string>?> TakeAsync(CancellationToken cancellation)
+    public async ValueTask<(IReadOnlyCollection<string>? Paths, StateChange? ResumedIn)> TakeAsync(
+        CancellationToken cancellation)
     {
         while (true)
         {
@@ -45,14 +56,14 @@ internal sealed class TreeInbox(int capacity, Func<TaskCompletionSource<bool>> n
             {
                 if (_isAll)
                 {
-                    _isAll = false;
-                    return null;
+                    (_isAll, _resumedIn) = (false, null);
+                    return default;
                 }
 
-                if (_paths.Count > 0)
+                if (_paths.Count > 0 || _resumedIn is not null)
                 {
-                    var taken = _paths;
-                    _paths = new SortedSet<string>(StringComparer.Ordinal);
+                    var taken = (_paths, _resumedIn);
+                    (_paths, _resumedIn) = (new SortedSet<string>(StringComparer.Ordinal), null);
                     return taken;
                 }
             }

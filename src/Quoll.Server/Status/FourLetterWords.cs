@@ -98,7 +98,15 @@ internal sealed class FourLetterWords(
         var (from, to) = ((IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)connection.LocalEndPoint!);
         if (await ViewQuestion.ReadLineAsync(connection, rest, Config.Listen.SessionlessTimeout) is not { } line)
             return "it expects a line with a topic after view\n";
-        var question = new ViewQuestion(line, from, to, connection is SecureConnection, await _members.HasAsync(from));
+        var question = new ViewQuestion(line, from, to, connection is SecureConnection, await _members.HasAsync(from))
+        {
+            SendAsync = async bytes =>
+            {
+                var sent = await connection.Transport.Output.WriteAsync(bytes);
+                if (sent.IsCompleted || sent.IsCanceled)
+                    throw new IOException("The caller has left.");
+            },
+        };
         return Counters.Tools is { } tools ? await tools.ViewAsync(question) : "it is still starting\n";
     }
 

@@ -23,15 +23,12 @@ internal static class FourLetterWord
     public static async Task<(string? Answer, string Why)> AskAsync(
         string server, string word, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
     {
-        var colon = server.LastIndexOf(':');
-        var (host, port) = (server[..colon].Trim('[', ']'), int.Parse(server[(colon + 1)..], CultureInfo.InvariantCulture));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         end.CancelAfter(Timeout);
         try
         {
             using var connection = new TcpClient();
-            await connection.ConnectAsync(host, port, end.Token);
-            await using var stream = await SecureAsync(connection.GetStream(), host, tls, end.Token);
+            await using var stream = await OpenAsync(connection, server, tls, end.Token);
             await stream.WriteAsync(Encoding.ASCII.GetBytes(word), end.Token);
             var (answer, buffer) = (new MemoryStream(), new byte[4096]);
             while (answer.Length < Max && await stream.ReadAsync(buffer, end.Token) is > 0 and var count)
@@ -53,9 +50,14 @@ internal static class FourLetterWord
         }
     }
 
-    private static async Task<Stream> SecureAsync(
-        Stream plain, string host, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
+    /// <summary>Connects to a server, given as host:port.</summary>
+    public static async Task<Stream> OpenAsync(
+        TcpClient connection, string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
     {
+        var colon = server.LastIndexOf(':');
+        var host = server[..colon].Trim('[', ']');
+        await connection.ConnectAsync(host, int.Parse(server[(colon + 1)..], CultureInfo.InvariantCulture), stop);
+        var plain = connection.GetStream();
         if (tls is null)
             return plain;
         var options = tls();

@@ -16,17 +16,30 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
     /// <summary>The znode's new ACL; null if the change has none, or if the reader has not asked for it.</summary>
     public AclRow[]? Acl { get; init; }
 
+    /// <summary>The new version of the data, or that of the ACL.</summary>
+    public int Version { get; init; }
+
     /// <summary>The owner that a created znode has in the tree.</summary>
     public long Owner { get; init; }
 
     /// <summary>True if the change is one of this znode or below it. An empty path stands for all changes.</summary>
-    public bool IsBelow(string path) =>
-        path.Length == 0 || Path == path || (Path?.StartsWith(path, StringComparison.Ordinal) == true && Path[path.Length] == '/');
+    public bool IsBelow(string path) => path.Length == 0 || (Path is not null && IsWithin(Path, path));
+
+    /// <summary>True for a znode and those below it. The empty path stands for the root.</summary>
+    public static bool IsWithin(string path, string top) =>
+        path.StartsWith(top, StringComparison.Ordinal) && (path.Length == top.Length || path[top.Length] == '/');
 
     /// <summary>Returns the changes of a transaction, with the data and ACLs of the znodes in <paramref name="whole"/>.</summary>
-    public static List<LoggedChange> In(ReadOnlySpan<byte> txn, IReadOnlySet<string>? whole = null)
+    public static List<LoggedChange> In(ReadOnlySpan<byte> txn, IReadOnlySet<string>? whole = null) =>
+        In(DecodedTxn.Read(txn, path => whole?.Contains(path) == true));
+
+    public static List<LoggedChange> In(DecodedTxn txn)
     {
-        var (header, body, _, _) = DecodedTxn.Read(txn, path => whole?.Contains(path) == true);
+        var (header, body, _, _) = txn;
+
+        // The log has the parts of a failed multi before the one that failed, although they have no effect.
+        if (body.Parts.Any(part => part.Type == OpCode.Error))
+            return [];
         var operations = body.Type == OpCode.Multi ? body.Parts : [body];
         return [.. operations.SelectMany(operation => Of(header, operation))];
     }
@@ -53,8 +66,13 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
             _ => [],
         };
 
-        LoggedChange OfZnode(string kind, string detail) =>
-            new(header, kind, op.Path, detail) { Data = op.Data, IsDataNull = op.IsDataNull, Acl = op.Acl };
+        LoggedChange OfZnode(string kind, string detail) => new(header, kind, op.Path, detail)
+        {
+            Data = op.Data,
+            IsDataNull = op.IsDataNull,
+            Acl = op.Acl,
+            Version = op.Version,
+        };
     }
 
     private static long OwnerOf(TxnOperation create, long session) => create.Type switch

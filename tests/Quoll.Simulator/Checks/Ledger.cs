@@ -104,6 +104,8 @@ internal sealed class Ledger(Simulation simulation)
             entry.Previous = LastOf(previous);
     }
 
+    public bool IsCommitted(long zxid) => _isCommitted.Contains(zxid);
+
     /// <summary>True if the history that ends with <paramref name="history"/> includes <paramref name="zxid"/>.</summary>
     public bool Includes(long history, long zxid)
     {

@@ -48,6 +48,9 @@ internal sealed class Model
 
     public IReadOnlyDictionary<string, ModelZnode> Znodes => _znodes;
 
+    /// <summary>Receives each event that a watch could get. The root's path is empty.</summary>
+    public Action<long, EventType, string>? OnEvent { get; init; }
+
     public IReadOnlySet<long> Sessions => _sessions;
 
     public ModelZnode? Find(string path) => _znodes.GetValueOrDefault(path);
@@ -150,7 +153,7 @@ internal sealed class Model
     {
         switch (type)
         {
-            case OpCode.Create:
+            case OpCode.Create or OpCode.Create2:
                 var create = CreateTxn.Read(ref reader);
                 Create(create.Path.ToString(), create.Data.ToString(), create.Ephemeral ? session : 0);
                 break;
@@ -230,5 +233,6 @@ internal sealed class Model
         if (!_changes.TryGetValue(key, out var changes))
             _changes[key] = changes = [];
         changes.Add((_zxid, type));
+        OnEvent?.Invoke(_zxid, type, path);
     }
 }

@@ -52,6 +52,7 @@ public sealed class ProgramRun
             ["gathering"] = simulation => new GatheringProgram(simulation),
             ["value"] = simulation => new ValueProgram(simulation),
             ["cache"] = simulation => new CacheProgram(simulation),
+            ["streams"] = simulation => new StreamProgram(simulation),
             ["registration"] = simulation => new RegistrationProgram(simulation),
             ["membership"] = simulation => new MembershipProgram(simulation),
             ["discovery"] = simulation => new DiscoveryProgram(simulation),

@@ -102,12 +102,12 @@ public class TreeEditTests
         var inbox = new TreeInbox(3, () => new TaskCompletionSource<bool>());
         foreach (var path in new[] { "/b", "/a/c", "/a", "/b" })
             inbox.Add(path);
-        Assert.Equal(["/a", "/a/c", "/b"], await inbox.TakeAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(["/a", "/a/c", "/b"], (await inbox.TakeAsync(TestContext.Current.CancellationToken)).Paths);
 
         foreach (var path in new[] { "/1", "/2", "/3", "/4", "/5" })
             inbox.Add(path);
         Assert.True(inbox.IsAll);
-        Assert.Null(await inbox.TakeAsync(TestContext.Current.CancellationToken));
+        Assert.Null((await inbox.TakeAsync(TestContext.Current.CancellationToken)).Paths);
         Assert.False(inbox.IsAll);
     }
 

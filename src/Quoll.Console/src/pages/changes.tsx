@@ -5,6 +5,7 @@ import { ThenAndNow } from '../comparison';
 import { PathLink, Trouble } from '../parts';
 import { addressOf } from '../route';
 import { useAnswer } from '../useAnswer';
+import { useChanges } from '../useChanges';
 import { clock, host, plural, time } from '../words';
 
 const AT_ONCE = 100;
@@ -27,6 +28,8 @@ export function ChangesPage({ below, since, isReadOnly }: { below: string; since
   const [typed, type] = useState(below),
     [older, add] = useState<Changes[]>([]),
     [trouble, setTrouble] = useState('');
+  // New rows would leave a gap before the older pages, and move the chosen row.
+  useChanges(older.length || since ? null : below, answer.refresh, 5000);
   const all = [data, ...older].filter(one => one !== null),
     changes = all.flatMap(one => one.changes),
     withheld = all.reduce((sum, one) => sum + one.withheld, 0),

@@ -21,6 +21,7 @@ import {
 } from '../recipes';
 import { addressOf, parentOf } from '../route';
 import { useAnswer } from '../useAnswer';
+import { useChanges } from '../useChanges';
 import { count, exact, host, shortNames, time } from '../words';
 import { TakeAway } from '../write/takeAway';
 import { whenWriting } from '../writing';
@@ -29,8 +30,10 @@ const MANY = 50;
 
 /** Who holds it, who waits, who is there? */
 export function RecipesPage({ path, servers }: { path: string; servers: Server[] }) {
-  const answer = useAnswer<Recipes>('recipes', 2000),
+  // No change tells that a client has become silent, or has moved.
+  const answer = useAnswer<Recipes>('recipes', 5000),
     { data } = answer;
+  useChanges('/', answer.refresh);
   const all = data?.recipes ?? [],
     chosen = path ? all.find(recipe => recipe.path === path) : mostUrgent(all);
   const caveats = data ? caveatsOf(data) : [];

@@ -10,6 +10,7 @@ import { verdictOf } from '../recipes';
 import { addressOf, encodePath, parentOf } from '../route';
 import { Tree } from '../treeView';
 import { useAnswer } from '../useAnswer';
+import { useChanges } from '../useChanges';
 import { clock, count, host, time } from '../words';
 import { ChangeAcl } from '../write/aclEditor';
 import { CreateZnode } from '../write/createZnode';
@@ -49,6 +50,11 @@ function Detail({ path, search, renew }: { path: string; search: (text: string) 
     [asked, askFor] = useState<'create' | 'import' | 'delete' | 'acl' | null>(null),
     [hasBegun, setBegun] = useState(false);
   const isEditing = draftOf(path) !== undefined;
+  // A change must be checked against the version that its user has seen.
+  useChanges(isEditing || asked ? null : path, () => {
+    answer.refresh();
+    renew();
+  });
   const edit = () =>
     whenWriting(async () => {
       const isCut = znode!.data === null && znode!.length > 0,

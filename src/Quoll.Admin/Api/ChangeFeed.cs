@@ -1,0 +1,147 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Quoll.Admin.Http;
+using Quoll.Admin.Shapes;
+using Quoll.Core.Access;
+using Quoll.Protocol;
+using Quoll.Storage;
+
+namespace Quoll.Admin.Api;
+
+/// <summary>Sends one reader the changes after a zxid, as lines of JSON (<c>docs/changes.md</c>).</summary>
+/// <param name="subject">The server.</param>
+/// <param name="query">The reader's question.</param>
+/// <param name="identify">Returns the reader's present identities, or throws if it is no longer admitted.</param>
+/// <param name="send">Sends bytes to the reader.</param>
+internal sealed class ChangeFeed(
+    AdminSubject subject, FeedQuery query, Func<Task<ProvedIdentity[]>> identify, Func<ReadOnlyMemory<byte>, Task> send)
+{
+    private const int MaxFeeds = 32;
+    private static readonly SemaphoreSlim Places = new(MaxFeeds);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MarkEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    private ProvedIdentity[] _identities = [];
+    private long _withheld;
+    private long _sentAt;
+
+    /// <summary>Sends lines until the feed ends, or its reader leaves.</summary>
+    /// <exception cref="ApiException">The feed cannot start; nothing was sent.</exception>
+    public async Task RunAsync(CancellationToken left)
+    {
+        if (!await Places.WaitAsync(TimeSpan.Zero, CancellationToken.None))
+            throw Unavailable("busy", $"This server has {MaxFeeds} feeds already.");
+        try
+        {
+            var (reader, newest) = await StartAsync(left);
+            await SendAsync([await FollowAsync(reader, query.Follows ? null : newest, left)]);
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException)
+        {
+            // The reader has left, or the server stops. Without a last line, nobody takes the feed for complete.
+        }
+        finally
+        {
+            Places.Release();
+        }
+    }
+
+    private static ApiException Unavailable(string code, string text) =>
+        new(StatusCodes.Status503ServiceUnavailable, code, text);
+
+    private static bool IsOfDisk(Exception e) =>
+        e is IOException or StorageException or InvalidDataException or UnauthorizedAccessException;
+
+    private async Task<(FeedReader Reader, Zxid Newest)> StartAsync(CancellationToken left)
+    {
+        _identities = await identify();
+        var access = await subject.Loop.AskAsync(peer => peer.Introspection.Access);
+        var reader = new FeedReader(subject.Directory, subject.Loop, query, new(access, _identities, query.Below));
+        var newest = await CommittedAsync(query.After ?? default, left);
+        try
+        {
+            await reader.SeekAsync(newest, left);
+            return (reader, newest);
+        }
+        catch (Exception e) when (IsOfDisk(e))
+        {
+            throw Unavailable("disk", e.Message);
+        }
+    }
+
+    // Returns the last line.
+    private async Task<FeedLine> FollowAsync(FeedReader reader, Zxid? end, CancellationToken left)
+    {
+        var done = reader.Last;
+        try
+        {
+            await SendAsync([new(FeedLine.Progress, $"{done}")]);
+            while (!(done >= end))
+            {
+                var committed = end ?? await CommittedAsync(done, left);
+                var lines = await reader.ReadAsync(committed, left);
+                var isMarkDue = Stopwatch.GetElapsedTime(_sentAt) >= MarkEvery;
+                if (isMarkDue)
+                    lines.Add(new(FeedLine.Progress, $"{reader.Last}"));
+                if (lines.Count > 0)
+                    await CheckIdentitiesAsync();
+                await SendAsync(lines);
+                if ((done = reader.Last) == committed && end is null)
+                    await Task.Delay(LookEvery, left);
+            }
+
+            return new(FeedLine.End, $"{done}");
+        }
+        catch (Exception e) when (e is ApiException || IsOfDisk(e))
+        {
+            return new(FeedLine.Failure, $"{done}") { Error = new((e as ApiException)?.Code ?? "disk", e.Message) };
+        }
+    }
+
+    // An election takes a moment, and so does a transaction that the reader has seen at another server.
+    private async Task<Zxid> CommittedAsync(Zxid least, CancellationToken left)
+    {
+        for (var start = Stopwatch.GetTimestamp(); ; await Task.Delay(LookEvery, left))
+        {
+            var committed = await subject.Loop.AskAsync(peer => peer.Introspection.LastCommitted);
+            if (committed >= least)
+                return committed.Value;
+            if (Stopwatch.GetElapsedTime(start) < Patience)
+                continue;
+            throw committed is null
+                ? Unavailable("no-quorum", "This server has no quorum.")
+                : new(StatusCodes.Status409Conflict, "ahead", $"This server is at {committed}, before {least}.");
+        }
+    }
+
+    private async Task CheckIdentitiesAsync()
+    {
+        var present = await identify();
+        if (_identities.Any(old => !present.Any(each => (each.Scheme, each.Name) == (old.Scheme, old.Name))))
+            throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out", "A login of this feed has ended.");
+    }
+
+    // A transaction that shows nothing counts in the next line. The write waits while the reader is slow.
+    private async Task SendAsync(List<FeedLine> lines)
+    {
+        var bytes = new ArrayBufferWriter<byte>();
+        foreach (var line in lines)
+        {
+            _withheld += line.Withheld;
+            if (line.Changes is [])
+                continue;
+            var shown = line with { Withheld = _withheld };
+            bytes.Write(JsonSerializer.SerializeToUtf8Bytes(shown, FeedJson.Default.FeedLine));
+            bytes.Write("\n"u8);
+            _withheld = 0;
+        }
+
+        if (bytes.WrittenCount == 0)
+            return;
+        await send(bytes.WrittenMemory);
+        _sentAt = Stopwatch.GetTimestamp();
+    }
+}

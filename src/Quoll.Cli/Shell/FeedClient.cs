@@ -1,0 +1,112 @@
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
+using System.Text.Json;
+using Quoll.Admin.Shapes;
+using Quoll.Server.Status;
+using Quoll.Tools.StatusClient;
+
+namespace Quoll.Cli.Shell;
+
+/// <summary>Reads the feed of changes at the port for clients. If a server fails, it continues at the next.</summary>
+/// <param name="invocation">The command.</param>
+/// <param name="query">The parameters, without <c>after</c>.</param>
+/// <param name="take">Receives each line, except errors.</param>
+internal sealed class FeedClient(Invocation invocation, string query, Action<FeedLine> take)
+{
+    /// <summary>Before the first line, a server may have to read snapshots.</summary>
+    private static readonly TimeSpan FirstTimeout = TimeSpan.FromMinutes(2);
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    private long _lines;
+
+    /// <summary>The position: at first the user's, and then the zxid of the last line.</summary>
+    public required string After { get; set; }
+
+    /// <param name="waits">After the feed has started, wait for servers that may come back.</param>
+    /// <exception cref="ShellException">No server can continue the feed.</exception>
+    public async Task RunAsync(bool waits)
+    {
+        for (var told = ""; ; await Task.Delay(Pause, invocation.Stop))
+        {
+            var (before, faults) = (_lines, new List<(string Server, Fault Fault)>());
+            foreach (var server in StatusCommands.Servers(invocation))
+            {
+                if (await TryReadAsync(server) is not { } fault)
+                    return;
+                faults.Add((server, fault));
+            }
+
+            var reasons = string.Join('\n', faults.Select(each => $"{each.Server}: {each.Fault.Text}"));
+            if (_lines == 0)
+                throw new ShellException(reasons);
+            if (!faults.Exists(each => MayPass(each.Fault)) || (!waits && _lines == before))
+                throw new ShellException($"{reasons}\nThe feed has stopped after {After}.");
+            if (_lines == before && reasons != told)
+                invocation.Console.Note($"{reasons}\nWaiting to continue after {After}.");
+            told = _lines == before ? reasons : "";
+        }
+    }
+
+    private static bool MayPass(Fault fault) => fault.Code is "silent" or "no-quorum" or "busy" or "signed-out";
+
+    // Returns null at the end of the feed.
+    private async Task<Fault?> TryReadAsync(string server)
+    {
+        var asked = await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
+        if (!asked.Serves)
+            return new("silent", asked.Answers ? asked.Mode : asked.Why);
+        if (!asked.IsQuoll)
+            return new("apache", "it runs Apache's server, which has no feed. Try addWatch.");
+        await using var survey = new ShellSurvey(invocation);
+        var pass = await survey.Questions.PassFor(server);
+        if (survey.Failures.TryGetValue(server, out var failure))
+            return new("silent", failure);
+        await using var lines = ReadAsync(server, $"changes?after={After}&{query}&{pass}").GetAsyncEnumerator();
+        while (true)
+        {
+            if ((await TryMoveAsync(lines) ?? lines.Current.Error) is { } fault)
+                return fault;
+            take(lines.Current);
+            (After, _lines) = (lines.Current.Zxid, _lines + 1);
+            if (lines.Current.Type == FeedLine.End)
+                return null;
+        }
+    }
+
+    private async Task<Fault?> TryMoveAsync(IAsyncEnumerator<FeedLine> lines)
+    {
+        const string Closed = "it has closed the connection: it stops, or runs an older version of Quoll";
+        try
+        {
+            return await lines.MoveNextAsync() ? null : new("silent", Closed);
+        }
+        catch (Exception e) when (e is IOException or SocketException or AuthenticationException or JsonException)
+        {
+            return new("silent", e is IOException or JsonException ? Closed : e.Message);
+        }
+        catch (OperationCanceledException) when (!invocation.Stop.IsCancellationRequested)
+        {
+            return new("silent", "it sends nothing");
+        }
+    }
+
+    private async IAsyncEnumerable<FeedLine> ReadAsync(string server, string question)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(invocation.Stop);
+        end.CancelAfter(FirstTimeout);
+        using var connection = new TcpClient();
+        await using var stream = await FourLetterWord.OpenAsync(connection, server, invocation.Tls, end.Token);
+        await stream.WriteAsync(Encoding.ASCII.GetBytes($"{ViewQuestion.Word} {question}\n"), end.Token);
+        using var reader = new StreamReader(stream, bufferSize: 1 << 16);
+        while (await reader.ReadLineAsync(end.Token) is { } line)
+        {
+            // The time in which this program waits for its own reader does not count.
+            end.CancelAfter(System.Threading.Timeout.Infinite);
+            yield return JsonSerializer.Deserialize(line, FeedJson.Default.FeedLine)!;
+            end.CancelAfter(Timeout);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+import { useEffect, useRef } from 'preact/hooks';
+import { readLines } from './api';
+
+const RETRY = 10_000;
+
+/** A page that the user only passes opens no feed. */
+const START = 500;
+
+/**
+ * Follows the server's feed, and calls `renew` after changes of a znode or below it: at most once in `pause` milliseconds.
+ * Without a feed it calls `renew` regularly, whose own questions show the reason. A null path follows nothing.
+ */
+export function useChanges(below: string | null, renew: () => void, pause = 2000) {
+  const newest = useRef(renew);
+  newest.current = renew;
+  useEffect(() => {
+    if (below === null) return;
+    let left = new AbortController(),
+      timer = 0,
+      renewedAt = 0;
+    const follow = async ({ signal }: AbortController) => {
+      // The page may have missed changes before the feed began.
+      let isStale = true;
+      const take = (line: string) => {
+        isStale ||= 'withheld' in (JSON.parse(line) as object);
+        if (!isStale || Date.now() - renewedAt < pause) return;
+        [isStale, renewedAt] = [false, Date.now()];
+        newest.current();
+      };
+      await Promise.allSettled([readLines(`changes?after=now&show=counts&below=${encodeURIComponent(below)}`, signal, take)]);
+      if (signal.aborted) return;
+      newest.current();
+      timer = window.setTimeout(restart, RETRY);
+    };
+    const stop = () => {
+      left.abort();
+      clearTimeout(timer);
+    };
+    // Browsers allow a server only six connections, so hidden tabs give theirs back.
+    const restart = () => {
+      stop();
+      left = new AbortController();
+      if (!document.hidden) timer = window.setTimeout(() => follow(left), START);
+    };
+    document.addEventListener('visibilitychange', restart);
+    restart();
+    return () => {
+      stop();
+      document.removeEventListener('visibilitychange', restart);
+    };
+  }, [below, pause]);
+}

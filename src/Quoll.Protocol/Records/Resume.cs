@@ -1,0 +1,19 @@
+using Quoll.Protocol.Jute;
+
+namespace Quoll.Protocol.Records;
+
+/// <summary>
+/// Follows the body of <c>setWatches2</c>, where Apache's server ignores it. It asks for the events of the connection's
+/// persistent watches after a zxid, or from it on if that transaction is not whole. All paths begin with the prefix.
+/// </summary>
+[JuteRecord]
+internal readonly partial struct ResumeRequest(int magic, long zxid, bool isWhole, JuteBytes prefix, int maxBytes)
+{
+    /// <summary>The letters QRSM, which tell the record from stray bytes.</summary>
+    public const int Expected = 0x5152534d;
+}
+
+/// <summary>The reply has no body if the server cannot provide all events.</summary>
+[JuteRecord] internal readonly partial struct ResumeResponse(JuteVector<MissedEvent> events);
+
+[JuteRecord] internal readonly partial struct MissedEvent(long zxid, int type, JuteBytes path);
