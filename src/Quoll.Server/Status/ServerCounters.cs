@@ -109,10 +109,11 @@ internal sealed class ServerCounters
     }
 
     /// <summary>The protocol level that clients may expect, then our own version, in the form that tools parse.</summary>
-    public static string FullVersion { get; } = $"3.9.5-quoll-{OwnVersion}, built on {Built:yyyy-MM-dd HH:mm} UTC";
+    public static string FullVersion { get; } = $"3.9.5-quoll-{OwnVersion}{Built}";
 
     public static string OwnVersion => typeof(ServerCounters).Assembly.GetName().Version!.ToString(3);
 
-    private static DateTime Built =>
-        File.GetLastWriteTimeUtc(Path.Combine(AppContext.BaseDirectory, Assembly.GetExecutingAssembly().GetName().Name + ".dll"));
+    // The build puts the time into the program. Another program that hosts a server has none.
+    private static string? Built => Assembly.GetEntryAssembly()?.GetCustomAttributes<AssemblyMetadataAttribute>()
+        .Where(fact => fact.Key == "BuiltOn").Select(fact => $", built on {fact.Value} UTC").FirstOrDefault();
 }
