@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Cli;
 

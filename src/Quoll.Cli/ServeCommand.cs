@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Quoll.Admin;
 using Quoll.Cli.Shell;
+using Quoll.Protocol.Platform;
 using Quoll.Server;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
@@ -16,9 +17,6 @@ namespace Quoll.Cli;
 /// <summary><c>quoll serve</c>: runs a server until it is told to stop.</summary>
 internal static class ServeCommand
 {
-    /// <summary>SIGXFSZ, on Linux and macOS.</summary>
-    private const PosixSignal FileTooLarge = (PosixSignal)25;
-
     /// <summary>Reloads are logged whatever the level is: the sender of SIGHUP gets no other answer.</summary>
     private const string Reloads = "Quoll.Server.Reload";
 
@@ -119,9 +117,7 @@ internal static class ServeCommand
     private static async Task<int?> ServeAsync(Reloader reloader, ILoggerFactory loggers)
     {
         // If a file reaches its size limit, the write must return an error, as in a Java process, and not end the process silently.
-        using var tooLarge = OperatingSystem.IsWindows()
-            ? null
-            : PosixSignalRegistration.Create(FileTooLarge, context => context.Cancel = true);
+        using var tooLarge = ProcessSignals.IgnoreFileTooLarge();
         using var stop = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Extensions;
 
@@ -27,7 +28,7 @@ internal static class LastGoodCopy
         var unfinished = file + ".tmp";
         using (var stream = File.Create(unfinished))
             JsonSerializer.Serialize(stream, settings, SettingsJson.Default.DictionaryStringString);
-        File.Move(unfinished, file, overwrite: true);
+        SharedFiles.Replace(unfinished, file);
     }
 }
 

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Extensions;
 
@@ -26,7 +27,8 @@ internal static class TlsFiles
         CertificateChainPolicy = Read(nameof(settings.TlsCaFile), settings.TlsCaFile, TrustOf),
         ClientCertificateContext = Read(
             nameof(settings.TlsCertificateFile), settings.TlsCertificateFile,
-            chain => SslStreamCertificateContext.Create(WithKey(settings), chain, offline: true)),
+            chain => SslStreamCertificateContext.Create(
+                SystemTls.WithUsableKey(WithKey(settings)), chain, offline: true)),
     };
 
     private static T? Read<T>(string key, string? file, Func<X509Certificate2Collection, T> use)

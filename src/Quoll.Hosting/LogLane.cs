@@ -1,6 +1,7 @@
 using System.Text;
 using Quoll.Core;
 using Quoll.Protocol;
+using Quoll.Protocol.Platform;
 using Quoll.Storage;
 
 namespace Quoll.Hosting;

@@ -1,17 +1,11 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Storage;
 
-/// <summary>
-/// The disk under a directory tree of the operating system. On Linux, syncing and reserving use fdatasync and posix_fallocate; elsewhere,
-/// .NET's methods do the same more slowly.
-/// </summary>
-public sealed partial class FileDisk : IDisk
+/// <summary>The disk under a directory tree of the operating system.</summary>
+public sealed class FileDisk : IDisk
 {
-    private const int Interrupted = 4;
-    private const int InvalidArgument = 22;
-    private const int FileTooLarge = 27;
     private int _unsyncedTold;
 
     /// <summary>Called once, with the path, if the file system can't sync a directory. A crash may then lose new names there.</summary>
@@ -25,29 +19,17 @@ public sealed partial class FileDisk : IDisk
 
     public bool DirectoryExists(string directory) => Directory.Exists(directory);
 
-    public void CreateDirectory(string directory) => Directory.CreateDirectory(directory);
+    public void CreateDirectory(string directory)
+    {
+        if (!Directory.Exists(directory) && new FileInfo(directory).LinkTarget is { } target)
+            throw new IOException($"{directory} is a link to {target}, where no directory is. Is its disk mounted?");
+        Directory.CreateDirectory(directory);
+    }
 
     public void SyncDirectory(string directory)
     {
-        if (!OperatingSystem.IsLinux())
-            return;   // other systems either need no sync of a directory or offer none
-
-        var descriptor = Native.Open(directory, 0);
-        if (descriptor < 0)
-            throw Failed("open", directory);
-        try
-        {
-            if (Native.FSync(descriptor) == 0)
-                return;
-            if (Marshal.GetLastPInvokeError() != InvalidArgument)
-                throw Failed("fsync", directory);
-            if (Interlocked.Exchange(ref _unsyncedTold, 1) == 0)
-                DirectoryNotSynced?.Invoke(directory);
-        }
-        finally
-        {
-            _ = Native.Close(descriptor);
-        }
+        if (!FileSync.TrySyncDirectory(directory) && Interlocked.Exchange(ref _unsyncedTold, 1) == 0)
+            DirectoryNotSynced?.Invoke(directory);
     }
 
     public IDiskFile Create(string path, bool direct = false)
@@ -60,17 +42,14 @@ public sealed partial class FileDisk : IDisk
 
     public IDiskFile Open(string path) => new DiskFile(path, FileMode.Open, IsReadOnly ? FileAccess.Read : FileAccess.ReadWrite);
 
-    public void Rename(string from, string to) => File.Move(from, to, overwrite: true);
+    public void Rename(string from, string to) => SharedFiles.Replace(from, to);
 
-    public void Delete(string path) => File.Delete(path);
-
-    private static IOException Failed(string what, string path) =>
-        new($"{what} of {path} failed: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
+    public void Delete(string path) => SharedFiles.Delete(path);
 
     private sealed class DiskFile(string path, FileMode mode, FileAccess access) : IDiskFile
     {
         private static readonly byte[] Zeros = new byte[1024 * 1024];
-        private readonly SafeFileHandle _handle = File.OpenHandle(path, mode, access, FileShare.Read | FileShare.Delete);
+        private readonly SafeFileHandle _handle = File.OpenHandle(path, mode, access, SharedFiles.WithAll);
         private bool _direct;
 
         public int Alignment { get; private set; } = 1;
@@ -97,10 +76,10 @@ public sealed partial class FileDisk : IDisk
             {
                 RandomAccess.Write(_handle, bytes, offset);
             }
-            catch (IOException e) when (_direct && e.HResult == InvalidArgument)
+            catch (IOException e) when (_direct && e.HResult == Libc.InvalidArgument)
             {
                 // The disk requires a larger alignment: its writes go through the cache.
-                SetFlags(static (flags, direct) => flags & ~direct);
+                DirectWrites.TrySet(_handle, isOn: false);
                 _direct = false;
                 RandomAccess.Write(_handle, bytes, offset);
             }
@@ -109,7 +88,7 @@ public sealed partial class FileDisk : IDisk
         // If the file system does not support direct writes, this fails and changes nothing.
         public void TrySetDirect()
         {
-            if (!OperatingSystem.IsLinux() || !SetFlags(static (flags, direct) => flags | direct))
+            if (!DirectWrites.TrySet(_handle, isOn: true))
                 return;
             _direct = true;
             Alignment = AlignedBuffer.Alignment;
@@ -120,15 +99,7 @@ public sealed partial class FileDisk : IDisk
             var from = Length;
             if (length <= from)
                 return true;
-            if (!OperatingSystem.IsLinux())
-                return TryWriteZeros(from, length);
-            int error;
-            do
-            {
-                error = Native.Fallocate(_handle, from, length - from);
-            }
-            while (error == Interrupted);
-            switch (error)
+            switch (DiskSpace.Reserve(_handle, from, length - from))
             {
                 case 0:
                     return true;
@@ -136,7 +107,7 @@ public sealed partial class FileDisk : IDisk
                     // Some file systems keep the part that they could reserve.
                     RandomAccess.SetLength(_handle, from);
                     return false;
-                case FileTooLarge:
+                case Libc.FileTooLarge:
                     throw new IOException(
                         $"{path} can't grow to {length} bytes, as preAllocSize requires: this process has a lower limit on the "
                         + "size of files (ulimit -f, LimitFSIZE)");
@@ -147,30 +118,9 @@ public sealed partial class FileDisk : IDisk
 
         public void Truncate(long length) => RandomAccess.SetLength(_handle, length);
 
-        public void Sync()
-        {
-            if (!OperatingSystem.IsLinux())
-            {
-                RandomAccess.FlushToDisk(_handle);
-                return;
-            }
-
-            while (Native.FDataSync(_handle) != 0)
-            {
-                if (Marshal.GetLastPInvokeError() != Interrupted)
-                    throw Failed("fdatasync", path);
-            }
-        }
+        public void Sync() => FileSync.Sync(_handle, path);
 
         public void Dispose() => _handle.Dispose();
-
-        private bool SetFlags(Func<int, int, int> change)
-        {
-            // The value of O_DIRECT depends on the processor.
-            var direct = RuntimeInformation.ProcessArchitecture is Architecture.Arm or Architecture.Arm64 ? 0x10000 : 0x4000;
-            var flags = Native.FileControl(_handle, Native.GetFlags, 0);
-            return flags >= 0 && Native.FileControl(_handle, Native.SetFlags, change(flags, direct)) == 0;
-        }
 
         private bool TryWriteZeros(long from, long length)
         {
@@ -186,30 +136,5 @@ public sealed partial class FileDisk : IDisk
                 return false;
             }
         }
-    }
-
-    private static partial class Native
-    {
-        [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-        public static partial int Open(string path, int flags);
-
-        [LibraryImport("libc", EntryPoint = "close")]
-        public static partial int Close(int descriptor);
-
-        [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-        public static partial int FSync(int descriptor);
-
-        [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-        public static partial int FDataSync(SafeFileHandle file);
-
-        public const int GetFlags = 3;
-        public const int SetFlags = 4;
-
-        [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
-        public static partial int FileControl(SafeFileHandle file, int command, int value);
-
-        // Returns the error number, and does not set errno.
-        [LibraryImport("libc", EntryPoint = "posix_fallocate")]
-        public static partial int Fallocate(SafeFileHandle file, long offset, long length);
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Quoll.Protocol;
 using Quoll.Protocol.Checksums;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Storage;
 

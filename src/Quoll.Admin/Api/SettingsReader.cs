@@ -1,5 +1,6 @@
 using Quoll.Admin.Shapes;
 using Quoll.Protocol;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Storage;
@@ -36,8 +37,8 @@ internal sealed class SettingsReader(Func<ServerConfig> configuration, DataDirec
 
     private static DirectoryAnswer Describe(string path)
     {
-        var drive = new DriveInfo(path);
-        return new DirectoryAnswer(path, drive.AvailableFreeSpace, drive.TotalSize, DataDirectory.SizeOf(path));
+        var (free, size) = DiskSpace.Of(path);
+        return new DirectoryAnswer(path, free, size, DataDirectory.SizeOf(path));
     }
 
     // A purge may delete files meanwhile.

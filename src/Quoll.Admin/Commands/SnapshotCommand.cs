@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Quoll.Admin.Http;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Storage;
 
@@ -119,7 +120,7 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
 
     private static async Task SendAsync(FileInfo file, Stream target)
     {
-        await using var content = file.OpenRead();
+        await using var content = SharedFiles.OpenRead(file.FullName);
         await content.CopyToAsync(target);
     }
 

@@ -1,4 +1,5 @@
 using Quoll.Protocol;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Files;
 using Quoll.Storage;
 using Quoll.Tools.Backups;

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Admin.Metrics;
 
@@ -75,10 +76,6 @@ internal sealed class OtlpTls
         }
     }
 
-    // TLS on Windows cannot use a key that comes straight from PEM.
-    private X509Certificate2 WithKey(string path)
-    {
-        using var pem = X509Certificate2.CreateFromPemFile(path, _key.Path);
-        return X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), password: null);
-    }
+    private X509Certificate2 WithKey(string path) =>
+        SystemTls.WithUsableKey(X509Certificate2.CreateFromPemFile(path, _key.Path));
 }

@@ -6,7 +6,7 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Amazon.S3.Transfer;
 using Amazon.SecurityToken;
-using Quoll.Server.Files;
+using Quoll.Protocol.Platform;
 using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Backups;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Quoll.Cli.Shell;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
-using Quoll.Server.Files;
 using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Backups;
@@ -111,7 +111,7 @@ internal static partial class Sources
     {
         if (!File.Exists(source))
             return false;
-        using var file = File.OpenRead(source);
+        using var file = SharedFiles.OpenRead(source);
         var first = new byte[4];
         file.ReadAtLeast(first, first.Length, throwOnEndOfStream: false);
         return first is [0x1F, 0x8B, ..] or [0x82, (byte)'S', ..] || first.AsSpan().SequenceEqual("ZKSN"u8);

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Quoll.Client;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Cli.Bench;
 

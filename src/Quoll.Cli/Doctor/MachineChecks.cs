@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Quoll.Core.Quorum;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Tools.Findings;
@@ -44,8 +45,8 @@ internal static class MachineChecks
                 continue;
             }
 
-            var drive = new DriveInfo(directory);
-            if (NumberRules.JudgeFreeSpace($"The disk of {directory}", drive.AvailableFreeSpace, drive.TotalSize) is { } room)
+            var (free, size) = DiskSpace.Of(directory);
+            if (NumberRules.JudgeFreeSpace($"The disk of {directory}", free, size) is { } room)
                 yield return room;
             yield return CheckWrites(directory, isLog: directory == storage.LogDir);
         }
@@ -88,7 +89,7 @@ internal static class MachineChecks
             {
                 var start = Stopwatch.GetTimestamp();
                 file.Write(new byte[4096]);
-                file.Flush(flushToDisk: true);
+                FileSync.Sync(file);
                 times.Add(Stopwatch.GetElapsedTime(start).TotalMilliseconds);
             }
         }

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Client;
-using Quoll.Server.Files;
+using Quoll.Protocol.Platform;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
@@ -48,7 +48,7 @@ internal static class ArchiveCommands
             T result;
             await using (var lines = new StreamWriter(PrivateFiles.Create(part)))
                 result = await write(lines);
-            File.Move(part, file.FullName, overwrite: true);
+            SharedFiles.Replace(part, file.FullName);
             return result;
         }
         catch

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
 using Quoll.Client;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Cli.Shell;
 
@@ -79,13 +80,18 @@ internal static class EditCommand
     }
 
     // Most editors add a newline if the last line has none.
-    private static string WithoutAddedNewline(string edited, string before) =>
-        edited.EndsWith('\n') && !before.EndsWith('\n') ? edited[..^1] : edited;
+    private static string WithoutAddedNewline(string edited, string before)
+    {
+        if (!edited.EndsWith('\n') || before.EndsWith('\n'))
+            return edited;
+        return edited is [.., '\r', '\n'] && !before.EndsWith('\r') ? edited[..^2] : edited[..^1];
+    }
 
     private static async Task RunEditorAsync(string file, CancellationToken stop)
     {
         // $EDITOR may contain arguments.
-        var words = LineWords.Split(Environment.GetEnvironmentVariable("EDITOR") is { Length: > 0 } editor ? editor : "vi");
+        var editor = Environment.GetEnvironmentVariable("EDITOR");
+        var words = LineWords.Split(string.IsNullOrWhiteSpace(editor) ? SystemTerminal.DefaultEditor : editor);
         try
         {
             using var process = Process.Start(new ProcessStartInfo(words[0], [.. words.Skip(1), file]))!;

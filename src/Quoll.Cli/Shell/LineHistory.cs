@@ -1,3 +1,5 @@
+using Quoll.Protocol.Platform;
+
 namespace Quoll.Cli.Shell;
 
 /// <summary>The last 1,000 to 2,000 typed lines, including those of earlier runs, in a file that only its owner can read.</summary>
@@ -64,18 +66,14 @@ internal sealed class LineHistory
         var shorter = $"{file}.new";
         File.Delete(shorter);
         Append(shorter, _lines);
-        File.Move(shorter, file, overwrite: true);
+        SharedFiles.Replace(shorter, file);
     }
 
     private static void Append(string file, IEnumerable<string> lines)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        if (!OperatingSystem.IsWindows())
-        {
-            File.Open(file, FileMode.Append).Dispose();
-            File.SetUnixFileMode(file, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        }
-
+        PrivateFiles.CreateFolder(Path.GetDirectoryName(file)!);
+        File.Open(file, FileMode.Append).Dispose();
+        PrivateFiles.Close(file);
         File.AppendAllLines(file, lines);
     }
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.InteropServices;
+using Quoll.Protocol.Platform;
 using Quoll.Recipes;
 
 namespace Quoll.Cli.Shell;
@@ -10,7 +10,6 @@ namespace Quoll.Cli.Shell;
 /// <summary>Commands that run a program while they hold a lock or lead.</summary>
 internal static class RunCommands
 {
-    private const int Sigterm = 15;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     public static IEnumerable<Command> All(ShellContext shell) => [Lock(shell), Elect(shell)];
@@ -98,8 +97,7 @@ internal static class RunCommands
     // Sends SIGTERM first, and kills the program if it does not end in time. Windows has no such signal.
     private static async Task EndAsync(Process process, LockHandle held)
     {
-        // The number of a process that has ended may belong to another one.
-        var isAsked = !OperatingSystem.IsWindows() && !process.HasExited && Signal(process.Id, Sigterm) == 0;
+        var isAsked = ProcessSignals.TryAskToEnd(process);
         using var timeout = new CancellationTokenSource(isAsked ? Timeout : TimeSpan.Zero);
 
         // A lock counts as lost one margin before another client can have it.
@@ -116,8 +114,4 @@ internal static class RunCommands
             await process.WaitForExitAsync();
         }
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Signal(int process, int signal);
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Quoll.Client;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Cli.Shell;
 

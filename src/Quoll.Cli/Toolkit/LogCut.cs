@@ -1,6 +1,7 @@
 using System.Globalization;
 using Quoll.Cli.Shell;
 using Quoll.Protocol.Jute;
+using Quoll.Protocol.Platform;
 using Quoll.Protocol.Records;
 using Quoll.Storage;
 
@@ -51,7 +52,7 @@ internal static class LogCut
 
     private static string Copy(FileInfo log, long length, string name)
     {
-        using var from = log.OpenRead();
+        using var from = SharedFiles.OpenRead(log.FullName);
         using var to = new FileStream(name, FileMode.CreateNew);
         var block = new byte[1 << 20];
         while (length > 0)
@@ -63,7 +64,7 @@ internal static class LogCut
             length -= count;
         }
 
-        to.Flush(flushToDisk: true);
+        FileSync.Sync(to);
         return name;
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Protocol.Sasl;
 
@@ -68,7 +69,7 @@ internal sealed unsafe class KerberosCredential() : SafeHandle(0, ownsHandle: tr
         }
         catch (DllNotFoundException)
         {
-            throw new KerberosException("MIT's Kerberos library is missing; on Debian, it is in the package libgssapi-krb5-2");
+            throw new KerberosException(KerberosConfiguration.NoLibrary);
         }
         finally
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Quoll.Core.Quorum;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Config;
 
@@ -95,19 +96,12 @@ internal sealed class MemberFiles(string configuration)
     private static void Replace(string path, byte[] bytes, string modeOf)
     {
         var temporary = path + ".tmp";
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows() && File.Exists(modeOf))
-            options.UnixCreateMode = File.GetUnixFileMode(modeOf);
-        File.Delete(temporary);
-        using (var file = new FileStream(temporary, options))
+        using (var file = PrivateFiles.CreateLike(temporary, modeOf))
         {
             file.Write(bytes);
-            file.Flush(flushToDisk: true);
+            FileSync.Sync(file);
         }
 
-        // The umask has removed permissions.
-        if (!OperatingSystem.IsWindows() && options.UnixCreateMode is { } mode)
-            File.SetUnixFileMode(temporary, mode);
-        File.Move(temporary, path, overwrite: true);
+        SharedFiles.Replace(temporary, path);
     }
 }

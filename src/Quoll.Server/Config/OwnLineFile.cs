@@ -1,4 +1,5 @@
 using Quoll.Core.Quorum;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Config;
 
@@ -33,6 +34,6 @@ internal static class OwnLineFile
             return;
         var path = Path.Combine(directory, Name);
         File.WriteAllText(path + ".tmp", $"server.{self.Id}={self}\n");
-        File.Move(path + ".tmp", path, overwrite: true);
+        SharedFiles.Replace(path + ".tmp", path);
     }
 }

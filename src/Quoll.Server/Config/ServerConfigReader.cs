@@ -1,4 +1,5 @@
 using System.Net;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Config;
 
@@ -91,7 +92,7 @@ internal static class ServerConfigReader
     {
         try
         {
-            using var stream = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            using var stream = SharedFiles.OpenRead(path);
             var bytes = new byte[MaxFileSize + 1];
             var length = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             if (length <= MaxFileSize)

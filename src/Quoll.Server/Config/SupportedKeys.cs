@@ -163,7 +163,7 @@ internal static class SupportedKeys
 
     private static bool IsOdd(string text) =>
         text[0] is '"' or '\'' or '~' || text.Contains("${", StringComparison.Ordinal) || text.Contains(" #", StringComparison.Ordinal)
-        || (!OperatingSystem.IsWindows() && text is [_, ':', ..]);
+        || (text is [_, ':', ..] && !Path.IsPathFullyQualified(text));
 
     private static string? FullPath(string text) => text.Length == 0 || text.Contains('\0') ? null : Path.GetFullPath(text);
 

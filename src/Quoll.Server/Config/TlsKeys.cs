@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Security.Authentication;
+using Quoll.Protocol.Platform;
 using static Quoll.Server.Config.KeyKinds;
 
 namespace Quoll.Server.Config;
@@ -65,8 +66,8 @@ internal static class TlsKeys
             Option("protocol", "TLSv1.2 or TLSv1.3", (o, v) => UpTo(v) is { } highest ? o with { UpTo = highest } : null),
             Option("enabledProtocols", "TLSv1.2, TLSv1.3 or both, separated by a comma", (o, v) =>
                 Versions(v) is { } versions ? o with { Versions = versions } : null),
-            Option("ciphersuites", SuitesExpected(OperatingSystem.IsLinux()), (o, v) =>
-                Suites(v, OperatingSystem.IsLinux()) is { } suites ? o with { Suites = suites } : null),
+            Option("ciphersuites", SuitesExpected(SystemTls.ChoosesSuites), (o, v) =>
+                Suites(v, SystemTls.ChoosesSuites) is { } suites ? o with { Suites = suites } : null),
             Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v })),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v })),
             Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v })),

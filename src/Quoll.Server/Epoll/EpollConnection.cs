@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Loop;
 
 namespace Quoll.Server.Epoll;

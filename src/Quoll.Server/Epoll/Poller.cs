@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Loop;
 
 namespace Quoll.Server.Epoll;
@@ -61,8 +62,7 @@ internal sealed class Poller : IDisposable
     /// <summary>For one receive on the poller's thread. Idle connections have no buffer.</summary>
     public byte[] Scratch { get; } = new byte[64 * 1024];
 
-    // An epoll_event has the events, padding except on x64, and eight bytes of data.
-    private static int EntryWords => RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 3 : 4;
+    private static int EntryWords => Libc.EpollEntryWords;
 
     /// <exception cref="IOException">The system cannot watch another socket.</exception>
     public void Add(SafeHandle socket, IPolled polled)

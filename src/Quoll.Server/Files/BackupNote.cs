@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Files;
 
@@ -12,19 +13,10 @@ internal static class BackupNote
 
     public static void Save(string dataDir, DateTimeOffset time)
     {
-        const UnixFileMode ReadableByAll =
-            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
         var draft = Path.Combine(dataDir, $"{Name}.{Environment.ProcessId}");
-        using (var text = new StreamWriter(PrivateFiles.Create(draft)))
-        {
+        using (var text = new StreamWriter(PrivateFiles.CreateForAll(draft)))
             text.WriteLine(time.ToString("O", CultureInfo.InvariantCulture));
-
-            // The server may run as another user.
-            if (!OperatingSystem.IsWindows())
-                File.SetUnixFileMode(((FileStream)text.BaseStream).SafeFileHandle, ReadableByAll);
-        }
-
-        File.Move(draft, Path.Combine(dataDir, Name), overwrite: true);
+        SharedFiles.Replace(draft, Path.Combine(dataDir, Name));
     }
 
     /// <summary>The age of the last good backup; null if none is known.</summary>

@@ -1,3 +1,4 @@
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Storage;
 
@@ -7,11 +8,6 @@ namespace Quoll.Server.Files;
 internal sealed class DataDirectory : IDisposable
 {
     private const string LockName = "quoll.lock";
-
-    // Error codes for a lock that another process holds, on Linux, macOS and Windows. Other errors are the disk's.
-    private const int WouldBlock = 11;
-    private const int WouldBlockOnMac = 35;
-    private const int SharingViolation = unchecked((int)0x80070020);
 
     private readonly List<FileStream> _locks = [];
 
@@ -80,10 +76,10 @@ internal sealed class DataDirectory : IDisposable
         try
         {
             if (File.Exists(path))
-                File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite).Dispose();
+                SharedFiles.OpenRead(path).Dispose();
             return false;
         }
-        catch (IOException e) when (e.HResult is WouldBlock or WouldBlockOnMac or SharingViolation)
+        catch (IOException e) when (SharedFiles.IsLocked(e))
         {
             return true;
         }
@@ -115,7 +111,7 @@ internal sealed class DataDirectory : IDisposable
         {
             _locks.Add(new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
         }
-        catch (IOException e) when (e.HResult is WouldBlock or WouldBlockOnMac or SharingViolation)
+        catch (IOException e) when (SharedFiles.IsLocked(e))
         {
             throw new StorageException($"{directory} is in use by another server ({path} is locked): {e.Message}");
         }

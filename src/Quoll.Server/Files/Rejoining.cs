@@ -1,4 +1,5 @@
 using Quoll.Hosting;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Storage;
 
@@ -39,17 +40,15 @@ internal sealed class Rejoining(StorageSettings storage)
     /// <summary>Returns the folder in which the server will keep its history.</summary>
     public string Request(long from)
     {
-        const UnixFileMode ReadableByAll =
-            UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
         const string Draft = MemberNotes.Rejoin + ".draft";
         var request = RejoinRequest.Of(from, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        var notes = new MemberNotes(_disk, Directory);
-        notes.Save(Draft, request.ToBytes());
+        using (var draft = PrivateFiles.CreateForAll(Path.Combine(Directory, Draft)))
+        {
+            draft.Write(request.ToBytes());
+            FileSync.Sync(draft);
+        }
 
-        // The server may run as another user.
-        if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(Path.Combine(Directory, Draft), ReadableByAll);
-        notes.Rename(Draft, MemberNotes.Rejoin);
+        new MemberNotes(_disk, Directory).Rename(Draft, MemberNotes.Rejoin);
         return Path.Combine(Directory, request.Folder);
     }
 }

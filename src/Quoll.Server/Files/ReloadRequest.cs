@@ -1,3 +1,4 @@
+using Quoll.Protocol.Platform;
 using Quoll.Storage;
 
 namespace Quoll.Server.Files;
@@ -28,7 +29,7 @@ internal sealed class ReloadRequest
     public static ReloadRequest Send(string dataDir)
     {
         var path = Path.Combine(dataDir, DataFiles.Version, $"{Prefix}{Guid.NewGuid():N}{Asked}");
-        PrivateFiles.Create(path).Dispose();
+        PrivateFiles.CreateForAll(path).Dispose();
         return new ReloadRequest(path);
     }
 
@@ -53,14 +54,18 @@ internal sealed class ReloadRequest
         var draft = Path.ChangeExtension(_path, ".draft");
         using (var writer = new StreamWriter(PrivateFiles.Create(draft)))
             writer.Write(string.Join('\n', result.Lines.Prepend(result.IsApplied ? Applied : "refused")));
-        File.Move(draft, ResultPath, overwrite: true);
+        SharedFiles.Replace(draft, ResultPath);
     }
 
     /// <summary>Null until the server has answered.</summary>
-    public ReloadResult? ReadResult() =>
-        File.Exists(ResultPath) && File.ReadAllLines(ResultPath) is [var verdict, .. var lines]
-            ? new ReloadResult(verdict == Applied, lines)
-            : null;
+    public ReloadResult? ReadResult()
+    {
+        if (!File.Exists(ResultPath))
+            return null;
+        using var text = new StreamReader(SharedFiles.OpenRead(ResultPath));
+        var lines = text.ReadToEnd().Split('\n');
+        return new ReloadResult(lines[0] == Applied, lines[1..]);
+    }
 
     /// <summary>Removes the request and its result.</summary>
     public void Delete()

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Core.Quorum;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Clients;
 using Quoll.Server.Epoll;
 using Quoll.Server.Loop;
@@ -49,7 +50,7 @@ internal sealed class Network : IDisposable
         Metrics = new ServerMetrics(context.Current, context.Counters, measured);
         var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints, Metrics);
         Clients = new ClientListener(() => context.Config, _loop, words, context.Refusals, certificates.ForClients);
-        if (config.Listen.UsesEpoll && Libc.IsSupported && !config.Tls.OnClientPort)
+        if (config.Listen.UsesEpoll && Libc.HasEpoll && !config.Tls.OnClientPort)
         {
             _epoll = new EpollSockets(_loop, config.Listen.ThreadCount, Backlog, context.Logger);
             _loop.Helper = _epoll.Wake;

@@ -1,3 +1,4 @@
+using Quoll.Protocol.Platform;
 using Quoll.Protocol.Sasl;
 
 namespace Quoll.Server.Kerberos;
@@ -31,9 +32,7 @@ internal static class ReplayCache
                 Access = FileAccess.ReadWrite,
                 Share = FileShare.ReadWrite,
             };
-            if (!OperatingSystem.IsWindows())
-                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-            File.Open(path, options).Dispose();
+            PrivateFiles.Open(path, options).Dispose();
             return true;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Quoll.Core;
 using Quoll.Core.Requests;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Loop;
 
@@ -13,8 +14,6 @@ namespace Quoll.Server.Loop;
 internal sealed class PausedConnections(Action onDue)
 #pragma warning restore CA1001
 {
-    private const int TcpUserTimeout = 18;
-
     private readonly List<ClientConnection> _paused = [];
     private readonly Timer _timer = new(_ => onDue());
     private Instant? _firesAt;
@@ -56,12 +55,9 @@ internal sealed class PausedConnections(Action onDue)
     // If the client's machine dies, its queued requests would renew its session for the 15 minutes that TCP tries.
     private static void LimitRetransmissions(ClientConnection connection)
     {
-        if (!OperatingSystem.IsLinux())
-            return;
         try
         {
-            var timeout = BitConverter.GetBytes(connection.Client!.SessionTimeout);
-            connection.Socket?.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, timeout);
+            connection.Socket?.LimitRetransmissions(connection.Client!.SessionTimeout);
         }
         catch (Exception e) when (e is ObjectDisposedException or SocketException)
         {

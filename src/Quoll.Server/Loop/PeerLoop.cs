@@ -4,6 +4,7 @@ using Quoll.Core;
 using Quoll.Core.Requests;
 using Quoll.Hosting;
 using Quoll.Protocol;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Loop;
 
@@ -87,7 +88,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     /// </summary>
     public int SerialPercent { get; private set; }
 
-    public static Instant Now => new(Stopwatch.GetTimestamp() / (Stopwatch.Frequency / 1000));
+    public static Instant Now => new(Uptime.Nanoseconds() / 1_000_000);
 
     public static long WallClock => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 

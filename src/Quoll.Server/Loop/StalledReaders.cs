@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Quoll.Core;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Loop;
 
@@ -58,20 +59,14 @@ internal sealed class StalledReaders(ReplyMemory memory)
     // Linux reports room only when a third of a socket's megabytes is free. Its TCP_INFO shows slower readers.
     private static long Acknowledged(Socket? socket)
     {
-        const int TcpInfo = 11;
-        const int BytesAckedOffset = 120;
-        Span<byte> info = stackalloc byte[BytesAckedOffset + sizeof(long)];
         try
         {
-            if (OperatingSystem.IsLinux())
-                socket?.GetRawSocketOption((int)SocketOptionLevel.Tcp, TcpInfo, info);
+            return socket?.AcknowledgedBytes() ?? 0;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // The connection has ended, so its client takes nothing.
+            return 0;   // the connection has ended, so its client takes nothing
         }
-
-        return BitConverter.ToInt64(info[BytesAckedOffset..]);
     }
 
     private void Close(ClientConnection connection)

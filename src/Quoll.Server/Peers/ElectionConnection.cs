@@ -5,6 +5,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Quoll.Server.Ports;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Peers;
 
@@ -15,7 +16,6 @@ namespace Quoll.Server.Peers;
 internal sealed class ElectionConnection(long server, ConnectionContext context)
 {
     private const int MaxMessageLength = 512 * 1024;
-    private const int TcpUserTimeout = 18;
     private readonly Lock _gate = new();
     private byte[]? _next;
     private bool _sending;
@@ -40,11 +40,7 @@ internal sealed class ElectionConnection(long server, ConnectionContext context)
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, probedAfter / 1000);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 10);
-            if (OperatingSystem.IsLinux())
-            {
-                socket.SetRawSocketOption(
-                    (int)SocketOptionLevel.Tcp, TcpUserTimeout, BitConverter.GetBytes((int)forgottenAfter));
-            }
+            socket.LimitRetransmissions((int)forgottenAfter);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Status;
 
@@ -23,8 +24,8 @@ internal static class Environments
             ("java.library.path", ""),
             ("java.io.tmpdir", Path.GetTempPath()),
             ("java.compiler", RuntimeInformation.FrameworkDescription),
-            ("os.name", OperatingSystem.IsLinux() ? "Linux" : RuntimeInformation.OSDescription),
-            ("os.arch", RuntimeInformation.OSArchitecture == Architecture.X64 ? "amd64" : $"{RuntimeInformation.OSArchitecture}"),
+            ("os.name", SystemFacts.Name),
+            ("os.arch", SystemFacts.Processor),
             ("os.version", $"{Environment.OSVersion.Version}"),
             ("user.name", Environment.UserName),
             ("user.home", Environment.GetFolderPath(Environment.SpecialFolder.UserProfile)),

@@ -2,6 +2,7 @@ using Quoll.Core;
 using Quoll.Core.Quorum;
 using Quoll.Core.Requests;
 using Quoll.Core.Zab;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Tls;
@@ -58,8 +59,8 @@ internal sealed class HostSource(MeasuredParts parts, ServerCounters counters, O
     {
         try
         {
-            var drive = new DriveInfo(directory);
-            return [(name, drive.AvailableFreeSpace, drive.TotalSize)];
+            var (free, size) = DiskSpace.Of(directory);
+            return [(name, free, size)];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

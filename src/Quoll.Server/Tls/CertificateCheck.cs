@@ -2,6 +2,7 @@ using System.Formats.Asn1;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Tls;
 
@@ -40,7 +41,7 @@ internal static class CertificateCheck
             return "it has shown no certificate";
         var policy = chain.ChainPolicy;
         var use = policy.ApplicationPolicy[0].Value!;
-        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) || !SystemTls.IsFlawless(chain))
             return PeerTrust.WhyRefused(shown, policy.ExtraStore, trusted, use, DateTimeOffset.UtcNow, out path);
         try
         {

@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 
 namespace Quoll.Server.Tls;
@@ -197,7 +198,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 
     // The framework supports this only where OpenSSL does the work, and it turns off the resumption of TLS sessions.
     private CipherSuitesPolicy? SuitesPolicy() =>
-        options.Suites.Count == 0 || !OperatingSystem.IsLinux() ? null : new CipherSuitesPolicy(options.Suites);
+        options.Suites.Count == 0 || !SystemTls.ChoosesSuites ? null : new CipherSuitesPolicy(options.Suites);
 
     // The framework's outermost message only says that there is an inner one. OpenSSL's ends in the reason.
     private static string ReasonOf(Exception e)

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 
 namespace Quoll.Server.Tls;
@@ -82,8 +83,9 @@ internal sealed class MaterialBuilder
 
         CheckUse(file, key);
         CheckChain(file, key, keys.Count == 1, trusted);
-        var trust = trusted.Count > 0 ? SslCertificateTrust.CreateForX509Collection(trusted, sendTrustInHandshake: true) : null;
-        return SslStreamCertificateContext.Create(key.Certificate, key.Others, offline: true, trust);
+        var trust = trusted.Count > 0 ? SystemTls.TrustOf(trusted) : null;
+        var own = SystemTls.WithUsableKey(key.Certificate);
+        return SslStreamCertificateContext.Create(own, key.Others, offline: true, trust);
     }
 
     private void CheckUse(StoreFile file, StoredKey key)

@@ -1,6 +1,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Tls;
 
@@ -64,7 +65,7 @@ internal static class PeerTrust
         X509Certificate2 certificate, X509Certificate2Collection sent, X509Certificate2Collection trusted, DateTimeOffset now)
     {
         using var chain = CertificateFacts.Chain(trusted, sent, now);
-        if (chain.Build(certificate))
+        if (chain.Build(certificate) && SystemTls.IsFlawless(chain))
             return (X509ChainStatusFlags.NoError, PathOf(chain, trusted));
 
         var flags = chain.ChainStatus.Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);

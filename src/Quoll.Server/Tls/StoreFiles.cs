@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 
 namespace Quoll.Server.Tls;
@@ -88,7 +89,7 @@ internal sealed class StoreFiles
     {
         try
         {
-            using var file = File.OpenRead(path);
+            using var file = SharedFiles.OpenRead(path);
             var written = new DateTimeOffset(File.GetLastWriteTimeUtc(file.SafeFileHandle));
             if (written > Written)
                 Written = written;

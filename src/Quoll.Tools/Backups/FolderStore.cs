@@ -1,4 +1,4 @@
-using Quoll.Server.Files;
+using Quoll.Protocol.Platform;
 using Quoll.Storage;
 
 namespace Quoll.Tools.Backups;
@@ -21,7 +21,7 @@ internal sealed class FolderStore(string folder) : IBackupStore
 
     public async Task ReadAsync(string name, Stream to, CancellationToken stop)
     {
-        await using var file = File.OpenRead(PathOf(name));
+        await using var file = SharedFiles.OpenRead(PathOf(name));
         await file.CopyToAsync(to, 1 << 20, stop);
     }
 
@@ -33,7 +33,7 @@ internal sealed class FolderStore(string folder) : IBackupStore
             await using (var file = PrivateFiles.Create(part))
             {
                 await write(file);
-                file.Flush(flushToDisk: true);
+                FileSync.Sync(file);
             }
 
             File.Move(part, PathOf(name));

@@ -4,6 +4,7 @@ using Quoll.Core.Zab;
 using Quoll.Hosting;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
+using Quoll.Protocol.Platform;
 using Quoll.Protocol.Records;
 using Quoll.Server.Config;
 using Quoll.Server.Files;

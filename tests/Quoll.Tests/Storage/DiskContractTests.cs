@@ -137,7 +137,7 @@ public sealed class FileDiskTests : DiskContractTests, IDisposable
     [Fact]
     public void A_file_system_that_can_not_sync_directories_is_reported_once()
     {
-        Assert.SkipUnless(OperatingSystem.IsLinux(), "other systems do not sync directories");
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "other systems have no /proc");
         var told = new List<string>();
         var disk = new FileDisk { DirectoryNotSynced = told.Add };
 
@@ -146,6 +146,20 @@ public sealed class FileDiskTests : DiskContractTests, IDisposable
         disk.SyncDirectory("/proc/self");
 
         Assert.Equal(["/proc"], told);
+    }
+
+    [Fact]
+    public void A_file_can_be_opened_again_and_renamed_while_it_is_written()
+    {
+        var (first, second) = (Path.Combine(Root, "a"), Path.Combine(Root, "b"));
+        using var written = Disk.Create(first);
+        using var read = new FileDisk { IsReadOnly = true }.Open(first);
+
+        Disk.Rename(first, second);
+        using var again = Disk.Open(second);
+        written.Write(0, "hello"u8);
+
+        Assert.Equal((5, 5), (read.Length, again.Length));
     }
 
     public void Dispose() => Directory.Delete(Root, recursive: true);

@@ -27,5 +27,23 @@ public sealed class NewDirectoryTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("a")]
+    [InlineData("a/data")]
+    [InlineData("a/data/version-2")]
+    public void A_link_to_a_disk_that_is_not_mounted_is_named(string place)
+    {
+        var (data, target) = (Path.Combine(_root, "a", "data"), Path.Combine(_root, "ssd"));
+        var link = Path.GetFullPath(place, _root);
+        Directory.CreateDirectory(Path.GetDirectoryName(link)!);
+        Directory.CreateSymbolicLink(link, target);
+
+        var refusal = Assert.Throws<IOException>(
+            () => new DataDirectory(new() { DataDir = data, LogDir = data }, new FileDisk()));
+
+        Assert.StartsWith($"{link} is a link to {target},", refusal.Message, StringComparison.Ordinal);
+        Assert.False(Path.Exists(target));
+    }
+
     public void Dispose() => Directory.Delete(_root, recursive: true);
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 
-namespace Quoll.Cli.Bench;
+namespace Quoll.Protocol.Platform;
 
 /// <summary>Sleeps for less than a millisecond, which the framework cannot.</summary>
 internal static class FineSleep
@@ -19,17 +18,7 @@ internal static class FineSleep
         }
 
         // The sleep may be interrupted or end late, so the caller checks the time.
-        var time = new TimeSpec { Seconds = (nint)(nanoseconds / 1_000_000_000), Nanoseconds = (nint)(nanoseconds % 1_000_000_000) };
-        _ = Nanosleep(in time, 0);
-    }
-
-    [DllImport("libc", EntryPoint = "nanosleep")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Nanosleep(in TimeSpec time, nint remaining);
-
-    private struct TimeSpec
-    {
-        public nint Seconds;
-        public nint Nanoseconds;
+        var (seconds, rest) = Math.DivRem(nanoseconds, Uptime.PerSecond);
+        _ = Libc.Sleep(new Libc.Time((nint)seconds, (nint)rest), 0);
     }
 }

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Quoll.Cli;
+namespace Quoll.Protocol.Platform;
 
 /// <summary>Remembers SIGHUP until the server can reload, which it cannot during its start.</summary>
 internal sealed class HangUpSignal : IDisposable
@@ -8,7 +8,7 @@ internal sealed class HangUpSignal : IDisposable
     private const int Number = 1;
 
     private readonly PosixSignalRegistration? _registration;
-    private bool _hasArrived;
+    private int _hasArrived;
 
     // On Windows, the signal means that the console closes.
     public HangUpSignal() => _registration =
@@ -23,21 +23,17 @@ internal sealed class HangUpSignal : IDisposable
         if (OperatingSystem.IsWindows())
             return;
         if (NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "getpid", out var harmless))
-            _ = SetHandler(Number, harmless);
+            _ = Libc.SetHandler(Number, harmless);
     }
 
     /// <summary>True if the signal has arrived since the last call.</summary>
-    public bool Take() => Interlocked.Exchange(ref _hasArrived, false);
+    public bool Take() => Interlocked.Exchange(ref _hasArrived, 0) != 0;
 
     public void Dispose() => _registration?.Dispose();
-
-    [DllImport("libc", EntryPoint = "signal")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern nint SetHandler(int signal, nint handler);
 
     private void OnSignal(PosixSignalContext context)
     {
         context.Cancel = true;
-        Volatile.Write(ref _hasArrived, true);
+        Volatile.Write(ref _hasArrived, 1);
     }
 }

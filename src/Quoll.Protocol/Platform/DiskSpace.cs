@@ -1,0 +1,38 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Quoll.Protocol.Platform;
+
+/// <summary>Measures and reserves the space of a disk.</summary>
+internal static class DiskSpace
+{
+    /// <summary>The bytes that this user may still write to the disk of a directory, and the disk's size.</summary>
+    public static (long Free, long Size) Of(string directory)
+    {
+        // On Windows, DriveInfo knows only drive letters: neither shares nor volumes that are mounted in a folder.
+        if (OperatingSystem.IsWindows())
+        {
+            var path = Kernel32.LongPath(directory + '\\');
+            return Kernel32.GetDiskFreeSpaceExW(path, out var free, out var size, out _) != 0
+                ? (free, size)
+                : throw Kernel32.Failure($"measuring the disk of {directory}");
+        }
+
+        var drive = new DriveInfo(directory);
+        return (drive.AvailableFreeSpace, drive.TotalSize);
+    }
+
+    /// <summary>Extends a file by zeros without writing them. Returns 0, or Linux's number of the error.</summary>
+    public static int Reserve(SafeFileHandle file, long offset, long length)
+    {
+        // In a 32-bit process, the width of an offset depends on the C library.
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
+            return Libc.InvalidArgument;
+        int error;
+        do
+        {
+            error = Libc.Fallocate(file, offset, length);
+        }
+        while (error == Libc.Interrupted);
+        return error;
+    }
+}

@@ -1,0 +1,39 @@
+using System.Net.Security;
+using System.Runtime.Versioning;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Quoll.Protocol.Platform;
+
+/// <summary>The differences between the systems' TLS libraries.</summary>
+internal static class SystemTls
+{
+    /// <summary>Only OpenSSL takes a list of cipher suites.</summary>
+    [SupportedOSPlatformGuard("linux")]
+    public static bool ChoosesSuites => OperatingSystem.IsLinux();
+
+    /// <summary>The CAs of a server, which it names to its clients where the system can.</summary>
+    public static SslCertificateTrust TrustOf(X509Certificate2Collection authorities) =>
+        SslCertificateTrust.CreateForX509Collection(
+            authorities, sendTrustInHandshake: OperatingSystem.IsLinux() || OperatingSystem.IsMacOS());
+
+    /// <summary>Checks a chain that the system has accepted: wine accepts one that reaches no root.</summary>
+    public static bool IsFlawless(X509Chain chain) =>
+        chain.ChainStatus.All(one => one.Status == X509ChainStatusFlags.NoError);
+
+    /// <summary>Returns the certificate with its key in a form that TLS can use.</summary>
+    /// <remarks>
+    /// Windows shakes hands in another process, which cannot reach a key in this one's memory. An import puts the key
+    /// into the user's key store, until the certificate is collected.
+    /// </remarks>
+    public static X509Certificate2 WithUsableKey(X509Certificate2 certificate)
+    {
+        if (!OperatingSystem.IsWindows())
+            return certificate;
+        var exported = certificate.Export(X509ContentType.Pkcs12);
+#if NET8_0
+        return new X509Certificate2(exported);
+#else
+        return X509CertificateLoader.LoadPkcs12(exported, password: null);
+#endif
+    }
+}
