@@ -8,8 +8,9 @@ usage() {
 Usage:
   ./test.sh quick     the unit tests; needs only the .NET SDK
   ./test.sh           all tests; on Debian or Ubuntu it first installs the packages that they need
+  ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
   ./test.sh nightly [--minutes N] [--seed N]
-                      all mutants, new seeds of the simulator, and the fuzzers; 60 minutes by default
+                      the systems; then all mutants, new seeds of the simulator, and the fuzzers, for 60 minutes
 
 The last lines list what was left out. With CI=true, leaving anything out is a failure.
 END
@@ -25,7 +26,7 @@ case " $* " in *" -h "* | *" --help "*) usage; exit 0 ;; esac
 tier=${1:-full}
 [ $# -eq 0 ] || shift
 case $tier in
-  quick | full) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
+  quick | full | systems) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
   nightly) ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
@@ -35,6 +36,7 @@ command -v dotnet > /dev/null || { echo "test.sh: install the .NET 10 SDK, and p
 case $tier in
   quick) . tests/tiers/quick.sh ;;
   full) . tests/tiers/full.sh ;;
+  systems) . tests/tiers/systems.sh ;;
   nightly) . tests/tiers/nightly.sh ;;
 esac
 finish "$tier"

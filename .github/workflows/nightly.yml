@@ -15,9 +15,15 @@ permissions:
 jobs:
   nightly:
     runs-on: ubuntu-24.04
-    timeout-minutes: 330
+    timeout-minutes: 360
+    # The tests of other systems use Debian's emulators and libraries.
+    container:
+      image: debian:12
+      options: --init
     steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72
       - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json

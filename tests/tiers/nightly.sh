@@ -1,5 +1,6 @@
 # shellcheck shell=bash
-# The nightly tier: all mutants, new seeds of the simulator, and the fuzzers, within a budget of time. It needs only the SDK.
+# The nightly tier: the systems tier; then all mutants, new seeds of the simulator, and the fuzzers, within a budget of
+# time. Only the systems need more than the SDK.
 minutes=60
 
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
@@ -35,7 +36,7 @@ simulations=(
 readers=(frames records snapshot log config)
 parts_left=$((${#simulations[@]} + ${#readers[@]}))
 
-seconds_left() { echo $((minutes * 60 - SECONDS)); }
+seconds_left() { echo $((minutes * 60 + began - SECONDS)); }
 
 covered() {
   report "$1"
@@ -71,6 +72,9 @@ run_share() {
   fi
 }
 
+. tests/tiers/systems.sh
+began=$SECONDS
+
 rm -rf "$results"
 dotnet build tests/Quoll.Simulator --configuration Release
 dotnet build tests/Quoll.Fuzz --configuration Release
@@ -85,5 +89,5 @@ for reader in "${readers[@]}"; do
   run_share "fuzzer $reader" "$fuzzer $reader --replay FILE" "$fuzzer" "$reader" --guided --seed "$seed" --seconds
 done
 
-printf '\nCovered in %d of %d minutes:\n' $(((SECONDS + 30) / 60)) "$minutes"
+printf '\nCovered in %d of %d minutes:\n' $(((SECONDS - began + 30) / 60)) "$minutes"
 sed 's/^/  /' "$logs/covered"

@@ -1,0 +1,65 @@
+#!/usr/bin/env bash
+# Usage: tests/systems/run.sh SYSTEM [TEST...]
+# Runs the tests of one system in its emulator, on the programs that "./test.sh systems" has built.
+set -u
+cd "$(dirname "$0")/../.." || exit
+. tests/systems/steps.sh
+. tests/systems/tests.sh
+
+built=$PWD/artifacts/systems/${1:-}
+desk=$(mktemp -d)
+trap 'rm -rf "$desk"' EXIT
+
+# Packages have this file without the libraries beside it.
+native=$desk/quoll
+cp artifacts/publish/Quoll.Cli/release/quoll "$native" || exit
+
+# An emulator translates each piece of new code again. With these settings, .NET makes less of it.
+export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=0x4000
+
+# The tests start "program" and "sample". The program starts itself as "child".
+stop_signal=TERM
+case ${1:-} in
+  win-x64)
+    export WINEPREFIX=$desk/wine WINEDEBUG=-all LC_ALL=C.UTF-8
+    trap 'wineserver --kill; wineserver --wait; rm -rf "$desk"' EXIT
+    mkdir "$WINEPREFIX" && wineserver --persistent || exit
+    WINEDLLOVERRIDES="mscoree=;mshtml=" wineboot --init > "$desk/boot" 2>&1 || { cat "$desk/boot"; exit 1; }
+    program=(wine "$built/Quoll.Cli/quoll.exe") sample=(wine "$built/HoldALock/HoldALock.exe")
+    child=("Z:$built/Quoll.Cli/quoll.exe") stop_signal=INT
+    tests=("${of_all[@]}" "${of_windows[@]}") ;;
+  linux-arm64)
+    emulator=(qemu-aarch64 -cpu cortex-a72 -L "$built/root")
+    program=("${emulator[@]}" "$built/Quoll.Cli/quoll") sample=("${emulator[@]}" "$built/HoldALock/HoldALock")
+    child=("${program[@]}")
+    tests=("${of_all[@]}" "${of_linux[@]}") ;;
+  linux-arm)
+    program=("$native") sample=(qemu-arm -L "$built/root" "$built/HoldALock/HoldALock")
+    tests=(a_server_keeps_its_data_across_a_stop_and_a_kill) ;;
+  x86-64-v2)
+    # The first processor of this level.
+    emulator=(qemu-x86_64 -cpu Nehalem)
+    program=("${emulator[@]}" "$native") sample=("${emulator[@]}" "${built%/*}/linux-x64/HoldALock/HoldALock")
+    child=("${program[@]}")
+    tests=("${of_all[@]}" "${of_linux[@]}") ;;
+  *) echo "run.sh: name one of win-x64, linux-arm64, linux-arm and x86-64-v2" >&2; exit 2 ;;
+esac
+[ $# -eq 1 ] || tests=("${@:2}")
+
+failures=0
+for test in "${tests[@]}"; do
+  began=$SECONDS
+  mkdir "$desk/$test"
+
+  # As the condition of an "if", the test would go on after an error.
+  (set -eo pipefail; cd "$desk/$test"; trap end_programs EXIT; choose_ports; "$test") > "$desk/output" 2>&1 < /dev/null
+  status=$?
+  if [ "$status" -eq 0 ]; then
+    echo "passed $test ($((SECONDS - began)) s)"
+  else
+    failures=$((failures + 1))
+    echo "failed $test"
+    tail -n 30 "$desk/output" "$desk/$test"/*.log
+  fi
+done
+[ "$failures" -eq 0 ]
