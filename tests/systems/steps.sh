@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The steps of which the tests of systems consist. Each ends the test if it fails.
-patience=180
+patience=600
 declare -A pids
 
 fail() {

@@ -177,5 +177,5 @@ a_client_checks_a_server_by_tls() {
   printf '%s\n' client.secure=true ssl.trustStore.location=ca.pem > client.cfg
   prints zookeeper quoll ls / --client-configuration client.cfg
   (mkdir other && cd other && make_certificates && cp ca.pem ..)
-  ends_with 1 certificate run "${program[@]}" ls / --client-configuration client.cfg
+  ends_with 6 'not issued by a trusted CA' run "${program[@]}" ls / --client-configuration client.cfg
 }
