@@ -159,7 +159,7 @@ internal sealed class ApiServer : IDisposable
         var feed = new ChangeFeed(
             subject, HttpMethods.IsHead(request.Method) ? query with { Follows = false } : query,
             async () => (await _guards.PassAsync(request, Clearance.ReaderOfRoot)).Identities,
-            bytes => response.Body.WriteAsync(bytes, asked.Left).AsTask());
+            (bytes, stop) => response.Body.WriteAsync(bytes, stop).AsTask());
         return new HttpAnswer(StatusCodes.Status200OK, "application/x-ndjson", "") { Write = _ => WriteAsync() };
 
         async Task WriteAsync()

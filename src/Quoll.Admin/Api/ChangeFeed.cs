@@ -16,13 +16,15 @@ namespace Quoll.Admin.Api;
 /// <param name="identify">Returns the reader's present identities, or throws if it is no longer admitted.</param>
 /// <param name="send">Sends bytes to the reader.</param>
 internal sealed class ChangeFeed(
-    AdminSubject subject, FeedQuery query, Func<Task<ProvedIdentity[]>> identify, Func<ReadOnlyMemory<byte>, Task> send)
+    AdminSubject subject, FeedQuery query, Func<Task<ProvedIdentity[]>> identify,
+    Func<ReadOnlyMemory<byte>, CancellationToken, Task> send)
 {
     private const int MaxFeeds = 32;
     private static readonly SemaphoreSlim Places = new(MaxFeeds);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MarkEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
 
     private ProvedIdentity[] _identities = [];
     private long _withheld;
@@ -41,7 +43,7 @@ internal sealed class ChangeFeed(
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
-            // The reader has left, or the server stops. Without a last line, nobody takes the feed for complete.
+            // The reader has left or stalled, or the server stops. Without a last line, the feed is incomplete.
         }
         finally
         {
@@ -141,7 +143,8 @@ internal sealed class ChangeFeed(
 
         if (bytes.WrittenCount == 0)
             return;
-        await send(bytes.WrittenMemory);
+        using var stalled = new CancellationTokenSource(MaxStall);
+        await send(bytes.WrittenMemory, stalled.Token);
         _sentAt = Stopwatch.GetTimestamp();
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Protocol;
@@ -26,7 +27,7 @@ internal sealed record FeedQuery(Zxid? After, string Below, bool Follows, FeedDe
     public static FeedQuery Of(IQueryCollection query)
     {
         var (after, below) = ($"{query["after"]}", $"{query["below"]}".TrimEnd('/'));
-        if (below is not ("" or ['/', ..]) || below.Contains("//", StringComparison.Ordinal))
+        if (below is not "" && !ZnodePath.IsValid(Encoding.UTF8.GetBytes(below)))
             throw ApiException.BadRequest("below: expected a path such as /app.");
         if (query.ContainsKey("before") || query.ContainsKey("limit"))
             throw ApiException.BadRequest("after does not go with before or limit. follow=false ends the feed.");

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
-using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
@@ -15,11 +14,11 @@ namespace Quoll.Admin.Api;
 internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQuery query, FeedRights rights)
 {
     private const int BatchBytes = 128 * 1024;
-    private const int ChecksInTurn = 200;
+    private const int BatchesAhead = 64;
     private static readonly FileDisk Disk = new() { IsReadOnly = true };
 
-    private readonly LogCursor _cursor =
-        new(Disk, directory.Snapshots, directory.Logs, BackupSource.MaxTxn) { Last = default };
+    private readonly LogCursor _cursor = CursorIn(directory);
+    private readonly LogCursor _ahead = CursorIn(directory);
 
     /// <summary>The last transaction that was read.</summary>
     public Zxid Last => _cursor.Last;
@@ -39,7 +38,7 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
         var start = await ChangeReader.ReadFilesAsync(() => ReadSnapshot(query.After ?? committed), stop);
         while (Last < start)
         {
-            if (await TryReadAsync(start, Skip, stop))
+            if (await TryReadAsync(_cursor, start, Skip, stop))
                 continue;
 
             // The start of an epoch stands for the last transaction before it.
@@ -55,13 +54,13 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
     public async Task<List<FeedLine>> ReadAsync(Zxid committed, CancellationToken stop)
     {
         var lines = new List<FeedLine>();
-        if (Last < committed && !await TryReadAsync(committed, txn => Add(txn, lines), stop))
-            throw TooOld(Last);
-        if (lines is [] || !NeedsAcls)
+        if (Last >= committed || (NeedsAcls && !await LookAheadAsync(committed, stop)))
             return lines;
-        var isOpen = await loop.AskAsync(peer => rights.IsAllOpen(peer.Introspection.Tree));
-        return isOpen ? lines : await LimitToPresentAsync(lines);
+        return await TryReadAsync(_cursor, committed, txn => Add(txn, lines), stop) ? lines : throw TooOld(Last);
     }
+
+    private static LogCursor CursorIn(DataDirectory directory) =>
+        new(Disk, directory.Snapshots, directory.Logs, BackupSource.MaxTxn) { Last = default };
 
     private static ApiException TooOld(Zxid zxid) => new(
         StatusCodes.Status410Gone, "too-old",
@@ -85,10 +84,25 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
         return query.IsFromOldest ? snapshot.End : latest;
     }
 
-    private async Task<bool> TryReadAsync(Zxid upTo, Action<ReadOnlySpan<byte>> take, CancellationToken stop)
+    // False if the log is too long for one call: the reader needs its marks meanwhile.
+    private async Task<bool> LookAheadAsync(Zxid committed, CancellationToken stop)
     {
-        var (next, bytes) = (await loop.AskAsync(peer => peer.Introspection.TransactionAfter(Last)), 0);
-        return await ChangeReader.ReadFilesAsync(() => _cursor.TryRead(next, upTo, Take), stop);
+        if (_ahead.Last < Last)
+            _ahead.Last = Last;
+        for (var batch = 0; batch < BatchesAhead && _ahead.Last < committed; batch++)
+        {
+            if (!await TryReadAsync(_ahead, committed, rights.LookAhead, stop))
+                throw TooOld(_ahead.Last);
+        }
+
+        return _ahead.Last >= committed;
+    }
+
+    private async Task<bool> TryReadAsync(
+        LogCursor cursor, Zxid upTo, Action<ReadOnlySpan<byte>> take, CancellationToken stop)
+    {
+        var (next, bytes) = (await loop.AskAsync(peer => peer.Introspection.TransactionAfter(cursor.Last)), 0);
+        return await ChangeReader.ReadFilesAsync(() => cursor.TryRead(next, upTo, Take), stop);
 
         bool Take(Zxid zxid, ReadOnlySpan<byte> txn)
         {
@@ -115,8 +129,13 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
 
         if (Apply(txn) is not [_, ..] changes)
             return;
-        var (time, session) = (txn.Header.Time, $"0x{txn.Header.ClientId:x}");
-        lines.Add(With(new FeedLine(FeedLine.Transaction, $"{Last}") { At = time, Session = session }, changes));
+        lines.Add(new FeedLine(FeedLine.Transaction, $"{Last}")
+        {
+            At = txn.Header.Time,
+            Session = $"0x{txn.Header.ClientId:x}",
+            Changes = [.. changes.OfType<FeedChange>()],
+            Withheld = changes.Count(change => change is null),
+        });
     }
 
     private DecodedTxn Decode(ReadOnlySpan<byte> txn) =>
@@ -127,7 +146,7 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
     [
         .. from change in LoggedChange.In(txn)
            where change.Path is not null && change.IsBelow(query.Below)
-           select query.Detail == FeedDetail.Counts ? null : rights.Apply(Describe(change), change.Acl),
+           select query.Detail == FeedDetail.Counts ? null : rights.Apply(Describe(change), change.Acl, Last.Value),
     ];
 
     private FeedChange Describe(LoggedChange change) => new(change.Kind, change.Path!)
@@ -135,22 +154,5 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
         Version = change.Kind == "delete" ? null : change.Version,
         Ephemeral = change.Owner != 0 && change.Owner == change.Header.ClientId,
         Data = query.Detail == FeedDetail.Data ? change.Data : null,
-    };
-
-    private async Task<List<FeedLine>> LimitToPresentAsync(List<FeedLine> lines)
-    {
-        var limited = new Queue<FeedChange?>();
-        foreach (var some in lines.SelectMany(line => line.Changes!).Chunk(ChecksInTurn))
-            await loop.PostAsync(peer => Limit(some, peer.Introspection.Tree));
-        return lines.ConvertAll(line => With(line, [.. line.Changes!.Select(_ => limited.Dequeue())]));
-
-        void Limit(FeedChange[] some, DataTree tree) =>
-            Array.ForEach(some, change => limited.Enqueue(rights.LimitToPresent(change, tree)));
-    }
-
-    private static FeedLine With(FeedLine line, List<FeedChange?> changes) => line with
-    {
-        Changes = [.. changes.OfType<FeedChange>()],
-        Withheld = line.Withheld + changes.Count(change => change is null),
     };
 }

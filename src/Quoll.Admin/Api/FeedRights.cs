@@ -1,4 +1,3 @@
-using System.Text;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
 using Quoll.Core.Access;
@@ -12,41 +11,51 @@ using Quoll.Tools.Transactions;
 namespace Quoll.Admin.Api;
 
 /// <summary>
-/// Knows which znodes a feed's caller may not read, at the feed's position: from a snapshot, and the changes after it.
+/// Knows which znodes a feed's caller may not read, at the feed's position or later: from a snapshot and the log.
 /// </summary>
 internal sealed class FeedRights(AccessControl access, ProvedIdentity[] identities, string below) : ISnapshotHandler
 {
     private const int MaxBytes = 8 << 20;
     private const int BytesOfEntry = 48;
-    private const int FewLists = 64;
 
     private readonly HashSet<long> _closedLists = [];
     private readonly HashSet<string> _closed = [];
+
+    /// <summary>For each path, the last transaction that closes it.</summary>
+    private readonly Dictionary<string, long> _closedLater = [];
+
     private long _bytes;
 
     /// <summary>False for the superuser, and with <c>skipACL</c>.</summary>
     public bool AreLimited { get; } =
         !access.Allows(new AclList([new AclRow(Permissions.None, "world", "anyone")]), Permissions.Read, identities);
 
-    /// <summary>Takes the next change, and returns what the caller could see of it then; null for nothing.</summary>
-    public FeedChange? Apply(FeedChange change, AclRow[]? acl)
+    /// <summary>Takes the next change, and returns what the caller may see of it; null for nothing.</summary>
+    public FeedChange? Apply(FeedChange change, AclRow[]? acl, long zxid)
     {
         if (acl is not null)
             Set(change.Path, isClosed: !MayRead(acl));
-        var shown = _closed.Count == 0 ? change : Limit(change, _closed.Contains);
+        if (_closedLater.GetValueOrDefault(change.Path) == zxid && _closedLater.Remove(change.Path))
+            Count(change.Path, -1);
+        var shown = _bytes == 0 ? change : Limit(change);
         if (change.Kind == "delete")
             Set(change.Path, isClosed: false);
         return shown;
     }
 
-    /// <summary>On the peer's turn: true if the caller is certain to be allowed to read the whole tree.</summary>
-    public bool IsAllOpen(DataTree tree) =>
-        !AreLimited || tree.Acls.All().Index().All(each => each.Index < FewLists && MayRead(each.Item.List));
-
-    /// <summary>On the peer's turn: also removes what the caller may not see now.</summary>
-    public FeedChange? LimitToPresent(FeedChange change, DataTree tree) => Limit(
-        change,
-        path => tree.Find(Encoding.UTF8.GetBytes(path)) is not 0 and var node && !MayRead(tree.Acls[tree[node].Acl]));
+    /// <summary>Takes a transaction after the feed's position. Whoever closes a znode also closes its past.</summary>
+    public void LookAhead(ReadOnlySpan<byte> txn)
+    {
+        var reader = new JuteReader(txn);
+        if (TxnHeader.Read(ref reader) is not { Type: (int)OpCode.SetAcl } header)
+            return;
+        var set = SetAclTxn.Read(ref reader);
+        var path = set.Path.ToString();
+        if (!LoggedChange.IsWithin(path, below) || MayRead(AclList.Decode(set.Acl)))
+            return;
+        Count(path, _closedLater.ContainsKey(path) ? 0 : 1);
+        _closedLater[path] = header.Zxid;
+    }
 
     public void OnAcl(long key, JuteVector<Acl> acl)
     {
@@ -69,23 +78,28 @@ internal sealed class FeedRights(AccessControl access, ProvedIdentity[] identiti
     }
 
     // The caller knows the path that it has named, and could list the children from there.
-    private FeedChange? Limit(FeedChange change, Func<string, bool> isClosed)
+    private FeedChange? Limit(FeedChange change)
     {
         var guards = NameGuard.AncestorsOf(change.Path).Where(ancestor => ancestor.Length >= below.Length);
-        if (guards.DefaultIfEmpty(change.Path).Any(isClosed))
+        if (guards.DefaultIfEmpty(change.Path).Any(IsClosed))
             return null;
-        return isClosed(change.Path) ? new FeedChange(change.Kind, change.Path) : change;
+        return IsClosed(change.Path) ? new FeedChange(change.Kind, change.Path) : change;
     }
 
-    private bool MayRead(AclRow[] acl) => acl is [(Permissions.All, "world", "anyone")] || MayRead(new AclList(acl));
+    private bool IsClosed(string path) => _closed.Contains(path) || _closedLater.ContainsKey(path);
 
-    private bool MayRead(AclList acl) => access.Allows(acl, Permissions.Read, identities);
+    private bool MayRead(AclRow[] acl) =>
+        acl is [(Permissions.All, "world", "anyone")] || access.Allows(new AclList(acl), Permissions.Read, identities);
 
     private void Set(string path, bool isClosed)
     {
-        if (!LoggedChange.IsWithin(path, below) || !(isClosed ? _closed.Add(path) : _closed.Remove(path)))
-            return;
-        _bytes += (isClosed ? 1 : -1) * (BytesOfEntry + (2 * path.Length));
+        if (LoggedChange.IsWithin(path, below) && (isClosed ? _closed.Add(path) : _closed.Remove(path)))
+            Count(path, isClosed ? 1 : -1);
+    }
+
+    private void Count(string path, int entries)
+    {
+        _bytes += entries * (BytesOfEntry + (2 * path.Length));
         if (_bytes > MaxBytes)
             throw ApiException.NoAuth("Too many znodes there are closed to you. Log in, or name a smaller subtree.");
     }

@@ -23,7 +23,8 @@ internal static class Errors
             ErrorCode.NotEmpty => "deleteall removes a znode with all below it.",
             ErrorCode.BadVersion => "Another client has changed it: read it again, or omit the version.",
             ErrorCode.QuotaExceeded => "listquota shows the limits.",
-            ErrorCode.ConnectionLoss => "Check --server, and whether the servers run: quoll status asks each of them.",
+            ErrorCode.ConnectionLoss =>
+                "Check --server, and whether the servers run and have a quorum: quoll status asks each of them.",
             ErrorCode.Unimplemented => "This server does not support the request: it may be too old, or the feature is disabled.",
             ErrorCode.ReconfigDisabled =>
                 "The servers need reconfigEnabled=true. Without it, change their configuration files, and restart them one by one.",

@@ -1,8 +1,10 @@
+using System.Diagnostics;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using Quoll.Admin.Shapes;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Status;
 using Quoll.Tools.StatusClient;
 
@@ -29,6 +31,7 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
     /// <exception cref="ShellException">No server can continue the feed.</exception>
     public async Task RunAsync(bool waits)
     {
+        var (start, timeout) = (Stopwatch.GetTimestamp(), invocation.Shell.Settings.GivenTimeout(invocation.Parsed));
         for (var told = ""; ; await Task.Delay(Pause, invocation.Stop))
         {
             var (before, faults) = (_lines, new List<(string Server, Fault Fault)>());
@@ -40,10 +43,9 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
             }
 
             var reasons = string.Join('\n', faults.Select(each => $"{each.Server}: {each.Fault.Text}"));
-            if (_lines == 0)
-                throw new ShellException(reasons);
-            if (!faults.Exists(each => MayPass(each.Fault)) || (!waits && _lines == before))
-                throw new ShellException($"{reasons}\nThe feed has stopped after {After}.");
+            var goesOn = _lines == 0 ? Stopwatch.GetElapsedTime(start) < timeout : waits || _lines > before;
+            if (!goesOn || !faults.Exists(each => MayPass(each.Fault)))
+                throw new ShellException(_lines == 0 ? reasons : $"{reasons}\nThe feed has stopped after {After}.");
             if (_lines == before && reasons != told)
                 invocation.Console.Note($"{reasons}\nWaiting to continue after {After}.");
             told = _lines == before ? reasons : "";
@@ -71,7 +73,7 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
                 return fault;
             take(lines.Current);
             (After, _lines) = (lines.Current.Zxid, _lines + 1);
-            if (lines.Current.Type == FeedLine.End)
+            if (lines.Current.Type == FeedLine.End || SystemTerminal.HasLostItsReader())
                 return null;
         }
     }

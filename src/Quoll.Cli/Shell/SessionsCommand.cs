@@ -22,19 +22,20 @@ internal static class SessionsCommand
             var state = await survey.RunAsync(StatusCommands.Servers(invocation));
             var showsAll = invocation.Get(all) || invocation is { Console.IsTerminal: true, Format: OutputFormat.Text };
             var servers = state.Servers.Where(server => showsAll || server.IsNamed).ToList();
-            var (clients, notes) = (new List<ShellConnection>(), new List<string>());
+            var (clients, notes, hasList) = (new List<ShellConnection>(), new List<string>(), false);
             foreach (var server in servers)
             {
                 var (found, _, refusal) = await AskAsync(server, survey, invocation);
-                if (refusal is not null && server.IsNamed)
+                if (refusal is not null && !showsAll)
                     throw new ShellException(string.Join('\n', survey.Failures.Values.Prepend(refusal)));
+                hasList |= refusal is null && server.Asked.Serves;
                 clients.AddRange(found);
                 if (refusal is not null || !server.Asked.Serves)
                     notes.Add(refusal ?? $"{server.Answer.Name} has no quorum, and serves no clients.");
             }
 
-            if (!servers.Exists(server => server.Asked.Serves))
-                throw new ShellException(string.Join('\n', notes));
+            if (!hasList)
+                throw new ShellException(string.Join('\n', notes.Concat(survey.Failures.Values)));
             if (servers.Count < state.Servers.Count && invocation.Format == OutputFormat.Text)
                 notes.Add($"These are the clients of {servers.Count} of {state.Servers.Count} servers: add --all.");
             invocation.Show(

@@ -160,7 +160,9 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
         if (server.Zxid is not { } own || !server.HasOthers)
             return "";
         var max = now.State.Servers.Where(each => each.Asked.HasOthers).Max(each => each.Asked.Zxid ?? 0);
-        return max >>> 32 == own >>> 32 ? (max - own).ToString(CultureInfo.InvariantCulture) : "an epoch";
+
+        // A follower may have answered later than its leader.
+        return max >>> 32 == own >>> 32 ? Text(server.Mode == "leader" ? 0 : max - own) : "an epoch";
     }
 
     private static string Text(double? number) => number?.ToString("0", CultureInfo.InvariantCulture) ?? "";

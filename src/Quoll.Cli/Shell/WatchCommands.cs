@@ -52,14 +52,17 @@ internal static class WatchCommands
             if (invocation.Shell.IsInteractive)
                 _ = invocation.Shell.Watches.ShowAsync(stream, kind, CancellationToken.None);
             else
-                await FollowAsync(invocation, stream, kind);
+                await FollowAsync(invocation, client, stream, kind);
         }, path, mode);
     }
 
-    private static async Task FollowAsync(Invocation invocation, WatchSubscription stream, WatchKinds kind)
+    private static async Task FollowAsync(
+        Invocation invocation, ZooKeeperClient client, WatchSubscription stream, WatchKinds kind)
     {
         invocation.Console.Note($"Watching {stream.Path}; Ctrl+C ends it.");
         await invocation.Shell.Watches.ShowAsync(stream, kind, invocation.Stop);
+        invocation.Stop.ThrowIfCancellationRequested();
+        throw new ShellException($"The watch has ended: {client.State.Reason}.");
     }
 
     private static Command RemoveWatches(ShellContext shell)

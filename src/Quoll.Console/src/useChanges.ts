@@ -1,10 +1,16 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { readLines } from './api';
 
-const RETRY = 10_000;
+const RETRY = 5000;
 
 /** A page that the user only passes opens no feed. */
 const START = 500;
+
+/** Browsers allow a server only six connections, so only one visible window has a feed. Locks need HTTPS or localhost. */
+async function inOneWindow(read: () => Promise<void>) {
+  if (window.isSecureContext) await navigator.locks.request('feed', { ifAvailable: true }, lock => lock && read());
+  else if (document.hasFocus()) await read();
+}
 
 /**
  * Follows the server's feed, and calls `renew` after changes of a znode or below it: at most once in `pause` milliseconds.
@@ -27,7 +33,8 @@ export function useChanges(below: string | null, renew: () => void, pause = 2000
         [isStale, renewedAt] = [false, Date.now()];
         newest.current();
       };
-      await Promise.allSettled([readLines(`changes?after=now&show=counts&below=${encodeURIComponent(below)}`, signal, take)]);
+      const read = () => readLines(`changes?after=now&show=counts&below=${encodeURIComponent(below)}`, signal, take);
+      await Promise.allSettled([inOneWindow(read)]);
       if (signal.aborted) return;
       newest.current();
       timer = window.setTimeout(restart, RETRY);
@@ -36,16 +43,17 @@ export function useChanges(below: string | null, renew: () => void, pause = 2000
       left.abort();
       clearTimeout(timer);
     };
-    // Browsers allow a server only six connections, so hidden tabs give theirs back.
     const restart = () => {
       stop();
       left = new AbortController();
       if (!document.hidden) timer = window.setTimeout(() => follow(left), START);
     };
     document.addEventListener('visibilitychange', restart);
+    window.addEventListener('blur', restart);
     restart();
     return () => {
       stop();
+      window.removeEventListener('blur', restart);
       document.removeEventListener('visibilitychange', restart);
     };
   }, [below, pause]);

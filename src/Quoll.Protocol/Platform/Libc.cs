@@ -85,6 +85,9 @@ internal static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "getrlimit")]
     public static partial int GetLimit(int resource, Span<nuint> limits);
 
+    [LibraryImport(Library, EntryPoint = "poll")]
+    public static partial int Poll(ref PollEntry entry, nuint count, int timeout);
+
     [LibraryImport(Library, EntryPoint = "kill")]
     public static partial int Signal(int process, int signal);
 
@@ -96,6 +99,9 @@ internal static unsafe partial class Libc
 
     /// <summary>A <c>timespec</c>. Both parts are C's long, which has 32 bits on a 32-bit system.</summary>
     public readonly record struct Time(nint Seconds, nint Nanoseconds);
+
+    /// <summary>A <c>pollfd</c>.</summary>
+    public readonly record struct PollEntry(int Descriptor, short Wanted, short Happened);
 
     /// <summary>An <c>iovec</c>.</summary>
     public readonly record struct Vector(nint Start, nint Length);

@@ -10,6 +10,14 @@ internal static class SystemTerminal
 
     public static string DefaultEditor => OperatingSystem.IsWindows() ? "notepad" : "vi";
 
+    /// <summary>True if the output is a pipe that nobody reads, which .NET hides. Unknown on Windows.</summary>
+    public static bool HasLostItsReader()
+    {
+        const short Writable = 0x4, Broken = 0x18;
+        var output = new Libc.PollEntry(1, Writable, 0);
+        return !OperatingSystem.IsWindows() && Libc.Poll(ref output, 1, 0) > 0 && (output.Happened & Broken) != 0;
+    }
+
     /// <summary>The classic console of Windows prints escape codes as text, unless a program enables them.</summary>
     public static void EnableEscapeCodes()
     {

@@ -4,8 +4,8 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
-using Quoll.Server.Ports;
 using Quoll.Protocol.Platform;
+using Quoll.Server.Ports;
 
 namespace Quoll.Server.Peers;
 

@@ -100,9 +100,9 @@ internal sealed class FourLetterWords(
             return "it expects a line with a topic after view\n";
         var question = new ViewQuestion(line, from, to, connection is SecureConnection, await _members.HasAsync(from))
         {
-            SendAsync = async bytes =>
+            SendAsync = async (bytes, stop) =>
             {
-                var sent = await connection.Transport.Output.WriteAsync(bytes);
+                var sent = await connection.Transport.Output.WriteAsync(bytes, stop);
                 if (sent.IsCompleted || sent.IsCanceled)
                     throw new IOException("The caller has left.");
             },

@@ -31,7 +31,7 @@ internal sealed record ViewQuestion(string Line, IPEndPoint From, IPEndPoint To,
     private const int MaxLine = 8192;
 
     /// <summary>For an answer that is sent in parts. A write waits for the caller, and fails if it has left.</summary>
-    public required Func<ReadOnlyMemory<byte>, Task> SendAsync { get; init; }
+    public required Func<ReadOnlyMemory<byte>, CancellationToken, Task> SendAsync { get; init; }
 
     /// <summary>Returns null if the line is too long, or does not end in time.</summary>
     /// <param name="connection">The connection.</param>

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Quoll.Admin.Shapes;
 using Quoll.Client;
+using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
@@ -56,7 +57,7 @@ public sealed class FeedTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_caller_sees_only_what_was_open_to_it_then_and_is_now()
+    public async Task A_caller_sees_only_what_was_open_to_it_then_and_ever_since()
     {
         await _ann.CommitAsync(
             new Transaction().Create("/gone", default, Closed).Create("/opened", default, Closed).Create("/shut"));
@@ -75,6 +76,8 @@ public sealed class FeedTests : IAsyncLifetime
                 "set /shut (1 withheld)", "acl /shut",
             ],
             await ReadAsync(start));
+        await _ann.CommitAsync(new Transaction().Delete("/shut/name").Delete("/shut"));
+        Assert.DoesNotMatch("secret|name", string.Concat(await ReadAsync(start)));
         _api.User = "digest ann:secret";
         Assert.Contains("set /shut=secret, create /shut/name=", await ReadAsync(start));
         var shell = new QuollShell($"{_server.Address}/gone");
@@ -157,6 +160,15 @@ public sealed class FeedTests : IAsyncLifetime
                 created.Add((await client.CreateAsync($"/n{created.Count}")).Path);
             await feed.ExpectAsync(line => line.EndsWith(created[^1], StringComparison.Ordinal), created[^1]);
         }
+    }
+
+    [Fact]
+    public async Task The_command_ends_with_the_reader_of_its_output()
+    {
+        const string Script = "\"$0\" changes -f -o json --server \"$1\" | head -n 1";
+        using var pipe = ClientProgram.Start("/bin/sh", "-c", Script, ServerCommand.QuollProgram, _server.Address);
+
+        Assert.Equal(FeedLine.Progress, Parse(Assert.Single(await pipe.FinishAsync())).Type);
     }
 
     private static FeedLine Parse(string line) => JsonSerializer.Deserialize(line, FeedJson.Default.FeedLine)!;

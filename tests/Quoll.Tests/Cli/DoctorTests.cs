@@ -25,7 +25,7 @@ public class DoctorTests
     [InlineData("zk_digest_mismatches_count\t2", "warning  zk1:2181: its data differed from its leader's 2 times.")]
     [InlineData("zk_tree_size_bytes\t9437184\nzk_tree_size_limit_bytes\t10485760", "warning  zk1:2181: the tree")]
     [InlineData("zk_disk_free_bytes\t104857600\nzk_disk_size_bytes\t10737418240", "warning  The disk of zk1:2181 has only 100 MB left")]
-    [InlineData("zk_avg_latency\t150.25", "warning  zk1:2181: requests take 150.25 ms on average.")]
+    [InlineData("zk_avg_latency\t150.25", "warning  zk1:2181: its latest requests took 150.25 ms on average.")]
     [InlineData(
         "zk_open_file_descriptor_count\t900\nzk_max_file_descriptor_count\t1000",
         "warning  zk1:2181: 900 of 1000 files and connections are open.")]

@@ -206,8 +206,8 @@ function About({ znode, changeAcl }: { znode: Znode; changeAcl: (() => void) | n
       )}
       <Facts
         of={[
-          ['Changed', <span title={clock(znode.mtime)}>{time(now - znode.mtime)} ago</span>],
-          ['Created', <span title={clock(znode.ctime)}>{time(now - znode.ctime)} ago</span>],
+          ['Changed', znode.mtime ? <span title={clock(znode.mtime)}>{time(now - znode.mtime)} ago</span> : 'never'],
+          ['Created', znode.ctime ? <span title={clock(znode.ctime)}>{time(now - znode.ctime)} ago</span> : 'with the tree'],
           ['Version', count(znode.version)],
           ['Children', znode.children > 0 && count(znode.children)],
           [
