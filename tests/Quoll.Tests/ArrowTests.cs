@@ -27,6 +27,7 @@ public class ArrowTests
 
     private static readonly Dictionary<string, string[]> Arrows = new()
     {
+        ["Aliases"] = [],
         ["Jute.Generator"] = [],
         ["Protocol"] = [],
         ["Core"] = ["Protocol"],
@@ -70,7 +71,7 @@ public class ArrowTests
         ["Queues"] = ["Shared"],
         ["RunOnce"] = ["Shared"],
         ["Simulator"] = ["Hosting", "Core", "Storage", "Client", "Recipes", "Protocol"],
-        ["Tests"] = [.. Product, "DistributedLock", "Fuzz", "Simulator"],
+        ["Tests"] = [.. Product, "DistributedLock", "Fuzz", "Simulator", "Aliases"],
         ["Integrations.Tests"] = [.. Integrations, "Testing"],
         ["Fuzz"] = ["Hosting", "Core", "Storage", "Server", "Protocol"],
         ["Interop"] = ["Server", "Client", "Recipes", "Extensions", "DistributedLock", "Cli", "Differential", "AspireHost"],

@@ -42,13 +42,15 @@ public sealed class NewUser : IDisposable
 
     /// <summary>Builds a program that uses the client, the recipes, the extensions and the test servers.</summary>
     /// <returns>The program for each version of .NET.</returns>
-    public async Task<Func<int, string>> EachPackageAsync()
+    public async Task<Func<int, string>> EachPackageAsync() =>
+        await BuildWithRuntimesAsync(await WriteAsync("each-package", EachPackage.Project, EachPackage.Program));
+
+    /// <summary>Builds a program of one file with the packages, and returns its path.</summary>
+    public async Task<string> BuildAsync(string name, string project, string program)
     {
-        var project = Directory.CreateDirectory(Path.Combine(_directory, "each-package")).FullName;
-        await WriteFeedAsync(project);
-        await File.WriteAllTextAsync(Path.Combine(project, "program.csproj"), EachPackage.Project);
-        await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), EachPackage.Program);
-        return await BuildWithRuntimesAsync(project);
+        var directory = await WriteAsync(name, project, program);
+        await DotNetAsync(directory, "build", "--output", "built");
+        return Path.Combine(directory, "built/program");
     }
 
     /// <summary>Builds the service of <c>docs/tasks.md</c> with the packages.</summary>
@@ -78,6 +80,16 @@ public sealed class NewUser : IDisposable
         var project = WriteService(
             "shop/src/orders", "net8.0", name => $"""<ProjectReference Include="../quoll/src/{name}/{name}.csproj" />""");
         return (await BuildWithRuntimesAsync(project))(8);
+    }
+
+    /// <summary>Writes a project of one file, and returns its directory.</summary>
+    public async Task<string> WriteAsync(string name, string project, string program)
+    {
+        var directory = Directory.CreateDirectory(Path.Combine(_directory, name)).FullName;
+        await WriteFeedAsync(directory);
+        await File.WriteAllTextAsync(Path.Combine(directory, "program.csproj"), project);
+        await File.WriteAllTextAsync(Path.Combine(directory, "Program.cs"), program);
+        return directory;
     }
 
     public void Dispose()
