@@ -26,7 +26,8 @@ public sealed class DistributedBarrier
 
     /// <summary>True if the barrier is set, as the connected server knows it.</summary>
     public async ValueTask<bool> IsSetAsync(CancellationToken cancellationToken = default) =>
-        await _client.ExistsAsync(_path, cancellationToken).ConfigureAwait(false) is not null;
+        await _client.AskAsync(token => _client.ExistsAsync(_path, token), cancellationToken)
+            .ConfigureAwait(false) is not null;
 
     /// <summary>Sets the barrier, if it is not set.</summary>
     public ValueTask SetAsync(CancellationToken cancellationToken = default) =>

@@ -116,7 +116,8 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
     }
 
     public async ValueTask<int> CountAsync(CancellationToken cancellation) =>
-        plan.MembersOf((await client.TryGetChildrenAsync(plan.Path, cancellation).ConfigureAwait(false))?.Names ?? []).Length;
+        plan.MembersOf((await client.AskAsync(token => client.TryGetChildrenAsync(plan.Path, token), cancellation)
+            .ConfigureAwait(false))?.Names ?? []).Length;
 
     private async ValueTask<Entry?> WaitAsync(
         GatheringMember member, MarkWitness? witness, CancellationToken cancellation)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Quoll.Client;
 using Quoll.Recipes.Queueing;
@@ -12,14 +11,15 @@ namespace Quoll.Recipes;
 /// <remarks>
 /// The znode at the path stores the number of leases, and a client that uses another number is rejected. The first waiting contender
 /// watches for a returned lease, and the others wait behind it. In all else, the semaphore works as a <see cref="DistributedLock"/>.
-/// Curator's <c>InterProcessSemaphoreV2</c> uses the same layout.
+/// Curator's <c>InterProcessSemaphoreV2</c> uses the same layout. Servers delete the znode of an unused semaphore, and
+/// the next client then sets the number.
 /// </remarks>
 public sealed class DistributedSemaphore
 {
     private readonly ZooKeeperClient _client;
     private readonly QueuePlan _plan;
     private readonly DistributedLock _turn;
-    private bool _isAgreed;
+    private readonly LeaseCount _count;
 
     /// <param name="client">The client whose session holds the leases.</param>
     /// <param name="path">The semaphore's znode; the same for all.</param>
@@ -30,15 +30,13 @@ public sealed class DistributedSemaphore
         ArgumentNullException.ThrowIfNull(client);
         ZnodePaths.ValidateBelowRoot(path);
         ArgumentOutOfRangeException.ThrowIfLessThan(leases, 1);
-        options = (options ?? new LockOptions()) with { NameStyle = NameStyle.Curator };
+        var identity = Encoding.UTF8.GetBytes((options ?? new LockOptions()).Identity);
         _client = client;
         Path = path;
         Leases = leases;
-        _plan = new QueuePlan($"{path}/leases", QueueKind.Lease, NameStyle.Curator, Encoding.UTF8.GetBytes(options.Identity))
-        {
-            Leases = leases,
-        };
-        _turn = new DistributedLock(client, $"{path}/locks", options);
+        _count = new LeaseCount(path, leases);
+        _plan = new QueuePlan($"{path}/leases", QueueKind.Lease, NameStyle.Curator, identity) { Count = _count };
+        _turn = new DistributedLock(client, _plan with { Path = $"{path}/locks", Kind = QueueKind.Exclusive });
     }
 
     /// <summary>The semaphore's znode.</summary>
@@ -92,18 +90,5 @@ public sealed class DistributedSemaphore
         return [.. leases.Select((lease, place) => lease with { IsHolder = place < Leases })];
     }
 
-    // A znode without a number, created by Curator or by hand, allows any number.
-    private async ValueTask AgreeAsync(CancellationToken cancellation)
-    {
-        if (Volatile.Read(ref _isAgreed))
-            return;
-        var text = await Retry.AgreeAsync(_client, Path, Leases, cancellation).ConfigureAwait(false);
-        if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var others) && others != Leases)
-        {
-            throw new InvalidOperationException(
-                $"The semaphore {Path} has {others} leases, and not {Leases}. Use that number, or another path.");
-        }
-
-        Volatile.Write(ref _isAgreed, true);
-    }
+    private ValueTask AgreeAsync(CancellationToken cancellation) => _count.CheckEarlyAsync(_client, cancellation);
 }

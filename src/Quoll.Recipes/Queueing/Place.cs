@@ -13,6 +13,7 @@ internal sealed class Place
     private readonly string _prefix;
     private readonly Task<CreateResult> _made;
     private string[]? _children;
+    private Task<Znode?>? _storedCount;
     private Watch? _own;
     private bool _hasSeenOthers;
     private int _left;
@@ -121,6 +122,8 @@ internal sealed class Place
     private async ValueTask<bool?> WaitAsync(CancellationToken either, CancellationToken cancellation)
     {
         await UntilMadeAsync(either, cancellation).ConfigureAwait(false);
+        if (_storedCount is not null)
+            _plan.Count!.Check(await _storedCount.ConfigureAwait(false));
 
         // Only an attempt that does not wait keeps such a number, and only if it has seen others.
         if (SpentNumbers.IsSpent(Name))
@@ -210,6 +213,7 @@ internal sealed class Place
                 _children = null;
                 var found = isUncertain ? await FindAsync().ConfigureAwait(false) : null;
                 var made = found ?? await CreateAsync().ConfigureAwait(false);
+                await ReadCountAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!SpentNumbers.IsSpent(made.Path))
                     return made;
                 _hasSeenOthers |= _children is { Length: > 1 };
@@ -219,7 +223,10 @@ internal sealed class Place
             }
             catch (NoNodeException)
             {
-                await Client.CreateParentsAsync(_plan.Path).ConfigureAwait(false);
+                if (_plan.Count is { } count)
+                    await count.CreateQueueAsync(Client, _plan.Path).ConfigureAwait(false);
+                else
+                    await Client.CreateParentsAsync(_plan.Path).ConfigureAwait(false);
             }
             catch (ZooKeeperException e) when (Retry.Passes(e))
             {
@@ -229,6 +236,11 @@ internal sealed class Place
             await attempts.PauseAsync(CancellationToken.None).ConfigureAwait(false);
         }
     }
+
+    // If the read fails, the znode exists all the same. WaitAsync throws the failure, and its caller leaves the queue.
+    private Task ReadCountAsync() => _plan is { Kind: QueueKind.Lease, Count: { } count }
+        ? _storedCount = count.ReadAsync(Client)
+        : Task.CompletedTask;
 
     private async Task<CreateResult> CreateAsync()
     {

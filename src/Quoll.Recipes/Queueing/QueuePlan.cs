@@ -3,8 +3,11 @@ namespace Quoll.Recipes.Queueing;
 /// <summary>A place to request in a queue: the queue's path, and the kind, name and data of the znode.</summary>
 internal sealed record QueuePlan(string Path, QueueKind Kind, NameStyle Style, ReadOnlyMemory<byte> Data)
 {
+    /// <summary>Set if the queue belongs to a semaphore.</summary>
+    public LeaseCount? Count { get; init; }
+
     /// <summary>The number of contenders that may hold a lease at a time.</summary>
-    public int Leases { get; init; } = 1;
+    public int Leases => Count?.Leases ?? 1;
 
     /// <summary>True if readers queue there, too.</summary>
     public bool IsAmongReaders { get; init; }

@@ -107,7 +107,9 @@ internal static class Retry
             }
             catch (NoNodeException)
             {
-                await CreateParentsAsync(client, ZnodePaths.ParentOf(path), cancellation).ConfigureAwait(false);
+                var parent = ZnodePaths.ParentOf(path);
+                await client.AskAsync(token => client.CreateParentsAsync(parent, token), cancellation)
+                    .ConfigureAwait(false);
             }
 
             await attempts.PauseAsync(cancellation).ConfigureAwait(false);

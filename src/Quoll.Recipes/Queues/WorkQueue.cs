@@ -47,7 +47,8 @@ public sealed class WorkQueue
 
     /// <summary>Returns the number of items, including those that consumers are working on.</summary>
     public async ValueTask<int> CountAsync(CancellationToken cancellationToken = default) =>
-        (await _client.ExistsAsync(_paths.Items, cancellationToken).ConfigureAwait(false))?.NumChildren ?? 0;
+        (await _client.AskAsync(token => _client.ExistsAsync(_paths.Items, token), cancellationToken)
+            .ConfigureAwait(false))?.NumChildren ?? 0;
 
     /// <summary>Adds an item. Waits while the queue is full.</summary>
     /// <exception cref="ArgumentException">The item is too large, or its priority is out of range.</exception>

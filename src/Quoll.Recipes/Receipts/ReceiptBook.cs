@@ -26,10 +26,10 @@ internal sealed class ReceiptBook(ZooKeeperClient client, string parent, Func<Ca
     {
         while (true)
         {
+            var current = session ?? await client.GetSessionAsync(cancellation).ConfigureAwait(false);
             try
             {
-                var receipt = await TakeAsync(
-                    session ?? await client.GetSessionAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+                var receipt = await TakeAsync(current, cancellation).ConfigureAwait(false);
                 return await CommitAsync(receipt, change, cancellation).ConfigureAwait(false);
             }
             catch (SessionExpiredException e) when (session is null && e.Outcome == RequestOutcome.NotSent)

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Quoll.Client;
+using Quoll.Recipes.Watching;
 
 namespace Quoll.Recipes;
 
@@ -58,7 +59,7 @@ public sealed class DistributedCounter
             }
 
             // This server may be behind the leader. Compare again after a sync.
-            await _client.SyncAsync(_path, cancellationToken).ConfigureAwait(false);
+            await _client.AskAsync(token => _client.SyncAsync(_path, token), cancellationToken).ConfigureAwait(false);
             isFresh = true;
         }
     }

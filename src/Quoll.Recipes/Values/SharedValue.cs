@@ -42,7 +42,8 @@ public sealed class SharedValue
     {
         while (true)
         {
-            if (await _client.TryGetAsync(_path, cancellationToken).ConfigureAwait(false) is { } znode)
+            var read = _client.AskAsync(token => _client.TryGetAsync(_path, token), cancellationToken);
+            if (await read.ConfigureAwait(false) is { } znode)
                 return znode;
             await CreateAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -86,7 +87,7 @@ public sealed class SharedValue
 
             // Another client changed the value, or this server is behind the leader. Pause for a time that differs between clients, then
             // retry.
-            await _client.SyncAsync(_path, cancellationToken).ConfigureAwait(false);
+            await _client.AskAsync(token => _client.SyncAsync(_path, token), cancellationToken).ConfigureAwait(false);
             await BackOff.PauseAsync(_client, round, cancellationToken).ConfigureAwait(false);
         }
     }

@@ -43,6 +43,37 @@ internal static class Sessions
         }
     }
 
+    /// <summary>Repeats a read as <see cref="ReadAsync"/> does, but waits only a limited time for a session.</summary>
+    /// <inheritdoc cref="ZooKeeperClient.GetSessionAsync" path="/exception"/>
+    public static async ValueTask<T> AskAsync<T>(
+        this ZooKeeperClient client, Func<CancellationToken, ValueTask<T>> read, CancellationToken cancellation)
+    {
+        var attempts = new RetryPauses(client);
+        while (true)
+        {
+            await client.GetSessionAsync(cancellation).ConfigureAwait(false);
+            try
+            {
+                return await read(cancellation).ConfigureAwait(false);
+            }
+            catch (ZooKeeperException e) when (e is SessionExpiredException || Retry.Passes(e))
+            {
+                await attempts.PauseAsync(cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>The same for a request without a result, which does no harm if it is made twice.</summary>
+    public static async ValueTask AskAsync(
+        this ZooKeeperClient client, Func<CancellationToken, ValueTask> request, CancellationToken cancellation) =>
+        await client.AskAsync(
+            async token =>
+            {
+                await request(token).ConfigureAwait(false);
+                return true;
+            },
+            cancellation).ConfigureAwait(false);
+
     /// <summary>Reads a znode and sets a watch that fires when the result changes; null if the znode does not exist.</summary>
     /// <remarks>
     /// Reading a missing znode sets no watch; only the following exists request does. So deletions leave no unused watches on the server.

@@ -1,0 +1,70 @@
+using System.Globalization;
+using System.Text;
+using Quoll.Client;
+using Quoll.Protocol;
+using Quoll.Recipes.Watching;
+
+namespace Quoll.Recipes.Queueing;
+
+/// <summary>
+/// A semaphore's number of leases, which is the data of its znode. That znode is a container, and can come back with
+/// another number. So a contender reads the number after it has created its own znode, which keeps the container.
+/// </summary>
+internal sealed class LeaseCount(string path, int leases)
+{
+    private volatile bool _wasAgreed;
+
+    public int Leases => leases;
+
+    /// <summary>Checks before a contender creates anything: its attempts would keep the old number alive.</summary>
+    /// <inheritdoc cref="Check" path="/exception"/>
+    public async ValueTask CheckEarlyAsync(ZooKeeperClient client, CancellationToken cancellation)
+    {
+        if (!_wasAgreed)
+            Check(await client.AskAsync(token => client.TryGetAsync(path, token), cancellation).ConfigureAwait(false));
+    }
+
+    public Task<Znode?> ReadAsync(ZooKeeperClient bound) =>
+        bound.RepeatAsync(token => bound.TryGetAsync(path, token)).AsTask();
+
+    /// <summary>A znode without a number, created by Curator or by hand, allows any number.</summary>
+    /// <exception cref="InvalidOperationException">The znode has another number.</exception>
+    public void Check(Znode? stored)
+    {
+        var text = Encoding.UTF8.GetString(stored?.Data ?? []);
+        var hasNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var others);
+        var differs = hasNumber && others != leases;
+        _wasAgreed = !differs;
+        if (differs)
+        {
+            throw new InvalidOperationException(
+                $"The semaphore {path} has {others} leases, and not {leases}. "
+                + "Use that number, or stop the clients that use it and delete the znode.");
+        }
+    }
+
+    /// <summary>Creates a queue of the semaphore, and if need be the semaphore's znode with its number.</summary>
+    public async ValueTask CreateQueueAsync(ZooKeeperClient bound, string queue)
+    {
+        var attempts = new RetryPauses(bound);
+        while (true)
+        {
+            try
+            {
+                if (await ReadAsync(bound).ConfigureAwait(false) is null)
+                    await CreateAsync(path, leases.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
+                await CreateAsync(queue, "").ConfigureAwait(false);
+                return;
+            }
+            catch (NoNodeException)
+            {
+                await bound.CreateParentsAsync(ZnodePaths.ParentOf(path)).ConfigureAwait(false);
+            }
+
+            await attempts.PauseAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+
+        ValueTask<CreateResult?> CreateAsync(string znode, string data) => bound.RepeatAsync(
+            token => bound.TryCreateAsync(znode, Encoding.UTF8.GetBytes(data), CreateMode.Container, token));
+    }
+}
