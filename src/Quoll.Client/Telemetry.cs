@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Quoll.Client.Requests;
 using Quoll.Client.Session;
+using Quoll.Protocol;
 
 namespace Quoll.Client;
 
@@ -78,7 +79,8 @@ public static class Telemetry
         if (failure is not null)
         {
             activity.SetTag("error.type", TypeOf(failure));
-            activity.SetStatus(ActivityStatusCode.Error);
+            if (!DescribesTree(failure.Error))
+                activity.SetStatus(ActivityStatusCode.Error);
         }
 
         // Stop() would make the caller's activity current on this thread, which belongs to the pool.
@@ -94,6 +96,10 @@ public static class Telemetry
         typeof(InstrumentAdvice<double>).GetProperty(nameof(advice.HistogramBucketBoundaries))!.SetValue(advice, boundaries);
         return advice;
     }
+
+    // Recipes get these answers in their normal work. Only the caller knows whether one of them is a failure.
+    private static bool DescribesTree(ErrorCode error) =>
+        error is ErrorCode.NoNode or ErrorCode.NodeExists or ErrorCode.BadVersion or ErrorCode.NotEmpty;
 
     private static string TypeOf(Failure failure) => failure.Canceled.IsCancellationRequested ? "canceled" : failure.Error.ToString();
 

@@ -37,5 +37,6 @@ public sealed class TelemetryTests : SnippetHost
                 "getData /app canceled",
             ],
             spans.Select(span => string.Join(' ', tags.Select(span.GetTagItem).OfType<object>())));
+        Assert.Equal([false, false, true, true], spans.Select(span => span.Status == ActivityStatusCode.Error));
     }
 }
