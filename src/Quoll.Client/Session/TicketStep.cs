@@ -18,7 +18,13 @@ internal sealed class TicketStep(KerberosClientLogin login, byte[] received)
         }
         catch (KerberosException e)
         {
-            host.Report(machine => machine.OnTicket(connection, [], $"the client cannot log in by Kerberos: {e.Message}"));
+            var why = $"the client cannot log in by Kerberos: {e.Message}";
+
+            // A key server that is down has refused nobody, so the client tries again on its next connection.
+            if (e.IsUnreachable)
+                host.Report(machine => machine.OnClosed(connection, why));
+            else
+                host.Report(machine => machine.OnTicket(connection, [], why));
         }
     }
 }

@@ -212,6 +212,9 @@ internal sealed class KerberosException(string message, uint code = 0) : Excepti
     /// <summary>KDC_ERR_PREAUTH_FAILED or KRB_AP_ERR_BAD_INTEGRITY.</summary>
     public bool IsWrongKey => code is FirstCode + 24 or FirstCode + 31;
 
+    /// <summary>KDC_ERR_SVC_UNAVAILABLE, or the library's KRB5_KDC_UNREACH or KRB5_REALM_CANT_RESOLVE.</summary>
+    public bool IsUnreachable => code is FirstCode + 29 or FirstCode + 156 or FirstCode + 220;
+
     private static string Line(string text) =>
         string.Concat(text.Take(Max).Select(character => char.IsControl(character) ? '?' : character));
 }

@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Servers;
 
@@ -137,6 +140,28 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
 
         await server.UntilSaidAsync("the server's trial login to itself failed");
         Assert.Contains("sasl: " + Alice, await QuollAsync(server, "whoami", "--auth", "kerberos"));
+    }
+
+    [Fact, Trait("server", "Quoll")]
+    public async Task A_client_logs_in_once_the_key_server_is_back()
+    {
+        await using var server = await StartAsync(ServerKind.Quoll, "");
+        using var broken = new TcpListener(IPAddress.Loopback, 0);
+        broken.Start();
+        var working = await File.ReadAllTextAsync(realm.File("krb5.conf"));
+        var file = realm.Write("outage.conf", Regex.Replace(working, @"127\.0\.0\.1:\d+", $"{broken.LocalEndpoint}"));
+        var login = realm.Write("outage.jaas", $"Client {{ {realm.ModuleOf("alice")} }};");
+        using var client = Start(
+            "env", $"KRB5_CONFIG={file}", ServerCommand.QuollProgram, "whoami", "--server", Address(server),
+            "--client-configuration", realm.Write("outage.cfg", $"java.security.auth.login.config={login}"));
+
+        // One login asks the key server several times.
+        for (var i = 0; i < 5; i++)
+            (await broken.AcceptSocketAsync().WaitAsync(TimeSpan.FromSeconds(30))).Dispose();
+        broken.Stop();
+        File.Move(realm.Write("repaired.conf", working), file, overwrite: true);
+
+        Assert.Contains("sasl: " + Alice, await client.FinishAsync());
     }
 
     private Task<ServerProcess> StartUnderAsync(Action<Dictionary<string, string>> change)
