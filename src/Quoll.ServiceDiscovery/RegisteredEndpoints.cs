@@ -25,11 +25,17 @@ internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, S
     public bool TryCreateProvider(ServiceEndpointQuery query, [NotNullWhen(true)] out IServiceEndpointProvider? provider)
     {
         var schemes = options.ApplyAllowedSchemes(query.IncludedSchemes is [] ? ["https", "http"] : query.IncludedSchemes);
-        provider = query.EndpointName is null && IsServiceName(query.ServiceName) ? new Provider(this, query.ServiceName, schemes) : null;
+        provider = query.EndpointName is null && IsServiceName(query.ServiceName)
+            ? new Provider(this, query.ServiceName, PortOf(query), schemes)
+            : null;
         return provider is not null;
     }
 
     public void Dispose() => _stop.Cancel();
+
+    // Only the query's text has the port.
+    private static int? PortOf(ServiceEndpointQuery query) =>
+        Uri.TryCreate(query.ToString(), UriKind.Absolute, out var uri) && !uri.IsDefaultPort ? uri.Port : null;
 
     private ServiceWatch WatchOf(string name)
     {
@@ -43,11 +49,13 @@ internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, S
                     $"Cannot watch more than {MaxServices} services. Use an HttpClient without service discovery for arbitrary hosts.");
             }
 
-            return _watches[name] = new ServiceWatch(_registry, name, client.Options, logger, _stop.Token);
+            var spelling = new ServiceSpelling(client, path, name);
+            return _watches[name] = new ServiceWatch(_registry, spelling, client.Options, logger, _stop.Token);
         }
     }
 
-    private sealed class Provider(RegisteredEndpoints owner, string name, IReadOnlyList<string> schemes) : IServiceEndpointProvider
+    private sealed class Provider(RegisteredEndpoints owner, string name, int? namedPort, IReadOnlyList<string> schemes)
+        : IServiceEndpointProvider
     {
         public async ValueTask PopulateAsync(IServiceEndpointBuilder endpoints, CancellationToken cancellationToken)
         {
@@ -72,10 +80,10 @@ internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, S
         public override string ToString() => "ZooKeeper";
 
         // Other programs register instances too. One with an invalid address must not hide the rest.
-        private static Uri? AddressOf(ServiceInstance instance, string scheme) =>
+        private Uri? AddressOf(ServiceInstance instance, string scheme) =>
             (scheme is "https" or "wss" ? instance.SslPort : instance.Port) is int port and > 0 and <= IPEndPoint.MaxPort
             && Uri.CheckHostName(instance.Address) != UriHostNameType.Unknown
-                ? new UriBuilder(scheme, instance.Address, port).Uri
+                ? new UriBuilder(scheme, instance.Address, namedPort ?? port).Uri
                 : null;
     }
 }

@@ -15,11 +15,14 @@ internal sealed class ServiceWatch
     private readonly Task _ready;
     private Known _known = new([], new ConfigurationReloadToken());
 
-    public ServiceWatch(ServiceRegistry registry, string name, ZooKeeperClientOptions options, ILogger logger, CancellationToken stop)
+    public ServiceWatch(
+        ServiceRegistry registry, ServiceSpelling spelling, ZooKeeperClientOptions options, ILogger logger,
+        CancellationToken stop)
     {
-        (_name, _logger) = (name, logger);
+        (_name, _logger) = (spelling.Name, logger);
         _ready = AwaitFirstReadAsync(options);
-        _ = Repetition.UntilStoppedAsync(() => FollowAsync(registry, stop), OnFailure, options.TimeProvider, stop);
+        _ = Repetition.UntilStoppedAsync(
+            () => FollowAsync(registry, spelling, stop), OnFailure, options.TimeProvider, stop);
     }
 
     /// <summary>Returns the instances, and a token that fires when they change.</summary>
@@ -43,9 +46,23 @@ internal sealed class ServiceWatch
         }
     }
 
-    private async Task FollowAsync(ServiceRegistry registry, CancellationToken stop)
+    private async Task FollowAsync(ServiceRegistry registry, ServiceSpelling spelling, CancellationToken stop)
     {
-        await foreach (var instances in registry.ObserveAsync(_name, stop).ConfigureAwait(false))
+        while (true)
+        {
+            var znode = await spelling.NextAsync(null, stop).ConfigureAwait(false);
+            using var round = CancellationTokenSource.CreateLinkedTokenSource(stop);
+            Task[] both = [ObserveAsync(registry, znode, round.Token), spelling.NextAsync(znode, round.Token)];
+            var first = await Task.WhenAny(both).ConfigureAwait(false);
+            await round.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAll(both).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await first.ConfigureAwait(false);
+        }
+    }
+
+    private async Task ObserveAsync(ServiceRegistry registry, string znode, CancellationToken stop)
+    {
+        await foreach (var instances in registry.ObserveAsync(znode, stop).ConfigureAwait(false))
         {
             var outdated = Interlocked.Exchange(ref _known, new Known(instances, new ConfigurationReloadToken()));
             _firstRead.TrySetResult();

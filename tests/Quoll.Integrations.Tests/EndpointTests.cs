@@ -42,6 +42,9 @@ public sealed class EndpointTests : IAsyncLifetime
     [InlineData("http://orders", "http://[::1]:81/ http://b:82/")]
     [InlineData("https+http://orders", "https://b:444/")]
     [InlineData("https+http://plain", "http://c:83/")]
+    [InlineData("http://orders:9090", "http://[::1]:9090/ http://b:9090/")]
+    [InlineData("https+http://orders:9090", "https://b:9090/")]
+    [InlineData("http://OrderService", "http://c:83/")]
     [InlineData("https://plain", "plain:443")]
     [InlineData("http://pinned", "http://chosen:1/")]
     [InlineData("http://shop.example", "shop.example:80")]
@@ -51,9 +54,27 @@ public sealed class EndpointTests : IAsyncLifetime
         await RegisterAsync("orders", "b", 82, 444);
         await RegisterAsync("orders", "no host", 80);
         await RegisterAsync("orders", "d", 70000);
-        foreach (var other in new[] { "plain", "pinned", "shop.example" })
+        foreach (var other in new[] { "plain", "pinned", "shop.example", "OrderService", "Orders" })
             await RegisterAsync(other, "c", 83);
         Assert.Equal(expected, Describe(await ResolveAsync(name)));
+    }
+
+    [Fact]
+    public async Task A_caller_follows_a_name_with_another_case_until_the_one_in_lower_case_exists()
+    {
+        Assert.Equal("billing:80", Describe(await ResolveAsync("http://billing")));
+        await RegisterAsync("Billing", "a", 81);
+        await AdvanceUntilAsync(async () => Describe(await ResolveAsync("http://billing")) == "http://a:81/");
+        await RegisterAsync("billing", "b", 82);
+        await AdvanceUntilAsync(async () => Describe(await ResolveAsync("http://billing")) == "http://b:82/");
+    }
+
+    [Fact]
+    public async Task A_caller_that_may_not_list_the_services_finds_its_own()
+    {
+        await RegisterAsync("billing", "a", 81);
+        await _client.SetAclAsync("/services", AclEntry.Creator);
+        Assert.Equal("http://a:81/", Describe(await ResolveAsync("http://billing")));
     }
 
     [Fact]
