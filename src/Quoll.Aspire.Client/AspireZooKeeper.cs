@@ -38,6 +38,10 @@ public static class AspireZooKeeper
     private static void Read(IConfiguration configuration, string name, ZooKeeperSettings settings, Action<ZooKeeperSettings>? configure)
     {
         SettingsSection.Read(configuration.GetSection(Section), settings, key => IsFlag(key) || key.Value is null);
+
+        // A section such as "Ssl": { "Enabled": true } must not pass for the settings of another connection.
+        foreach (var connection in configuration.GetSection(Section).GetChildren().Where(key => key.Value is null))
+            SettingsSection.Read(connection, new ZooKeeperSettings(), IsFlag);
         SettingsSection.Read(configuration.GetSection($"{Section}:{name}"), settings, IsFlag);
         settings.ConnectionString = configuration.GetConnectionString(name) ?? settings.ConnectionString;
         configure?.Invoke(settings);

@@ -53,6 +53,17 @@ public sealed class AspireClientTests
     }
 
     [Fact]
+    public void An_unknown_section_does_not_pass_for_a_connection()
+    {
+        _builder.Configuration["Aspire:Quoll:Client:Ssl:Enabled"] = "true";
+        _builder.AddZooKeeperClient("east");
+        using var host = _builder.Build();
+        var failure = Assert.Throws<InvalidOperationException>(
+            () => host.Services.GetRequiredService<IOptions<ZooKeeperSettings>>().Value);
+        Assert.Contains("Ssl:Enabled is not a setting", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_missing_connection_string_stops_the_start_and_is_named()
     {
         _builder.AddZooKeeperClient("north");
