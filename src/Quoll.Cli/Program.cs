@@ -1,7 +1,10 @@
 using Quoll.Cli;
+using Quoll.Cli.Shell;
 using Quoll.Protocol.Platform;
 
 SocketSettings.Apply();
 SystemTerminal.EnableEscapeCodes();
 using var signals = new EndSignals();
+if (args is [ZkCliMode.Switch, .. var words])
+    return await ZkCliMode.StartAsync(words, signals);
 return await QuollCommand.RunAsync(QuollCommand.Create(signals), CommandWords.InOrder(args), signals.Stop);

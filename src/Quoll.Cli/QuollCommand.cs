@@ -14,9 +14,7 @@ internal static class QuollCommand
     /// <summary>Runs a command line. Returns <see cref="ExitCode.Usage"/> if it is invalid.</summary>
     public static async Task<int> RunAsync(RootCommand root, IReadOnlyList<string> words, CancellationToken stop)
     {
-        // Accept -server, as zkCli does. A word that begins with @ is data, and not a file with more words.
-        var parsed = root.Parse(
-            [.. words.Select(word => word == "-server" ? "--server" : word)], new ParserConfiguration { ResponseFileTokenReplacer = null });
+        var parsed = Parse(root, words);
         if (CommandWords.Mistake(parsed) is { } mistake)
         {
             await Console.Error.WriteLineAsync(mistake);
@@ -37,11 +35,16 @@ internal static class QuollCommand
         return ExitCode.Usage;
     }
 
-    public static RootCommand Create(EndSignals signals)
+    // Accept -server, as zkCli does. A word that begins with @ is data, and not a file with more words.
+    public static ParseResult Parse(RootCommand root, IReadOnlyList<string> words) => root.Parse(
+        [.. words.Select(word => word == "-server" ? "--server" : word)],
+        new ParserConfiguration { ResponseFileTokenReplacer = null });
+
+    public static RootCommand Create(EndSignals signals, ZkCliMode? zkCli = null)
     {
         var root = new RootCommand("Quoll: ZooKeeper, in C#. Every ZooKeeper client works with it.");
         root.Subcommands.Add(ServeCommand.Create());
-        var settings = new ShellSettings();
+        var settings = new ShellSettings { ZkCli = zkCli };
         var shell = new ShellContext(settings, ShellConsole.OfProcess());
         var prompt = PromptCommand.Create(shell, signals);
         settings.AddTo(prompt);

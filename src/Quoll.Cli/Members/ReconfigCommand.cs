@@ -39,7 +39,9 @@ internal static class ReconfigCommand
                 Version = invocation.Get(version) is { } hex ? Hex(hex) : -1,
             };
             var run = new MemberChange(invocation, await invocation.ConnectAsync(), invocation.Get(wait) ?? Timeout);
-            var plan = await run.PlanAsync(change);
+
+            // Scripts for Apache's shell add a voter before they start it, and leave all checks to the leader.
+            var plan = shell.IsZkCli && !invocation.Get(dryRun) ? null : await run.PlanAsync(change);
             if (invocation.Get(dryRun))
             {
                 var steps = plan?.Lines().ToArray()

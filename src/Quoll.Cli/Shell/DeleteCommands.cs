@@ -25,7 +25,9 @@ internal static class DeleteCommands
         {
             var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
             var below = await CountAsync(client, at, invocation.Stop);
-            if (below > 0)
+
+            // Apache's shell does not ask. It fails for the root, which a script names if a variable is empty.
+            if (below > 0 && (!shell.IsZkCli || at == "/"))
                 invocation.Confirm($"Delete {at} and the {below} znodes below it?");
             await DeleteAsync(client, at, Math.Max(1, invocation.Get(batch)), invocation);
         }, path, batch);

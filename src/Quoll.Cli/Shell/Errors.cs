@@ -35,6 +35,14 @@ internal static class Errors
         return todo is null ? what : $"{what}\n{todo}";
     }
 
+    /// <summary>Ends with the line of Apache's shell, which scripts look for.</summary>
+    public static string AsZkCli(ZooKeeperException e) => e switch
+    {
+        TransactionFailedException => Explain(e, null),
+        { Path: null or "" } => Words(e) ?? $"{e.Message}\nKeeperErrorCode = {e.Error}",
+        _ => Words(e) ?? $"{e.Message}\nKeeperErrorCode = {e.Error} for {e.Path}",
+    };
+
     public static int ToExitCode(ZooKeeperException e) => e.Error switch
     {
         ErrorCode.ConnectionLoss or ErrorCode.SessionExpired or ErrorCode.OperationTimeout or ErrorCode.RequestTimeout => ExitCode.NoServer,

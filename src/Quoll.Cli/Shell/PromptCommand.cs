@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quoll.Cli.Backups;
+using Quoll.Server.Status;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
@@ -14,13 +15,18 @@ internal static class PromptCommand
             "Start a prompt with completion and history, or run a script from standard input.\nquoll shell --server zk1:2181,zk2:2181";
         return shell.Define("shell", help, async invocation =>
         {
+            if (shell.Settings.ZkCli is { WaitsForConnection: true })
+                await invocation.ConnectAsync();
             shell.Settings.Start = invocation.Parsed;
             await using var prompt = new Prompt(shell, signals);
             try
             {
-                invocation.ExitCode = shell.Console.IsTerminal
-                    ? await prompt.TypeAsync()
-                    : await prompt.RunScriptAsync(invocation.Get(keepGoing));
+                invocation.ExitCode = await (shell.Settings.ZkCli?.Line switch
+                {
+                    { } line => prompt.RunAsync(line),
+                    _ when shell.Console.IsTerminal => prompt.TypeAsync(),
+                    _ => prompt.RunScriptAsync(invocation.Get(keepGoing) || shell.IsZkCli),
+                });
             }
             catch (OperationCanceledException) when (signals.Stop.IsCancellationRequested)
             {
@@ -75,7 +81,7 @@ internal sealed class Prompt : IAsyncDisposable
     /// <summary>Runs the lines of a script. The first that fails ends it, unless <paramref name="keepGoing"/> is set.</summary>
     public async Task<int> RunScriptAsync(bool keepGoing)
     {
-        var (first, number) = (ExitCode.Clean, 0);
+        var (first, last, number) = (ExitCode.Clean, ExitCode.Clean, 0);
         while (!_isOver && await StrictText.ReadLineAsync(_shell.Console.Input, _stop).AsTask().WaitAsync(_stop) is { } line)
         {
             number++;
@@ -83,6 +89,7 @@ internal sealed class Prompt : IAsyncDisposable
                 continue;
             _history.Remember(line);
             var code = await RunAsync(line);
+            last = _isOver ? last : code;
             if (code == ExitCode.Clean)
                 continue;
             first = first == ExitCode.Clean ? code : first;
@@ -92,7 +99,7 @@ internal sealed class Prompt : IAsyncDisposable
             break;
         }
 
-        return first;
+        return _shell.IsZkCli ? last : first;
     }
 
     public ValueTask DisposeAsync() => _shell.CloseAsync();
@@ -103,12 +110,14 @@ internal sealed class Prompt : IAsyncDisposable
         return _shell.WorkingPath.Current is { } path ? $"[{server} {path}] " : $"[{server}] ";
     }
 
-    private async Task<int> RunAsync(string line)
+    public async Task<int> RunAsync(string line)
     {
         try
         {
             // Ctrl+C ends the command, and not the prompt.
-            return await _signals.RunPartAsync(stop => QuollCommand.RunAsync(_lines, LineWords.Split(line), stop));
+            return await _signals.RunPartAsync(stop => _shell.Settings.ZkCli is { } zkCli
+                ? zkCli.RunAsync(_lines, LineWords.Split(line), stop)
+                : QuollCommand.RunAsync(_lines, LineWords.Split(line), stop));
         }
         catch (FormatException e)
         {
@@ -132,12 +141,17 @@ internal sealed class Prompt : IAsyncDisposable
         yield return _shell.Define("connect", again, async invocation =>
         {
             await _shell.CloseAsync();
+            _shell.Settings.ZkCli?.IsClosed = false;
             if (invocation.Parsed.GetValue(servers) is { } others)
                 (_shell.Settings.Server, _shell.WorkingPath.Current) = (others, null);
             var client = await invocation.ConnectAsync();
             _shell.Console.Line($"connected to {client.State.Server}, session {client.Session}");
         }, servers);
-        yield return _shell.Define("close", "End the session.", _ => _shell.CloseAsync().AsTask());
+        yield return _shell.Define("close", "End the session.", _ =>
+        {
+            _shell.Settings.ZkCli?.IsClosed = true;
+            return _shell.CloseAsync().AsTask();
+        });
         yield return new PastCommands().History(_shell, () =>
         {
             foreach (var (number, line) in _history.Last(11))
@@ -153,7 +167,9 @@ internal sealed class Prompt : IAsyncDisposable
         }, which);
         yield return _shell.Define(
             "version", "Show this program's version.",
-            _ => _shell.Console.Line($"quoll {typeof(Prompt).Assembly.GetName().Version!.ToString(3)}"));
+            _ => _shell.Console.Line(_shell.IsZkCli
+                ? $"ZooKeeper CLI version: {ServerCounters.FullVersion}"
+                : $"quoll {typeof(Prompt).Assembly.GetName().Version!.ToString(3)}"));
         var quit = _shell.Define("quit", "End the prompt.", _ => _isOver = true);
         quit.Aliases.Add("exit");
         yield return quit;

@@ -23,13 +23,13 @@ internal static class QuotaCommands
             var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
             if (await client.TryGetAsync(Limits(at), invocation.Stop) is not { } limits)
             {
-                invocation.Show(() => $"absolute path is {Limits(at)}\nquota for {at} does not exist.", () => null);
+                invocation.Show($"absolute path is {Limits(at)}\nquota for {at} does not exist.", "", () => null);
                 return;
             }
 
             var (quota, used) = (QuotaText.Parse(limits.Data), QuotaText.Parse((await client.GetAsync(Stats(at), invocation.Stop)).Data));
             invocation.Show(
-                () => $"absolute path is {Limits(at)}\nOutput quota for {at} {quota}\nOutput stat for {at} {used}",
+                $"absolute path is {Limits(at)}", $"Output quota for {at} {quota}\nOutput stat for {at} {used}",
                 () => new JsonObject { ["quota"] = ToJson(quota), ["stat"] = ToJson(used) });
         }, path);
     }
@@ -80,7 +80,7 @@ internal static class QuotaCommands
             var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
             if (await client.TryGetAsync(Limits(at), invocation.Stop) is not { } znode)
             {
-                invocation.Show(() => $"Quota does not exist for {at}", () => null);
+                invocation.Show($"Quota does not exist for {at}", "", () => null);
                 return;
             }
 

@@ -65,8 +65,13 @@ internal static class ReadCommands
 
             // A file or a pipe receives the unchanged bytes.
             var isPlain = format == ByteFormat.Text && invocation.Format == OutputFormat.Text && !znode.IsDataNull
-                && changed is null && !invocation.Get(dump) && !invocation.Get(stat) && !invocation.Shell.IsInteractive;
-            if (!isPlain || !invocation.Console.TryWrite(znode.Data))
+                && changed is null && !invocation.Get(dump) && !invocation.Get(stat) && shell.IsSingleCommand;
+            if (shell.IsZkCli && invocation.Format == OutputFormat.Text)
+            {
+                // Empty data is an empty line.
+                invocation.Console.Line(Text(znode, format, invocation.Get(dump), invocation.Get(stat)));
+            }
+            else if (!isPlain || !invocation.Console.TryWrite(znode.Data))
             {
                 invocation.Show(
                     () => Text(znode, format, invocation.Get(dump), invocation.Get(stat)),
@@ -104,6 +109,8 @@ internal static class ReadCommands
                 invocation.Console.Error($"Node does not exist: {at}");
 
             await WatchCommands.FollowAsync(invocation, changed);
+            if (found is null && shell.IsZkCli)
+                invocation.ExitCode = ExitCode.Refused;
         }, path, watch.Option, watch.Word);
     }
 

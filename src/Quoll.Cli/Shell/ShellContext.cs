@@ -25,6 +25,12 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
     /// <summary>True at the prompt. There, watches continue in the background; a single command waits for its watch.</summary>
     public bool IsInteractive => settings.Start is not null;
 
+    /// <summary>True if <c>zkCli.sh</c> has started the program.</summary>
+    public bool IsZkCli => settings.ZkCli is not null;
+
+    /// <summary>A single command of <c>quoll</c> waits for its watch, and passes data through pipes.</summary>
+    public bool IsSingleCommand => !IsInteractive && !IsZkCli;
+
     /// <summary>The current client, or null.</summary>
     public ZooKeeperClient? Connected => _client;
 
@@ -128,6 +134,7 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
         var message = e switch
         {
             OperationCanceledException => null,
+            ZooKeeperException refusal when IsZkCli => Errors.AsZkCli(refusal),
             ZooKeeperException refusal => Errors.Explain(refusal, _client),
 
             // The name of the parameter means nothing to the user.
@@ -175,6 +182,14 @@ internal sealed class Invocation(ShellContext shell, ParseResult parsed, Cancell
             Console.Line(JsonAnswer.Write(json()));
         else if (text() is { Length: > 0 } written)
             Console.Line(written);
+    }
+
+    /// <summary>Writes a result, of which Apache's shell writes the remark to standard error.</summary>
+    public void Show(string remark, string text, Func<JsonNode?> json)
+    {
+        if (Format == OutputFormat.Text)
+            (shell.IsZkCli ? Console.Note : (Action<string>)Console.Line)(remark);
+        Show(() => text, json);
     }
 
     /// <summary>Asks the user before the command destroys something.</summary>

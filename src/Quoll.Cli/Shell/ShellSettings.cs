@@ -97,6 +97,9 @@ internal sealed class ShellSettings
     /// <summary>The command line that started the prompt; null for a single command.</summary>
     public ParseResult? Start { get; set; }
 
+    /// <summary>Null unless <c>zkCli.sh</c> has started the program.</summary>
+    public ZkCliMode? ZkCli { get; init; }
+
     /// <summary>The servers of the last <c>connect</c> at the prompt; null for those of the command line.</summary>
     public string? Server { get; set; }
 
@@ -145,6 +148,7 @@ internal sealed class ShellSettings
             ConnectionString = IsGiven(parsed, _server) || Server is null ? Get(parsed, _server)! : Server,
             SessionTimeout = timeout,
             RequestTimeout = timeout,
+            AllowReadOnly = ZkCli is { AllowsReadOnly: true },
             Tls = configuration.Tls,
             Credentials = logins == 0 && configuration.Login is { } login ? [login, .. identities] : identities,
         };

@@ -28,7 +28,7 @@ internal static class WatchCommands
             return;
         var told = invocation.Shell.Watches.ShowAsync(changed, kind);
         invocation.Console.Flush();
-        if (!invocation.Shell.IsInteractive)
+        if (invocation.Shell.IsSingleCommand)
             await told.WaitAsync(invocation.Stop);
     }
 
@@ -49,7 +49,7 @@ internal static class WatchCommands
             var stream = await client.WatchAsync(
                 invocation.Get(path), recursive ? WatchMode.PersistentRecursive : WatchMode.Persistent, invocation.Stop);
             var kind = recursive ? WatchKinds.PersistentRecursive : WatchKinds.Persistent;
-            if (invocation.Shell.IsInteractive)
+            if (!shell.IsSingleCommand)
                 _ = invocation.Shell.Watches.ShowAsync(stream, kind, CancellationToken.None);
             else
                 await FollowAsync(invocation, client, stream, kind);

@@ -37,21 +37,21 @@ internal static class WriteCommands
             var at = invocation.Get(path);
             if (invocation.Get(parents))
                 await CreateParentsAsync(client, at, invocation.Stop);
-            var made = await CreateAsync(client, at, bytes ?? [], options, invocation.Stop);
+            var made = await CreateAsync(client, at, bytes ?? [], options, invocation);
             invocation.Show(
-                () => $"Created {made.Path}", () => new JsonObject { { "path", made.Path }, JsonAnswer.Stat(made.Stat) });
+                $"Created {made.Path}", "", () => new JsonObject { { "path", made.Path }, JsonAnswer.Stat(made.Stat) });
         }, path, data, acl, ephemeral, sequential, container, ttl, parents, file);
     }
 
     // The server names the requested path, although its parent is missing.
     private static async Task<CreateResult> CreateAsync(
-        ZooKeeperClient client, string path, byte[] data, CreateOptions options, CancellationToken stop)
+        ZooKeeperClient client, string path, byte[] data, CreateOptions options, Invocation invocation)
     {
         try
         {
-            return await client.CreateAsync(path, data, options, stop);
+            return await client.CreateAsync(path, data, options, invocation.Stop);
         }
-        catch (NoNodeException e) when (path.LastIndexOf('/') is > 0 and var slash)
+        catch (NoNodeException e) when (!invocation.Shell.IsZkCli && path.LastIndexOf('/') is > 0 and var slash)
         {
             throw new ShellException($"{Errors.Explain(e, client)}\n{path[..slash]} is missing: -p creates it, too.");
         }
@@ -67,7 +67,7 @@ internal static class WriteCommands
             throw new UsageException("The data is given twice: as a word, and by --file.");
         if (invocation.Shell.IsInteractive && file == "-")
             throw new UsageException("At the prompt, --file cannot read from standard input.");
-        var source = file ?? (text == "-" && !invocation.Shell.IsInteractive ? text : null);
+        var source = file ?? (text == "-" && invocation.Shell.IsSingleCommand ? text : null);
         if (source is null)
             return text is null ? null : ZnodeBytes.Read(text, format);
         await using var stream = source == "-" ? Console.OpenStandardInput() : File.OpenRead(source);
@@ -108,7 +108,7 @@ internal static class WriteCommands
         {
             var format = invocation.Get(base64) ? ByteFormat.Base64 : invocation.Bytes;
             var (text, from) = (invocation.Parsed.GetValue(data), invocation.Get(file));
-            var isPiped = text is null && from is null && Console.IsInputRedirected && !invocation.Shell.IsInteractive;
+            var isPiped = text is null && from is null && Console.IsInputRedirected && shell.IsSingleCommand;
             var bytes = await ReadAsync(invocation, text, isPiped ? "-" : from, format)
                 ?? throw new UsageException("The data is missing: a word, --file or standard input.");
             var client = await invocation.ConnectAsync();
