@@ -15,9 +15,16 @@ fi
 version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$source/Directory.Build.props")
 architecture=$(dpkg --print-architecture)
 libc=$(grep -ao 'GLIBC_2\.[0-9]*' "$program" | sort -uV | tail -n 1)
+# Debian's format demands an address, and the project has none.
+maintainer="${DEBFULLNAME:-The Quoll authors} <${DEBEMAIL:-nobody@quoll.invalid}>"
 root=$(mktemp --directory)
 trap 'rm -rf "$root"' EXIT
 chmod 755 "$root"
+umask 022
+
+# The same program gives the same package, byte for byte.
+SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(stat --format=%Y "$program")}
+export SOURCE_DATE_EPOCH
 
 # Install files, each with the rights that it needs and no more.
 put() {
@@ -29,8 +36,24 @@ put 755 /usr/share/quoll/bin "$source"/packaging/bin/zk*.sh
 put 644 /usr/share/quoll/monitoring "$source"/monitoring/*
 put 644 /etc/quoll "$here/zoo.cfg"
 put 644 /usr/lib/systemd/system "$here"/units/*
-put 644 /usr/share/doc/quoll "$source"/docs/{operations,backups,security,migration,shell}.md "$source/CHANGELOG.md"
-install -D --mode=644 "$source/LICENSE" "$root/usr/share/doc/quoll/copyright"
+put 755 /usr/share/quoll "$here/serve"
+install -D --mode=644 "$here/lintian-overrides" "$root/usr/share/lintian/overrides/quoll"
+
+docs=/usr/share/doc/quoll
+put 644 "$docs" "$source"/docs/*.md "$source"/{CHANGELOG,SECURITY}.md "$here/copyright"
+put 644 "$docs/decisions" "$source"/docs/decisions/*
+put 644 "$docs/pictures" "$source"/docs/pictures/*
+# The pages are in one folder here. Links to the sources become plain text.
+sed -Ei 's#\]\(docs/#](#g; s#\]\(\.\./(CHANGELOG|SECURITY)#](\1#g' "$root$docs"/*.md
+sed -Ei 's#\[([^][]*)\]\((\.\./|samples/|src/|tests/|README|CONTRIBUTING)[^)]*\)#\1#g' "$root$docs"/*.md
+gzip -9n > "$root$docs/changelog.gz" <<END
+quoll ($version) unstable; urgency=medium
+
+  * The changes are in $docs/CHANGELOG.md.
+
+ -- $maintainer  $(date --utc --rfc-email --date="@$SOURCE_DATE_EPOCH")
+END
+
 for shell in bash:bash-completion/completions/quoll zsh:zsh/vendor-completions/_quoll fish:fish/vendor_completions.d/quoll.fish; do
   file=$root/usr/share/${shell#*:}
   install -D --mode=644 /dev/null "$file"
@@ -40,16 +63,17 @@ done
 echo '_quoll "$@"' >> "$root/usr/share/zsh/vendor-completions/_quoll"
 
 put 755 /DEBIAN "$here"/control/*
+(cd "$root" && find usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum) > "$root/DEBIAN/md5sums"
 echo /etc/quoll/zoo.cfg > "$root/DEBIAN/conffiles"
 cat > "$root/DEBIAN/control" <<END
 Package: quoll
 Version: $version
 Architecture: $architecture
-Maintainer: The Quoll authors
+Maintainer: $maintainer
 Section: net
 Priority: optional
 Installed-Size: $(du --summarize --apparent-size --block-size=1024 "$root" | cut -f 1)
-Depends: libc6 (>= ${libc#GLIBC_}), libssl3 | libssl3t64, adduser, init-system-helpers
+Depends: libc6 (>= ${libc#GLIBC_}), libssl3 | libssl3t64, adduser
 Recommends: ca-certificates
 Suggests: libgssapi-krb5-2
 Description: ZooKeeper server, client and shell
@@ -58,9 +82,6 @@ Description: ZooKeeper server, client and shell
  clients of ZooKeeper work with it, and so do its data directories and zoo.cfg.
 END
 
-# The same program gives the same package, byte for byte.
-SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(stat --format=%Y "$program")}
-export SOURCE_DATE_EPOCH
 mkdir -p "$target"
 package=$target/quoll_${version}_$architecture.deb
 dpkg-deb --root-owner-group -Zxz -z"${COMPRESSION:-6}" --build "$root" "$package" > /dev/null

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Packages;
@@ -6,23 +7,23 @@ namespace Quoll.Interop.Packages;
 /// <summary>The Debian package, on a copy of this machine. There, a script of the tests stands for systemd.</summary>
 public sealed class DebianPackageTests
 {
+    private const string WithSystemd = """
+        mkdir -p /run/systemd/system
+        mv /usr/bin/systemctl /usr/bin/systemctl.real
+        install systemctl /usr/bin
+        rm -f /usr/sbin/policy-rc.d   # forbids services, on machines that are containers
+        """;
+
     [Fact]
     public async Task The_commands_of_the_page_install_a_server_which_an_upgrade_does_not_restart_and_a_purge_deletes()
     {
         CleanRoot.Require("dpkg-deb", "systemd-analyze");
         using var files = new TempDirectory();
-        var package = files.File("artifacts/package");
-        var build = new ProcessStartInfo(
-            Path.Combine(PackagingScript.Source, "packaging/deb/build.sh"), [package, ServerCommand.QuollProgram]);
-        build.Environment["COMPRESSION"] = "0";
-        (await PackagingScript.RunAsync(build)).Success();
-        File.Copy(Path.Combine(PackagingScript.Source, "tests/Quoll.Interop/Packages/systemctl.py"), files.File("systemctl"));
+        await BuildAsync(files);
 
         var output = await CleanRoot.RunAsync(files.Path, $"""
-            mkdir -p /run/systemd/system
-            mv /usr/bin/systemctl /usr/bin/systemctl.real
-            install systemctl /usr/bin
-            rm -f /usr/sbin/policy-rc.d   # forbids services, on machines that are containers
+            {WithSystemd}
+            rm -rf /etc/zookeeper
             {string.Join('\n', CommandsOfPage())}
             systemd-analyze verify quoll.service quoll-backup.service quoll-backup.timer
             systemctl is-enabled quoll quoll-backup.timer
@@ -35,7 +36,7 @@ public sealed class DebianPackageTests
             curl --silent --fail http://127.0.0.1:7000/metrics | grep '^quoll_backup_age_seconds'
 
             process=$(pgrep -x quoll)
-            dpkg --install {package[(files.Path.Length + 1)..]}/*.deb
+            dpkg --install artifacts/package/*.deb
             [ "$process" = "$(pgrep -x quoll)" ]
 
             systemctl stop quoll
@@ -62,6 +63,66 @@ public sealed class DebianPackageTests
         Assert.Contains("\nEverything is whole.", output, StringComparison.Ordinal);
         Assert.Contains("\nMode: standalone\nquoll_info{", output, StringComparison.Ordinal);
         Assert.Contains("\nThe server still runs the version before.", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Beside_another_ZooKeeper_no_empty_server_takes_its_port()
+    {
+        CleanRoot.Require("dpkg-deb", "systemctl", "/etc/zookeeper/conf/zoo.cfg");
+        using var files = new TempDirectory();
+        await BuildAsync(files);
+
+        var output = await CleanRoot.RunAsync(files.Path, $$"""
+            {{WithSystemd}}
+            add() { dpkg --install artifacts/package/*.deb >&2; systemctl is-enabled quoll || true; }
+            start() { if systemctl restart quoll; then echo serves; else echo refuses; fi; }
+            add
+            start
+            touch /var/lib/quoll/start-empty
+            start
+            rm /var/lib/quoll/start-empty
+            start
+            sed -i s/=2181/=2182/ /etc/quoll/zoo.cfg
+            start
+            quoll create /own --server 127.0.0.1:2182
+            sed -i s/=2182/=2181/ /etc/quoll/zoo.cfg
+            start
+
+            cp /usr/bin/quoll /tmp/other
+            dpkg --purge quoll >&2
+            mv /etc/zookeeper /tmp
+            /tmp/other serve --set dataDir=/tmp/data >&2 &
+            /tmp/other ls / --timeout 60s >&2
+            add
+            """);
+        Assert.Equal("disabled\nrefuses\nserves\nrefuses\nserves\nCreated /own\nserves\ndisabled\n", output);
+    }
+
+    [Fact]
+    public async Task Lintian_finds_no_error_and_the_pages_link_only_to_packaged_files()
+    {
+        Prerequisites.Require("gcc", "dpkg-deb", "lintian");
+        using var files = new TempDirectory();
+        var package = await BuildAsync(files);
+
+        (await PackagingScript.RunAsync(new ProcessStartInfo("lintian", ["--fail-on", "error", package]))).Success();
+
+        (await PackagingScript.RunAsync(new ProcessStartInfo("dpkg-deb", ["-x", package, files.Path]))).Success();
+        Assert.Empty(
+            from page in Directory.GetFiles(files.File("usr/share/doc/quoll"), "*.md", SearchOption.AllDirectories)
+            from link in Regex.Matches(File.ReadAllText(page), @"\]\(([\w./-]+)[#)]")
+            where !Path.Exists(Path.Combine(Path.GetDirectoryName(page)!, link.Groups[1].Value))
+            select $"{Path.GetFileName(page)}: {link}");
+    }
+
+    private static async Task<string> BuildAsync(TempDirectory files)
+    {
+        var source = PackagingScript.Source;
+        File.Copy(Path.Combine(source, "tests/Quoll.Interop/Packages/systemctl.py"), files.File("systemctl"));
+        string[] arguments = [files.File("artifacts/package"), ServerCommand.QuollProgram];
+        var build = new ProcessStartInfo(Path.Combine(source, "packaging/deb/build.sh"), arguments);
+        build.Environment["COMPRESSION"] = "0";
+        return (await PackagingScript.RunAsync(build)).Success().Trim();
     }
 
     private static string BlockWith(string text) => File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/install.md"))

@@ -5,6 +5,7 @@ The real program, renamed to systemctl.real, does what needs no systemd, such as
 """
 import glob
 import os
+import select
 import signal
 import socket
 import subprocess
@@ -47,7 +48,6 @@ def start(unit):
     command += os.path.expandvars(values["ExecStart"]).split()
     manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
     manager.bind(f"\0{unit}")
-    manager.settimeout(30)
     environment["NOTIFY_SOCKET"] = f"@{unit}"
     directory = values.get("WorkingDirectory", "/")
     with open(f"/tmp/{unit}.log", "ab") as log:
@@ -57,8 +57,11 @@ def start(unit):
         sys.exit(process.wait())
     with open(f"/run/{unit}.pid", "w", encoding="utf-8") as file:
         file.write(str(process.pid))
-    while manager.recv(4096) != b"READY=1":
-        pass
+    ended = os.pidfd_open(process.pid)
+    while manager in select.select([manager, ended], [], [], 30)[0]:
+        if manager.recv(4096) == b"READY=1":
+            return
+    sys.exit(f"{unit} did not start; its exit code is {process.poll()}")
 
 
 def stop(unit):
