@@ -13,6 +13,10 @@ elif command -v bash > /dev/null; then
   case $(readlink -f -- "$0") in */zk*.sh) exec bash "$0" "$@" ;; esac
 fi
 
+# The image names /conf, but its entry point for Bitnami's chart has another folder.
+if [ "${ZOOCFGDIR-}" = /conf ] && [ -f /opt/bitnami/zookeeper/conf/zoo.cfg ] && [ ! -f /conf/zoo.cfg ]; then
+  ZOOCFGDIR=/opt/bitnami/zookeeper/conf
+fi
 if [ "${1-}" = --config ] && [ $# -gt 1 ]; then
   ZOOCFGDIR=$2
   shift 2

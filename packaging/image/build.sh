@@ -14,6 +14,7 @@ level=${COMPRESSION:-6}
 packages=(
   base-files base-passwd libc6 libssl3 libgssapi-krb5-2 tzdata netbase usr-is-merged
   bash dash coreutils util-linux grep sed mawk findutils hostname procps curl netcat-openbsd openssl gzip ca-certificates
+  libc-bin wget
 )
 
 if [ "$(stat --format=%s "$program")" -lt 5000000 ]; then
@@ -98,6 +99,9 @@ printf '#!/bin/sh\nexec zkServer.sh start-foreground\n' > "$root/$bitnami/run.sh
 chmod 755 "$root/$bitnami/run.sh"
 ln -s "$bitnami/run.sh" "$root/run.sh"
 mkdir -p "$root/bitnami/zookeeper" "$root/opt/bitnami/zookeeper/conf"
+ln -s /zookeeper/bin "$root/opt/bitnami/zookeeper/bin"
+install --mode=755 "$here/bitnami-healthcheck.sh" "$root/$bitnami/healthcheck.sh"
+install --mode=755 "$here/keytool.sh" "$root/usr/bin/keytool"
 
 tar --create --file="$work/layer.tar" --directory="$root" --sort=name --numeric-owner --owner=0 --group=0 \
   --mtime="@$SOURCE_DATE_EPOCH" ./docker-entrypoint.sh ./entrypoint.sh ./run.sh ./opt ./usr ./zookeeper
@@ -129,7 +133,7 @@ cat > "$work/config" <<END
       "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/zookeeper/bin",
       "ZOO_CONF_DIR=/conf", "ZOOCFGDIR=/conf", "ZOO_DATA_DIR=/data", "ZOO_DATA_LOG_DIR=/datalog", "ZOO_LOG_DIR=/logs",
       "ZOO_TICK_TIME=2000", "ZOO_INIT_LIMIT=5", "ZOO_SYNC_LIMIT=2", "ZOO_MAX_CLIENT_CNXNS=60", "ZOO_STANDALONE_ENABLED=true",
-      "SERVER_JVMFLAGS=-Dzookeeper.admin.serverAddress=0.0.0.0", "ZOO_ADMINSERVER_ENABLED=true",
+      "QUOLL_DEFAULT_FLAGS=-Dzookeeper.admin.serverAddress=0.0.0.0", "ZOO_ADMINSERVER_ENABLED=true",
       "ZOO_AUTOPURGE_PURGEINTERVAL=1", "ZOO_AUTOPURGE_SNAPRETAINCOUNT=3"
     ],
     "Entrypoint": ["/docker-entrypoint.sh"], "Cmd": ["zkServer.sh", "start-foreground"], "WorkingDir": "/zookeeper",

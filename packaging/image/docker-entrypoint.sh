@@ -3,10 +3,25 @@
 set -ef
 
 # Only a server changes the owners, and runs as the user that its volumes are for.
-if [ "$1" = zkServer.sh ] && [ "$(id -u)" = 0 ]; then
-  chown -R zookeeper:zookeeper "$ZOO_CONF_DIR" "$ZOO_DATA_DIR" "$ZOO_DATA_LOG_DIR" "$ZOO_LOG_DIR" 2> /dev/null || true
-  exec setpriv --reuid=zookeeper --regid=zookeeper --init-groups "$0" "$@"
-fi
+changes_user=false
+[ "$1" != zkServer.sh ] || [ "$(id -u)" != 0 ] || changes_user=true
+
+# The other entry point sets up its own configuration.
+case $1 in /entrypoint.sh | /opt/bitnami/scripts/zookeeper/entrypoint.sh) exec "$@" ;; esac
+
+# Refuse a switch of Bitnami's image unless it has one of the values that protect nothing.
+only() {
+  local harmless="^($1)?$" name file value
+  for name in "${@:2}"; do
+    file=${name}_FILE value=${!name}
+    if [[ ${!file} || ! ${value,,} =~ $harmless ]]; then
+      echo "$name has no effect here. For Bitnami's variables, use the command: /entrypoint.sh /run.sh" >&2
+      exit 2
+    fi
+  done
+}
+only 'no|false|off|0' ZOO_ENABLE_AUTH ZOO_ENABLE_QUORUM_AUTH ZOO_TLS_CLIENT_ENABLE ZOO_TLS_QUORUM_ENABLE
+only 'yes|true|1' ALLOW_ANONYMOUS_LOGIN ALLOW_EMPTY_PASSWORD
 
 if [ ! -f "$ZOO_CONF_DIR/zoo.cfg" ]; then
   {
@@ -25,6 +40,13 @@ if [ ! -f "$ZOO_CONF_DIR/zoo.cfg" ]; then
       echo "$line"
     done
   } > "$ZOO_CONF_DIR/zoo.cfg"
+  if $changes_user; then chown zookeeper: "$ZOO_CONF_DIR/zoo.cfg" || true; fi
+fi
+
+if $changes_user; then
+  # Some volumes refuse this, and are writable anyway. The server checks that.
+  chown -R zookeeper: "$ZOO_DATA_DIR" "$ZOO_DATA_LOG_DIR" "$ZOO_LOG_DIR" || true
+  exec setpriv --reuid=zookeeper --regid=zookeeper --init-groups "$0" "$@"
 fi
 [ -f "$ZOO_DATA_DIR/myid" ] || echo "${ZOO_MY_ID:-1}" > "$ZOO_DATA_DIR/myid"
 

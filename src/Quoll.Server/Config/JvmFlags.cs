@@ -14,6 +14,9 @@ internal sealed class JvmFlags
     /// <summary>Set by <c>zkEnv.sh</c>: the flags that the environment had before that.</summary>
     private const string Inherited = "QUOLL_INHERITED_FLAGS";
 
+    /// <summary>Set by the container image: flags that every other source overrides.</summary>
+    private const string Defaults = "QUOLL_DEFAULT_FLAGS";
+
     /// <summary>In the order of Java's command line, on which the last flag counts.</summary>
     private static readonly string[] Variables = ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "SERVER_JVMFLAGS", "JVMFLAGS", "_JAVA_OPTIONS"];
 
@@ -31,6 +34,7 @@ internal sealed class JvmFlags
         (_environment, _report) = (environment, report);
         var directory = Path.GetDirectoryName(configFile);
         var variables = new ShellVariables(directory ?? "", environment);
+        Keep(Defaults);
         if (directory is not null)
         {
             ReadDebians(directory);
@@ -39,7 +43,7 @@ internal sealed class JvmFlags
                 variables.Read(file);
         }
 
-        KeepInherited();
+        Keep(Inherited, "SERVER_JVMFLAGS", "JVMFLAGS");
         foreach (var name in Variables.Where(name => name.EndsWith("JVMFLAGS", StringComparison.Ordinal) || variables.IsExported(name)))
             Take(variables, name);
         DoubtTheRest(variables);
@@ -72,9 +76,9 @@ internal sealed class JvmFlags
     }
 
     // A script that replaces a variable must not undo the settings of a container or a service. Only skipACL is too dangerous to keep.
-    private void KeepInherited()
+    private void Keep(params string[] names)
     {
-        foreach (var name in (string[])[Inherited, "SERVER_JVMFLAGS", "JVMFLAGS"])
+        foreach (var name in names)
         {
             var source = new ShellText("", name == Inherited ? "SERVER_JVMFLAGS or JVMFLAGS" : name);
             Settings.AddRange(JavaProperties.In(_environment(name) ?? "")

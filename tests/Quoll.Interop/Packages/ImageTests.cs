@@ -28,4 +28,36 @@ public sealed class ImageTests(ImageRoot image)
         Assert.Equal(0, code);
         Assert.True(took < TimeSpan.FromSeconds(5), $"stopping took {took}");
     }
+
+    [Theory]
+    [InlineData("SERVER_JVMFLAGS=-Xmx1g", true)]
+    [InlineData("JAVA_TOOL_OPTIONS=-Dzookeeper.admin.serverAddress=127.0.0.1", false)]
+    public async Task Probes_reach_the_admin_server_unless_a_setting_moves_it(string variable, bool isReached)
+    {
+        using var lan = Ensembles.Lan.Create(1);
+        await using var container = await Container.RunAsync(image, lan.PlaceOf(1), [variable]);
+        await container.UntilAsync("wget -qO- http://127.0.0.1:8080/commands/ruok");
+
+        var probe = await container.ExecAsync($"curl -sf http://{lan.PlaceOf(1).Address}:8080/commands/ruok");
+        Assert.Equal(isReached, probe.ExitCode == 0);
+    }
+
+    [Fact]
+    public async Task The_image_has_the_tools_of_charts_keeps_the_owner_of_conf_and_ignores_no_protection()
+    {
+        using var lan = Ensembles.Lan.Create(1);
+        var start = "chown 7 /conf; exec /docker-entrypoint.sh zkServer.sh start-foreground";
+        await using var container = await Container.RunAsync(image, lan.PlaceOf(1), [], command: ["sh", "-c", start]);
+        await container.UntilAsync("zkServer.sh status");
+
+        var run = await container.ExecAsync("""
+            set -e
+            getent hosts localhost >&2
+            openssl verify -no_check_time /usr/share/ca-certificates/mozilla/Amazon_Root_CA_1.crt >&2
+            stat --format=%u /conf | gzip | gunzip
+            ZOO_ENABLE_AUTH=Yes /docker-entrypoint.sh true || echo $?
+            ZOO_ENABLE_AUTH=No ALLOW_ANONYMOUS_LOGIN=yes /docker-entrypoint.sh true
+            """);
+        Assert.Equal("7\n2\n", run.Success());
+    }
 }
