@@ -80,7 +80,7 @@ internal static class QuotaCommands
             var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
             if (await client.TryGetAsync(Limits(at), invocation.Stop) is not { } znode)
             {
-                invocation.Show($"Quota does not exist for {at}", "", () => null);
+                invocation.Show(() => $"Quota does not exist for {at}", () => null);
                 return;
             }
 
