@@ -120,7 +120,7 @@ case ${2-} in
   */*) ZOOCFG=$2 ;;
   *) ZOOCFG=$ZOOCFGDIR/$2 ;;
 esac
-log="$ZOO_LOG_DIR/zookeeper-${USER:-$(id -un)}-server-$(uname -n).out"
+log="$ZOO_LOG_DIR/zookeeper-${USER:-$(id -un 2> /dev/null)}-server-$(uname -n).out"
 
 case ${1-} in
   version) exec "$QUOLL" toolkit version ;;

@@ -4,7 +4,7 @@ ZOOCFGDIR=/opt/bitnami/zookeeper/conf
 . /zookeeper/bin/zkEnv.sh
 
 ask() {
-  timeout "${ZOO_HC_TIMEOUT:-5}" quoll health "$@"
+  timeout --verbose "${ZOO_HC_TIMEOUT:-5}" quoll health "$@"
 }
 
 plain=$(value_of clientPort) secure=$(value_of secureClientPort)
