@@ -63,7 +63,8 @@ public sealed partial class ZkCliScriptTests
     {
         await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll)
         {
-            Settings = ["reconfigEnabled=true", "skipACL=yes", "readonlymode.enabled=true", "localSessionsEnabled=true"],
+            Settings =
+                ["reconfigEnabled=true", "skipACL=yes", "readonlymode.enabled=true", "localSessionsEnabled=true"],
         });
         var server = ensemble.Servers[0];
         var line = $"server.3=127.0.0.1:{LoopbackPorts.Free()}:{LoopbackPorts.Free()};{LoopbackPorts.Free()}";
@@ -75,7 +76,8 @@ public sealed partial class ZkCliScriptTests
         ensemble.Servers[1].Kill();
         await Deadline.UntilAsync(TimeSpan.FromSeconds(60), "the server is read-only", async () =>
             await server.AskAsync("isro") == "ro");
-        Assert.Equal("[config, quota]\ncode 0\n", (await RunAsync(Quolls, server.Address, "zk -r ls /zookeeper")).Output);
+        var read = await RunAsync(Quolls, server.Address, "zk -r ls /zookeeper");
+        Assert.Equal("[config, quota]\ncode 0\n", read.Output);
     }
 
     // Apache's shell reports its connection from another thread, but before its first command if it waits for it.

@@ -20,5 +20,6 @@ openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout /tmp/key 
   -addext "subjectAltName=DNS:$HOSTNAME.zk" -x509 -CA /mnt/ca.pem -CAkey /mnt/ca.key -out /tmp/certificate
 cat /tmp/certificate >> /tmp/key
 export ZOO_TLS_QUORUM_ENABLE=true ZOO_TLS_QUORUM_KEYSTORE_FILE=/tmp/key ZOO_TLS_QUORUM_TRUSTSTORE_FILE=/mnt/ca.pem \
-  ZOO_ENABLE_QUORUM_AUTH=yes ZOO_QUORUM_{LEARNER_USER,SERVER_USERS}=zk ZOO_QUORUM_{LEARNER_PASSWORD,SERVER_PASSWORDS}=hush
+  ZOO_ENABLE_QUORUM_AUTH=yes ZOO_QUORUM_{LEARNER_USER,SERVER_USERS}=zk \
+  ZOO_QUORUM_{LEARNER_PASSWORD,SERVER_PASSWORDS}=hush
 exec /entrypoint.sh /run.sh
