@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Text.RegularExpressions;
@@ -13,16 +14,21 @@ internal sealed partial class Lan : IDisposable
 {
     private const string Nobody = "02:00:00:00:00:01";
 
+    // A network may outlive many later ones, so its subnet is used again only after its end.
+    private static readonly ConcurrentQueue<int> FreeSubnets = new(Enumerable.Range(0, 16));
+
     // Part of the names of interfaces, which have at most 15 characters.
     private static int _made;
     private readonly string _name = $"q{Environment.ProcessId:x}-{Interlocked.Increment(ref _made):x}";
     private readonly string _subnet;
     private readonly int _places;
+    private int? _slot;
 
     private Lan(int places)
     {
         _places = places;
-        _subnet = $"10.{128 + (Environment.ProcessId % 64)}.{(Environment.ProcessId / 64 % 16 * 16) + (_made % 16)}";
+        _slot = FreeSubnets.TryDequeue(out var free) ? free : throw new InvalidOperationException("no free subnet");
+        _subnet = $"10.{128 + (Environment.ProcessId % 64)}.{(Environment.ProcessId / 64 % 16 * 16) + _slot}";
         AppDomain.CurrentDomain.ProcessExit += OnProcessExit;
     }
 
@@ -90,6 +96,9 @@ internal sealed partial class Lan : IDisposable
         for (var number = 1; number <= _places; number++)
             TryIp("netns", "del", NamespaceOf(number));
         TryIp("link", "del", _name);
+        if (_slot is { } slot)
+            FreeSubnets.Enqueue(slot);
+        _slot = null;
     }
 
     private void Drop(int number, string what)
