@@ -61,6 +61,9 @@ public sealed class QuorumPeer
     /// <summary>Null for a standalone server.</summary>
     internal EpochTable? EpochTable => _member?.Roles.Ensemble.Keeper.Table;
 
+    /// <inheritdoc cref="Participant.IsEnsembleEmpty"/>
+    internal bool IsEnsembleEmpty => _member?.IsEnsembleEmpty == true;
+
     /// <summary>The commit mark of a member of an ensemble.</summary>
     internal Zxid? Mark => _member?.Roles.Ensemble.Keeper.Mark;
 

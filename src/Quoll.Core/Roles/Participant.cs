@@ -7,11 +7,17 @@ namespace Quoll.Core.Roles;
 /// <summary>This server as a member of an ensemble: passes each event to the role that it concerns.</summary>
 internal sealed class Participant(RoleChanges roles, Replica replica, Outbox outbox)
 {
+    private readonly EmptyMembers _empty = new(roles.Ensemble.Self, roles.Ensemble.Members);
+
     public LeaderReport? Report => roles.Leader is { Phase: LeaderPhase.Broadcasting } leader
         ? LeaderReport.Of(leader, replica.Leading?.Syncs!.Count ?? 0, roles.Now)
         : null;
 
     public RoleChanges Roles => roles;
+
+    /// <summary>True if this voter has no data and no leader, and all other members have shown the same.</summary>
+    public bool IsEnsembleEmpty =>
+        roles is { State: ServerState.Looking, Ensemble: { IsLost: true, Votes: true } } && _empty.AreAllOthers;
 
     public void Advance(Instant now)
     {
@@ -29,6 +35,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
             ensemble.Pauses.OnReceived(from, ensemble.Awake, LeaderWatch.TimesAlone * ensemble.LeaderTimeout);
             ensemble.CompareConfig(from, Notification.ConfigIn(bytes));
             roles.OnConfigReceived(from);
+            _empty.OnNotification(from, notification);
             ((FastLeaderElection)roles.Election).OnNotification(from, notification);
             roles.Learner?.Watch.OnReport(from, notification.Hears(roles.Watched));
             roles.Learner?.Advance(roles.Now);

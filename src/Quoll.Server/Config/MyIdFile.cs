@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Quoll.Core.Election;
 using Quoll.Core.Quorum;
+using Quoll.Storage;
 
 namespace Quoll.Server.Config;
 
@@ -19,7 +21,10 @@ internal static class MyIdFile
 
     private const int MaxNumber = 64;
 
-    /// <summary>Reads the file. Returns null, and reports an error, if it names no server of the ensemble.</summary>
+    /// <summary>
+    /// Reads the file. Without it, an empty server takes the one line whose host is this machine. Returns null, and
+    /// reports an error, if that gives no server of the ensemble.
+    /// </summary>
     public static long? Read(ServerConfig config, EnsembleConfig ensemble, Setting at, ConfigReport report)
     {
         var path = Path.Combine(config.Storage.DataDir, Name);
@@ -27,14 +32,11 @@ internal static class MyIdFile
         string? text;
         try
         {
-            using var reader = new StreamReader(path);
-            var start = new char[MaxNumber];
-            text = new string(start, 0, reader.ReadBlock(start)).Split('\n')[0].Trim();
+            text = Path.Exists(path) ? FirstLineOf(path) : $"{FindByAddress(config, ensemble)}";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            report.Error(at, $"{path} can't be read: {e.Message} It must hold the id of this server, one of {servers}");
-            return null;
+            return Fail($"{path} can't be read: {e.Message} myid must hold the id of this server, one of {servers}");
         }
 
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id))
@@ -61,6 +63,38 @@ internal static class MyIdFile
         settings.Self.Addresses.All(address => IsHere(address.Host) == false)
             ? settings.Ensemble!.Members.Values.FirstOrDefault(other => IsHere(other.Addresses[0].Host) == true)
             : null;
+
+    private static string FirstLineOf(string path)
+    {
+        using var reader = new StreamReader(path);
+        var start = new char[MaxNumber];
+        return new string(start, 0, reader.ReadBlock(start)).Split('\n')[0].Trim();
+    }
+
+    /// <exception cref="IOException">The server needs the file.</exception>
+    private static long FindByAddress(ServerConfig config, EnsembleConfig ensemble)
+    {
+        var storage = config.Storage;
+        if (!Directory.Exists(storage.DataDir))
+            throw new IOException("dataDir does not exist; mount its disk, or create it for a new server.");
+        if (HasData(storage.DataDir) || (storage.LogDir.Length > 0 && HasData(storage.LogDir)))
+            throw Missing("the data may be that of another server");
+        if (ensemble.Voters.Count == 1 || config.Quorum.ElectionAlg == ElectionAlgorithm.Basic)
+            throw Missing("a server cannot ask whether the ensemble is new with one voter, or with electionAlg=0");
+        var here = ensemble.Members.Values.Where(member => member.Addresses.Any(at => IsHere(at.Host) == true));
+        return here.Select(member => member.Id).Order().ToArray() switch
+        {
+            [var id] => id,
+            [] => throw Missing("no server has an address of this machine"),
+            var ids => throw Missing($"the servers {string.Join(", ", ids)} all have addresses of this machine"),
+        };
+
+        static IOException Missing(string why) => new($"The file is missing, and {why}.");
+    }
+
+    private static bool HasData(string directory) =>
+        new DirectoryInfo(Path.Combine(directory, DataFiles.Version)) is { Exists: true } files
+        && files.EnumerateFileSystemInfos().Any();
 
     // Null for a name that is unknown, and for a wildcard address, which every machine has.
     private static bool? IsHere(string host)

@@ -10,17 +10,24 @@ namespace Quoll.Server.Host;
 /// <summary>Decides whether a server whose data directory is empty is new, or has lost its data and so has no vote.</summary>
 internal static class EmptyDirectory
 {
+    /// <returns>True if the other members decide whether the server is new.</returns>
     /// <exception cref="StorageException">The server stands alone, and must not begin with an empty directory.</exception>
-    public static void Check(ServerConfig config, DataDirectory directory, RecoveredState state, ILogger logger)
+    public static bool Check(ServerConfig config, DataDirectory directory, RecoveredState state, ILogger logger)
     {
         var wasMember = state.Members is not null;
+        var marker = DataDirectory.MarkerOfNew(config.Storage);
+        var asks = new AskFirstFile(directory.Disk, config).Exists && !File.Exists(marker);
         if (!wasMember && directory.MayBeNew(config.Storage))
         {
-            logger.NewServer(directory.Snapshots);
-            return;
+            asks &= config.Quorum.Ensemble is { Voters.Count: > 1 };
+            state.IsLost |= asks;
+            if (asks)
+                logger.NewOrLost(directory.Snapshots, marker);
+            else
+                logger.NewServer(directory.Snapshots);
+            return asks;
         }
 
-        var marker = DataDirectory.MarkerOfNew(config.Storage);
         if (config.Quorum.Ensemble is not { Voters.Count: > 1 })
         {
             throw new StorageException(
@@ -32,5 +39,6 @@ internal static class EmptyDirectory
             logger.LostMember(directory.Snapshots, Path.Combine(directory.Snapshots, MembersFile.Name));
         else
             logger.LostServer(directory.Snapshots, marker);
+        return false;
     }
 }

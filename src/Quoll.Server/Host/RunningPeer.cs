@@ -3,6 +3,7 @@ using Quoll.Hosting;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
+using Quoll.Server.Peers;
 using Quoll.Storage;
 
 namespace Quoll.Server.Host;
@@ -62,6 +63,9 @@ internal sealed class RunningPeer
 
     public PeerLoop Loop { get; }
 
+    /// <summary>True if the server has started without data, and is new if all other members are.</summary>
+    public bool MayBeFounder { get; private set; }
+
     /// <summary>Completes with the reason if the disk has failed, or an invariant was broken.</summary>
     public Task<Exception> Failed => _failed.Task;
 
@@ -114,12 +118,14 @@ internal sealed class RunningPeer
 
     private (RecoveredState State, RecoveryReport Report) Recover(FileEventLog events)
     {
+        if (new AskFirstFile(Directory.Disk, _context.Config).SaveWithMissingId())
+            _context.Logger.IdFound(Options.ServerId);
         foreach (var aside in new PendingRestore(Directory).Install(PeerLoop.WallClock))
             events.OnSetAside(aside);
         var (state, report) = DirectoryOpener.Open(Files, Options, events);
         events.OnRead(state, report);
         if (report.Empty)
-            EmptyDirectory.Check(_context.Config, Directory, state, _context.Logger);
+            MayBeFounder = EmptyDirectory.Check(_context.Config, Directory, state, _context.Logger);
         if (state.MissingLog is { } missing)
             _context.Logger.LogMissing(missing);
         if (state.Members is { } members)
@@ -160,7 +166,8 @@ internal sealed class RunningPeer
         _context.Logger.SlowSync((long)took.TotalMilliseconds);
     }
 
-    private void Fail(Exception e)
+    /// <summary>Ends the server because of an error.</summary>
+    public void Fail(Exception e)
     {
         try
         {

@@ -16,6 +16,7 @@ internal sealed class ServerHost : IAsyncDisposable
     private readonly HeapTrimmer _trimmer = new();
     private readonly List<Timer> _timers = [];
     private readonly Timer _purging;
+    private readonly FoundingWatch _founding;
 
     /// <summary>Null unless systemd waits for the server's reports.</summary>
     private readonly ServiceManager? _service;
@@ -23,6 +24,7 @@ internal sealed class ServerHost : IAsyncDisposable
     public ServerHost(ServerParts parts, IAsyncDisposable admin)
     {
         (_parts, _admin, _logger) = (parts, admin, parts.Context.Logger);
+        _founding = new FoundingWatch(parts);
         var tick = TimeSpan.FromMilliseconds(Math.Clamp(parts.Peer.Options.TickTime / 4, 10, 500));
         _timers.Add(new Timer(_ => Tick(), null, tick, tick));
         _timers.Add(new Timer(_ => _ = TrimAsync(), null, HeapTrimmer.Interval, HeapTrimmer.Interval));
@@ -101,6 +103,7 @@ internal sealed class ServerHost : IAsyncDisposable
         _parts.Peer.Tick();
         _parts.Context.Refusals.Audit?.Look();
         _parts.Network.Tick();
+        _founding.Look();
     }
 
     private async Task TrimAsync()

@@ -57,6 +57,20 @@ internal static partial class PeerLogMessages
         + "has sent it all data. If it is to be new, stop it and create the file {Marker}")]
     public static partial void LostServer(this ILogger logger, string directory, string marker);
 
+    [LoggerMessage(570, LogLevel.Information,
+        "myid was missing: this is server {Id}, because only that line has an address of this machine")]
+    public static partial void IdFound(this ILogger logger, long id);
+
+    [LoggerMessage(571, LogLevel.Warning,
+        "the data directory {Directory} is empty: this server is new, or its disk is lost or not mounted. It does not "
+        + "vote until a leader has sent it all data, or all other servers have reported that they are empty. "
+        + "To declare it new, stop it and create the file {Marker}")]
+    public static partial void NewOrLost(this ILogger logger, string directory, string marker);
+
+    [LoggerMessage(572, LogLevel.Information,
+        "all servers are empty, so the ensemble is new: this server starts again, with a vote")]
+    public static partial void EnsembleIsNew(this ILogger logger);
+
     [LoggerMessage(56, LogLevel.Warning, "truncated the history after {Zxid}: the leader does not have the rest")]
     public static partial void HistoryTruncated(this ILogger logger, string zxid);
 

@@ -42,6 +42,34 @@ public sealed class EnsembleLinesTests : ConfigScratch
         Assert.Contains(why, OnlyError([.. Three, .. Limits]).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void An_empty_server_without_myid_takes_the_line_of_this_machine_and_reading_writes_nothing()
+    {
+        Directory.CreateDirectory(DataDir);
+
+        var config = Good(["server.1=192.0.2.1:2888:3888", "server.7=127.0.0.1:2888:3888", .. Limits]);
+
+        Assert.Equal(7, config.Quorum.ServerId);
+        Assert.Empty(Directory.GetFileSystemEntries(DataDir));
+    }
+
+    [Theory]
+    [InlineData("192.0.2.1:1:2", "192.0.2.2:1:2", "data", "no server has an address of this machine")]
+    [InlineData("127.0.0.1:1:2", "127.0.0.1:3:4", "data", "the servers 1, 2 all have addresses")]
+    [InlineData("127.0.0.1:1:2", "192.0.2.2:1:2:observer", "data", "with one voter")]
+    [InlineData("127.0.0.1:1:2", "192.0.2.2:1:2", "logs", "dataDir does not exist")]
+    [InlineData("127.0.0.1:1:2", "192.0.2.2:1:2", "data/version-2/aside.1", "that of another server")]
+    [InlineData("127.0.0.1:1:2", "192.0.2.2:1:2", "data logs/version-2/aside.1", "that of another server")]
+    public void A_server_without_myid_does_not_guess(string first, string second, string folders, string why)
+    {
+        foreach (var folder in folders.Split(' '))
+            Directory.CreateDirectory(Path.Combine(Root, folder));
+
+        var error = OnlyError([$"server.1={first}", $"server.2={second}", $"dataLogDir={Root}/logs", .. Limits]);
+
+        Assert.Contains(why, error.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(null, 3)]
     [InlineData("3", 3)]
