@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Quoll.Admin;
 using Quoll.Cli.Shell;
+using Quoll.Cli.Trial;
 using Quoll.Protocol.Platform;
 using Quoll.Server;
 using Quoll.Server.Config;
@@ -29,14 +30,31 @@ internal static class ServeCommand
         {
             Description = "Lowest level of messages to log. Overrides the key logLevel, whose default is Information.",
         };
+        var ensemble = new Option<int?>("--ensemble")
+        {
+            Description = "Run this many servers on loopback, for a trial. Takes no configuration file.",
+            HelpName = "servers",
+        };
+        var child = new Option<bool>(TrialServer.ChildOption) { Hidden = true };
         var command = new Command(
             "serve",
             "Run a server. SIGTERM or Ctrl+C stops it cleanly. SIGHUP reloads its configuration.\n"
             + "quoll serve /etc/zookeeper/conf/zoo.cfg --set dataDir=/data")
         {
-            file, set, level,
+            file, set, level, ensemble, child,
         };
-        command.SetAction((result, _) => RunAsync(result.GetValue(file), result.GetValue(set) ?? [], result.GetValue(level)));
+        command.SetAction(async (result, stop) =>
+        {
+            if (!TrySplit(result.GetValue(set) ?? [], out var overrides))
+                return ExitCode.Usage;
+            if (result.GetValue(level) is { } lowest)
+                overrides.Add(new("logLevel", $"{lowest}"));
+            if (result.GetValue(ensemble) is { } size)
+                return await RunTrialAsync(size, result.GetValue(file), overrides, stop);
+            var orphaned = result.GetValue(child) ? TrialServer.WatchInput() : CancellationToken.None;
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, orphaned);
+            return await RunAsync(result.GetValue(file), overrides, result.GetValue(level), end.Token);
+        });
         return command;
     }
 
@@ -59,13 +77,26 @@ internal static class ServeCommand
                 Console.IsOutputRedirected ? LoggerColorBehavior.Disabled : LoggerColorBehavior.Default;
         }));
 
-    private static async Task<int> RunAsync(string? file, string[] settings, LogLevel? level)
+    private static async Task<int> RunTrialAsync(
+        int size, string? file, List<KeyValuePair<string, string>> overrides, CancellationToken stop)
+    {
+        try
+        {
+            return file is null
+                ? await new TrialEnsemble(new TrialPlan(size, overrides)).RunAsync(stop)
+                : throw new UsageException("--ensemble takes no configuration file: use --set");
+        }
+        catch (UsageException e)
+        {
+            await Console.Error.WriteLineAsync($"quoll: {e.Message}");
+            return ExitCode.Usage;
+        }
+    }
+
+    private static async Task<int> RunAsync(
+        string? file, List<KeyValuePair<string, string>> overrides, LogLevel? level, CancellationToken end)
     {
         using var hangUp = new HangUpSignal();
-        if (!TrySplit(settings, out var overrides))
-            return ExitCode.Usage;
-        if (level is not null)
-            overrides.Add(new("logLevel", $"{level}"));
         var source = new ConfigSource(file, overrides, Environment.GetEnvironmentVariable);
         var read = source.Read();
         var firstLevel = read.Config?.LogLevel ?? level ?? LogLevel.Information;
@@ -90,7 +121,7 @@ internal static class ServeCommand
         reloader = new Reloader(source, config, hangUp.Take, loggers.CreateLogger(Reloads));
         while (true)
         {
-            if (await ServeAsync(reloader, loggers) is { } code)
+            if (await ServeAsync(reloader, loggers, end) is { } code)
                 return code;
         }
     }
@@ -113,14 +144,15 @@ internal static class ServeCommand
         return true;
     }
 
-    // Null if the server must start again, with a restored snapshot.
-    private static async Task<int?> ServeAsync(Reloader reloader, ILoggerFactory loggers)
+    // Null if the server must start again: with a restored snapshot, or as a founder of a new ensemble.
+    private static async Task<int?> ServeAsync(Reloader reloader, ILoggerFactory loggers, CancellationToken end)
     {
         // If a file reaches its size limit, the write must return an error, as in a Java process, and not end the process silently.
         using var tooLarge = ProcessSignals.IgnoreFileTooLarge();
         using var stop = new CancellationTokenSource();
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+        using var ended = end.Register(stop.Cancel);
         using var start = new ServerStart(reloader.Config, loggers);
         var started = new TaskCompletionSource<ServerHost>(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -1,0 +1,102 @@
+using System.Diagnostics;
+
+namespace Quoll.Cli.Trial;
+
+/// <summary>
+/// Runs one server of a trial as a child process. The child stops when its standard input ends. That needs no signals,
+/// and every system closes the pipe if the parent is killed.
+/// </summary>
+internal sealed class TrialServer(int id, TrialPlan plan)
+{
+    public const string ChildOption = "--stop-at-end-of-input";
+
+    private static readonly TimeSpan RestartsAfter = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StopsWithin = TimeSpan.FromSeconds(30);
+
+    public int Id => id;
+
+    public int ProcessId { get; private set; }
+
+    /// <summary>In the child: returns a token that the end of the standard input cancels.</summary>
+    public static CancellationToken WatchInput()
+    {
+        var ended = new CancellationTokenSource();
+        new Thread(Read) { IsBackground = true }.Start();
+        return ended.Token;
+
+        void Read()
+        {
+            using var input = Console.OpenStandardInput();
+            input.CopyTo(Stream.Null);
+            ended.Cancel();
+        }
+    }
+
+    /// <summary>Runs the server, and restarts it after each kill. Returns its exit code if it fails.</summary>
+    public async Task<int> RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            var code = await RunOnceAsync(stop);
+            if (code is >= ExitCode.Usage and <= ExitCode.Failed)
+            {
+                await Console.Error.WriteLineAsync($"quoll: server {id} has failed with exit code {code}");
+                return code;
+            }
+
+            if (!stop.IsCancellationRequested)
+                Console.WriteLine($"Server {id} has ended (exit code {code}). It restarts in {RestartsAfter:%s} s.");
+            await Task.Delay(RestartsAfter, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return ExitCode.Clean;
+    }
+
+    private async Task<int> RunOnceAsync(CancellationToken stop)
+    {
+        using var process = Process.Start(Command())!;
+        ProcessId = process.Id;
+        Console.WriteLine($"Server {id} starts as process {ProcessId}.");
+        var ended = Task.WhenAll(
+            CopyAsync(process.StandardOutput, Console.Out),
+            CopyAsync(process.StandardError, Console.Error),
+            process.WaitForExitAsync(CancellationToken.None));
+        await ended.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        process.StandardInput.Close();
+        try
+        {
+            await ended.WaitAsync(StopsWithin, CancellationToken.None);
+            return process.ExitCode;
+        }
+        catch (TimeoutException)
+        {
+            process.Kill();
+            await ended;
+            await Console.Error.WriteLineAsync($"quoll: server {id} did not stop in time, and was killed");
+            return ExitCode.Failed;
+        }
+    }
+
+    private ProcessStartInfo Command()
+    {
+        var program = Environment.ProcessPath!;
+        var isHosted = Path.GetFileNameWithoutExtension(program) == "dotnet";
+        string[] assembly = isHosted ? [Environment.GetCommandLineArgs()[0]] : [];
+        var settings = plan.SettingsOf(id).SelectMany(setting => new[] { "--set", $"{setting.Key}={setting.Value}" });
+        return new ProcessStartInfo(program, [.. assembly, "serve", ChildOption, .. settings])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+    }
+
+    // On Windows, each read of such a pipe blocks a thread, so the pool must not do it.
+    private Task CopyAsync(StreamReader from, TextWriter to) => Task.Factory.StartNew(
+        () =>
+        {
+            while (from.ReadLine() is { } line)
+                to.WriteLine($"[{id}] {line}");
+        },
+        CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+}

@@ -1,0 +1,114 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Quoll.Interop.Clients;
+using Quoll.Interop.Ensembles;
+using Quoll.Interop.Packages;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Serve;
+
+/// <summary>The README's <c>serve --ensemble 3</c>, in a network whose default ports are free.</summary>
+public sealed class TrialTests : IDisposable
+{
+    private const string Servers = "127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183";
+
+    private readonly TempDirectory _files = new();
+
+    [Fact]
+    public async Task A_killed_leader_is_replaced_and_returns()
+    {
+        using var lan = Lan.Create(1);
+        using var trial = await StartAsync(lan);
+        var leader = Regex.Match($"{trial}", @"server (\d): leader, process (\d+), console (\S+)").Groups;
+        Prerequisites.Require("curl");
+        var overview = await RunAsync(lan, "curl", "--noproxy", "*", $"{leader[3]}/api/v1/overview");
+        Assert.Equal(2, Regex.Count(overview.Success(), "\"follower\""));
+
+        using (var process = Process.GetProcessById(int.Parse(leader[2].Value, CultureInfo.InvariantCulture)))
+            process.Kill();
+
+        await trial.ExpectAsync(line => Regex.IsMatch(line, $@"^\[[^{leader[1]}]\].*this server leads"));
+        (await QuollAsync(lan, "create", "/a", "b", "--server", Servers)).Success();
+        await trial.ExpectAsync(line => Regex.IsMatch(line, $@"^\[{leader[1]}\].*this server follows"));
+        trial.Interrupt();
+        await trial.FinishAsync();
+        Assert.Empty(await ProcessesAsync(lan));
+    }
+
+    [Fact]
+    public async Task A_killed_trial_leaves_no_server_and_keeps_its_data()
+    {
+        using var lan = Lan.Create(1);
+        using var first = await StartAsync(lan);
+        (await QuollAsync(lan, "create", "/a", "kept")).Success();
+        Assert.Equal(4, (await QuollAsync(lan, "serve", "--ensemble=5", "--set", $"dataDir={_files.Path}")).ExitCode);
+
+        first.Kill();
+
+        await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "the end", async () => await ProcessesAsync(lan) is "");
+        using var second = await StartAsync(lan);
+        Assert.Equal("kept", (await QuollAsync(lan, "get", "/a", "--server", Servers)).Success().Trim());
+        second.HangUp();
+        await second.FinishAsync();
+    }
+
+    [Fact]
+    public async Task A_server_whose_disk_is_not_mounted_ends_the_trial_with_its_exit_code()
+    {
+        using var lan = Lan.Create(1);
+        var data = Directory.CreateDirectory(_files.File("ensemble-3/server-2")).FullName;
+        File.CreateSymbolicLink(Path.Combine(data, "version-2"), _files.File("ssd/version-2"));
+
+        var run = await QuollAsync(lan, "serve", "--ensemble=3", "--set", $"dataDir={_files.Path}");
+
+        Assert.Equal(3, run.ExitCode);
+        Assert.Contains("Is its disk mounted?", run.Errors, StringComparison.Ordinal);
+        Assert.Empty(await ProcessesAsync(lan));
+    }
+
+    [Theory]
+    [InlineData("--ensemble 1", "expected 2 to 9 servers")]
+    [InlineData("--ensemble 3 zoo.cfg", "takes no configuration file")]
+    [InlineData("--ensemble 3 --set dataLogDir=logs", "does not work with --ensemble")]
+    [InlineData("--ensemble 3 --set clientPort=0", "expected the port of the first server")]
+    [InlineData("--ensemble 3 --set tickTime=soon", "tickTime=soon")]
+    public async Task A_wrong_command_line_is_refused(string words, string why)
+    {
+        using var lan = Lan.Create(1);
+
+        var run = await QuollAsync(lan, ["serve", "--set", $"dataDir={_files.Path}", .. words.Split(' ')]);
+
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains(why, run.Errors, StringComparison.Ordinal);
+    }
+
+    public void Dispose() => _files.Dispose();
+
+    private static Task<PackagingScript> RunAsync(Lan lan, string program, params string[] words) =>
+        PackagingScript.RunAsync(lan.PlaceOf(1).Enter(new ProcessStartInfo(program, words)));
+
+    private static Task<PackagingScript> QuollAsync(Lan lan, params string[] words) =>
+        RunAsync(lan, ServerCommand.QuollProgram, words);
+
+    private static async Task<string> ProcessesAsync(Lan lan) =>
+        (await PackagingScript.RunAsync(new("ip", ["netns", "pids", lan.PlaceOf(1).Namespace!]))).Success();
+
+    private async Task<ClientProgram> StartAsync(Lan lan)
+    {
+        var command = lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, ["serve", "--ensemble", "3"]));
+        command.WorkingDirectory = _files.Path;
+        var trial = ClientProgram.Start(command);
+        try
+        {
+            await trial.ExpectAsync($"The ensemble serves at {Servers}");
+            await trial.ExpectAsync($"Its data is in {_files.File("quoll-data/ensemble-3")}");
+            return trial;
+        }
+        catch
+        {
+            trial.Dispose();
+            throw;
+        }
+    }
+}
