@@ -74,8 +74,8 @@ if [ "$(uname)" = Linux ]; then
   run_unit_tests
   wait "$compiling"
   [ -z "$installing" ] || wait "$installing"
-  PATH=$PATH:$PWD/artifacts/minio/bin
-  install_minio
+  install_from_conda minio minio-server
+  install_from_conda helm kubernetes-helm
   run_interop_tests
 else
   run_unit_tests

@@ -18,7 +18,7 @@ packages=(
   tmux fish zsh
   # File systems that fill up, and the check of the package's services
   e2fsprogs systemd
-  prometheus chromium git procps tzdata
+  prometheus chromium curl git procps tzdata
 )
 
 # The tests build the console again, to compare it.
@@ -44,11 +44,13 @@ why_no_installation() {
   fi
 }
 
-# Debian has no small server for S3. Without this one, the test of buckets skips, and says so.
-install_minio() {
-  if ! command -v minio > /dev/null && command -v micromamba > /dev/null; then
-    micromamba create --yes --quiet --prefix "$PWD/artifacts/minio" --channel conda-forge minio-server > "$logs/minio" 2>&1 ||
-      leave_out "the installation of MinIO" "  because micromamba failed: $(tail -n 1 "$logs/minio")"
+# Usage: install_from_conda PROGRAM PACKAGE
+# Puts a program that Debian lacks on the path. Without it, its tests skip, and say so.
+install_from_conda() {
+  PATH=$PATH:$PWD/artifacts/$1/bin
+  if ! command -v "$1" > /dev/null && command -v micromamba > /dev/null; then
+    micromamba create --yes --quiet --prefix "$PWD/artifacts/$1" --channel conda-forge "$2" > "$logs/$1" 2>&1 ||
+      leave_out "the installation of $2" "  because micromamba failed: $(tail -n 1 "$logs/$1")"
   fi
 }
 

@@ -1,0 +1,26 @@
+#!/bin/bash
+# Write the configuration of this pod's server, and run the server as process 1.
+set -euo pipefail
+id=$((${POD_NAME##*-} + 1))
+
+if [ ! -s /data/myid ]; then
+  echo "$id" > /data/myid
+elif [ "$(< /data/myid)" != "$id" ]; then
+  echo "This pod is server $id, but its volume belongs to server $(< /data/myid)." >&2
+  exit 2
+fi
+
+# An empty volume may replace a lost one, so it gives no vote unless all servers are empty.
+touch /data/quoll.ask-first
+
+password=$(< /secret/super-password)
+if [ -z "$password" ]; then
+  echo "The secret's key super-password is empty." >&2
+  exit 2
+fi
+digest=$(printf 'super:%s' "$password" | openssl dgst -sha1 -binary | base64)
+{
+  cat /chart/zoo.cfg /chart/servers
+  echo "DigestAuthenticationProvider.superDigest=super:$digest"
+} > /conf/zoo.cfg
+exec quoll serve /conf/zoo.cfg

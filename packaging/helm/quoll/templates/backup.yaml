@@ -1,0 +1,59 @@
+{{- if .Values.backup.enabled }}
+{{- $pod := printf "%s-0" (include "quoll.name" .) }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ include "quoll.name" . }}-backup
+  {{- include "quoll.metadata" . | nindent 2 }}
+spec:
+  schedule: {{ quote .Values.backup.schedule }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      activeDeadlineSeconds: 3000
+      template:
+        metadata:
+          labels: {{- include "quoll.labels" . | nindent 12 }}
+        spec:
+          restartPolicy: Never
+          # Only pods on the same node can share the server's volume.
+          affinity:
+            podAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution:
+                - topologyKey: kubernetes.io/hostname
+                  labelSelector:
+                    matchLabels:
+                      statefulset.kubernetes.io/pod-name: {{ $pod }}
+          {{- include "quoll.pod" . | nindent 10 }}
+            - name: data
+              persistentVolumeClaim:
+                claimName: data-{{ $pod }}
+            {{- with .Values.backup.existingClaim }}
+            - name: backups
+              persistentVolumeClaim:
+                claimName: {{ quote . }}
+            {{- end }}
+          containers:
+            - name: backup
+              command:
+                - quoll
+                - backup
+                - {{ .Values.backup.bucket | default (printf "/backups/%s" (include "quoll.name" .)) | quote }}
+                - --data=/data
+                - --keep={{ .Values.backup.keep }}
+                - --server={{ $pod }}.{{ include "quoll.domain" . }}:{{ include "quoll.port" . }}
+              env:
+                - {name: QUOLL_CLIENT_CONFIGURATION, value: /chart/client.cfg}
+              {{- with .Values.backup.envSecret }}
+              envFrom:
+                - secretRef:
+                    name: {{ quote . }}
+              {{- end }}
+              resources: {{ toJson .Values.resources }}
+              {{- include "quoll.container" . | nindent 14 }}
+                - {name: data, mountPath: /data}
+                {{- if .Values.backup.existingClaim }}
+                - {name: backups, mountPath: /backups}
+                {{- end }}
+{{- end }}

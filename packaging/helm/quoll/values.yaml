@@ -1,0 +1,93 @@
+# docs/kubernetes.md explains the chart.
+
+# 3, 5, 7 or 9. Change it with helm upgrade, never with kubectl scale.
+replicas: 3
+
+image:
+  # Required: where you have pushed the image of packaging/image/build.sh.
+  repository: ""
+  # By default the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Keys of zoo.cfg. A change restarts the servers one by one.
+config:
+  tickTime: 2000
+  initLimit: 10
+  syncLimit: 5
+
+# A secret with the keys super-password and session-secret. By default the chart creates one.
+existingSecret: ""
+
+storage:
+  size: 8Gi
+  className: ""
+
+# TLS for clients and between the servers. Choose it at the installation.
+tls:
+  enabled: false
+  # Either a secret with tls.crt, tls.key and ca.crt,
+  existingSecret: ""
+  # or the issuer from which cert-manager gets one, such as {name: my-ca, kind: ClusterIssuer}.
+  issuerRef: {}
+  # Whether clients must show a certificate: need, want or none.
+  clientAuth: need
+
+networkPolicy:
+  enabled: true
+  # Peers of a NetworkPolicy. The default admits all pods of the namespace, and an empty list none.
+  clientsFrom:
+    - podSelector: {}
+  metricsFrom:
+    - podSelector: {}
+
+metrics:
+  # Opens port 7000.
+  enabled: false
+  podMonitor:
+    enabled: false
+    labels: {}
+
+backup:
+  enabled: false
+  schedule: "17 * * * *"
+  keep: 30d
+  # Either a PersistentVolumeClaim,
+  existingClaim: ""
+  # or s3://bucket/prefix, and a secret with variables such as AWS_ACCESS_KEY_ID.
+  bucket: ""
+  envSecret: ""
+
+# For a server, and for the backup job. Give both three times the size of the tree.
+resources:
+  requests:
+    cpu: 100m
+    memory: 512Mi
+  limits:
+    memory: 512Mi
+
+# true: each server needs a node of its own. false: servers only prefer that.
+requireSeparateNodes: true
+topologySpreadConstraints: []
+podAnnotations: {}
+clusterDomain: cluster.local
+
+# The rest is for the servers and the jobs.
+nodeSelector: {}
+tolerations: []
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+# For files that config names, such as a JAAS file.
+extraVolumes: []
+extraVolumeMounts: []
+
+# Keys of the client configuration of quoll in the pods. The jobs need a login here if config demands one.
+clientConfig: {}

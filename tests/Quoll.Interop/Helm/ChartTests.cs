@@ -1,0 +1,79 @@
+using System.Text.Json.Nodes;
+
+namespace Quoll.Interop.Helm;
+
+/// <summary>Checks what Helm makes of the chart and its values.</summary>
+public sealed class ChartTests
+{
+    private static readonly string[] Everything =
+    [
+        "tls.enabled=true,tls.issuerRef.name=ca,metrics.enabled=true,metrics.podMonitor.enabled=true",
+        "backup.enabled=true,backup.bucket=s3://b/p,backup.envSecret=aws,requireSeparateNodes=false",
+    ];
+
+    [Fact]
+    public async Task The_linter_accepts_the_defaults_and_all_features()
+    {
+        (await Manifests.HelmAsync(["lint", "--strict"])).Success();
+        (await Manifests.HelmAsync(["lint", "--strict"], Everything)).Success();
+    }
+
+    [Theory]
+    [InlineData("replicas=1", "replicas")]
+    [InlineData("tls.enable=true", "enable")]
+    [InlineData("image.repository=", "image.repository is missing")]
+    [InlineData("tls.enabled=true", "needs either")]
+    [InlineData("tls.existingSecret=mine", "need tls.enabled=true")]
+    [InlineData("backup.enabled=true", "needs either")]
+    [InlineData("metrics.podMonitor.enabled=true", "needs metrics.enabled=true")]
+    [InlineData(@"config.zookeeper\.reconfigEnabled=false", "config cannot have")]
+    [InlineData(@"config.server\.4=a:1:2", "config cannot have")]
+    public async Task Values_that_cannot_work_are_refused(string value, string why)
+    {
+        var run = await Manifests.HelmAsync(["template", "zk"], value);
+
+        Assert.NotEqual(0, run.ExitCode);
+        Assert.Contains(why, run.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Selectors_find_the_servers_and_no_job()
+    {
+        var chart = await Manifests.RenderAsync(Everything);
+        JsonNode[] jobs = [.. chart.All("Job"), chart.One("CronJob").At("spec.jobTemplate")!];
+        JsonNode?[] selectors =
+        [
+            .. chart.All("Service").Select(service => service.At("spec.selector")),
+            chart.One("PodDisruptionBudget").At("spec.selector.matchLabels"),
+            chart.One("PodMonitor").At("spec.selector.matchLabels"),
+            chart.One("NetworkPolicy").At("spec.podSelector.matchLabels"),
+        ];
+
+        Assert.All(selectors, selector => Assert.True(Finds(selector, chart.One("StatefulSet"))));
+        Assert.All(selectors, selector => Assert.DoesNotContain(jobs, job => Finds(selector, job)));
+
+        static bool Finds(JsonNode? selector, JsonNode owner) => selector!.AsObject().All(
+            label => JsonNode.DeepEquals(label.Value, owner.At("spec.template.metadata.labels")![label.Key]));
+    }
+
+    [Fact]
+    public async Task Empty_lists_of_peers_open_no_port_to_everybody()
+    {
+        var chart = await Manifests.RenderAsync(
+            "metrics.enabled=true", """--set-json=networkPolicy={"clientsFrom":[],"metricsFrom":[]}""");
+
+        var rules = chart.One("NetworkPolicy").Items("spec.ingress");
+        Assert.Equal([1, 1], rules.Select(rule => rule.Items("from").Length));
+    }
+
+    [Fact]
+    public async Task A_large_number_keeps_its_digits_and_the_image_has_the_version_of_the_program()
+    {
+        var chart = await Manifests.RenderAsync("--set-json=config.snapCount=4000000");
+        var tag = chart.One("StatefulSet").Items("spec.template.spec.containers")[0].Text("image").Split(':')[1];
+
+        Assert.Contains("snapCount=4000000", $"{chart.One("ConfigMap")["data"]!["zoo.cfg"]}".Split('\n'));
+        var properties = await File.ReadAllTextAsync(Path.Combine(Docs.NewUser.Root, "Directory.Build.props"));
+        Assert.Contains($"<Version>{tag}</Version>", properties, StringComparison.Ordinal);
+    }
+}
