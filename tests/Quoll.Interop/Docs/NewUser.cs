@@ -146,8 +146,11 @@ public sealed class NewUser : IDisposable
     private async Task<string> BuildAsync()
     {
         await DotNetAsync(_directory, "new", "console", "--no-restore", "--output", Project);
-        await WriteFeedAsync(Project);
-        await DotNetAsync(Project, "add", "package", "Quoll.Recipes");
+        var readme = await File.ReadAllTextAsync(Path.Combine(Root, "README.md"));
+        var sources = readme.Split('\'').Single(text => text.StartsWith("<configuration>", StringComparison.Ordinal));
+        sources = sources.Replace("../quoll-feed", await _feed.Value, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(Project, "nuget.config"), sources);
+        await DotNetAsync(Project, "add", "package", "Quoll.Recipes", "--version", "0.*");
         File.Copy(Path.Combine(Root, "samples/HoldALock/Program.cs"), Path.Combine(Project, "Program.cs"), overwrite: true);
         await DotNetAsync(Project, "build", "--output", Path.Combine(_directory, "built"));
         return Path.Combine(_directory, "built", "hold-a-lock");
