@@ -13,6 +13,11 @@ fi
 # An empty volume may replace a lost one, so it gives no vote unless all servers are empty.
 touch /data/quoll.ask-first
 
+# An operator has declared this empty server new. A list that it has learnt from the others would keep it from voting.
+if [ -e /data/initialize ] && ! compgen -G '/data/version-2/snapshot.*' > /dev/null; then
+  rm -f /data/version-2/quoll.members
+fi
+
 password=$(< /secret/super-password)
 if [ -z "$password" ]; then
   echo "The secret's key super-password is empty." >&2
