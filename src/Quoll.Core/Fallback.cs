@@ -22,4 +22,7 @@ internal enum Fallback
 
     /// <summary>Too many replies and events wait.</summary>
     BufferFull,
+
+    /// <summary>Clients may have used ClickHouse's extensions, which the new leader does not take.</summary>
+    ExtensionsEnded,
 }

@@ -234,6 +234,9 @@ public enum NoticeKind
 
     /// <summary>The same, but the rate limit only logs.</summary>
     RateExceeded,
+
+    /// <summary>ClickHouse asks for a variant of the protocol. The text has its address and its setting.</summary>
+    HandshakeUnsupported,
 }
 
 /// <summary>A state change for the host to log.</summary>

@@ -174,6 +174,9 @@ public sealed record PeerOptions
     /// <summary>The host writes an audit log (<c>audit.enable</c>), and takes its records from the outbox.</summary>
     internal bool Audits { get; init; }
 
+    /// <summary>The server takes the requests of ClickHouse Keeper (<c>clickHouseExtensions</c>).</summary>
+    internal bool ClickHouseExtensions { get; init; }
+
     internal EphemeralOwner OwnerTypes => new(ExtendedTypesEnabled, Emulate353TtlNodes);
 
     /// <summary>

@@ -123,6 +123,7 @@ internal sealed class Replica
         _reaper = new ContainerReaper(Database, route);
         Serves = true;
         Leading = route;
+        Database.Features = leader.IsAlone ? MemberFeatures.Of(_options, null) : leader.Term.Features;
         Service!.Hold.OnServing(leader.Term);
     }
 
@@ -136,6 +137,7 @@ internal sealed class Replica
         if (Service is { Hold.State: HoldState.Ended, Pipeline: var ended })
             Learn(ended.Proposals, ended.Route!);
         Serves = true;
+        Database.Features = term.Features;
         Service!.Hold.OnServing(term);
     }
 
@@ -337,6 +339,7 @@ internal sealed class Replica
     {
         _aloneSince = null;
         GiveUpHold(Fallback.Timeout);
+        Database.Features = null;
         Begin(new Proposals(History.Last), null, new TouchedSessions(_options.TickTime));
         Serves = true;
         Outbox.Notices.Add(new Notice(NoticeKind.ServingReads, _options.ServerId, 0, $"as of {Database.LastProcessed}"));

@@ -37,6 +37,12 @@ public enum OpCode
     AddWatch = 106,
     WhoAmI = 107,
 
+    // ClickHouse's extensions. No transaction has these types.
+    FilteredList = 500,
+    CheckNotExists = 501,
+    CreateIfNotExists = 502,
+    RemoveRecursive = 503,
+
     /// <summary>Quoll's own request for operators. Other servers close the connection.</summary>
     Maintain = 1001,
 }

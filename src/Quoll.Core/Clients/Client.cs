@@ -77,6 +77,9 @@ public sealed class Client
 
     internal bool SentReadOnlyFlag { get; set; }
 
+    /// <summary>The client has read this server's feature flags, and takes it for a ClickHouse Keeper.</summary>
+    internal bool ExpectsKeeper { get; set; }
+
     /// <summary>Set by the host while the client does not accept data: its waiting reads are not answered.</summary>
     internal bool IsFull { get; set; }
 

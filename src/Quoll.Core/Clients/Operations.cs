@@ -37,6 +37,10 @@ internal static class Operations
             OperationKind.Change, (OpCode.Create, "CREA"), (OpCode.Create2, "CREA"), (OpCode.CreateContainer, "CREA"),
             (OpCode.CreateTtl, "CREA"), (OpCode.Delete, "DELE"), (OpCode.SetData, "SETD"), (OpCode.SetAcl, "SETA"), (OpCode.Multi, "MULT"),
             (OpCode.Reconfig, "RECO"), (OpCode.CloseSession, "CLOS"));
+        Add(OperationKind.Read, (OpCode.FilteredList, "GETC"));
+        Add(
+            OperationKind.Change, (OpCode.CheckNotExists, "CHEC"), (OpCode.CreateIfNotExists, "CREA"),
+            (OpCode.RemoveRecursive, "DELE"));
 
         static void Add(OperationKind kind, params ReadOnlySpan<(OpCode Op, string Name)> operations)
         {
@@ -48,6 +52,19 @@ internal static class Operations
     public static OperationKind KindOf(OpCode op) => Find(op).Kind;
 
     public static bool IsChange(OpCode op) => Find(op).Kind == OperationKind.Change;
+
+    /// <summary>True for the operations that ClickHouse has added to the protocol.</summary>
+    public static bool IsExtension(OpCode op) => op is >= OpCode.FilteredList and <= OpCode.RemoveRecursive;
+
+    /// <summary>The operation of ZooKeeper under which metrics and the audit log show this one.</summary>
+    public static OpCode ShownAs(OpCode op) => op switch
+    {
+        OpCode.FilteredList => OpCode.GetChildren2,
+        OpCode.CheckNotExists => OpCode.Multi,
+        OpCode.CreateIfNotExists => OpCode.Create,
+        OpCode.RemoveRecursive => OpCode.Delete,
+        _ => op,
+    };
 
     /// <summary>The short name that <c>cons</c> prints.</summary>
     public static string NameOf(OpCode op) => Find(op).Name;

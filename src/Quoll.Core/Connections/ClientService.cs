@@ -352,7 +352,7 @@ internal sealed class ClientService : ISessionEvents
             _authentication.OnRefused(client);
             Disconnect(client);
         }
-        else if (Operations.KindOf((OpCode)header.Type) == OperationKind.Refused)
+        else if (IsRefused((OpCode)header.Type))
         {
             _outbox.Clients.Reply(client, header.Xid, -1, ErrorCode.Unimplemented);
             Disconnect(client);
@@ -363,6 +363,9 @@ internal sealed class ClientService : ISessionEvents
             _throttle.Submit(client, header, reader.Rest);
         }
     }
+
+    private bool IsRefused(OpCode op) =>
+        Operations.KindOf(op) == OperationKind.Refused || (Operations.IsExtension(op) && _database.Features is null);
 
     private bool TryTouch(Client client, Session session)
     {

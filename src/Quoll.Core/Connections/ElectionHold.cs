@@ -56,6 +56,8 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
     {
         if (next.Epoch <= Term.Epoch)
             return Fallback.SameEpoch;
+        if (Term.Features is not null && next.Features is null)
+            return Fallback.ExtensionsEnded;
         return next.MovesLoggedSince <= Term.Epoch + 1 ? null : Fallback.MovesNotLogged;
     }
 

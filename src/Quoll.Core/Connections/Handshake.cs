@@ -39,6 +39,8 @@ internal sealed class Handshake
     {
         var reader = new JuteReader(frame);
         var request = ConnectRequest.Read(ref reader);
+        if (SettingOfClickHouse(request.ProtocolVersion) is { } setting)
+            _outbox.Notices.Add(new Notice(NoticeKind.HandshakeUnsupported, 0, 0, $"{client.Address} has {setting}"));
 
         // A request by HTTP brings identities that were checked earlier, perhaps before a reload.
         if (reader.Malformed || _service.Pipeline.Watches.Access.AreRevoked(client.Identities))
@@ -101,6 +103,15 @@ internal sealed class Handshake
             _service.Disconnect(old);
         Attach(client, movedAt is { } move ? Living(sessionId, timeout, move) : null, sessionId, timeout);
     }
+
+    // Like Apache's server, this one ignores the version. ClickHouse then closes the connection.
+    private static string? SettingOfClickHouse(int protocolVersion) => protocolVersion switch
+    {
+        10 => "use_compression",
+        11 => "use_xid_64",
+        12 => "pass_opentelemetry_tracing_context",
+        _ => null,
+    };
 
     // Clears Closing: the leader may have refused a close from here because the session had moved to another server.
     private Session Living(long sessionId, int timeout, Zxid movedAt)

@@ -1,5 +1,6 @@
 using Quoll.Core.Clients;
 using Quoll.Core.Connections;
+using Quoll.Core.Requests;
 using Quoll.Core.Sessions;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
@@ -36,6 +37,10 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
         else if (session?.Owner is { } owner && owner != learner)
         {
             Route!.RelayRefusable(header);
+        }
+        else if (LacksExtensions(learner) && MultiRequest.UsesExtensions((OpCode)header.Type, reader.Rest))
+        {
+            Route!.RelayMalformed(header);
         }
         else
         {
@@ -111,6 +116,10 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
         writer.Commit();
         return _touched.Written;
     }
+
+    // The leader takes them from this server, but the observer could not answer its client from the transaction.
+    private bool LacksExtensions(LearnerHandler observer) =>
+        replica.Database.Features is not null && !observer.HasExtensions;
 
     private void OnCreating(LearnerHandler learner, Session session)
     {

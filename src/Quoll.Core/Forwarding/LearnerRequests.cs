@@ -88,6 +88,13 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
         var wallClock = Service.Pipeline.WallClock;
         var (op, session) = ((OpCode)header.Type, Service.Sessions.Shared.Find(header.SessionId));
 
+        // Such a learner could not answer its client from the transaction.
+        if (options.ClickHouseExtensions && !learner.HasExtensions && MultiRequest.UsesExtensions(op, body))
+        {
+            Route.Refuse(ErrorCode.MarshallingError, header.SessionId, header.Cxid, wallClock);
+            return;
+        }
+
         // A local session is upgraded before it creates an ephemeral znode. If the session is unknown here all the same, it has ended, and
         // nothing would delete the znode.
         if (session is null && IsLocalElsewhere(header) && !EphemeralChange.IsOne(op, body))

@@ -111,6 +111,10 @@ internal sealed class LearnerRoute(Learner learner, PeerLane peers, Membership m
         Forward(request.SessionId, request.Cxid, OpCode.Delete, _body.Written, []);
     }
 
+    /// <summary>Replaces a request by one that the leader answers with MarshallingError.</summary>
+    public void RelayMalformed(in ForwardedHeader request) =>
+        Forward(request.SessionId, request.Cxid, OpCode.Multi, default, []);
+
     /// <summary>The leader has answered whether a session is alive: returns the oldest question about it, or null.</summary>
     public PendingRevalidation? TakeRevalidated(long sessionId)
     {

@@ -17,6 +17,7 @@ internal sealed class AnswerSizes(DataTree tree, AccessControl access)
     public long Of(in ClientRequest read) => read.Op switch
     {
         OpCode.GetData or OpCode.GetChildren or OpCode.GetChildren2 => OfZnode(read.Op, Readable(read)),
+        OpCode.FilteredList => OfZnode(read.Op, Readable(read)),
         OpCode.GetAcl => Find(PathOf(read)) is > 0 and var node ? tree.Acls[tree[node].Acl].Encoded.Length : 0,
         OpCode.MultiRead => OfMulti(read),
         OpCode.GetEphemerals => OfEphemerals(read),
@@ -59,10 +60,12 @@ internal sealed class AnswerSizes(DataTree tree, AccessControl access)
         var size = 0L;
         while (MultiHeader.Read(ref reader) is { Done: false } header && !reader.Malformed)
         {
-            if ((OpCode)header.Type is not (OpCode.GetData or OpCode.GetChildren))
+            var op = (OpCode)header.Type;
+            if (!MultiRequest.IsRead(op, withExtensions: true))
                 break;
-            var node = Readable(ReadRequest.Read(ref reader).Path, read.Identities);
-            size += PartOverhead + OfZnode((OpCode)header.Type, node);
+            var path = ReadRequest.Read(ref reader).Path;
+            _ = FilteredLists.ReadFilter(op, ref reader);
+            size += PartOverhead + (op == OpCode.Exists ? 0 : OfZnode(op, Readable(path, read.Identities)));
         }
 
         return size;

@@ -18,7 +18,7 @@ internal sealed class AuditTrail(List<AuditRecord> records)
     public static AuditedRequest? Describe(in ClientRequest request)
     {
         var reader = new JuteReader(request.Body);
-        var record = new AuditRecord(request.Op, request.Client.SessionId)
+        var record = new AuditRecord(Operations.ShownAs(request.Op), request.Client.SessionId)
         {
             Address = request.Client.Address,
             Identities = request.Identities,
@@ -27,10 +27,11 @@ internal sealed class AuditTrail(List<AuditRecord> records)
         switch (request.Op)
         {
             case OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl:
+            case OpCode.CreateIfNotExists:
                 var create = CreateRequest.Read(ref reader);
                 record = record with { Path = create.Path.ToArray(), Mode = (CreateMode)create.Flags };
                 break;
-            case OpCode.Delete or OpCode.SetData:
+            case OpCode.Delete or OpCode.SetData or OpCode.RemoveRecursive:
                 record = record with { Path = reader.ReadBytes().ToArray() };
                 break;
             case OpCode.SetAcl:
@@ -50,7 +51,7 @@ internal sealed class AuditTrail(List<AuditRecord> records)
     }
 
     /// <summary>A request of this server's client has become a transaction, which is applied now.</summary>
-    public void OnApplied(AuditedRequest request, TxnApplier applied, ReadOnlySpan<byte> txn)
+    public void OnApplied(AuditedRequest request, OpCode[]? hiddenOps, TxnApplier applied, ReadOnlySpan<byte> txn)
     {
         if (applied.Error != ErrorCode.Ok)
         {
@@ -59,9 +60,10 @@ internal sealed class AuditTrail(List<AuditRecord> records)
         }
 
         var isMulti = request.Record.Op == OpCode.Multi;
-        for (var part = 0; part < applied.Results.Count; part++)
+        var next = 0;
+        foreach (var result in applied.Results)
         {
-            var result = applied.Results[part];
+            var part = MultiRequest.EndsPart(hiddenOps, next, result) ? next++ : next;
             if (result.Type == OpCode.Check)
                 continue;
             records.Add(request.Record with

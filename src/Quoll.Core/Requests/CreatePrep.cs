@@ -9,7 +9,7 @@ using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Requests;
 
-/// <summary>Prepares the four kinds of create: the part of <see cref="Prep"/> with the most rules.</summary>
+/// <summary>Prepares all kinds of create: the part of <see cref="Prep"/> with the most rules.</summary>
 internal sealed class CreatePrep(Database database, AccessControl access, PendingChanges pending, List<Notice> notices)
 {
     private const int DigestLength = 12;
@@ -46,6 +46,8 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
             return ErrorCode.BadArguments;
         if (pending.TryGet(path, out _))
             return ErrorCode.NodeExists;
+        if (_options.ClickHouseExtensions && KeeperZnodes.IsOne(path))
+            return ErrorCode.BadArguments;
         if (_options.OwnerTypes.KindOf(parent.Stat.EphemeralOwner) == OwnerKind.Session)
             return ErrorCode.NoChildrenForEphemerals;
         error = CheckQuota(path, request.Data.Length, 1);
@@ -116,6 +118,7 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         {
             OpCode.CreateContainer => mode == CreateMode.Container,
             OpCode.CreateTtl => IsTtl(mode),
+            OpCode.CreateIfNotExists => mode is CreateMode.Persistent or CreateMode.Ephemeral,
             _ => mode != CreateMode.Container && !IsTtl(mode),
         };
         return fits ? ErrorCode.Ok : ErrorCode.BadArguments;

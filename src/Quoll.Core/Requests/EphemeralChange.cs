@@ -25,7 +25,8 @@ internal static class EphemeralChange
         return false;
     }
 
-    private static bool IsOne(OpCode op, JuteReader reader) => op is OpCode.Create or OpCode.Create2
+    private static bool IsOne(OpCode op, JuteReader reader) =>
+        op is OpCode.Create or OpCode.Create2 or OpCode.CreateIfNotExists
         && (CreateMode)CreateRequest.Read(ref reader).Flags is CreateMode.Ephemeral or CreateMode.EphemeralSequential
         && !reader.Malformed;
 }

@@ -56,7 +56,7 @@ internal sealed class LocalAnswers(
     {
         var writer = lane.BeginReply(change.Xid, database.LastProcessed.Value, error);
         var needsResults = change.Op == OpCode.Multi && error == ErrorCode.SystemError;
-        if (needsResults && MultiRequest.TryCheck(change.Body, out var parts))
+        if (needsResults && MultiRequest.TryCheck(change.Body, database.Features is not null, out var parts))
         {
             for (var part = 0; part < parts; part++)
             {

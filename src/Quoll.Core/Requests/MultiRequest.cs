@@ -1,3 +1,4 @@
+using Quoll.Core.Clients;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -8,15 +9,17 @@ namespace Quoll.Core.Requests;
 internal static class MultiRequest
 {
     /// <summary>True if the list is whole and every operation is a change; counts them.</summary>
-    public static bool TryCheck(ReadOnlySpan<byte> body, out int count)
+    public static bool TryCheck(ReadOnlySpan<byte> body, bool withExtensions, out int count)
     {
         count = 0;
         var reader = new JuteReader(body);
         for (var header = MultiHeader.Read(ref reader); !header.Done; header = MultiHeader.Read(ref reader))
         {
-            if (reader.Malformed || !IsChange((OpCode)header.Type) || !IsAcceptable((OpCode)header.Type, reader))
+            var op = (OpCode)header.Type;
+            var isChange = IsChange(op) || (withExtensions && IsExtendedChange(op));
+            if (reader.Malformed || !isChange || !IsAcceptable(op, reader))
                 return false;
-            Skip((OpCode)header.Type, ref reader);
+            Skip(op, ref reader);
             count++;
         }
 
@@ -24,14 +27,14 @@ internal static class MultiRequest
     }
 
     /// <summary>True if the list is whole, and its operations are all changes or all reads.</summary>
-    public static bool IsWhole(ReadOnlySpan<byte> body)
+    public static bool IsWhole(ReadOnlySpan<byte> body, bool withExtensions)
     {
         var reader = new JuteReader(body);
         var changes = 0;
         var reads = 0;
         for (var header = MultiHeader.Read(ref reader); !header.Done && !reader.Malformed; header = MultiHeader.Read(ref reader))
         {
-            if ((OpCode)header.Type is OpCode.GetData or OpCode.GetChildren)
+            if (IsRead((OpCode)header.Type, withExtensions))
                 reads++;
             else if (IsChange((OpCode)header.Type) && IsAcceptable((OpCode)header.Type, reader))
                 changes++;
@@ -43,35 +46,53 @@ internal static class MultiRequest
         return !reader.Malformed && (changes == 0 || reads == 0);
     }
 
-    /// <summary>
-    /// Returns which operations are create2, whose answer has a stat: their transactions do not differ from create's. Null if there are
-    /// none.
-    /// </summary>
-    public static bool[]? AskForStat(ReadOnlySpan<byte> body)
+    /// <summary>True for an operation that a multi of reads may have.</summary>
+    public static bool IsRead(OpCode op, bool withExtensions) => op switch
     {
-        bool[]? asked = null;
+        OpCode.GetData or OpCode.GetChildren => true,
+        OpCode.Exists or OpCode.GetChildren2 or OpCode.FilteredList => withExtensions,
+        _ => false,
+    };
+
+    /// <summary>True for one of ClickHouse's changes, alone or in a multi.</summary>
+    public static bool UsesExtensions(OpCode op, ReadOnlySpan<byte> body) =>
+        op == OpCode.Multi ? HiddenOps(body)?.Any(IsExtendedChange) == true : IsExtendedChange(op);
+
+    /// <summary>
+    /// Returns, at their places, the operations that the transaction will not show: create2, whose answer has a stat,
+    /// and ClickHouse's. Null if there are none.
+    /// </summary>
+    public static OpCode[]? HiddenOps(ReadOnlySpan<byte> body)
+    {
+        OpCode[]? asked = null;
         var reader = new JuteReader(body);
-        var part = 0;
-        for (var header = MultiHeader.Read(ref reader); !header.Done && !reader.Malformed; header = MultiHeader.Read(ref reader), part++)
+        for (var part = 0; MultiHeader.Read(ref reader) is { Done: false } header && !reader.Malformed; part++)
         {
-            if ((OpCode)header.Type == OpCode.Create2)
+            var op = (OpCode)header.Type;
+            if (op == OpCode.Create2 || IsExtendedChange(op))
             {
                 if (asked is null)
                 {
                     // A malformed list becomes a single error without parts.
-                    if (!TryCheck(body, out var count))
+                    if (!TryCheck(body, withExtensions: true, out var count))
                         return null;
-                    asked = new bool[count];
+                    asked = new OpCode[count];
                 }
 
-                asked[part] = true;
+                asked[part] = op;
             }
 
-            Skip((OpCode)header.Type, ref reader);
+            Skip(op, ref reader);
         }
 
         return asked;
     }
+
+    /// <summary>
+    /// False if more results of the same operation follow: a recursive removal is logged as deletes, and then a check.
+    /// </summary>
+    public static bool EndsPart(OpCode[]? hiddenOps, int part, in TxnResult result) =>
+        result.Type != OpCode.Delete || hiddenOps?.ElementAtOrDefault(part) != OpCode.RemoveRecursive;
 
     /// <summary>
     /// Returns what the audit log contains as the kind of znode that each part creates. Apache's server knows it by the requested path, so
@@ -84,7 +105,7 @@ internal static class MultiRequest
         for (var header = MultiHeader.Read(ref reader); !header.Done && !reader.Malformed; header = MultiHeader.Read(ref reader))
         {
             var part = reader;
-            CreateMode? mode = (OpCode)header.Type is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer
+            CreateMode? mode = HasCreateRequest((OpCode)header.Type)
                 ? (CreateMode)CreateRequest.Read(ref part).Flags
                 : null;
             modes.Add(mode is CreateMode.PersistentSequential or CreateMode.EphemeralSequential ? null : mode);
@@ -114,7 +135,7 @@ internal static class MultiRequest
     {
         switch (op)
         {
-            case OpCode.Create or OpCode.Create2 or OpCode.CreateContainer:
+            case OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateIfNotExists:
                 _ = CreateRequest.Read(ref reader);
                 break;
             case OpCode.CreateTtl:
@@ -126,11 +147,15 @@ internal static class MultiRequest
             case OpCode.SetData:
                 _ = SetDataRequest.Read(ref reader);
                 break;
-            case OpCode.Check:
+            case OpCode.Check or OpCode.CheckNotExists:
                 _ = CheckVersionRequest.Read(ref reader);
                 break;
-            case OpCode.GetData or OpCode.GetChildren:
+            case OpCode.RemoveRecursive:
+                _ = RemoveRecursiveRequest.Read(ref reader);
+                break;
+            case OpCode.GetData or OpCode.GetChildren or OpCode.Exists or OpCode.GetChildren2 or OpCode.FilteredList:
                 _ = ReadRequest.Read(ref reader);
+                _ = FilteredLists.ReadFilter(op, ref reader);
                 break;
             default:
                 reader.Fail();
@@ -141,6 +166,11 @@ internal static class MultiRequest
     private static bool IsChange(OpCode op) => op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl
         or OpCode.Delete or OpCode.SetData or OpCode.Check;
 
+    private static bool IsExtendedChange(OpCode op) => Operations.IsExtension(op) && Operations.IsChange(op);
+
+    private static bool HasCreateRequest(OpCode op) =>
+        op is OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateIfNotExists;
+
     // In a multi, a missing path, a missing ACL or bad flags make the whole request malformed. Elsewhere they have errors of their own.
     private static bool IsAcceptable(OpCode op, JuteReader reader)
     {
@@ -148,7 +178,7 @@ internal static class MultiRequest
         var start = reader;
         if (start.ReadBytes().IsNull)
             return false;
-        if (op is not (OpCode.Create or OpCode.Create2 or OpCode.CreateContainer))
+        if (!HasCreateRequest(op))
             return true;
         var create = CreateRequest.Read(ref reader);
         return !create.Acl.IsNull && create.Flags is >= 0 and <= (int)CreateMode.Container;

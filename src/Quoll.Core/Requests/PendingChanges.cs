@@ -63,6 +63,9 @@ internal sealed class PendingChanges : IHashChains
 
     public int Count => _index.Count;
 
+    /// <summary>The number of entries, including free ones.</summary>
+    public int Capacity => _entries.Count;
+
     /// <summary>The znode of a path; false if it does not exist.</summary>
     public bool TryGet(ReadOnlySpan<byte> path, out ZnodeView view)
     {
@@ -232,6 +235,11 @@ internal sealed class PendingChanges : IHashChains
             onDeleted(path);
         }
     }
+
+    /// <summary>The paths with this prefix that transactions under way create or change. Visits all entries.</summary>
+    public IEnumerable<byte[]> PathsWith(byte[] prefix) => _entries
+        .Where(entry => entry.View.Exists && entry.Path.AsSpan(0, entry.Length).StartsWith(prefix))
+        .Select(entry => entry.Path[..entry.Length]);
 
     uint IHashChains.HashOf(int entry) => _entries[entry].Hash;
 

@@ -1,4 +1,5 @@
 using Quoll.Core.Access;
+using Quoll.Core.Clients;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 
@@ -22,8 +23,8 @@ internal readonly record struct PendingWrite(long Zxid, Client? Client, long Ses
     /// <summary>The newest transaction known here when the request was forwarded. The request's own transaction is later.</summary>
     public long After { get; init; }
 
-    /// <summary>For a multi: which operations are answered with a stat; null if none.</summary>
-    public bool[]? PartsWithStat { get; init; }
+    /// <summary>For a multi: see <see cref="MultiRequest.HiddenOps"/>.</summary>
+    public OpCode[]? HiddenOps { get; init; }
 
     /// <summary>The request's record for the audit log; null if it is not recorded.</summary>
     public AuditedRequest? Audited { get; init; }
@@ -35,5 +36,7 @@ internal readonly record struct PendingWrite(long Zxid, Client? Client, long Ses
     public bool Became(in TxnHeader txn) => Zxid != 0
         ? Zxid == txn.Zxid
         : txn.Zxid > After && SessionId == txn.ClientId && Xid == txn.Cxid
-            && ((int)Op == txn.Type || txn.Type == (int)OpCode.Error);
+            && ((int)LoggedAs == txn.Type || txn.Type == (int)OpCode.Error);
+
+    private OpCode LoggedAs => Operations.IsExtension(Op) ? OpCode.Multi : Op;
 }

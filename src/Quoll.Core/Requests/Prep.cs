@@ -1,5 +1,6 @@
 using System.Text;
 using Quoll.Core.Access;
+using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -32,6 +33,10 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     /// <summary>Makes new ensemble configurations; null for a standalone server.</summary>
     public ReconfigPrep? Reconfig { get; init; }
 
+    private MultiParts Parts => field ??= new MultiParts(_txn);
+
+    private ExtensionPrep Extensions => field ??= new ExtensionPrep(database, access, pending, _create, Parts);
+
     /// <summary>Prepares one request; the bytes are valid until the next call.</summary>
     public ReadOnlySpan<byte> Prepare(OpCode op, ReadOnlySpan<byte> body, in WriteContext context, out ErrorCode error)
     {
@@ -41,6 +46,10 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         if (op == OpCode.Multi)
         {
             error = PrepareMulti(body, long.MaxValue);
+        }
+        else if (Operations.IsExtension(op))
+        {
+            error = _options.ClickHouseExtensions ? PrepareExtension(op, body) : ErrorCode.Unimplemented;
         }
         else
         {
@@ -156,54 +165,76 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         writer.Commit();
     }
 
-    private ErrorCode PrepareMulti(ReadOnlySpan<byte> body, long maxSize)
+    private ErrorCode PrepareExtension(OpCode op, ReadOnlySpan<byte> body)
     {
-        if (!MultiRequest.TryCheck(body, out var count))
-            return ErrorCode.MarshallingError;
-        var writer = new JuteWriter(_txn);
-        writer.WriteInt(count);
-        writer.Commit();
-        var failure = ErrorCode.Ok;
         var reader = new JuteReader(body);
-        for (var header = MultiHeader.Read(ref reader); !header.Done; header = MultiHeader.Read(ref reader))
-        {
-            // After a failure, each remaining operation still gets its place in the list.
-            var op = MultiRequest.EffectiveOp((OpCode)header.Type, reader);
-            var rest = reader;
-            MultiRequest.Skip((OpCode)header.Type, ref rest);
-
-            // Servers before 3.8.2 do not know create2 inside a multi: they would skip the whole transaction.
-            var start = BeginPart(op == OpCode.Create2 ? OpCode.Create : op);
-            var error = failure == ErrorCode.Ok ? PrepareOne(op, ref reader) : ErrorCode.RuntimeInconsistency;
-            reader = rest;
-            if (error == ErrorCode.Ok && pending.Size > maxSize)
-                error = TreeIsFull;
-            if (error != ErrorCode.Ok)
-            {
-                if (failure == ErrorCode.Ok)
-                    pending.RollBack();
-                if (error == ErrorCode.MarshallingError)
-                    return error;   // the whole request is malformed, not one operation
-                failure = error;
-                _txn.TruncateTo(start);
-                BeginPart(OpCode.Error);
-                Write(new ErrorTxn((int)error));
-            }
-
-            _txn.Patch(start + 4, _txn.Length - start - 8);
-        }
-
-        return ErrorCode.Ok;
+        _txn.Patch(HeaderTypeOffset, (int)OpCode.Multi);
+        BeginParts();
+        var error = PreparePart(op, ref reader);
+        return error == ErrorCode.Ok ? EndParts() : error;
     }
 
-    private int BeginPart(OpCode op)
+    private ErrorCode PrepareMulti(ReadOnlySpan<byte> body, long maxSize)
     {
-        var start = _txn.Length;
-        var writer = new JuteWriter(_txn);
-        writer.WriteInt((int)op);
-        writer.WriteInt(0);
-        writer.Commit();
-        return start;
+        if (!MultiRequest.TryCheck(body, _options.ClickHouseExtensions, out var count))
+            return ErrorCode.MarshallingError;
+        BeginParts();
+        var reader = new JuteReader(body);
+        for (var done = 0; done < count; done++)
+        {
+            var op = (OpCode)MultiHeader.Read(ref reader).Type;
+            var part = reader;
+            MultiRequest.Skip(op, ref reader);
+            var error = PreparePart(MultiRequest.EffectiveOp(op, part), ref part);
+            if (error == ErrorCode.Ok && pending.Size > maxSize)
+            {
+                Parts.RemoveLast();
+                error = TreeIsFull;
+            }
+
+            if (error != ErrorCode.Ok)
+                return FailMulti(error, done, count);
+        }
+
+        return EndParts();
+    }
+
+    private void BeginParts()
+    {
+        Parts.BeginList();
+        Extensions.BeginRequest(_context);
+    }
+
+    private ErrorCode PreparePart(OpCode op, ref JuteReader reader)
+    {
+        if (Operations.IsExtension(op))
+            return Extensions.Prepare(op, ref reader);
+
+        // Servers before 3.8.2 do not know create2 inside a multi: they would skip the whole transaction.
+        Parts.Begin(op == OpCode.Create2 ? OpCode.Create : op);
+        return Parts.End(PrepareOne(op, ref reader));
+    }
+
+    // After a failure, each remaining operation still gets its place in the list.
+    private ErrorCode FailMulti(ErrorCode error, int done, int count)
+    {
+        pending.RollBack();
+        if (error == ErrorCode.MarshallingError)
+            return error;   // the whole request is malformed, not one operation
+        Extensions.OnFailedAfter(done);
+        Parts.Add(OpCode.Error, new ErrorTxn((int)error));
+        while (Parts.Count < count)
+            Parts.Add(OpCode.Error, new ErrorTxn((int)ErrorCode.RuntimeInconsistency));
+        return EndParts();
+    }
+
+    // No server could read a longer transaction from its log.
+    private ErrorCode EndParts()
+    {
+        if (_txn.Length + DigestLength <= _options.MaxTxn)
+            return ErrorCode.Ok;
+        pending.RollBack();
+        return ErrorCode.MarshallingError;
     }
 
     // A method records its changes only after every check has passed, including that of the transaction's length.
@@ -364,7 +395,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         return ErrorCode.Ok;
     }
 
-    private static bool MayBeDeleted(ReadOnlySpan<byte> path) =>
+    public static bool MayBeDeleted(ReadOnlySpan<byte> path) =>
         path.Contains((byte)'/') && !path.Contains((byte)0) && !path.SequenceEqual("/"u8) && !path.SequenceEqual("/zookeeper"u8)
         && !path.SequenceEqual("/zookeeper/quota"u8) && !path.SequenceEqual("/zookeeper/config"u8);
 

@@ -34,6 +34,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     private readonly DataTree _tree = database.Tree;
     private readonly WatchRequests _watchRequests = new(database, watches);
+    private readonly FilteredLists _filtered = new(database.Tree, access);
 
     public WatchSetter Watch { get; init; } = static (table, path, client) => table.Add(path, client, WatchModes.Standard);
 
@@ -53,6 +54,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             OpCode.GetData => GetData(read, ref reader),
             OpCode.Exists => Exists(read, ref reader),
             OpCode.GetChildren or OpCode.GetChildren2 => GetChildren(read, ref reader),
+            OpCode.FilteredList => FilteredList(read, ref reader),
             OpCode.GetAcl => GetAcl(read, ref reader),
             OpCode.GetAllChildrenNumber => GetAllChildrenNumber(read, ref reader),
             OpCode.GetEphemerals => GetEphemerals(read, ref reader),
@@ -66,6 +68,8 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             _ => throw new InvariantViolationException($"{read.Op} is not a read"),
         };
         lane.Stats.OnOperation(read.Op);
+        if (error == ErrorCode.NoNode && database.Features is not null)
+            error = ReadKeeperZnode(read);
         if (error == ErrorCode.Ok)
             return error;
         Invariant.Holds(lane.Bytes.Length >= mark);
@@ -141,15 +145,55 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             Watch(watches.Children, request.Path.Span, read.Client);
         if (list is not null)
         {
-            Stat? stat = read.Op == OpCode.GetChildren2 ? _tree.StatOf(node) : null;
+            Stat? stat = read.Op != OpCode.GetChildren ? _tree.StatOf(node) : null;
             lane.Reply(read.Client, read.Xid, Zxid, list, stat);
             return ErrorCode.Ok;
         }
 
         var writer = Begin(read);
         _tree.Lists.Write(node, writer.Fixed((int)size));
-        if (read.Op == OpCode.GetChildren2)
+        if (read.Op != OpCode.GetChildren)
             writer.Write(_tree.StatOf(node));
+        lane.EndFrame(ref writer, read.Client);
+        return ErrorCode.Ok;
+    }
+
+    private ErrorCode FilteredList(in ClientRequest read, ref JuteReader reader)
+    {
+        var start = reader;
+        var request = ReadRequest.Read(ref reader);
+        var filter = FilteredLists.ReadFilter(read.Op, ref reader);
+        if (reader.Malformed)
+            return ErrorCode.MarshallingError;
+        if (filter == ListFilter.All)
+            return GetChildren(read, ref start);
+        var error = FindFiltered(read, request.Path, filter, out var node);
+        if (error != ErrorCode.Ok)
+            return error;
+        if (Reserve(_tree.Lists.SizeOf(node)) is { } refusal)
+            return refusal;
+        if (request.Watch)
+            Watch(watches.Children, request.Path.Span, read.Client);
+        var writer = Begin(read);
+        Count(_tree[node], request.Path, WriteResult(ref writer, read.Op, node, filter));
+        lane.EndFrame(ref writer, read.Client);
+        return ErrorCode.Ok;
+    }
+
+    private ErrorCode FindFiltered(in ClientRequest read, JuteBytes path, ListFilter filter, out int node)
+    {
+        var error = Find(read, path, malformed: false, Permissions.Read, out node);
+        var isFiltered = error == ErrorCode.Ok && filter != ListFilter.All;
+        return isFiltered ? _filtered.Check(node, filter, read.Identities) : error;
+    }
+
+    private ErrorCode ReadKeeperZnode(in ClientRequest read)
+    {
+        if (KeeperZnodes.Find(database, read.Op, new JuteReader(read.Body).ReadBytes().Span) is not { } data)
+            return ErrorCode.NoNode;
+        read.Client.ExpectsKeeper |= read.Op == OpCode.GetData;
+        var writer = Begin(read);
+        KeeperZnodes.Write(ref writer, read.Op, data);
         lane.EndFrame(ref writer, read.Client);
         return ErrorCode.Ok;
     }
@@ -234,7 +278,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     private ErrorCode MultiRead(in ClientRequest read)
     {
-        if (!MultiRequest.IsWhole(read.Body))
+        if (!MultiRequest.IsWhole(read.Body, withExtensions: database.Features is not null))
             return ErrorCode.MarshallingError;
         if (Reserve(Sizes.Of(read)) is { } refusal)
             return refusal;
@@ -257,20 +301,45 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     private bool TryReadPart(in ClientRequest read, OpCode op, ref JuteReader reader, ref JuteWriter writer)
     {
-        var path = op is OpCode.GetData or OpCode.GetChildren ? ReadRequest.Read(ref reader).Path : default;
+        var path = MultiRequest.IsRead(op, withExtensions: true) ? ReadRequest.Read(ref reader).Path : default;
         if (path.IsNull)
             return false;
-        var error = Find(read, path, malformed: false, Permissions.Read, out var node);
-        writer.Write(new MultiHeader(error == ErrorCode.Ok ? (int)op : -1, false, (int)error));
-        if (error != ErrorCode.Ok)
+        var filter = FilteredLists.ReadFilter(op, ref reader);
+        var error = FindFiltered(read, path, filter, out var node);
+        if (error == ErrorCode.NoNode && KeeperZnodes.Find(database, op, path.Span) is { } data)
+        {
+            writer.Write(new MultiHeader((int)op, false, 0));
+            KeeperZnodes.Write(ref writer, op, data);
+            return true;
+        }
+
+        // In Keeper's form, a failed part has its own type and no body. ClickHouse fails at ZooKeeper's form.
+        var isErrorPart = error != ErrorCode.Ok && !read.Client.ExpectsKeeper;
+        writer.Write(new MultiHeader(isErrorPart ? -1 : (int)op, false, (int)error));
+        if (isErrorPart)
             writer.Write(new ErrorResponse((int)error));
-        else if (op == OpCode.GetData)
-            writer.Write(new GetDataResponse(DataOf(node), _tree.StatOf(node)));
-        else
-            WriteChildren(ref writer, node);
-        if (error == ErrorCode.Ok)
-            Count(_tree[node], path, op == OpCode.GetData ? _tree.DataOf(node).Length : _tree.Lengths.OfChildren(node));
+        else if (error == ErrorCode.Ok)
+            Count(_tree[node], path, WriteResult(ref writer, op, node, filter));
         return true;
+    }
+
+    // Returns the bytes of data or names that were read.
+    private long WriteResult(ref JuteWriter writer, OpCode op, int node, ListFilter filter)
+    {
+        if (op == OpCode.GetData)
+            writer.WriteBytes(DataOf(node));
+        else if (filter != ListFilter.All)
+            _filtered.Write(ref writer, node, filter);
+        else if (op != OpCode.Exists)
+            WriteChildren(ref writer, node);
+        if (op != OpCode.GetChildren)
+            writer.Write(_tree.StatOf(node));
+        return op switch
+        {
+            OpCode.GetData => _tree.DataOf(node).Length,
+            OpCode.Exists => 0,
+            _ => _tree.Lengths.OfChildren(node),
+        };
     }
 
     private ErrorCode AddWatch(in ClientRequest read, ref JuteReader reader)

@@ -1,3 +1,4 @@
+using Quoll.Core.Clients;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -21,12 +22,12 @@ internal sealed class Replies(ClientLane lane)
             switch (op)
             {
                 case OpCode.Multi:
-                    WriteMulti(ref writer, asked.PartsWithStat, applied, txn);
+                    WriteMulti(ref writer, asked.HiddenOps, applied, txn);
                     break;
                 case OpCode.CloseSession or OpCode.Delete:
                     break;
                 default:
-                    WriteBody(ref writer, op, applied.Results[0], txn);
+                    WriteBody(ref writer, op, applied.Results is [var first, ..] ? first : default, txn);
                     break;
             }
         }
@@ -40,12 +41,15 @@ internal sealed class Replies(ClientLane lane)
         return TxnHeader.Read(ref reader).Type == (int)OpCode.Error;
     }
 
-    private static void WriteMulti(ref JuteWriter writer, bool[]? withStat, TxnApplier applied, ReadOnlySpan<byte> txn)
+    private static void WriteMulti(
+        ref JuteWriter writer, OpCode[]? hiddenOps, TxnApplier applied, ReadOnlySpan<byte> txn)
     {
         var part = 0;
         foreach (var result in applied.Results)
         {
-            var hasStat = part < withStat?.Length && withStat[part];
+            if (!MultiRequest.EndsPart(hiddenOps, part, result))
+                continue;
+            var asked = part < hiddenOps?.Length ? hiddenOps[part] : default;
             part++;
             if (result.Type == OpCode.Error)
             {
@@ -54,9 +58,13 @@ internal sealed class Replies(ClientLane lane)
                 continue;
             }
 
-            var shown = result.Type is OpCode.CreateTtl or OpCode.CreateContainer || (result.Type == OpCode.Create && hasStat)
-                ? OpCode.Create2
-                : result.Type;
+            var shown = result.Type switch
+            {
+                _ when Operations.IsExtension(asked) => asked,
+                OpCode.CreateTtl or OpCode.CreateContainer => OpCode.Create2,
+                OpCode.Create when asked == OpCode.Create2 => asked,
+                _ => result.Type,
+            };
             writer.Write(new MultiHeader((int)shown, false, 0));
             WriteBody(ref writer, shown, result, txn);
         }
@@ -69,7 +77,7 @@ internal sealed class Replies(ClientLane lane)
         var path = txn.Slice(result.PathOffset, result.PathLength);
         switch (op)
         {
-            case OpCode.Create:
+            case OpCode.Create or OpCode.CreateIfNotExists:
                 writer.Write(new CreateResponse(path));
                 break;
             case OpCode.Create2 or OpCode.CreateTtl or OpCode.CreateContainer:
@@ -78,7 +86,7 @@ internal sealed class Replies(ClientLane lane)
             case OpCode.SetData or OpCode.SetAcl:
                 writer.Write(result.Stat);
                 break;
-            case OpCode.Delete or OpCode.Check:
+            case OpCode.Delete or OpCode.Check or OpCode.CheckNotExists or OpCode.RemoveRecursive:
                 break;
             case OpCode.Reconfig:
                 var reader = new JuteReader(txn);

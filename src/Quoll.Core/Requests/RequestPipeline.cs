@@ -271,12 +271,12 @@ internal sealed class RequestPipeline
             SubmitCreateSession(null, session);
         }
 
-        var partsWithStat = op == OpCode.Multi ? MultiRequest.AskForStat(body) : null;
+        var hiddenOps = op == OpCode.Multi ? MultiRequest.HiddenOps(body) : null;
         var zxid = _route!.Change(change, WallClock);
         var write = new PendingWrite(zxid, client, session.Id, op, xid, Now)
         {
             Identities = change.Identities,
-            PartsWithStat = partsWithStat,
+            HiddenOps = hiddenOps,
             Audited = _audit is null ? null : AuditTrail.Describe(change),
         };
         Begin(write, body);
@@ -319,7 +319,7 @@ internal sealed class RequestPipeline
             if (askedFor is not null && header.Type != (int)OpCode.Error)
                 Stats.OnOperation(write.Op);
             if (write.Audited is { } audited)
-                _audit!.OnApplied(audited, Applier, txn);
+                _audit!.OnApplied(audited, write.HiddenOps, Applier, txn);
         }
 
         if (header.Type == (int)OpCode.CreateSession)

@@ -1,3 +1,4 @@
+using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 
@@ -63,7 +64,7 @@ public sealed class RequestStats
 
     internal long CountOf(OpCode op) => _operations[(int)op & OpMask];
 
-    internal void OnOperation(OpCode op) => _operations[(int)op & OpMask]++;
+    internal void OnOperation(OpCode op) => _operations[(int)Operations.ShownAs(op) & OpMask]++;
 
     internal void OnReceived(int bytes)
     {

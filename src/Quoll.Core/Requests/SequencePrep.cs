@@ -44,30 +44,16 @@ internal sealed class SequencePrep(Database database, PendingChanges pending)
         _txn.Clear();
         var writer = new JuteWriter(_txn);
         writer.Write(new TxnHeader(context.SessionId, context.Cxid, context.Zxid, context.Time, (int)OpCode.Multi));
-        writer.WriteInt(2);
         writer.Commit();
+        var parts = new MultiParts(_txn);
+        parts.BeginList();
         var acl = database.Tree.Acls[AclTable.OpenToAll].Vector;
-        WritePart(OpCode.Create, new CreateTxn(new JuteBytes(child), default, acl, false, next));
-        WritePart(OpCode.Delete, new DeleteTxn(new JuteBytes(child)));
+        parts.Add(OpCode.Create, new CreateTxn(new JuteBytes(child), default, acl, false, next));
+        parts.Add(OpCode.Delete, new DeleteTxn(new JuteBytes(child)));
         if (!database.Options.DigestEnabled)
             return;
         writer = new JuteWriter(_txn);
         writer.Write(new TxnDigest(TreeDigest.Version, (long)pending.Digest));
         writer.Commit();
-    }
-
-    private void WritePart<T>(OpCode op, T body)
-        where T : IJuteRecord<T>
-#if !NET8_0
-        , allows ref struct
-#endif
-    {
-        var writer = new JuteWriter(_txn);
-        var start = _txn.Length;
-        writer.WriteInt((int)op);
-        writer.WriteInt(0);
-        writer.Write(body);
-        writer.Commit();
-        _txn.Patch(start + 4, _txn.Length - start - 8);
     }
 }

@@ -48,6 +48,7 @@ internal sealed class RoleChanges : ILearnerHost
             SyncTime = options.TickTime * options.SyncLimit,
             LeaderTimeout = options.LeaderTimeout,
             LogsMoves = options.KeepsConnections,
+            Features = MemberFeatures.Of(options, members),
             CanHandOver = options.LeaderTimeout > 0 && options.ElectionAlg != ElectionAlgorithm.Basic,
             PreferredLeaders = options.PreferredLeaders,
             PreferredLeaderDelay = options.PreferredLeaderDelay,
@@ -251,6 +252,8 @@ internal sealed class RoleChanges : ILearnerHost
         Observers?.Begin(_replica.NewestSnapshot);
         Ensemble.Notice(NoticeKind.Following, Learner.Master, $"epoch {Learner.Epoch}");
     }
+
+    public void OnFeatures() => Observers?.SendFeatures();
 
     // Ends and begins roles, as the last input requires.
     public void UpdateRole()

@@ -1,3 +1,4 @@
+using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -24,6 +25,9 @@ internal sealed class Database
     }
 
     public PeerOptions Options { get; }
+
+    /// <summary>Null unless clients may use ClickHouse's extensions. Each role that serves sets it.</summary>
+    public MemberFeatures? Features { get; set; }
 
     public DataTree Tree { get; }
 

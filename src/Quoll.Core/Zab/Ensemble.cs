@@ -41,6 +41,9 @@ internal sealed record Ensemble(
     /// <summary>As the leader, this server logs each resumption of a session.</summary>
     public bool LogsMoves { get; init; }
 
+    /// <summary>Null if this server has ClickHouse's extensions off.</summary>
+    public MemberFeatures? Features { get; init; }
+
     /// <summary>Servers can take a leader that another one names. That needs leases, and the fast election.</summary>
     public bool CanHandOver { get; init; }
 
@@ -139,7 +142,7 @@ internal sealed record Ensemble(
     {
         var known = LastTerm is { } last && last.Epoch == Epochs.Current ? last.MovesLoggedSince : null;
         var since = HasEditedVoters ? epoch : known ?? Epochs.Current + 1;
-        return (LastTerm = new Term(epoch, lease, LogsMoves ? since : null)).Value;
+        return (LastTerm = new Term(epoch, lease, LogsMoves ? since : null) { Features = Features }).Value;
     }
 
     public void OnServing(Term term) => (LastTerm, SilentLeaders) = (term, 0);

@@ -17,6 +17,9 @@ internal interface ILearnerHost
 
     /// <summary>The learner is in sync: serve clients.</summary>
     void OnActive();
+
+    /// <summary>The leader has sent its table of features: pass it on to observers.</summary>
+    void OnFeatures();
 }
 
 /// <summary>Handles the packets of a leader that concern clients.</summary>

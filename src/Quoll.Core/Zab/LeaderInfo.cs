@@ -11,6 +11,9 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
 {
     private const int RowLength = 3 * sizeof(long);
 
+    /// <summary>The master and its leader have ClickHouse's extensions. Then a byte follows the rows.</summary>
+    public bool HasExtensions { get; init; }
+
     /// <summary>Null if the master sends no table, as Apache's servers do not.</summary>
     public static LeaderInfo? Read(ReadOnlySpan<byte> data)
     {
@@ -25,7 +28,9 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
         var rows = new EpochRow[count];
         for (var i = 0; i < count; i++)
             rows[i] = new EpochRow(new Zxid(reader.ReadLong()), new Fingerprint(reader.ReadLong(), reader.ReadLong()));
-        return EpochTable.Of(firstEpoch, last, rows) is { } table ? new(table, isEstablished, trustsItsTree) : null;
+        return EpochTable.Of(firstEpoch, last, rows) is { } table
+            ? new(table, isEstablished, trustsItsTree) { HasExtensions = !reader.AtEnd && reader.ReadBool() }
+            : null;
     }
 
     /// <summary>The whole data of LEADERINFO.</summary>
@@ -46,6 +51,8 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
             writer.WriteLong(row.First.Session);
         }
 
+        if (HasExtensions)
+            writer.WriteBool(true);
         writer.WriteRaw(Ensemble.QuollMark);
         writer.Commit();
         return bytes.WrittenSpan;

@@ -1,3 +1,4 @@
+using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
 
@@ -18,6 +19,7 @@ internal sealed class Learner
     private readonly ReceivedHistory _received;
     private readonly MemberChanges _changes;
     private PingAnswers? _pings;
+    private MemberFeatures? _features;
 
     public Learner(Ensemble ensemble, ILearnerHost host, ILeaderReplies replies, MasterPort master, Instant now)
     {
@@ -154,6 +156,7 @@ internal sealed class Learner
             (PacketType.Ping, LearnerPhase.Active) => OnPing(packet),
             (PacketType.Revalidate or PacketType.Sync, LearnerPhase.Active) => OnReply(packet),
             (PacketType.HandOver, LearnerPhase.Active) => OnHandOver(MemberChanges.LeaderIn(packet.Data.Span)),
+            (PacketType.Features, LearnerPhase.Synced or LearnerPhase.Active) => OnFeatures(packet.Data.Span),
             _ => false,
         };
         if (!fits && Ended is null)
@@ -220,6 +223,10 @@ internal sealed class Learner
         _ensemble.Peers.Close(Link);
     }
 
+    /// <summary>Tells the master the features of this server, or of one of its observers.</summary>
+    public void Report(FeaturesRow server) =>
+        _ensemble.Peers.Send(Link, PacketType.Features, default, MemberFeatures.Encode(server));
+
     private void Rest(string why, int milliseconds)
     {
         RestsUntil = _now + milliseconds;
@@ -258,7 +265,9 @@ internal sealed class Learner
             return true;
         }
 
-        History = new HistoryCheck(_ensemble, _master, Epoch, LeaderInfo.Read(data));
+        var info = LeaderInfo.Read(data);
+        _features = info is { HasExtensions: true } ? _ensemble.Features : null;
+        History = new HistoryCheck(_ensemble, _master, Epoch, info);
         if (Refuses(History.BeforePromise(_now)))
             return true;
         _ensemble.Keeper.OnAmongOthers();
@@ -282,6 +291,8 @@ internal sealed class Learner
 
     private void Promise(int currentEpoch)
     {
+        if (_features is not null)
+            Report(new FeaturesRow(_ensemble.Self, (int)_features.Own));
         Introduction.Promise(_ensemble, Link, currentEpoch, History!.AsksForSnapshot);
         Phase = LearnerPhase.Syncing;
     }
@@ -374,7 +385,9 @@ internal sealed class Learner
     private bool OnUpToDate(ReadOnlySpan<byte> data)
     {
         _pings = new PingAnswers(PingData.DurationIn(data));
-        Term = new Term(Epoch, Lease, PingData.MovesLoggedSinceIn(data));
+        Term = new Term(Epoch, Lease, PingData.MovesLoggedSinceIn(data)) { Features = _features };
+        if (_features is null)
+            _ensemble.Features?.Clear();
         Phase = LearnerPhase.Active;
         Watch.OnActive();
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
@@ -391,6 +404,14 @@ internal sealed class Learner
         Watch.OnPing(PingData.DurationIn(packet.Data.Span));
         var answer = _pings!.Answer(packet.Data.Span, _replies.TakeTouched(), _now);
         _ensemble.Peers.Send(Link, PacketType.Ping, new Zxid(packet.Zxid), answer);
+        return true;
+    }
+
+    private bool OnFeatures(ReadOnlySpan<byte> rows)
+    {
+        if (_features?.TryReplace(rows) != true)
+            return false;
+        _host.OnFeatures();
         return true;
     }
 

@@ -52,6 +52,11 @@ internal sealed class LearnerHandler(Link link)
     /// <summary>True if the learner has found a digest mismatch, and requests a snapshot.</summary>
     public bool WantsSnapshot { get; set; }
 
+    /// <summary>None unless both this learner and its master have ClickHouse's extensions.</summary>
+    public KeeperFeatures Features { get; set; }
+
+    public bool HasExtensions => Features != KeeperFeatures.None;
+
     /// <summary>The last transaction that the learner had when it connected.</summary>
     public Zxid LastZxid { get; set; }
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
+using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Zab;
@@ -65,6 +66,9 @@ internal abstract class LearnerMaster
     /// False once the epoch is about to end. The learners send their requests again to the next leader.
     /// </summary>
     protected virtual bool TakesRequests => true;
+
+    /// <inheritdoc cref="Term.Features"/>
+    protected virtual MemberFeatures? Features => Ensemble.Features;
 
     /// <summary>The role has ended, although links may still be open.</summary>
     protected virtual bool HasEnded => false;
@@ -141,10 +145,21 @@ internal abstract class LearnerMaster
             (PacketType.Ping, >= HandlerState.Syncing) => OnPong(learner, packet),
             (PacketType.Request, HandlerState.Active) => !TakesRequests || _requests!.OnRequest(learner, packet),
             (PacketType.Revalidate, HandlerState.Active) => _requests!.OnRevalidate(learner, packet),
+            (PacketType.Features, HandlerState.Asked or HandlerState.Active) => OnFeatures(learner, packet.Data.Span),
             _ => false,
         };
         if (!fits)
             Refuse(learner, $"unexpected packet {(PacketType)packet.Type} ({learner.State})");
+    }
+
+    /// <summary>Sends the table of features to the active learners that can read it.</summary>
+    public void SendFeatures() => Set.Where(HandlerState.Active).ForEach(SendFeatures);
+
+    /// <summary>A server has joined this master, or one of its followers.</summary>
+    protected virtual void OnJoined(FeaturesRow server)
+    {
+        if (Features!.Set(server))
+            SendFeatures();
     }
 
     /// <summary>A learner has sent its id and the newest epoch that it has promised.</summary>
@@ -175,7 +190,10 @@ internal abstract class LearnerMaster
 
     protected void AskForPromise(LearnerHandler learner)
     {
-        var info = new LeaderInfo(Ensemble.Keeper.Table, IsEstablished, !Ensemble.Digests.IsTreeWrong);
+        var info = new LeaderInfo(Ensemble.Keeper.Table, IsEstablished, !Ensemble.Digests.IsTreeWrong)
+        {
+            HasExtensions = Features is not null,
+        };
         Ensemble.Peers.Send(learner.Link, PacketType.LeaderInfo, Zxid.OfEpoch(Epoch), info.Write());
         learner.State = HandlerState.Asked;
     }
@@ -189,6 +207,9 @@ internal abstract class LearnerMaster
             return;
         }
 
+        if (Features is not null)
+            OnJoined(new FeaturesRow(learner.Server, (int)learner.Features));
+        SendFeatures(learner);
         learner.State = HandlerState.Active;
         Ensemble.Notice(NoticeKind.LearnerInSync, learner.Server, $"it had {learner.LastZxid} and was sent up to {learner.Sent}");
         learner.Deadline = Now + Ensemble.SyncTime;
@@ -239,6 +260,26 @@ internal abstract class LearnerMaster
         Ensemble.Notices.Add(learner.Refused(why));
         Ensemble.Peers.Close(learner.Link);
         Set.Remove(learner);
+    }
+
+    private void SendFeatures(LearnerHandler learner)
+    {
+        if (learner.HasExtensions)
+            Ensemble.Peers.Send(learner.Link, PacketType.Features, default, Features!.EncodeAll());
+    }
+
+    // Before its promise, a learner reports its own features. Later it reports those of its observers.
+    private bool OnFeatures(LearnerHandler learner, ReadOnlySpan<byte> data)
+    {
+        var reader = new JuteReader(data);
+        var row = FeaturesRow.Read(ref reader);
+        if (reader.Malformed || Features is null)
+            return false;
+        if (learner.State == HandlerState.Asked)
+            learner.Features = (KeeperFeatures)row.Features;
+        else
+            OnJoined(row);
+        return true;
     }
 
     private void SendOutstanding(LearnerHandler learner, in Proposal proposal)

@@ -1,3 +1,4 @@
+using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -25,6 +26,8 @@ internal sealed class ObserverMaster : LearnerMaster
     public override Term Term => _learner.Term;
 
     public override bool HasEpoch => true;
+
+    protected override MemberFeatures? Features => Term.Features;
 
     protected override long LeaderAfterChange => _learner.Successor ?? _learner.Master;
 
@@ -89,6 +92,8 @@ internal sealed class ObserverMaster : LearnerMaster
             StartUnlessAhead(learner);
         return true;
     }
+
+    protected override void OnJoined(FeaturesRow server) => _learner.Report(server);
 
     protected override void OnInSync(LearnerHandler learner) => Activate(learner);
 

@@ -59,6 +59,9 @@ public enum PacketType
 
     /// <summary>Between Quoll's servers: the leader has ended its epoch, and names the next leader.</summary>
     HandOver = 1001,
+
+    /// <summary>Between Quoll's servers with ClickHouse's extensions: servers, and the features of each.</summary>
+    Features = 1002,
 }
 
 /// <summary>A packet of the quorum port, without a length before it.</summary>

@@ -51,6 +51,7 @@ internal static class SupportedKeys
                 ? c with { Peer = c.Peer with { LeaderTimeout = timeout } }
                 : null),
         Flag("keepConnections", "true", (c, v) => c with { Peer = c.Peer with { KeepsConnections = v } }),
+        Flag("clickHouseExtensions", "false", (c, v) => c with { Peer = c.Peer with { ClickHouseExtensions = v } }),
         Text("preferredLeaders", null, "server ids, separated by commas", (c, v) =>
             ServerIds(v) is { } ids ? c with { Peer = c.Peer with { PreferredLeaders = ids } } : null),
         Int("preferredLeaderDelay", "60000", 0, (c, v) => c with { Peer = c.Peer with { PreferredLeaderDelay = v } }),

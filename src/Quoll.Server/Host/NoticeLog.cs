@@ -90,6 +90,8 @@ internal static class NoticeLog
             NoticeKind.RateExceeded => new(491, Warning,
                 $"{text} (session 0x{id:x}) exceeds rateLimit.requestsPerSecond={value}: the server delays nothing, "
                 + $"because rateLimit.mode=log (logged once a minute)"),
+            NoticeKind.HandshakeUnsupported => new(530, Warning,
+                $"ClickHouse at {text}, which this server does not support: remove it from the section <zookeeper>"),
 
             // A failed login is logged from its audit record. The peer does not send the other kinds.
             NoticeKind.AuthenticationFailed => null,

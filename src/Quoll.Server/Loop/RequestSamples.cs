@@ -104,6 +104,7 @@ internal sealed class RequestSamples
         OpCode.AddWatch or OpCode.CheckWatches or OpCode.RemoveWatches => FirstPath(body),
         OpCode.Create or OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl => FirstPath(body),
         OpCode.Delete or OpCode.SetData or OpCode.SetAcl => FirstPath(body),
+        _ when Core.Clients.Operations.IsExtension(operation) => FirstPath(body),
         _ => default,
     };
 

@@ -19,6 +19,7 @@ internal static class Fallbacks
         Fallback.MovesNotLogged => ("moves_not_logged", "a leader was Apache's, or has keepConnections=false"),
         Fallback.ConfigChanged => ("config_changed", "the ensemble configuration has changed without a transaction"),
         Fallback.BufferFull => ("buffer_full", "too many replies and events have waited for them"),
+        Fallback.ExtensionsEnded => ("extensions_ended", "the new leader lacks clickHouseExtensions=true"),
     };
 #pragma warning restore CS8524
 }

@@ -127,8 +127,8 @@ internal sealed class RecordsTarget : IFuzzTarget
 
     private static string Multi(ReadOnlySpan<byte> bytes)
     {
-        var isChange = MultiRequest.TryCheck(bytes, out var count);
-        BrokenPromiseException.Unless(!isChange || MultiRequest.IsWhole(bytes), "a multi of changes is whole");
+        var isChange = MultiRequest.TryCheck(bytes, withExtensions: false, out var count);
+        BrokenPromiseException.Unless(!isChange || MultiRequest.IsWhole(bytes, false), "a multi of changes is whole");
         return isChange ? $"multi of {count}" : "no multi";
     }
 }

@@ -68,6 +68,10 @@ internal static class Requests
         Of(40, OpCode.CheckWatches, static (ref writer) => writer.Write(new WatchesRequest(Text("/a"), (int)WatcherType.Data))),
         Of(41, OpCode.RemoveWatches, static (ref writer) => writer.Write(new WatchesRequest(Text("/a"), (int)WatcherType.Any))),
         Of(42, OpCode.MultiRead, static (ref writer) => MultiRead(ref writer)),
+        Of(50, OpCode.Multi, static (ref writer) => Extensions(ref writer)),
+        Of(51, OpCode.CreateIfNotExists, static (ref writer) => writer.Write(CreateBody("/k", "", default))),
+        [.. Read(52, OpCode.FilteredList, "/a"), (byte)ListFilter.Ephemeral],
+        Of(53, OpCode.RemoveRecursive, static (ref writer) => writer.Write(new RemoveRecursiveRequest(Text("/k"), 9))),
         Of(-8, OpCode.SetWatches2, static (ref writer) => SetWatches(ref writer, lists: 5)),
         Of(-8, OpCode.SetWatches, static (ref writer) => SetWatches(ref writer, lists: 3)),
         Of(-4, OpCode.Auth, static (ref writer) => writer.Write(new AuthPacket(0, Text("digest"), Text("bob:pw")))),
@@ -92,9 +96,24 @@ internal static class Requests
         writer.Write(new MultiHeader(-1, true, -1));
     }
 
+    private static void Extensions(ref JuteWriter writer)
+    {
+        foreach (var path in (ReadOnlySpan<string>)["/a", "/a/k", "/a/k/l"])
+        {
+            writer.Write(new MultiHeader((int)OpCode.CreateIfNotExists, false, -1));
+            writer.Write(CreateBody(path, "", CreateMode.Persistent));
+        }
+
+        writer.Write(new MultiHeader((int)OpCode.RemoveRecursive, false, -1));
+        writer.Write(new RemoveRecursiveRequest(Text("/a/k"), 9));
+        writer.Write(new MultiHeader((int)OpCode.CheckNotExists, false, -1));
+        writer.Write(new CheckVersionRequest(Text("/a/k"), -1));
+        writer.Write(new MultiHeader(-1, true, -1));
+    }
+
     private static void MultiRead(ref JuteWriter writer)
     {
-        foreach (var op in (ReadOnlySpan<OpCode>)[OpCode.GetData, OpCode.GetChildren])
+        foreach (var op in (ReadOnlySpan<OpCode>)[OpCode.GetData, OpCode.GetChildren, OpCode.Exists])
         {
             writer.Write(new MultiHeader((int)op, false, -1));
             writer.Write(new ReadRequest(Text("/a"), false));

@@ -10,7 +10,8 @@ internal static class StateCheck
 {
     public const string Directory = "/data/version-2";
 
-    public static PeerOptions Options { get; } = new() { ExtendedTypesEnabled = true, EnforceQuota = true };
+    public static PeerOptions Options { get; } =
+        new() { ExtendedTypesEnabled = true, EnforceQuota = true, ClickHouseExtensions = true };
 
     public static (RecoveredState State, RecoveryReport Report) Recover(IDisk disk) =>
         DirectoryReader.Read(new ServerFiles(disk, Directory, Directory), Options);

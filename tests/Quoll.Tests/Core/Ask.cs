@@ -34,6 +34,16 @@ internal sealed record Ask(OpCode Op, byte[] Body)
 
     public static Ask Check(string path, int version) => new(OpCode.Check, new Bytes().String(path).Int(version).ToArray());
 
+    public static Ask CheckNotExists(string path, int version = -1) => Check(path, version) with { Op = (OpCode)501 };
+
+    public static Ask CreateIfNotExists(string path, string data = "", CreateMode mode = CreateMode.Persistent) =>
+        Create(path, data, mode) with { Op = (OpCode)502 };
+
+    public static Ask RemoveRecursive(string path, int limit = -1) => Delete(path, limit) with { Op = (OpCode)503 };
+
+    public static Ask FilteredList(string path, byte filter, bool watch = false) =>
+        new((OpCode)500, [.. GetChildren(path, watch).Body, filter]);
+
     public static Ask Exists(string path, bool watch = false) => Read(OpCode.Exists, path, watch);
 
     public static Ask GetData(string path, bool watch = false) => Read(OpCode.GetData, path, watch);

@@ -82,7 +82,8 @@ public sealed class AuditTrailTests
         applier.Apply(txn);
         var records = new List<AuditRecord>();
 
-        new AuditTrail(records).OnApplied(new AuditedRequest(new AuditRecord(OpCode.Multi, 1), [CreateMode.Persistent]), applier, txn);
+        new AuditTrail(records).OnApplied(
+            new AuditedRequest(new AuditRecord(OpCode.Multi, 1), [CreateMode.Persistent]), null, applier, txn);
 
         Assert.Equal(["Create /a Ok", "Create /b Ok"], Records(records));
         Assert.Equal([CreateMode.Persistent, null], records.Select(record => record.Mode));

@@ -42,6 +42,18 @@ public sealed class TransactionSizeTests
     }
 
     [Fact]
+    public void A_multi_is_refused_if_data_after_its_acls_makes_it_too_large()
+    {
+        var create = Ask.Create("/a", "", CreateMode.Persistent, new AclLine(31, "auth", ""));
+        var multi = Ask.Multi(create, Ask.SetData("/a", new string('x', 4_800)));
+
+        Assert.Equal(ErrorCode.MarshallingError, _client.ErrorOf(multi));
+
+        _client.Do(create);
+        AssertLogIsReadable();
+    }
+
+    [Fact]
     public void The_number_of_identities_of_a_connection_is_limited()
     {
         var refused = false;

@@ -104,6 +104,9 @@ internal sealed class SteppedServer : ITestHost, IDisposable
     /// <summary>Writes a list into the configuration of a stopped server; null for a standalone server.</summary>
     public void Configure(EnsembleConfig? list) => _options = _options with { Ensemble = list };
 
+    /// <summary>Changes the options for the next start.</summary>
+    public void Adjust(Func<PeerOptions, PeerOptions> adjust) => _options = adjust(_options);
+
     /// <summary>Gives a stopped server the directory of a new one.</summary>
     public void EmptyDisk()
     {
