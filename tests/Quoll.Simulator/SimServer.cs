@@ -50,6 +50,7 @@ internal sealed class SimServer
             TickTime = 200,
             LeaderTimeout = simulation.Traits.LeaderTimeout,
             KeepsConnections = id != simulation.Traits.ServerWithoutKeeping,
+            ClickHouseExtensions = simulation.Traits.UsesExtensions && id != simulation.Traits.ServerWithoutExtensions,
             PreferredLeaders = simulation.Traits.PreferredLeaders,
             PreferredLeaderDelay = 3_000,
             Throttle = new ThrottleOptions { MaxRequests = simulation.Traits.MaxChangesAtOnce },

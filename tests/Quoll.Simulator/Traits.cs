@@ -3,6 +3,9 @@ namespace Quoll.Simulator;
 /// <summary>Properties of a whole run, drawn from its seed.</summary>
 internal sealed class Traits
 {
+    /// <summary>Tests and mutants name smaller seeds, whose runs must stay the same.</summary>
+    private const int FirstSeedWithExtensions = 10_000_000;
+
     /// <param name="seed">The run's seed.</param>
     /// <param name="hasObservers">True if there are observers.</param>
     /// <param name="withOptions">True if servers may use options that are off by default, and clients may stop making changes.</param>
@@ -42,6 +45,8 @@ internal sealed class Traits
         MaxChangesAtOnce = random.Next(8) == 0 ? 2 : 0;
         ReplyBudgetIsShort = random.Next(4) == 0;
         RateLimit = random.Next(5) == 0 ? 10 << random.Next(6) : 0;
+        UsesExtensions = random.Next(2) == 0 && seed >= FirstSeedWithExtensions;
+        ServerWithoutExtensions = random.Next(3) == 0 ? 1 + random.Next(4) : 0;
     }
 
     /// <summary>Observers connect to followers, not to the leader. This is so in half of the runs with observers.</summary>
@@ -113,6 +118,15 @@ internal sealed class Traits
 
     /// <summary>The server with <c>keepConnections=false</c>, which leads as Apache's do; 0 if there is none.</summary>
     public int ServerWithoutKeeping { get; }
+
+    /// <summary>Clients also send the changes that ClickHouse has added to the protocol.</summary>
+    public bool UsesExtensions { get; }
+
+    /// <summary>The server that has them off all the same; 0 if there is none.</summary>
+    public int ServerWithoutExtensions { get; }
+
+    /// <summary>A leader that acts as Apache's does not offer them either.</summary>
+    public bool AllHaveExtensions => ServerWithoutExtensions == 0 && !OtherMakes;
 
     /// <summary>Each leader logs the resumptions of sessions.</summary>
     public bool AllLogMoves => ServerWithoutKeeping == 0 && LeaderTimeout > 0;

@@ -111,7 +111,7 @@ internal sealed class Model
         _requests[header.ClientId] = header.Cxid;
     }
 
-    private bool IsAlive(long session) => _sessions.Contains(session) || (HasLocalSessions && !_ended.Contains(session));
+    public bool IsAlive(long session) => _sessions.Contains(session) || (HasLocalSessions && !_ended.Contains(session));
 
     private static string ParentOf(string path) => path[..path.LastIndexOf('/')];
 

@@ -62,6 +62,12 @@ internal sealed class ReplyChecker
             return;
         }
 
+        if (SubtreeWorkload.Includes(change))
+        {
+            new SubtreeChecker(_simulation, Model, change).Check(txn);
+            return;
+        }
+
         var expected = Model.Predict(change);
         var path = change.Op == OpCode.Create && expected == ErrorCode.Ok ? Model.PathOf(change) : null;
         var header = Model.Apply(zxid, txn);

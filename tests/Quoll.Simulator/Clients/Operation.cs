@@ -13,7 +13,7 @@ internal sealed class Operation(OpCode op, string path)
     /// <summary>The data that a change writes, or that a read returned.</summary>
     public string? Value { get; set; }
 
-    /// <summary>The version that a change expects; -1 for any.</summary>
+    /// <summary>The version that a change expects, or the limit of a recursive removal; -1 for any.</summary>
     public int Version { get; init; } = -1;
 
     public bool Ephemeral { get; init; }
@@ -67,7 +67,8 @@ internal sealed class Operation(OpCode op, string path)
 
     public IReadOnlyList<string> Children { get; set; } = [];
 
-    public bool IsChange => Op is OpCode.Create or OpCode.Delete or OpCode.SetData or OpCode.Multi or OpCode.CloseSession;
+    public bool IsChange => Op is OpCode.Create or OpCode.Delete or OpCode.SetData or OpCode.Multi
+        or OpCode.CloseSession or OpCode.CheckNotExists or OpCode.CreateIfNotExists or OpCode.RemoveRecursive;
 
     /// <summary>The server refused the request because its disk was full. The request has no place in the order of changes.</summary>
     public bool FoundNoRoom => Error == ErrorCode.SystemError;

@@ -354,6 +354,8 @@ internal sealed class SimClient : ISimClient, IInterruptible
         {
             if (IsReader)
                 _workload.NextRead(Send);
+            else if (_simulation.Traits.UsesExtensions && _simulation.Chance(0.4))
+                Send(SubtreeWorkload.Next(_simulation));
             else
                 _workload.Next(Send);
         }

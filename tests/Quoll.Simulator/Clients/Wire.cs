@@ -84,7 +84,7 @@ internal static class Wire
             case OpCode.SetData or OpCode.Exists when operation.Error == ErrorCode.Ok:
                 operation.Stat = Stat.Read(ref reader);
                 break;
-            case OpCode.Create when operation.Error == ErrorCode.Ok:
+            case OpCode.Create or OpCode.CreateIfNotExists when operation.Error == ErrorCode.Ok:
                 operation.CreatedPath = reader.ReadBytes().ToString();
                 break;
         }
@@ -96,17 +96,17 @@ internal static class Wire
         var value = Encoding.UTF8.GetBytes(operation.Value ?? "");
         switch (operation.Op)
         {
-            case OpCode.Create:
+            case OpCode.Create or OpCode.CreateIfNotExists:
                 var flags = (operation.Ephemeral ? EphemeralFlag : 0) | (operation.Sequential ? SequentialFlag : 0);
                 writer.Write(new CreateRequest(path, value, new JuteVector<Acl>(1, OpenAcl), flags));
                 break;
-            case OpCode.Delete:
+            case OpCode.Delete or OpCode.RemoveRecursive:
                 writer.Write(new DeleteRequest(path, operation.Version));
                 break;
             case OpCode.SetData:
                 writer.Write(new SetDataRequest(path, value, operation.Version));
                 break;
-            case OpCode.Check:
+            case OpCode.Check or OpCode.CheckNotExists:
                 writer.Write(new CheckVersionRequest(path, operation.Version));
                 break;
             case OpCode.GetData or OpCode.Exists or OpCode.GetChildren2:

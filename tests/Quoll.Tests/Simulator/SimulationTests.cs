@@ -49,6 +49,11 @@ public sealed class SimulationTests
     public void The_checks_accept_rare_runs_that_are_right(int seed, int seconds, bool changesMembers) =>
         Assert.Empty(new Scenario(seed, changesMembers: changesMembers).RunSafely(seconds * 1000));
 
+    [Fact]
+    public void An_ensemble_keeps_its_promises_with_the_changes_of_ClickHouse() => Assert.All(
+        Enumerable.Range(10_000_000, 6),
+        seed => Assert.Empty(new Scenario(seed, observers: 1, isHectic: true).RunSafely(3_000)));
+
     [Theory]
     [InlineData(101_278)]
     [InlineData(101_502)]
