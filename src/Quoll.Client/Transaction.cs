@@ -48,6 +48,13 @@ public sealed class Transaction
         return this;
     }
 
+    internal Transaction CreateIfNotExists(string path) =>
+        Add(new(OpCode.CreateIfNotExists, path, default, 0, default));
+
+    // On the wire, this is a delete with the limit in place of the version.
+    internal Transaction RemoveRecursive(string path) =>
+        Add(new(OpCode.RemoveRecursive, path, default, int.MaxValue, default));
+
     private Transaction Add(Operation operation)
     {
         Paths.Validate(operation.Path);

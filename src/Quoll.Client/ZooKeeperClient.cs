@@ -213,6 +213,17 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     public ValueTask<bool> TryDeleteAsync(string path, int version = -1, CancellationToken cancellationToken = default) =>
         Send(new DeleteRequest(Root, Valid(path), version) { Tolerated = ErrorCode.NoNode }, cancellationToken).Task;
 
+    /// <summary>Deletes a znode and all below it, if it exists. This is one transaction if the server announces
+    /// ClickHouse's recursive removal, and accepts it for this subtree. Otherwise the client deletes the znodes one by
+    /// one, and an exception may leave some of them.</summary>
+    /// <exception cref="NotEmptyException">Another client has created a znode in the subtree meanwhile.</exception>
+    /// <exception cref="ArgumentException">Servers never delete this znode: <c>/</c>, <c>/zookeeper</c> or
+    /// <c>/zookeeper/quota</c>.</exception>
+    public ValueTask DeleteRecursiveAsync(string path, CancellationToken cancellationToken = default) =>
+        Paths.Join(Root, Valid(path)) is "/" or "/zookeeper" or "/zookeeper/quota"
+            ? throw new ArgumentException($"'{path}' belongs to the server, which never deletes it.", nameof(path))
+            : RecursiveDelete.RunAsync(this, path, cancellationToken);
+
     /// <summary>Reads the names of a znode's children.</summary>
     /// <exception cref="NoNodeException">The znode does not exist.</exception>
     public ValueTask<ZnodeChildren> GetChildrenAsync(string path, CancellationToken cancellationToken = default) =>

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Quoll.Client;
+using Quoll.Client.Requests;
 
 namespace Quoll.Cli.Shell;
 
@@ -29,7 +30,13 @@ internal static class DeleteCommands
             // Apache's shell does not ask. It fails for the root, which a script names if a variable is empty.
             if (below > 0 && (!shell.IsZkCli || at == "/"))
                 invocation.Confirm($"Delete {at} and the {below} znodes below it?");
-            await DeleteAsync(client, at, Math.Max(1, invocation.Get(batch)), invocation);
+            var size = Math.Max(1, invocation.Get(batch));
+            var fits = below < size || invocation.Parsed.GetResult(batch) is not { Implicit: false };
+
+            // The root stays, also the client's own.
+            var triesAtOnce = fits && below > 0 && at != "/";
+            if (!triesAtOnce || !await KeeperRequests.TryRemoveAsync(client, at, invocation.Stop))
+                await DeleteAsync(client, at, size, invocation);
         }, path, batch);
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Protocol;
 using Quoll.Tools.Subtrees;
 
@@ -78,8 +79,13 @@ internal static class WriteCommands
 
     public static async ValueTask CreateParentsAsync(ZooKeeperClient client, string path, CancellationToken stop)
     {
+        var parents = new List<string>();
         for (var slash = path.IndexOf('/', 1); slash > 0; slash = path.IndexOf('/', slash + 1))
-            await client.TryCreateAsync(path[..slash], cancellationToken: stop);
+            parents.Add(path[..slash]);
+        if (await KeeperRequests.TryCreateAllAsync(client, parents, stop))
+            return;
+        foreach (var parent in parents)
+            await client.TryCreateAsync(parent, cancellationToken: stop);
     }
 
     private static CreateMode ModeOf(bool ephemeral, bool sequential, bool container, bool ttl) =>

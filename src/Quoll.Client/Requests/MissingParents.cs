@@ -36,6 +36,8 @@ internal static class MissingParents
             missing.Push(path);
         }
 
+        if (await KeeperRequests.TryCreateAllAsync(client, missing, cancellationToken).ConfigureAwait(false))
+            return;
         while (missing.TryPop(out var next))
             await client.TryCreateAsync(next, cancellationToken: cancellationToken).ConfigureAwait(false);
     }

@@ -30,7 +30,7 @@ internal sealed class TransactionRequest(string root, Transaction transaction, I
             case OpCode.Check:
                 writer.Write(new CheckVersionRequest(Paths.Encode(Root, operation.Path, room), operation.Version));
                 break;
-            case OpCode.Delete:
+            case OpCode.Delete or OpCode.RemoveRecursive:
                 writer.Write(new Protocol.Records.DeleteRequest(Paths.Encode(Root, operation.Path, room), operation.Version));
                 break;
             case OpCode.SetData:
@@ -65,14 +65,14 @@ internal sealed class TransactionRequest(string root, Transaction transaction, I
     {
         switch ((OpCode)header.Type)
         {
-            case OpCode.Create:
+            case OpCode.Create or OpCode.CreateIfNotExists:
                 return new(Paths.Strip(Root, CreateResponse.Read(ref reader).Path.ToString()), null);
             case OpCode.Create2:
                 var created = Create2Response.Read(ref reader);
                 return new(Paths.Strip(Root, created.Path.ToString()), created.Stat);
             case OpCode.SetData:
                 return new(path, Stat.Read(ref reader));
-            case OpCode.Delete or OpCode.Check:
+            case OpCode.Delete or OpCode.Check or OpCode.RemoveRecursive:
                 return default;
             default:
                 reader.Fail();
@@ -111,18 +111,20 @@ internal sealed class ReadManyRequest(string root, ReadBatch batch) : Request<Re
             var header = MultiHeader.Read(ref reader);
             if (reader.Malformed || header.Done || i == results.Length)
                 break;
-            results[i] = Read((OpCode)header.Type, ref reader);
+            results[i] = Read(header, ref reader);
         }
 
         Result = results;
     }
 
-    private static ReadResult Read(OpCode type, scoped ref JuteReader reader)
+    private static ReadResult Read(MultiHeader header, scoped ref JuteReader reader)
     {
-        switch (type)
+        switch ((OpCode)header.Type)
         {
             case OpCode.Error:
                 return new((ErrorCode)ErrorResponse.Read(ref reader).Error, null, null);
+            case OpCode.GetData or OpCode.GetChildren when header.Error != 0:
+                return new((ErrorCode)header.Error, null, null);   // the form of ClickHouse Keeper, without a body
             case OpCode.GetData:
                 return new(ErrorCode.Ok, Znode.Read(ref reader), null);
             case OpCode.GetChildren:
