@@ -1,0 +1,65 @@
+#!/bin/bash
+# Runs ClickHouse's own client against three Quoll servers, with clickHouseExtensions off and on, and kills the leader
+# meanwhile. Prints the medians of all rounds as Markdown.
+#   bench/clickhouse.sh [--quick] [--write]
+# Installs chdb (600 MB) with npm, unless CHDB names a directory with it in node_modules. --write updates the tables in
+# docs/clickhouse.md.
+cd "$(dirname "$0")/.."
+. bench/lib.sh
+. bench/servers.sh
+page=docs/clickhouse.md
+rounds=5
+for option in "$@"; do
+  case $option in
+    --quick) quick=1 rounds=1 ;;
+    --write) write=1 ;;
+    *) echo "no such option: $option" >&2; exit 2 ;;
+  esac
+done
+
+run_round() { # the key's value
+  begin_all quoll "clickHouseExtensions=$1"
+  local leader step line path
+  leader=$(leader_of quoll)
+  NODE_PATH=$chdb/node_modules node bench/clickhouse.js "$work/clickhouse" "$(ports_of quoll)" \
+    "${port[quoll-$leader]}" "${pid[quoll-$leader]}" > "$work/round"
+  while read -r step line; do note "$1" "$step" <<< "$line"; done < "$work/round"
+  [ -z "$(status_of "quoll-$leader" Mode)" ] || give_up_on "quoll-$leader" "was not killed"
+  for path in /maps /tables; do
+    [ "$("$quoll" ls --server "$(addresses_of quoll)" $path)" = "[]" ] || { say "$path is not empty"; exit 1; }
+  done
+  end_all quoll
+  forget clickhouse
+}
+
+row() { # step title
+  echo "| $2 | $(of false "$1" requests) | $(of true "$1" requests) | $(of false "$1" ms) | $(of true "$1" ms) |"
+}
+
+opcodes() { field "$(cat "$work/$1.all.lines")" opcodes | tr , '\n' | sort -Vu | paste -sd ' '; }
+
+table() {
+  echo "| step | requests, off | requests, on | ms, off | ms, on |"
+  echo "|---|--:|--:|--:|--:|"
+  row create-map "create 10 \`KeeperMap\` tables"
+  row fill-map "insert 1,000 rows into each"
+  row read-map "read them"
+  row create-replicated "create 10 replicated tables"
+  row failover "insert 1,000 more rows into each map, while the leader is killed"
+  row drop-map "drop the maps"
+  row drop-replicated "drop the replicated tables"
+  echo
+  echo "The opcodes that ClickHouse $(field "$(head -n 1 "$work/true.all.lines")" version) sent; 14/1 is 1 inside 14:"
+  echo
+  echo "- off: $(opcodes false)"
+  echo "- on: $(opcodes true)"
+}
+
+build_all
+chdb=${CHDB:-$work/chdb}
+[ -n "${CHDB:-}" ] || npm install --silent --ignore-scripts --no-audit --prefix "$chdb" chdb@3.4.0
+for _ in $(seq "$rounds"); do
+  run_round false
+  run_round true
+done
+publish_output clickhouse table
