@@ -94,9 +94,8 @@ public sealed class ClickHouseTests
     public async Task A_member_that_becomes_Apaches_ends_the_announcement_and_can_follow_and_lead()
     {
         await using var ensemble = await EnsembleRun.StartAsync(
-            new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll) { Settings = [On] });
-        var leader = await ensemble.LeaderAsync();
-        var other = ensemble.Servers.First(server => server != leader);
+            new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll) { Settings = [On], Leader = 2 });
+        var (leader, other) = (ensemble.Servers[1], ensemble.Servers[2]);
         await using var client = await ZooKeeperClient.ConnectAsync(leader.Address, Stop);
         Assert.Equal((2, 1), await CreateAndDeleteAsync(client));
 
