@@ -16,8 +16,8 @@ packages=(
   iproute2 nftables
   # A terminal, and the shells that complete commands in it
   tmux fish zsh
-  # File systems that fill up, and the check of the package's services
-  e2fsprogs systemd
+  # File systems that fill up, and the checks of the package and its services
+  e2fsprogs systemd lintian
   prometheus chromium curl git procps tzdata
 )
 
