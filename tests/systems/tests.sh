@@ -8,6 +8,7 @@ of_all=(
 )
 of_linux=(a_client_proves_its_name_by_tls)
 of_windows=(
+  the_trial_ensemble_keeps_its_data_and_ends_with_its_command
   a_directory_that_has_lost_its_backslashes_is_refused
   kerberos_is_refused
   an_edit_adds_no_line_end
@@ -68,6 +69,21 @@ an_ensemble_survives_a_killed_leader_and_a_restart() {
   prints 'after50.*before50.*report' quoll ls /
   prints leader quoll status
 }
+
+the_trial_ensemble_keeps_its_data_and_ends_with_its_command() {
+  local round
+  for round in 1 2; do
+    start trial "${program[@]}" serve --ensemble 3 --set "clientPort=$port" --set admin.enableServer=false
+    eventually has_mode "$port" 'leader|follower'
+    prints Created quoll create "/round$round"
+    prints 'is ours' run "${sample[@]}" "$QUOLL_SERVER"
+    prints round1 quoll ls /
+    crash trial
+    eventually ports_are_free "$port" $((port + 2))
+  done
+}
+
+ports_are_free() { ! ports_are_used "$@"; }
 
 has_other_leader() { has_mode $((port + $1 % 3 + 1)) leader || has_mode $((port + ($1 + 1) % 3 + 1)) leader; }
 

@@ -20,8 +20,9 @@ internal sealed class LeaseCount(string path, int leases)
     /// <inheritdoc cref="Check" path="/exception"/>
     public async ValueTask CheckEarlyAsync(ZooKeeperClient client, CancellationToken cancellation)
     {
-        if (!_wasAgreed)
-            Check(await client.AskAsync(token => client.TryGetAsync(path, token), cancellation).ConfigureAwait(false));
+        if (_wasAgreed)
+            return;
+        Check(await client.ReadSoonAsync(token => client.TryGetAsync(path, token), cancellation).ConfigureAwait(false));
     }
 
     public Task<Znode?> ReadAsync(ZooKeeperClient bound) =>

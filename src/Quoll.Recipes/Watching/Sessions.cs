@@ -45,7 +45,7 @@ internal static class Sessions
 
     /// <summary>Repeats a read as <see cref="ReadAsync"/> does, but waits only a limited time for a session.</summary>
     /// <inheritdoc cref="ZooKeeperClient.GetSessionAsync" path="/exception"/>
-    public static async ValueTask<T> AskAsync<T>(
+    public static async ValueTask<T> ReadSoonAsync<T>(
         this ZooKeeperClient client, Func<CancellationToken, ValueTask<T>> read, CancellationToken cancellation)
     {
         var attempts = new RetryPauses(client);
@@ -60,6 +60,21 @@ internal static class Sessions
             {
                 await attempts.PauseAsync(cancellation).ConfigureAwait(false);
             }
+        }
+    }
+
+    /// <summary>The same for a call that stands for one request, and so fails as a request does.</summary>
+    /// <exception cref="RequestTimeoutException">No server has answered in time.</exception>
+    public static async ValueTask<T> AskAsync<T>(
+        this ZooKeeperClient client, Func<CancellationToken, ValueTask<T>> read, CancellationToken cancellation)
+    {
+        try
+        {
+            return await client.ReadSoonAsync(read, cancellation).ConfigureAwait(false);
+        }
+        catch (ConnectionLossException e)
+        {
+            throw new RequestTimeoutException(e.Outcome, e.Path, e.Message);
         }
     }
 
