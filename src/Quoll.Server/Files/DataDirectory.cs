@@ -100,8 +100,6 @@ internal sealed class DataDirectory : IDisposable
         if (Disk.DirectoryExists(directory) || Path.GetDirectoryName(directory) is not { } parent)
             return;
         Create(parent);
-        if (new FileInfo(directory).LinkTarget is { } target)
-            throw new StorageException($"{directory} links to {target}, which is no directory. Is its disk mounted?");
         Disk.CreateDirectory(directory);
         Disk.SyncDirectory(parent);
     }

@@ -47,19 +47,19 @@ public sealed class EnsembleLinesTests : ConfigScratch
     {
         Directory.CreateDirectory(DataDir);
 
-        var config = Good(["server.1=192.0.2.1:2888:3888", "server.7=127.0.0.1:2888:3888", .. Limits]);
+        var config = Good(["server.1=203.0.113.1:2888:3888", "server.7=127.0.0.1:2888:3888", .. Limits]);
 
         Assert.Equal(7, config.Quorum.ServerId);
         Assert.Empty(Directory.GetFileSystemEntries(DataDir));
     }
 
     [Theory]
-    [InlineData("192.0.2.1:1:2", "192.0.2.2:1:2", "data", "no server has an address of this machine")]
+    [InlineData("203.0.113.1:1:2", "203.0.113.2:1:2", "data", "no server has an address of this machine")]
     [InlineData("127.0.0.1:1:2", "127.0.0.1:3:4", "data", "the servers 1, 2 all have addresses")]
-    [InlineData("127.0.0.1:1:2", "192.0.2.2:1:2:observer", "data", "with one voter")]
-    [InlineData("127.0.0.1:1:2", "192.0.2.2:1:2", "logs", "dataDir does not exist")]
-    [InlineData("127.0.0.1:1:2", "192.0.2.2:1:2", "data/version-2/aside.1", "that of another server")]
-    [InlineData("127.0.0.1:1:2", "192.0.2.2:1:2", "data logs/version-2/aside.1", "that of another server")]
+    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2:observer", "data", "with one voter")]
+    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "logs", "dataDir does not exist")]
+    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "data/version-2/aside.1", "that of another server")]
+    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "data logs/version-2/aside.1", "that of another server")]
     public void A_server_without_myid_does_not_guess(string first, string second, string folders, string why)
     {
         foreach (var folder in folders.Split(' '))
