@@ -9,6 +9,7 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
     private ServerAddress[] _servers = Shuffled(servers, random);
     private IReadOnlyList<ServerAddress> _given = servers;
     private ServerAddress? _served;
+    private ServerAddress? _reached;
 
     /// <summary>The program's own servers and the last that worked, if the ensemble's list lacks them.</summary>
     private Queue<ServerAddress> _waysBack = new();
@@ -39,6 +40,9 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
 
     /// <summary>A server accepted the client: the next failure counts as the first.</summary>
     public void OnServed(ServerAddress server) => (_served, _failures, _sinceWayBack) = (server, 0, 0);
+
+    /// <summary>A server closed the connection at the handshake, as one that lags does. Its address works.</summary>
+    public void OnRefused(ServerAddress server) => _reached = server;
 
     /// <summary>Counts a failure, and returns the pause before the next attempt.</summary>
     public TimeSpan Pause()
@@ -96,7 +100,7 @@ internal sealed class ServerList(IReadOnlyList<ServerAddress> servers, Random ra
             _next = at;
     }
 
-    private bool IsKnown(ServerAddress server) => server == _served || _given.Contains(server);
+    private bool IsKnown(ServerAddress server) => server == _served || server == _reached || _given.Contains(server);
 
     // The order in which the client tries the servers: each time an old one with this probability, while there are both.
     private ServerAddress[] Mixed(ServerAddress[] old, ServerAddress[] added, double toOld)

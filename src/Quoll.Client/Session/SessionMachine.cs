@@ -127,6 +127,8 @@ internal sealed class SessionMachine
 
     public void OnClosed(int connection, string why)
     {
+        if (connection == Connection && _phase == ConnectionPhase.Greeting)
+            _servers.OnRefused(Server);
         if (connection == Connection && _phase != ConnectionPhase.Over)
             Lose(why);
         if (_phase == ConnectionPhase.Pausing && Now >= _next)

@@ -112,6 +112,21 @@ public sealed class FollowTests
         string Attempts() => string.Join(' ', Enumerable.Range(0, 4).Select(_ => servers.Next().Host));
     }
 
+    [Fact]
+    public void One_member_that_lags_does_not_send_a_client_back_to_a_removed_server()
+    {
+        var driver = new MachineDriver();
+        driver.Connect();
+        driver.Step(machine => machine.Follow(Addresses("x y"), new Departure()));
+        driver.Lose().Pass(0.1);
+        var first = driver.Dialed!.Host;
+
+        driver.Step(machine => machine.OnOpened(machine.Connection));
+        driver.Lose().Pass(0.1);
+
+        Assert.Equal(first == "x" ? "y" : "x", driver.Dialed.Host);
+    }
+
     private static void Path(ref Quoll.Protocol.Jute.JuteWriter writer) => writer.WriteBytes("/a"u8);
 
     private static ServerList NewList(ServerAddress[] servers, Random random) =>
