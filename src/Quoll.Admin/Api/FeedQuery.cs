@@ -5,7 +5,7 @@ using Quoll.Protocol;
 
 namespace Quoll.Admin.Api;
 
-/// <summary>What a feed tells of each change.</summary>
+/// <summary>The parts of each change that a feed reports.</summary>
 internal enum FeedDetail
 {
     /// <summary>It only counts the change as withheld.</summary>
@@ -17,7 +17,7 @@ internal enum FeedDetail
 /// <param name="After">Null for the present.</param>
 /// <param name="Below">Empty for the root.</param>
 /// <param name="Follows">False if the feed ends at the transaction that is the newest at its start.</param>
-/// <param name="Detail">What it tells of each change.</param>
+/// <param name="Detail">The parts of each change that it reports.</param>
 internal sealed record FeedQuery(Zxid? After, string Below, bool Follows, FeedDetail Detail)
 {
     /// <summary>The feed begins at the oldest snapshot.</summary>

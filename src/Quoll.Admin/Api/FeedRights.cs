@@ -43,7 +43,7 @@ internal sealed class FeedRights(AccessControl access, ProvedIdentity[] identiti
         return shown;
     }
 
-    /// <summary>Takes a transaction after the feed's position. Whoever closes a znode also closes its past.</summary>
+    /// <summary>Takes a transaction after the feed's position. A stricter ACL also hides earlier changes.</summary>
     public void LookAhead(ReadOnlySpan<byte> txn)
     {
         var reader = new JuteReader(txn);

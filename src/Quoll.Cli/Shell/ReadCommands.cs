@@ -64,8 +64,9 @@ internal static class ReadCommands
             var format = invocation.Get(base64) ? ByteFormat.Base64 : invocation.Bytes;
 
             // A file or a pipe receives the unchanged bytes.
-            var isPlain = format == ByteFormat.Text && invocation.Format == OutputFormat.Text && !znode.IsDataNull
-                && changed is null && !invocation.Get(dump) && !invocation.Get(stat) && shell.IsSingleCommand;
+            var isText = format == ByteFormat.Text && invocation.Format == OutputFormat.Text;
+            var isOnlyData = changed is null && !invocation.Get(dump) && !invocation.Get(stat);
+            var isPlain = isText && isOnlyData && !znode.IsDataNull && shell.IsSingleCommand;
             if (shell.IsZkCli && invocation.Format == OutputFormat.Text)
             {
                 // Empty data is an empty line.

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Quoll.Protocol.Platform;
 
-/// <summary>What the system reports about itself and this process.</summary>
+/// <summary>Reads facts about the system and this process.</summary>
 internal static class SystemFacts
 {
     private const int FileLimitOfLinux = 7;

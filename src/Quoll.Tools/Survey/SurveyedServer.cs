@@ -15,7 +15,7 @@ internal sealed record OwnReport(
     ServerAnswer Server, string? Members, IReadOnlyList<long> Learners, IReadOnlyDictionary<string, double> Numbers,
     IReadOnlyList<Finding> OfTree);
 
-/// <summary>What any client can find out about a member. It is the answer to <c>view member</c>.</summary>
+/// <summary>A member's answer to <c>view member</c>. Clients can also read these facts in a session.</summary>
 /// <param name="Id">Null if it is unknown.</param>
 /// <param name="Members">Its ensemble configuration.</param>
 internal sealed record MemberReport(long? Id, string Members);
