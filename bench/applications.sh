@@ -7,7 +7,7 @@
 #   three     three servers; without the floor, which does not replicate
 #   tls       one server with TLS 1.3; without the floor, which has no TLS. Needs openssl and its headers.
 #   one-core  the latency of reads, when the server and the load generator share one core
-# APACHE_39_CLASSPATH is the class path of Apache's 3.9, with Netty. --write updates the tables in docs/benchmarks.md.
+# APACHE_39_CLASSPATH is the class path of Apache's 3.9, with Netty. --write updates the tables in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh

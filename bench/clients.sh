@@ -3,7 +3,7 @@
 # Prints the medians of all rounds as Markdown.
 # Needs libzookeeper-mt-dev, libzookeeper-st2 and python3-kazoo.
 #   bench/clients.sh [--quick] [--write] [--rounds N] [--seconds N] [part...]
-# Parts: reads locks delays cache; all by default. --write updates the tables in docs/benchmarks.md.
+# Parts: reads locks delays cache; all by default. --write updates the tables in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 rounds=3

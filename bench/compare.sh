@@ -2,7 +2,7 @@
 # Compares the speed of Quoll with Apache ZooKeeper (Debian's package) and with the floor, a program that only handles sockets and syncs the
 # disk. All three run at once, and get short loads in turn. Prints the medians of all rounds as Markdown.
 #   bench/compare.sh [--quick] [--write] [--rounds N] [--seconds N] [load...]
-# Loads: reads writes mixed one-read one-write creates; all by default. --write updates the tables in docs/benchmarks.md.
+# Loads: reads writes mixed one-read one-write creates; all by default. --write updates the tables in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 rounds=3

@@ -3,7 +3,7 @@
 # leader, and the time until a restarted follower is in sync. Prints Markdown.
 #   bench/ensemble.sh [--quick] [--write] [--rounds N] [part...]
 # Parts: load failover failover-silent failover-large disturbance disturbance-tls rejoin; all these by default.
-# The part steady takes an hour, and runs only if you name it. --write updates the tables in docs/benchmarks.md.
+# The part steady takes an hour, and runs only if you name it. --write updates the tables in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh

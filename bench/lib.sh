@@ -4,7 +4,7 @@
 # A server has the name of its kind; in an ensemble, its number follows, as in quoll-2.
 set -euo pipefail
 work=$(mktemp -d "${BENCH_DIR:-${TMPDIR:-/tmp}}/quoll-bench.XXXXXX")
-page=docs/benchmarks.md
+page=docs/internals/benchmarks.md
 write=
 quick=
 floor_options=(-s 1024)

@@ -3,7 +3,7 @@
 # children, and the delays that snapshots cause for clients. Prints Markdown.
 #   bench/scale.sh [--quick] [--write] [--no-apache] [part...]
 # Parts: empty znodes znodes10 watches children idle snapshots snapshots5; by default all but znodes10 and snapshots5. --quick uses a tenth
-# of all sizes. --write updates the tables in docs/benchmarks.md.
+# of all sizes. --write updates the tables in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 kinds=(apache quoll)

@@ -1,10 +1,10 @@
 #!/bin/bash
 # Measures the shell's commands, and zkCli.sh where it has the same ones, on one server of each kind. Prints the medians as Markdown.
 #   bench/shell.sh [--quick] [--write] [--rounds N] [part...]
-# Parts: get list archive; all by default. --write updates the tables in docs/shell.md.
+# Parts: get list archive; all by default. --write updates the tables in docs/reference/shell.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
-page=docs/shell.md
+page=docs/reference/shell.md
 rounds=5
 wide=1000   # an archive has the square of this number of znodes
 parts=()

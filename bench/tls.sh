@@ -4,7 +4,7 @@
 #   bench/tls.sh [--write] [--rounds N] [--seconds N] [--clients N] [part...]
 # load: `quoll bench` loads a server of each kind in turns, on the same cores; the medians of all rounds.
 # sessions: many idle clients of three servers, whose leader is killed.
-# Without a part, both. --write updates the tables in docs/benchmarks.md.
+# Without a part, both. --write updates the tables in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh

@@ -41,7 +41,7 @@ install -D --mode=644 "$here/lintian-overrides" "$root/usr/share/lintian/overrid
 
 docs=/usr/share/doc/quoll
 put 644 "$docs" "$source"/docs/*.md "$source"/{CHANGELOG,SECURITY}.md "$here/copyright"
-put 644 "$docs/decisions" "$source"/docs/decisions/*
+put 644 "$docs/internals/decisions" "$source"/docs/internals/decisions/*
 put 644 "$docs/pictures" "$source"/docs/pictures/*
 # The pages are in one folder here. Links to the sources become plain text.
 sed -Ei 's#\]\(docs/#](#g; s#\]\(\.\./(CHANGELOG|SECURITY)#](\1#g' "$root$docs"/*.md

@@ -15,7 +15,7 @@ using Quoll.Tools.Backups;
 
 namespace Quoll.Tests;
 
-/// <summary>The dependencies between projects that <c>docs/architecture.md</c> allows.</summary>
+/// <summary>The dependencies between projects that <c>docs/internals/architecture.md</c> allows.</summary>
 public class ArrowTests
 {
     /// <summary>Each of these connects Quoll with a framework, and so depends on that framework's packages.</summary>

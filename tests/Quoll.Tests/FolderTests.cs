@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Quoll.Tests;
 
-/// <summary>The dependencies between folders that <c>docs/architecture.md</c> allows.</summary>
+/// <summary>The dependencies between folders that <c>docs/internals/architecture.md</c> allows.</summary>
 public class FolderTests
 {
     /// <summary>The files of a project that are in no folder.</summary>

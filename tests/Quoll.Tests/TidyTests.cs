@@ -157,7 +157,7 @@ public class TidyTests
         var tests = Nodes<MethodDeclarationSyntax>(Repository.CodeBelow("tests")).Select(method => method.Node.Identifier.Text).ToHashSet();
         Repository.AssertNone(
             from page in Repository.Pages
-            where page.Path is "docs/known-bugs.md" or "SECURITY.md"
+            where page.Path is "docs/internals/apache-bugs.md" or "SECURITY.md"
             from line in page.Lines.Index()
             from match in test.Matches(line.Item)
             let named = match.Groups[1].Value

@@ -19,7 +19,7 @@ simulator=artifacts/bin/Quoll.Simulator/release/Quoll.Simulator
 fuzzer=artifacts/bin/Quoll.Fuzz/release/Quoll.Fuzz
 results=artifacts/nightly
 
-# The basic election is missing here, because a few of its seeds show a known limit (docs/zab.md).
+# The basic election is missing here, because a few of its seeds show a known limit (docs/internals/zab.md).
 simulations=(
   "--seconds 30"
   "--seconds 2 --hectic"

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains the chart.
+# docs/operate/kubernetes.md explains the chart.
 
 # 3, 5, 7 or 9. Change it with helm upgrade, never with kubectl scale.
 replicas: 3

@@ -9,7 +9,7 @@ using Quoll.Storage;
 
 namespace Quoll.Admin.Api;
 
-/// <summary>Quoll's own HTTP API, which the console uses. <c>docs/api.md</c> describes it.</summary>
+/// <summary>Quoll's own HTTP API, which the console uses. <c>docs/reference/api.md</c> describes it.</summary>
 internal sealed class ApiServer : IDisposable
 {
     public const string Root = "/api/v1/";

@@ -10,7 +10,7 @@ using Quoll.Storage;
 
 namespace Quoll.Admin.Api;
 
-/// <summary>Sends one reader the changes after a zxid, as lines of JSON (<c>docs/changes.md</c>).</summary>
+/// <summary>Sends one reader the changes after a zxid, as lines of JSON (<c>docs/program/changes.md</c>).</summary>
 /// <param name="subject">The server.</param>
 /// <param name="query">The reader's question.</param>
 /// <param name="identify">Returns the reader's present identities, or throws if it is no longer admitted.</param>

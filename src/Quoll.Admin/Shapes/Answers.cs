@@ -6,7 +6,7 @@ using Quoll.Tools.StatusClient;
 
 namespace Quoll.Admin.Shapes;
 
-// The answers of /api/v1, as docs/api.md describes them. ConsoleTypesTests generates the console's types from them.
+// The answers of /api/v1, as docs/reference/api.md describes them. ConsoleTypesTests generates the console's types from them.
 // Zxids and session ids are strings, because numbers in JavaScript end at 2^53.
 internal sealed record ErrorAnswer(Fault Error)
 {

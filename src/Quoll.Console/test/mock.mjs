@@ -1,4 +1,4 @@
-// A sample ensemble that answers as docs/api.md says, for looking at the page without a server: node test/mock.mjs [port] [state]
+// A sample ensemble that answers as docs/reference/api.md says, for looking at the page without a server: node test/mock.mjs [port] [state]
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { curator, load, recipes, sessionOf, sessions, UNASKED } from './clients.mjs';

@@ -9,7 +9,7 @@ using TurnRow = Quoll.Server.Status.MetricRows<Quoll.Server.Status.TurnSource>;
 namespace Quoll.Server.Status;
 
 /// <summary>
-/// All metrics. <c>mntr</c>, Prometheus, OTLP, the console and <c>docs/metrics.md</c> come from this table. Where
+/// All metrics. <c>mntr</c>, Prometheus, OTLP, the console and <c>docs/reference/metrics.md</c> come from this table. Where
 /// Apache's servers have a metric, it has their name; some exist only because alerts need their names.
 /// </summary>
 internal static class MetricTable

@@ -3,7 +3,7 @@ using Quoll.Interop.Docs;
 
 namespace Quoll.Interop.Config;
 
-/// <summary>Compares the keys that docs/operations.md calls supported with those of <see cref="KeysAttribute"/>.</summary>
+/// <summary>Compares the keys that docs/operate/operations.md calls supported with those of <see cref="KeysAttribute"/>.</summary>
 public sealed class SupportedKeyTests
 {
     /// <summary>The keys whose effect cannot be seen from outside.</summary>
@@ -15,7 +15,7 @@ public sealed class SupportedKeyTests
     ];
 
     private static IEnumerable<string> Supported =>
-        from line in File.ReadLines(Path.Combine(NewUser.Root, "docs", "operations.md"))
+        from line in File.ReadLines(Path.Combine(NewUser.Root, "docs", "operate", "operations.md"))
         let cells = line.Split('|', StringSplitOptions.TrimEntries)
         where cells is ["", _, .., "supported", ""]
         from name in cells[1].Split(", ")

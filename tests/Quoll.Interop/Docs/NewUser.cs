@@ -53,7 +53,7 @@ public sealed class NewUser : IDisposable
         return Path.Combine(directory, "built/program");
     }
 
-    /// <summary>Builds the service of <c>docs/tasks.md</c> with the packages.</summary>
+    /// <summary>Builds the service of <c>docs/program/tasks.md</c> with the packages.</summary>
     /// <inheritdoc cref="EachPackageAsync" path="/returns"/>
     public async Task<Func<int, string>> ServiceFromPackagesAsync()
     {

@@ -125,13 +125,13 @@ public sealed class DebianPackageTests
         return (await PackagingScript.RunAsync(build)).Success().Trim();
     }
 
-    private static string BlockWith(string text) => File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/install.md"))
+    private static string BlockWith(string text) => File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/start/install.md"))
         .Split("```").Where((block, index) => index % 2 == 1 && block.Contains(text, StringComparison.Ordinal)).Single();
 
     // Those of the first block, after the program and the package have been built.
     private static IEnumerable<string> CommandsOfPage()
     {
-        var page = File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/install.md"));
+        var page = File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/start/install.md"));
         var commands = page.Split("```")[1].Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(["dotnet publish -c Release src/Quoll.Cli", "packaging/deb/build.sh"], commands[..2]);
         return commands[2..].Select(command => command.Replace("sudo ", "", StringComparison.Ordinal));

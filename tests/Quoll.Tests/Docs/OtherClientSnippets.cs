@@ -6,7 +6,7 @@ using Quoll.Threading;
 
 namespace Quoll.Tests.Docs;
 
-/// <summary>The code of <c>docs/other-clients.md</c>.</summary>
+/// <summary>The code of <c>docs/program/other-clients.md</c>.</summary>
 public sealed class OtherClientSnippets
 {
     [Fact]

@@ -6,7 +6,7 @@ using Quoll.Tests.Storage;
 namespace Quoll.Tests.Core.Zab;
 
 /// <summary>
-/// Checks each message that a server sends against its disk, read at that moment. <c>docs/known-bugs.md</c> lists the invariants.
+/// Checks each message that a server sends against its disk, read at that moment. <c>docs/internals/apache-bugs.md</c> lists the invariants.
 /// </summary>
 internal static class Invariants
 {

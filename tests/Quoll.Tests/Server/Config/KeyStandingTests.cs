@@ -95,6 +95,6 @@ public class KeyStandingTests : ConfigScratch
         var at = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(at, "Quoll.slnx")))
             at = Path.GetDirectoryName(at)!;
-        return Path.Combine(at, "docs", "operations.md");
+        return Path.Combine(at, "docs", "operate", "operations.md");
     }
 }

@@ -14,7 +14,7 @@ public sealed class MetricTableTests
     [Fact]
     public void The_page_ends_with_the_table()
     {
-        var path = Repository.FullPath("docs/metrics.md");
+        var path = Repository.FullPath("docs/reference/metrics.md");
         var page = File.ReadAllText(path).ReplaceLineEndings("\n");
         var prose = page[..page.IndexOf(Head, StringComparison.Ordinal)];
         var expected = prose + Head + string.Concat(MetricTable.All.Select(RowOf));
