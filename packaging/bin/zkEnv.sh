@@ -33,8 +33,6 @@ for quoll_file in zookeeper-env.sh ${BASH_VERSION:+java.env}; do
 done
 [ -z "${ZOO_DATADIR_AUTOCREATE_DISABLE-}" ] || SERVER_JVMFLAGS="-Dzookeeper.datadir.autocreate=false ${SERVER_JVMFLAGS-}"
 export SERVER_JVMFLAGS JVMFLAGS QUOLL_SOURCED="${quoll_is_sourced:+$ZOOCFGDIR}"
-# TLS in .NET fails for a user who has neither this variable nor a line in /etc/passwd.
-id -un > /dev/null 2>&1 || export HOME="${HOME:-/}"
 : "${ZOOCFG:=zoo.cfg}" "${ZOO_LOG_DIR:=/var/log/quoll}" "${QUOLL:=quoll}"
 case $ZOOCFG in
   */*) ;;

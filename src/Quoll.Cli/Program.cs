@@ -3,6 +3,7 @@ using Quoll.Cli.Shell;
 using Quoll.Protocol.Platform;
 
 SocketSettings.Apply();
+SystemTls.EnsureHome();
 SystemTerminal.EnableEscapeCodes();
 using var signals = new EndSignals();
 if (args is [ZkCliMode.Switch, .. var words])

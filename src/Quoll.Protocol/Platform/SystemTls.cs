@@ -11,6 +11,17 @@ internal static class SystemTls
     [SupportedOSPlatformGuard("linux")]
     public static bool ChoosesSuites => OperatingSystem.IsLinux();
 
+    /// <summary>
+    /// Gives the process a home if it has none, as in many containers. On Linux, .NET looks there for certificates
+    /// whenever it builds a chain, and throws without one. Only a program may call this, not a library.
+    /// </summary>
+    public static void EnsureHome()
+    {
+        var hasNoVariable = string.IsNullOrEmpty(Environment.GetEnvironmentVariable("HOME"));
+        if (OperatingSystem.IsLinux() && hasNoVariable && Environment.UserName.Length == 0)
+            Environment.SetEnvironmentVariable("HOME", "/");
+    }
+
     /// <summary>The CAs of a server, which it names to its clients where the system can.</summary>
     public static SslCertificateTrust TrustOf(X509Certificate2Collection authorities) =>
         SslCertificateTrust.CreateForX509Collection(

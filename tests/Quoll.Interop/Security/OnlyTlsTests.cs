@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Quoll.Interop.Clients;
 using Quoll.Interop.Packages;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
@@ -54,6 +55,21 @@ public sealed class OnlyTlsTests : IDisposable
         {
             (await ScriptAsync("stop")).Success();
         }
+    }
+
+    [Fact]
+    public async Task Server_and_shell_work_for_a_user_without_a_name_and_a_home()
+    {
+        string[] asNobody = ["--map-user=54321", "env", "--unset=HOME", ServerCommand.QuollProgram];
+        if ((await PackagingScript.RunAsync(new("unshare", [asNobody[0], "true"]))).ExitCode != 0)
+            Assert.Skip("this machine allows no user namespaces");
+        Configure(isInLine: true);
+        using var server = ClientProgram.Start("unshare", [.. asNobody, "serve", Configuration]);
+
+        var shell = await PackagingScript.RunAsync(
+            new("unshare", [.. asNobody, "ls", "/", "--timeout", "60s", "--server", $"{Host}:{_port}", .. WithTls]));
+
+        Assert.True(shell.Output.Contains("zookeeper", StringComparison.Ordinal), $"{shell.Errors}{server}");
     }
 
     private static Task<PackagingScript> RunAsync(string[] command) => PackagingScript.RunAsync(new(ServerCommand.QuollProgram, command));
