@@ -9,8 +9,9 @@ Usage:
   ./test.sh quick     the unit tests; needs only the .NET SDK
   ./test.sh           all tests; on Debian or Ubuntu it first installs the packages that they need
   ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
+  ./test.sh apache39  mixed ensembles, data directories and replies beside Apache 3.9.4; also needs micromamba
   ./test.sh nightly [--minutes N] [--seed N]
-                      the systems; then all mutants, new seeds of the simulator, and the fuzzers, for 60 minutes
+                      systems and apache39; then all mutants, new seeds of the simulator, and the fuzzers, for 60 minutes
 
 The last lines list what was left out. With CI=true, leaving anything out is a failure.
 END
@@ -26,7 +27,7 @@ case " $* " in *" -h "* | *" --help "*) usage; exit 0 ;; esac
 tier=${1:-full}
 [ $# -eq 0 ] || shift
 case $tier in
-  quick | full | systems) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
+  quick | full | systems | apache39) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
   nightly) ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
@@ -37,6 +38,7 @@ case $tier in
   quick) . tests/tiers/quick.sh ;;
   full) . tests/tiers/full.sh ;;
   systems) . tests/tiers/systems.sh ;;
+  apache39) . tests/tiers/apache39.sh ;;
   nightly) . tests/tiers/nightly.sh ;;
 esac
 finish "$tier"

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The nightly tier: the systems tier; then all mutants, new seeds of the simulator, and the fuzzers, within a budget of
-# time. Only the systems need more than the SDK.
+# The nightly tier: the tiers systems and apache39; then all mutants, new seeds of the simulator, and the fuzzers, within
+# a budget of time. Only the two tiers need more than the SDK.
 minutes=60
 
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
@@ -73,6 +73,7 @@ run_share() {
 }
 
 . tests/tiers/systems.sh
+. tests/tiers/apache39.sh
 began=$SECONDS
 
 rm -rf "$results"

@@ -37,6 +37,7 @@ internal enum Restrictions
     NoNullPathsInMulti = 1024,
     NoServerRequests = 2048,
     NoSurrogatesInAcls = 4096,
+    SetWatchesApartFromAcls = 8192,
 }
 
 /// <summary>A known difference between two kinds of servers, in either order, and the narrowest exception for it.</summary>
@@ -81,6 +82,14 @@ internal static class AcceptedDifferences
             OldNew)
         {
             Restricts = Restrictions.WatchesApartFromAcls,
+        },
+        new(
+            "missed-event-acl",
+            "After setWatches, Apache sends missed events for nodes that the client may not read. Quoll drops them.",
+            "DataTree.setWatches",
+            ApacheQuoll)
+        {
+            Restricts = Restrictions.SetWatchesApartFromAcls,
         },
         new(
             "exists-acl",

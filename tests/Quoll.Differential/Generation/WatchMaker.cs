@@ -41,7 +41,8 @@ internal sealed class WatchMaker(Palette palette)
     public (int Type, Part[] Body) SetWatches(int slot)
     {
         var mode = palette.Modes[slot];
-        var oneShot = mode is WatchMode.OneShot or WatchMode.Any;
+        var isRestricted = palette.Acls && palette.Restrictions.HasFlag(Restrictions.SetWatchesApartFromAcls);
+        var oneShot = !isRestricted && mode is WatchMode.OneShot or WatchMode.Any;
         var parts = new List<Part> { Since() };
         parts.AddRange(Vector("data", oneShot));
         parts.AddRange(Vector("exist", oneShot));

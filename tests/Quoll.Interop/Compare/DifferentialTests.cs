@@ -20,10 +20,10 @@ public sealed class DifferentialTests
         await using var quoll = await ServerProcess.StartAsync(Servers.ServerKind.Quoll, Settings);
         var options = new DifferentialOptions(EndPointOf(apache), EndPointOf(quoll))
         {
-            LeftIs = ServerKind.Apache38,
+            LeftIs = ApacheRelease.Is39 ? ServerKind.Apache39 : ServerKind.Apache38,
             RightIs = ServerKind.Quoll,
             Seed = seed,
-            Sequences = 60,
+            Sequences = ApacheRelease.Is39 ? 500 : 60,
             Pipeline = pipeline,
             Expire = true,
         };
@@ -31,6 +31,16 @@ public sealed class DifferentialTests
         var report = await DifferentialRun.RunAsync(options, TestContext.Current.CancellationToken);
 
         Assert.True(report.Differences.Count == 0, string.Join('\n', report.Differences));
+    }
+
+    [Fact]
+    public async Task The_tests_run_the_release_of_Apache_that_their_tier_names()
+    {
+        await using var apache = await ServerProcess.StartAsync(Servers.ServerKind.Apache, Settings);
+
+        var status = await apache.AskAsync("srvr");
+
+        Assert.StartsWith($"Zookeeper version: {ApacheRelease.Version}", status, StringComparison.Ordinal);
     }
 
     [Fact]

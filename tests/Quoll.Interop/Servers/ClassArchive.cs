@@ -10,7 +10,7 @@ namespace Quoll.Interop.Servers;
 /// </summary>
 public sealed class ClassArchive : IAsyncLifetime
 {
-    private static readonly string File = Path.Combine(AppContext.BaseDirectory, "apache-server.jsa");
+    private static readonly string File = Path.Combine(AppContext.BaseDirectory, $"apache-{ApacheRelease.Version}.jsa");
 
     /// <summary>The flags for Java.</summary>
     internal static string[] Flags => System.IO.File.Exists(File) ? [$"-XX:SharedArchiveFile={File}"] : [];

@@ -7,7 +7,7 @@ internal static class ServerCommand
 {
     private static readonly string[] Jars =
     [
-        .. ((string[])["zookeeper", "slf4j-simple", "netty-codec", .. ForAdminServer]).Select(Prerequisites.Jar),
+        .. ApacheRelease.Jars, Prerequisites.Jar("slf4j-simple"), .. ForAdminServer.Select(Prerequisites.Jar),
     ];
 
     private static string[] ForAdminServer =>

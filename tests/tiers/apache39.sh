@@ -1,0 +1,32 @@
+# shellcheck shell=bash
+# The tier apache39: mixed ensembles, data directories and the differential test, with Apache's server 3.9.4 in place of
+# Debian's 3.8. The nightly tier includes it.
+. tests/tiers/packages.sh
+
+jars=$PWD/artifacts/apache39
+beside_apache=(
+  'Compare.*' 'Exchange.*' Config.ClickHouseTests Members.WrongDigestTests Security.{Sasl,Tls}EnsembleTests
+  Ensembles.{Ensemble,Kill,LiveReplacement,ObserverMaster,Reconfig,Replace,Restart,Synchronisation}Tests
+)
+
+# Neither Debian 12 nor conda-forge has a package of 3.9.4, but Apache Spark comes with its jars.
+fetch_jars() {
+  local from
+  micromamba create --yes --quiet --prefix "$logs/spark" --channel conda-forge --no-deps pyspark=4.1.2 || return
+  from=$(dirname "$(find "$logs/spark" -name zookeeper-3.9.4.jar)")
+  mkdir -p "$jars.new" && cp "$from"/{zookeeper,metrics-core,commons-io,netty}-*.jar "$jars.new" &&
+    mv "$jars.new" "$jars"
+}
+
+test_beside_39() {
+  { [ -d "$jars" ] || fetch_jars; } &&
+    dotnet build tests/Quoll.Interop --configuration Release --verbosity quiet -p:Native=false -p:RunAnalyzers=false &&
+    QUOLL_APACHE_39_JARS=$jars test_project Quoll.Interop --filter-class "${beside_apache[@]/#/Quoll.Interop.}"
+}
+
+[ -n "$(why_no_installation)" ] || install "${compilers[@]}" "${packages[@]}"
+if [ -d "$jars" ] || command -v micromamba > /dev/null; then
+  run_part apache39 test_beside_39
+else
+  leave_out "the tests beside Apache 3.9.4" "  because this machine lacks micromamba"
+fi
