@@ -169,7 +169,7 @@ internal sealed class Prompt : IAsyncDisposable
             "version", "Show this program's version.",
             _ => _shell.Console.Line(_shell.IsZkCli
                 ? $"ZooKeeper CLI version: {ServerCounters.FullVersion}"
-                : $"quoll {typeof(Prompt).Assembly.GetName().Version!.ToString(3)}"));
+                : $"quoll {ServerCounters.OwnVersion}"));
         var quit = _shell.Define("quit", "End the prompt.", _ => _isOver = true);
         quit.Aliases.Add("exit");
         yield return quit;

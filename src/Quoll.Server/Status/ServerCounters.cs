@@ -111,9 +111,12 @@ internal sealed class ServerCounters
     /// <summary>The protocol level that clients may expect, then our own version, in the form that tools parse.</summary>
     public static string FullVersion { get; } = $"3.9.5-quoll-{OwnVersion}{Built}";
 
-    public static string OwnVersion => typeof(ServerCounters).Assembly.GetName().Version!.ToString(3);
+    public static string OwnVersion =>
+        BuildFact("QuollVersion") ?? typeof(ServerCounters).Assembly.GetName().Version!.ToString(3);
 
-    // The build puts the time into the program. Another program that hosts a server has none.
-    private static string? Built => Assembly.GetEntryAssembly()?.GetCustomAttributes<AssemblyMetadataAttribute>()
-        .Where(fact => fact.Key == "BuiltOn").Select(fact => $", built on {fact.Value} UTC").FirstOrDefault();
+    private static string Built => BuildFact("BuiltOn") is { } time ? $", built on {time} UTC" : "";
+
+    // The build puts these into the program. Another program that hosts a server has none.
+    private static string? BuildFact(string key) => Assembly.GetEntryAssembly()
+        ?.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(fact => fact.Key == key)?.Value;
 }
