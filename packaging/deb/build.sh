@@ -12,7 +12,7 @@ if [ "$(stat --format=%s "$program")" -lt 5000000 ]; then
   exit 1
 fi
 
-version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$source/Directory.Build.props")
+version=$("$program" --version | cut --delimiter=+ --fields=1)
 architecture=$(dpkg --print-architecture)
 libc=$(grep -ao 'GLIBC_2\.[0-9]*' "$program" | sort -uV | tail -n 1)
 # Debian's format demands an address, and the project has none.
@@ -40,12 +40,23 @@ put 755 /usr/share/quoll "$here/serve"
 install -D --mode=644 "$here/lintian-overrides" "$root/usr/share/lintian/overrides/quoll"
 
 docs=/usr/share/doc/quoll
-put 644 "$docs" "$source"/docs/*.md "$source"/{CHANGELOG,SECURITY}.md "$here/copyright"
-put 644 "$docs/internals/decisions" "$source"/docs/internals/decisions/*
-put 644 "$docs/pictures" "$source"/docs/pictures/*
-# The pages are in one folder here. Links to the sources become plain text.
-sed -Ei 's#\]\(docs/#](#g; s#\]\(\.\./(CHANGELOG|SECURITY)#](\1#g' "$root$docs"/*.md
-sed -Ei 's#\[([^][]*)\]\((\.\./|samples/|src/|tests/|README|CONTRIBUTING)[^)]*\)#\1#g' "$root$docs"/*.md
+put 644 "$docs" "$source"/{CHANGELOG,RELEASING,SECURITY}.md "$here/copyright"
+cp --recursive --no-preserve=mode "$source"/docs/* "$root$docs"
+
+# Here the pages of the repository's root lie beside the manual's index. Links to the sources become plain text.
+sources='(bench|build|monitoring|packaging|samples|src|tests)[/)]|README|CONTRIBUTING|LICENSE|[a-z]*\.sh|\.github'
+# Usage: mend_links PAGE PATTERN, which matches the way from the page's place in the repository to the root.
+mend_links() {
+  perl -0pi -e "s#\[([^][]*)\]\($2(?=$sources)[^)]*\)#\$1#g;" \
+    -e 's#\]\(docs/#](#g; s#\]\(\.\./((\.\./)*(CHANGELOG|RELEASING|SECURITY))#]($1#g' "$root$docs/$1"
+}
+for page in {CHANGELOG,RELEASING,SECURITY}.md; do
+  mend_links "$page" ''
+done
+find "$source/docs" -name '*.md' -printf '%d %P\n' | while read -r depth page; do
+  mend_links "$page" "(\.\./){$depth}"
+done
+
 gzip -9n > "$root$docs/changelog.gz" <<END
 quoll ($version) unstable; urgency=medium
 

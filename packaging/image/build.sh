@@ -22,7 +22,7 @@ if [ "$(stat --format=%s "$program")" -lt 5000000 ]; then
   exit 1
 fi
 
-version=$(sed -n 's:.*<Version>\(.*\)</Version>.*:\1:p' "$source/Directory.Build.props")
+version=$("$program" --version | cut --delimiter=+ --fields=1)
 architecture=$(dpkg --print-architecture)
 SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(stat --format=%Y "$program")}
 work=$(mktemp --directory)
@@ -52,10 +52,12 @@ make_base() {
   ln -s usr/bin usr/sbin usr/lib usr/lib64 "$root"
   for package; do
     dpkg-deb --fsys-tarfile "$package" | tar --extract --directory="$root" --keep-directory-symlink --no-same-owner \
-      --exclude='./usr/share/doc/*/*' --exclude='./usr/share/man/*' --exclude='./usr/share/locale/*' --exclude='./usr/share/info/*'
+      --exclude='./usr/share/man/*' --exclude='./usr/share/locale/*' --exclude='./usr/share/info/*'
     # Scanners look here for versions with known holes.
     { dpkg-deb --field "$package" && printf 'Status: install ok installed\n\n'; } >> "$root/var/lib/dpkg/status"
   done
+  # The licences demand that their texts stay with the programs.
+  find "$root/usr/share/doc" -mindepth 2 ! -type d ! -name copyright -delete
   cp "$root/usr/share/base-passwd/passwd.master" "$root/etc/passwd"
   cp "$root/usr/share/base-passwd/group.master" "$root/etc/group"
   echo "zookeeper:x:1000:1000:ZooKeeper:/data:/bin/bash" >> "$root/etc/passwd"

@@ -2,6 +2,6 @@ apiVersion: v2
 name: quoll
 description: An ensemble of Quoll, which is ZooKeeper in C#
 type: application
-version: 0.1.0
-appVersion: 0.1.0
+# packaging/helm/build.sh sets version and appVersion to the version of the program.
+version: 0.0.0
 kubeVersion: ">=1.25.0-0"

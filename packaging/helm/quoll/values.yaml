@@ -6,7 +6,7 @@ replicas: 3
 image:
   # Required: where you have pushed the image of packaging/image/build.sh.
   repository: ""
-  # By default the chart's appVersion.
+  # By default the version of the packaged chart. Required if you install the chart from its directory.
   tag: ""
   pullPolicy: IfNotPresent
   pullSecrets: []

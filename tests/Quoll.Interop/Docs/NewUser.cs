@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Docs;
+using Quoll.Interop.Packages;
 using Quoll.Interop.Servers;
 
 [assembly: AssemblyFixture(typeof(NewUser))]
@@ -34,6 +35,9 @@ public sealed class NewUser : IDisposable
 
     private string Project => Path.Combine(_directory, "hold-a-lock");
 
+    /// <summary>Builds the packages, and returns their directory.</summary>
+    public Task<string> FeedAsync() => _feed.Value;
+
     /// <summary>Builds the README's program, which is also that of the sample, with the packages.</summary>
     public Task<string> ProgramAsync() => _program.Value;
 
@@ -66,12 +70,17 @@ public sealed class NewUser : IDisposable
     public async Task<string> ServiceFromSubmoduleAsync()
     {
         const string AddSubmodule = """
-            git init --quiet origin
-            (cd "$0" && tar --create --exclude=Quoll.Console src build *.props .editorconfig) | tar --extract --directory origin
-            git -C origin add .
-            git -C origin -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit --quiet --message sources
+            origin=$0
+            # A release is a commit. Otherwise the test must see changes that are not committed.
+            if [ -z "${QUOLL_RELEASE-}" ]; then
+              origin=$PWD/origin
+              git init --quiet origin
+              (cd "$0" && tar --create --exclude=Quoll.Console src build *.props .editorconfig) | tar -x -C origin
+              git -C origin add .
+              git -C origin -c user.name=test -c user.email=test@example.com -c commit.gpgsign=false commit -qm sources
+            fi
             git init --quiet shop
-            git -C shop -c protocol.file.allow=always submodule add "$PWD/origin" src/quoll
+            git -C shop -c protocol.file.allow=always submodule add "file://$origin" src/quoll
             touch shop/src/quoll.all-runtimes
             """;
         Prerequisites.Require("git");
@@ -134,6 +143,8 @@ public sealed class NewUser : IDisposable
 
     private async Task<string> PackAsync()
     {
+        if (Deliverables.Release is { } release)
+            return release;
         var feed = Path.Combine(_directory, "feed");
         await DotNetAsync(Root, "pack", "--configuration", "Release", "--output", feed, $"-p:Version=0.{_minorVersion}.0", OneProcess);
         return feed;

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using Quoll.Interop.Packages;
+using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Helm;
 
@@ -67,13 +69,23 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task A_large_number_keeps_its_digits_and_the_image_has_the_version_of_the_program()
+    public async Task A_large_number_keeps_its_digits()
     {
         var chart = await Manifests.RenderAsync("--set-json=config.snapCount=4000000");
-        var tag = chart.One("StatefulSet").Items("spec.template.spec.containers")[0].Text("image").Split(':')[1];
 
         Assert.Contains("snapCount=4000000", $"{chart.One("ConfigMap")["data"]!["zoo.cfg"]}".Split('\n'));
-        var properties = await File.ReadAllTextAsync(Path.Combine(Docs.NewUser.Root, "Directory.Build.props"));
-        Assert.Contains($"<Version>{tag}</Version>", properties, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_directory_of_the_chart_needs_the_tag_of_an_image()
+    {
+        Prerequisites.Require("helm");
+        string[] render = ["template", $"{PackagingScript.Source}/packaging/helm/quoll", "--set=image.repository=q"];
+
+        var refused = await PackagingScript.RunAsync(new("helm", render));
+        var rendered = await PackagingScript.RunAsync(new("helm", [.. render, "--set=image.tag=mine"]));
+
+        Assert.Contains("image.tag is missing", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("q:mine", rendered.Success(), StringComparison.Ordinal);
     }
 }

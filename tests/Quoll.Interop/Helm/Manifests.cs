@@ -10,6 +10,9 @@ namespace Quoll.Interop.Helm;
 /// <summary>The objects that Helm renders for the release "zk" in the namespace "shop". Scalars are texts.</summary>
 internal sealed class Manifests(JsonNode[] objects)
 {
+    /// <summary>The file of the packaged chart.</summary>
+    public static readonly Lazy<Task<string>> Chart = new(() => Deliverables.ChartAsync(AppContext.BaseDirectory));
+
     public static async Task<Manifests> RenderAsync(params string[] values)
     {
         var documents = (await HelmAsync(["template", "zk"], values)).Success().Split("\n---\n");
@@ -18,13 +21,13 @@ internal sealed class Manifests(JsonNode[] objects)
         return new([.. nodes.OfType<JsonNode>()]);
     }
 
-    public static Task<PackagingScript> HelmAsync(string[] command, params string[] values)
+    public static async Task<PackagingScript> HelmAsync(string[] command, params string[] values)
     {
         Prerequisites.Require("helm");
-        var chart = Path.Combine(PackagingScript.Source, "packaging/helm/quoll");
+        var chart = await Chart.Value;
         var options = values.Prepend("image.repository=quoll")
             .Select(value => value[0] == '-' ? value : $"--set={value}");
-        return PackagingScript.RunAsync(
+        return await PackagingScript.RunAsync(
             new ProcessStartInfo("helm", [.. command, chart, "--namespace=shop", .. options]));
     }
 

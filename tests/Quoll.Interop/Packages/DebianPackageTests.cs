@@ -113,16 +113,18 @@ public sealed class DebianPackageTests
             from link in Regex.Matches(File.ReadAllText(page), @"\]\(([\w./-]+)[#)]")
             where !Path.Exists(Path.Combine(Path.GetDirectoryName(page)!, link.Groups[1].Value))
             select $"{Path.GetFileName(page)}: {link}");
+        Assert.Empty(
+            from file in Directory.GetFiles($"{PackagingScript.Source}/packaging/deb", "*", SearchOption.AllDirectories)
+            from page in Regex.Matches(File.ReadAllText(file), @"usr/share/doc/quoll/\S+\.md")
+            where !File.Exists(files.File(page.Value))
+            select $"{Path.GetFileName(file)}: {page}");
     }
 
     private static async Task<string> BuildAsync(TempDirectory files)
     {
         var source = PackagingScript.Source;
         File.Copy(Path.Combine(source, "tests/Quoll.Interop/Packages/systemctl.py"), files.File("systemctl"));
-        string[] arguments = [files.File("artifacts/package"), ServerCommand.QuollProgram];
-        var build = new ProcessStartInfo(Path.Combine(source, "packaging/deb/build.sh"), arguments);
-        build.Environment["COMPRESSION"] = "0";
-        return (await PackagingScript.RunAsync(build)).Success().Trim();
+        return await Deliverables.DebianPackageAsync(files.File("artifacts/package"));
     }
 
     private static string BlockWith(string text) => File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/start/install.md"))

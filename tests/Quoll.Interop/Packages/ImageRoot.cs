@@ -20,6 +20,9 @@ public sealed class ImageRoot : IDisposable
     /// <summary>The directory of the unpacked files.</summary>
     public string Path => _files.File("root");
 
+    /// <summary>The tag, once the image is built.</summary>
+    public string? Tag { get; private set; }
+
     /// <summary>Builds the image, unless that is done, and returns the part <c>config</c> of its configuration.</summary>
     public Task<JsonElement> ConfigurationAsync() => _configuration.Value;
 
@@ -28,12 +31,10 @@ public sealed class ImageRoot : IDisposable
     private async Task<JsonElement> BuildAsync()
     {
         CleanRoot.Require("apt-get");
-        var build = new ProcessStartInfo(
-            System.IO.Path.Combine(PackagingScript.Source, "packaging/image/build.sh"), [_files.Path, ServerCommand.QuollProgram]);
-        build.Environment["COMPRESSION"] = "1";
-        var archive = (await PackagingScript.RunAsync(build)).Success().Trim();
-        await UnpackAsync(archive, _files.File("image"));
+        await UnpackAsync(await Deliverables.ImageAsync(_files.Path), _files.File("image"));
         var index = JsonDocument.Parse(await File.ReadAllBytesAsync(_files.File("image/index.json"))).RootElement;
+        Tag = index.GetProperty("manifests")[0].GetProperty("annotations")
+            .GetProperty("org.opencontainers.image.ref.name").GetString();
         var manifest = JsonDocument.Parse(await ReadAsync(index.GetProperty("manifests")[0])).RootElement;
         var configuration = JsonDocument.Parse(await ReadAsync(manifest.GetProperty("config"))).RootElement;
         var layers = manifest.GetProperty("layers").EnumerateArray().ToArray();

@@ -6,6 +6,8 @@
 
 {{- if not .Values.image.repository }}
 {{- fail "image.repository is missing: push Quoll's image to your registry, and name it" }}
+{{- else if not (or .Values.image.tag .Chart.AppVersion) }}
+{{- fail "image.tag is missing: set it, or install the chart that packaging/helm/build.sh makes" }}
 {{- end }}
 
 {{- with .Values.tls }}

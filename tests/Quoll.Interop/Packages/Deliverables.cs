@@ -1,0 +1,39 @@
+using System.Diagnostics;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Packages;
+
+/// <summary>Puts a package into a directory: a new one with the published program, or that of a release.</summary>
+internal static class Deliverables
+{
+    /// <summary>The directory of the release that <c>packaging/release/try.sh</c> tries, or null.</summary>
+    public static string? Release { get; } = Environment.GetEnvironmentVariable("QUOLL_RELEASE");
+
+    public static Task<string> DebianPackageAsync(string directory) => GetAsync("deb", "*.deb", directory, "0");
+
+    public static Task<string> ImageAsync(string directory) => GetAsync("image", "*.oci.tar", directory, "1");
+
+    public static Task<string> ChartAsync(string directory) => GetAsync("helm", "*.tgz", directory, "");
+
+    /// <summary>The version of the published program, without its commit.</summary>
+    public static async Task<string> VersionAsync()
+    {
+        var run = await PackagingScript.RunAsync(new ProcessStartInfo(ServerCommand.QuollProgram, ["--version"]));
+        return run.Success().Trim().Split('+')[0];
+    }
+
+    private static async Task<string> GetAsync(string builder, string pattern, string directory, string compression)
+    {
+        if (Release is not null)
+        {
+            var file = new DirectoryInfo(Release).GetFiles(pattern).Single();
+            Directory.CreateDirectory(directory);
+            return file.CopyTo(Path.Combine(directory, file.Name), overwrite: true).FullName;
+        }
+
+        var build = new ProcessStartInfo(
+            $"{PackagingScript.Source}/packaging/{builder}/build.sh", [directory, ServerCommand.QuollProgram]);
+        build.Environment["COMPRESSION"] = compression;
+        return (await PackagingScript.RunAsync(build)).Success().Trim();
+    }
+}

@@ -1,0 +1,70 @@
+using Quoll.Client;
+using Quoll.Interop.Ensembles;
+using Quoll.Interop.Helm;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Packages;
+
+/// <summary>Each package has the program's version in its metadata, and its server reports it.</summary>
+public sealed class VersionTests(ImageRoot image)
+{
+    private const string ReadAndAsk = """
+        quoll sync / >&2 && quoll get /tried && echo && quoll status | grep -om1 'quoll-[0-9]*\.[0-9][0-9.]*'
+        """;
+
+    [Fact]
+    public async Task The_Debian_package_serves_with_the_version_of_the_program()
+    {
+        CleanRoot.Require("dpkg-deb", "systemctl");
+        using var files = new TempDirectory();
+        var version = await Deliverables.VersionAsync();
+        await Deliverables.DebianPackageAsync(files.Path);
+
+        var output = await CleanRoot.RunAsync(files.Path, $"""
+            rm -rf /etc/zookeeper
+            dpkg --install quoll_{version}_*.deb >&2
+            dpkg-query --show quoll
+            runuser --user quoll /usr/share/quoll/serve >&2 &
+            quoll create /tried yes --timeout 60s >&2
+            {ReadAndAsk}
+            """);
+
+        Assert.Equal($"quoll\t{version}\nyes\nquoll-{version}\n", output);
+    }
+
+    [Fact]
+    public async Task The_image_serves_with_the_version_of_the_program()
+    {
+        using var lan = Lan.Create(1);
+        var version = await Deliverables.VersionAsync();
+        await using var container = await Container.RunAsync(image, lan.PlaceOf(1), []);
+        await container.UntilAsync("zkServer.sh status");
+
+        await WriteAsync($"{lan.PlaceOf(1).Address}");
+
+        Assert.Equal(version, image.Tag);
+        Assert.Equal($"yes\nquoll-{version}\n", (await container.ExecAsync(ReadAndAsk)).Success());
+    }
+
+    [Fact]
+    public async Task The_pods_of_the_packaged_chart_serve_with_the_version_of_the_program()
+    {
+        using var release = new Release(image);
+        var version = await Deliverables.VersionAsync();
+        await release.DeployAsync();
+
+        await WriteAsync(release.AddressOf(0));
+
+        var chart = await PackagingScript.RunAsync(new("helm", ["show", "chart", await Manifests.Chart.Value]));
+        var pod = release.Pods[2];
+        Assert.Contains($"version: {version}", chart.Success().Split('\n'));
+        Assert.Equal($"quoll:{version}", pod.Template.Items("spec.containers")[0].Text("image"));
+        Assert.Equal($"yes\nquoll-{version}\n", (await pod.ExecAsync("sh", "-c", ReadAndAsk)).Success());
+    }
+
+    private static async Task WriteAsync(string host)
+    {
+        await using var client = await ZooKeeperClient.ConnectAsync($"{host}:2181");
+        await client.CreateConfirmedAsync("/tried", "yes"u8.ToArray());
+    }
+}
