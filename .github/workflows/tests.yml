@@ -35,7 +35,7 @@ jobs:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git libicu72
       - uses: actions/checkout@v5
         with:
-          # The version of the packages counts the commits.
+          # The version counts the commits.
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v5

@@ -69,13 +69,12 @@ test_system() { build_for "$1" && tests/systems/run.sh "$1"; }
 
 # The .NET tool is the usual way to get the program on Windows and macOS. An update needs a higher version.
 test_tool() {
-  local commits
-  commits=$(git rev-list --count HEAD) &&
+  local version
+  version=$(./release.sh --version) &&
     dotnet pack src/Quoll.Cli --configuration Release --verbosity quiet -p:AsTool=true -p:RunAnalyzers=false \
       --output "$logs/feed" &&
-    ls "$logs"/feed/Quoll.Tool.*."$commits".nupkg &&
-    dotnet tool install Quoll.Tool --tool-path "$logs/tool" --source "$logs/feed" &&
-    "$logs/tool/quoll" toolkit version | grep 'built on 2'
+    dotnet tool install Quoll.Tool --version "$version" --tool-path "$logs/tool" --source "$logs/feed" &&
+    tests/systems/serves.sh "$logs/tool/quoll" "$version"
 }
 
 [ -n "$(why_no_installation)" ] || install "${compilers[@]}" "${emulators[@]}"

@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# Builds a release of the current commit, and tries it. RELEASING.md describes it; packaging/release has the steps.
+set -euo pipefail
+cd "$(dirname "$0")"
+
+usage() {
+  cat <<END
+Usage:
+  ./release.sh [TAG]       builds and tries all files of a release, in artifacts/release/VERSION; publishes nothing
+  ./release.sh --version   prints the version of this commit; its tag is vVERSION
+
+A release needs Debian 12, root rights, the .NET SDK, and helm or micromamba. It installs missing Debian packages.
+END
+}
+
+refuse() {
+  echo "release.sh: $1" >&2
+  exit 2
+}
+
+case $#:${1-} in
+  1:-h | 1:--help) usage; exit 0 ;;
+  0: | 1:--version | 1:[!-]*) ;;
+  *) usage >&2; exit 2 ;;
+esac
+command -v dotnet > /dev/null || refuse "install the .NET 10 SDK, and put dotnet on the PATH"
+export DOTNET_NOLOGO=1
+version=$(dotnet msbuild src/Version.props -target:SetPackageVersion -getProperty:PackageVersion)
+[ "${1-}" != --version ] || { echo "$version"; exit 0; }
+
+[ -e .git ] || refuse "a release needs a git clone, because the version counts the commits"
+changes=$(git status --porcelain --untracked-files=normal)
+[ -z "$changes" ] || refuse "commit or remove these changes first:"$'\n'"$changes"
+[ "$(git rev-parse --is-shallow-repository)" = false ] || refuse "this clone is shallow: run git fetch --unshallow"
+for tag in "$@" $(git tag --points-at HEAD 'v[0-9]*') $(git tag --list "v$version"); do
+  [ "$tag" = "v$version" ] || refuse "the tag $tag does not match this commit's version, $version"
+  [ -n "$(git tag --points-at HEAD "$tag")" ] || refuse "this commit does not have the tag $tag"
+done
+release=$PWD/artifacts/release/$version
+[ ! -e "$release" ] || refuse "$release exists already: remove it to build it again"
+[ "$(id -u)" -eq 0 ] || refuse "the trials install packages in namespaces, which needs root rights"
+
+. tests/tiers/common.sh
+. tests/tiers/packages.sh
+install "${compilers[@]}" adduser curl iproute2 procps python3 systemd
+install_from_conda helm kubernetes-helm
+[ ! -s "$logs/left-out" ] || refuse "cannot continue without $(cat "$logs/left-out")"
+command -v helm > /dev/null || refuse "install helm, or micromamba to fetch it"
+
+# ./test.sh runs the analyzers.
+export RunAnalyzers=false MSBUILDDISABLENODEREUSE=1
+
+# Only committed files reach the clone. The packages name its origin, if that is on the web.
+git -c advice.detachedHead=false clone --quiet "file://$PWD" "$logs/quoll"
+if origin=$(git config remote.origin.url); then
+  git -C "$logs/quoll" remote set-url origin "$origin"
+fi
+
+rm -rf "$release.untried"
+"$logs/quoll/packaging/release/build.sh" "$release.untried" "$version"
+report "all files are built"
+"$logs/quoll/packaging/release/try.sh" "$release.untried" "$version"
+mv "$release.untried" "$release"
+report "all files have passed their trials, and are in $release"
