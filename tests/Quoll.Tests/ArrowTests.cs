@@ -15,7 +15,7 @@ using Quoll.Tools.Backups;
 
 namespace Quoll.Tests;
 
-/// <summary>The dependencies between projects that <c>docs/internals/architecture.md</c> allows.</summary>
+/// <summary>The allowed dependencies between the projects of <c>docs/internals/architecture.md</c>.</summary>
 public class ArrowTests
 {
     /// <summary>Each of these connects Quoll with a framework, and so depends on that framework's packages.</summary>

@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -150,18 +151,22 @@ public class TidyTests
             select $"{page.At(line.Index)}: {named}");
     }
 
-    [Fact]
-    public void Every_test_that_a_page_names_exists()
+    // A star stands for the rest of a name.
+    [Theory]
+    [InlineData("SECURITY.md")]
+    [InlineData("docs/internals/apache-bugs.md")]
+    [InlineData("docs/start/differences.md")]
+    [InlineData("docs/start/guarantees.md")]
+    public void Every_test_that_a_page_names_exists(string path)
     {
-        var test = new Regex("`((?:ZOOKEEPER|[A-Z][A-Za-z0-9]*)_[A-Za-z0-9_]+)`");
+        var test = new Regex("`([A-Z][A-Za-z0-9]*_[A-Za-z0-9_]*[*]?)`");
+        var page = Repository.Pages.Single(each => each.Path == path);
         var tests = Nodes<MethodDeclarationSyntax>(Repository.CodeBelow("tests")).Select(method => method.Node.Identifier.Text).ToHashSet();
         Repository.AssertNone(
-            from page in Repository.Pages
-            where page.Path is "docs/internals/apache-bugs.md" or "SECURITY.md"
             from line in page.Lines.Index()
             from match in test.Matches(line.Item)
             let named = match.Groups[1].Value
-            where !tests.Contains(named)
+            where !tests.Any(name => FileSystemName.MatchesSimpleExpression(named, name, ignoreCase: false))
             select $"{page.At(line.Index)}: {named}");
     }
 

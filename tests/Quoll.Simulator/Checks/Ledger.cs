@@ -18,7 +18,7 @@ internal sealed class LedgerEntry(byte[] txn, long time)
 
 /// <summary>
 /// All that the servers did together: every transaction, the one before it in the logs, and the order of commits. These checks cost only a
-/// few look-ups, so they run at every step. <c>docs/internals/simulator.md</c> lists the invariants I1 to I11.
+/// few look-ups, so they run at every step. <c>docs/internals/simulator.md</c> lists the invariants I1 to I13.
 /// </summary>
 internal sealed class Ledger(Simulation simulation)
 {

@@ -6,7 +6,8 @@ using Quoll.Tests.Storage;
 namespace Quoll.Tests.Core.Zab;
 
 /// <summary>
-/// Checks each message that a server sends against its disk, read at that moment. <c>docs/internals/apache-bugs.md</c> lists the invariants.
+/// Checks each message that a server sends against its disk, read at that moment.
+/// <c>docs/internals/simulator.md</c> lists the invariants.
 /// </summary>
 internal static class Invariants
 {
