@@ -56,6 +56,8 @@ internal sealed class Prompt : IAsyncDisposable
         ExampleHelp.AddTo(_lines);
     }
 
+    public IEnumerable<Command> Commands => _lines.Subcommands;
+
     /// <summary>Runs the lines that the user types.</summary>
     public async Task<int> TypeAsync()
     {

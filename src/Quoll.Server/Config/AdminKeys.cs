@@ -11,25 +11,41 @@ internal static class AdminKeys
 
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
-        Flag("admin.enableServer", "true", (c, v) => With(c, c.Admin.Http with { IsOn = v })),
+        Flag("admin.enableServer", "true", (c, v) => With(c, c.Admin.Http with { IsOn = v }))
+            .Means("Run the admin server."),
         Text("admin.serverAddress", $"{IPAddress.Loopback}", AnAddress, (c, v) =>
-            TryReadAddress(v, out var address) ? With(c, c.Admin.Http with { Address = address }) : null),
-        Int("admin.serverPort", "8080", 0, (c, v) => With(c, c.Admin.Http with { Port = v }), max: 65535),
+            TryReadAddress(v, out var address) ? With(c, c.Admin.Http with { Address = address }) : null)
+            .Means("The address to listen on. `0.0.0.0` and `::` mean all addresses. **Apache's default is all.**"),
+        Int("admin.serverPort", "8080", 0, (c, v) => With(c, c.Admin.Http with { Port = v }), max: 65535)
+            .Means("Its port. 0: any free port."),
         Text("admin.commandURL", "/commands", "a path, such as /commands", (c, v) =>
-            v.StartsWith('/') && v.Length > 1 ? c with { Admin = c.Admin with { Commands = v.TrimEnd('/') } } : null),
-        Millis("admin.idleTimeout", "30000", 1, (c, v) => With(c, c.Admin.Http with { IdleTimeout = v })),
+            v.StartsWith('/') && v.Length > 1 ? c with { Admin = c.Admin with { Commands = v.TrimEnd('/') } } : null)
+            .Means("The path of the commands."),
+        Millis("admin.idleTimeout", "30000", 1, (c, v) => With(c, c.Admin.Http with { IdleTimeout = v }))
+            .Means("Milliseconds for which an HTTP connection may stay without a request."),
         Choice("admin.console", "read", ["read", "write", "off"], (c, v) =>
-            c with { Admin = c.Admin with { HasConsole = v != "off", TakesChanges = v == "write" } }),
-        Words("admin.hosts", "", (c, v) => c with { Admin = c.Admin with { Hosts = v } }),
-        Flag("admin.snapshot.enabled", "true", (c, v) => c with { Admin = c.Admin with { SendsSnapshots = v } }),
-        Flag("admin.restore.enabled", "true", (c, v) => c with { Admin = c.Admin with { TakesSnapshots = v } }),
-        Millis("admin.rateLimiterIntervalInMS", "0", 0, (c, v) => c with { Admin = c.Admin with { SnapshotPause = v } }),
+            c with { Admin = c.Admin with { HasConsole = v != "off", TakesChanges = v == "write" } })
+            .Means("The console and its API: `read`, `write` (known users may change znodes there) or `off`."),
+        Words("admin.hosts", "", (c, v) => c with { Admin = c.Admin with { Hosts = v } })
+            .Means("A list of further names under which browsers may open the console."),
+        Flag("admin.snapshot.enabled", "true", (c, v) => c with { Admin = c.Admin with { SendsSnapshots = v } })
+            .Means("With `false`, the command `snapshot` answers 503."),
+        Flag("admin.restore.enabled", "true", (c, v) => c with { Admin = c.Admin with { TakesSnapshots = v } })
+            .Means("With `false`, the command `restore` answers 503."),
+        Millis("admin.rateLimiterIntervalInMS", "0", 0, (c, v) => c with { Admin = c.Admin with { SnapshotPause = v } })
+            .Means("The least time between two `snapshot` commands; earlier ones get 429."),
         Text("metricsProvider.className", null, "a class", (c, v) =>
-            WithMetrics(c, c.Admin.Metrics with { IsOn = v.EndsWith(Prometheus, StringComparison.Ordinal) })),
+            WithMetrics(c, c.Admin.Metrics with { IsOn = v.EndsWith(Prometheus, StringComparison.Ordinal) }))
+            .Means("A name that ends in `PrometheusMetricsProvider` opens the port for metrics."),
         Text("metricsProvider.httpHost", "0.0.0.0", AnAddress, (c, v) =>
-            TryReadAddress(v, out var address) ? WithMetrics(c, c.Admin.Metrics with { Address = address }) : null),
-        Int("metricsProvider.httpPort", "7000", -1, (c, v) => WithMetrics(c, c.Admin.Metrics with { Port = v }), max: 65535),
-        Flag("metricsProvider.counterSuffix", "false", (c, v) => c with { Admin = c.Admin with { CountersEndInTotal = v } }),
+            TryReadAddress(v, out var address) ? WithMetrics(c, c.Admin.Metrics with { Address = address }) : null)
+            .Means("The address of that port."),
+        Int("metricsProvider.httpPort", "7000", -1, (c, v) =>
+            WithMetrics(c, c.Admin.Metrics with { Port = v }), max: 65535)
+            .Means("Its number. -1: none. Beside `httpsPort`, it opens only if it is set."),
+        Flag("metricsProvider.counterSuffix", "false", (c, v) =>
+            c with { Admin = c.Admin with { CountersEndInTotal = v } })
+            .Means("The names of counters end in `_total`, as in Apache's development version. Quoll only."),
     ];
 
     private static ServerConfig With(ServerConfig config, HttpSettings http) => config with { Admin = config.Admin with { Http = http } };

@@ -12,12 +12,19 @@ internal static class HttpsKeys
 
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
-        Flag("admin.forceHttps", "false", (c, v) => With(c, c.Admin.Https with { IsForced = v })),
-        Flag("admin.portUnification", "false", (c, v) => With(c, c.Admin.Https with { IsOffered = v })),
-        Flag("admin.needClientAuth", "false", (c, v) => With(c, c.Admin.Https with { NeedsCertificate = v })),
-        Int("metricsProvider.httpsPort", null, -1, (c, v) => With(c, c.Admin.Https with { MetricsPort = v < 0 ? null : v }), max: 65535),
-        Flag(NeedsCertificate, "true", (c, v) => With(c, c.Admin.Https with { MetricsNeedCertificate = v })),
-        Flag(Metrics + "want.client.auth", "true", (c, v) => With(c, c.Admin.Https with { MetricsWantCertificate = v })),
+        Flag("admin.forceHttps", "false", (c, v) => With(c, c.Admin.Https with { IsForced = v }))
+            .Means("The admin server speaks only HTTPS, with the stores of `ssl.quorum.*`."),
+        Flag("admin.portUnification", "false", (c, v) => With(c, c.Admin.Https with { IsOffered = v }))
+            .Means("It speaks both HTTP and HTTPS."),
+        Flag("admin.needClientAuth", "false", (c, v) => With(c, c.Admin.Https with { NeedsCertificate = v }))
+            .Means("It speaks only HTTPS, and only to owners of a certificate."),
+        Int("metricsProvider.httpsPort", null, -1, (c, v) =>
+            With(c, c.Admin.Https with { MetricsPort = v < 0 ? null : v }), max: 65535)
+            .Means("The port for metrics by HTTPS."),
+        Flag(NeedsCertificate, "true", (c, v) => With(c, c.Admin.Https with { MetricsNeedCertificate = v }))
+            .Means("That port answers only owners of a certificate."),
+        Flag(Metrics + "want.client.auth", "true", (c, v) => With(c, c.Admin.Https with { MetricsWantCertificate = v }))
+            .Means("Otherwise it asks for a certificate, and refuses a wrong one."),
         .. TlsKeys.Options(Metrics, "false", c => c.Admin.Https.Metrics, (c, tls) => With(c, c.Admin.Https with { Metrics = tls }))
             .Where(key => OfMetrics.Any(name => key.Name.StartsWith(Metrics + name, StringComparison.Ordinal))),
     ];

@@ -7,6 +7,8 @@ namespace Quoll.Server.Config;
 /// <summary>The kinds of values: how the server reads each, and how messages describe a valid one.</summary>
 internal static class KeyKinds
 {
+    public static ConfigKey Means(this ConfigKey key, string meaning) => key with { Meaning = meaning };
+
     public static ConfigKey Int(
         string name, string? byDefault, int min, Func<ServerConfig, int, ServerConfig> set, int max = int.MaxValue) =>
         Number(name, byDefault, min, max, (config, value) => set(config, (int)value));

@@ -9,16 +9,28 @@ internal static class PeerLoginKeys
 
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
-        Flag(Prefix + "enableSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { IsOn = v } }),
-        Flag(Prefix + "learnerRequireSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { LogsIn = v } }),
-        Flag(Prefix + "serverRequireSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { IsDemanded = v } }),
+        Flag(Prefix + "enableSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { IsOn = v } })
+            .Means("Servers may log in to each other by DIGEST-MD5 or Kerberos."),
+        Flag(Prefix + "learnerRequireSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { LogsIn = v } })
+            .Means("This server logs in to the others."),
+        Flag(Prefix + "serverRequireSasl", "false", (c, v) =>
+            c with { PeerLogin = c.PeerLogin with { IsDemanded = v } })
+            .Means("This server refuses others that do not log in."),
         Text(Prefix + "server.saslLoginContext", "QuorumServer", "the name of a section of the JAAS file", (c, v) =>
-            c with { PeerLogin = c.PeerLogin with { UsersSection = v } }),
+            c with { PeerLogin = c.PeerLogin with { UsersSection = v } })
+            .Means("The JAAS section with the servers that may log in (`user_NAME=\"password\"`), or with a keytab."),
         Text(Prefix + "learner.saslLoginContext", "QuorumLearner", "the name of a section of the JAAS file", (c, v) =>
-            c with { PeerLogin = c.PeerLogin with { OwnSection = v } }),
+            c with { PeerLogin = c.PeerLogin with { OwnSection = v } })
+            .Means("The JAAS section with this server's `username` and `password`, or its principal and keytab."),
         Text(Prefix + "kerberos.servicePrincipal", "zkquorum/localhost", "a name such as zkquorum/_HOST", (c, v) =>
-            v.Contains('/', StringComparison.Ordinal) ? c with { PeerLogin = c.PeerLogin with { ServicePrincipal = v } } : null),
-        Flag("kerberos.canonicalizeHostNames", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { UsesCanonicalNames = v } }),
+            v.Contains('/', StringComparison.Ordinal)
+                ? c with { PeerLogin = c.PeerLogin with { ServicePrincipal = v } }
+                : null)
+            .Means("The name of the other servers in Kerberos. `_HOST` stands for the host in their lines `server.N`."),
+        Flag("kerberos.canonicalizeHostNames", "false", (c, v) =>
+            c with { PeerLogin = c.PeerLogin with { UsesCanonicalNames = v } })
+            .Means("The hosts in the lines `server.N` are aliases, and Kerberos knows each by the name of its "
+                + "address. TLS and the ensemble configuration keep the aliases."),
     ];
 
     /// <summary>Checks the keys, and reads the users that they need.</summary>

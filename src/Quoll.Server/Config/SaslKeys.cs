@@ -18,25 +18,43 @@ internal static class SaslKeys
 
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
-        Text(LoginFile, null, "a JAAS file", (c, v) => PathOf(v) is { } file ? c with { Sasl = c.Sasl with { LoginFile = file } } : null),
+        Text(LoginFile, null, "a JAAS file", (c, v) =>
+            PathOf(v) is { } file ? c with { Sasl = c.Sasl with { LoginFile = file } } : null)
+            .Means("The JAAS file, with users for DIGEST-MD5 or a keytab for Kerberos. It needs the section for "
+                + "clients only if they must log in."),
         Text(KerberosFile, null, "a file", (c, v) =>
-            PathOf(v) is { } file ? c with { Sasl = c.Sasl with { KerberosFile = file } } : null),
+            PathOf(v) is { } file ? c with { Sasl = c.Sasl with { KerberosFile = file } } : null)
+            .Means("The file that configures Kerberos; by default the system's. It replaces `KRB5_CONFIG`."),
         Text(Section, "Server", "the name of a section of the JAAS file", (c, v) =>
-            v.Length > 0 ? c with { Sasl = c.Sasl with { Section = v } } : null),
+            v.Length > 0 ? c with { Sasl = c.Sasl with { Section = v } } : null)
+            .Means("The JAAS file's section for clients."),
         Text("authProvider.", null,
             $"{Provider}, or Apache's provider for digest or ip; Quoll cannot load others, and access would be decided without them",
-            WithProvider) with { IsPrefix = true },
-        Flag(Required, "false", (c, v) => c with { Sasl = c.Sasl with { IsRequired = v } }),
-        Flag("allowSaslFailedClients", "false", (c, v) => With(c, c.Sasl.Options with { ServesFailedClients = v })),
-        Text("superUser", null, "a user", WithSuperUser),
-        Text("superUser.", null, "a user", WithSuperUser) with { IsPrefix = true },
-        Text("letAnySaslUserDoX", null, "a name in ACLs", (c, v) => With(c, c.Sasl.Options with { AnyUser = v })),
-        Flag("kerberos.removeHostFromPrincipal", "false", (c, v) => WithNames(c, c.Sasl.Names with { RemovesHost = v })),
-        Flag("kerberos.removeRealmFromPrincipal", "false", (c, v) => WithNames(c, c.Sasl.Names with { RemovesRealm = v })),
+            WithProvider)
+            .Means("`org.apache.zookeeper.server.auth.SASLAuthenticationProvider` allows `sasl` in ACLs. Apache's "
+                + "classes for `digest`, `ip` and `x509` are accepted; others are errors.") with { IsPrefix = true },
+        Flag(Required, "false", (c, v) => c with { Sasl = c.Sasl with { IsRequired = v } })
+            .Means("Serve only clients that have logged in by SASL. Replaces `enforce.auth.schemes`."),
+        Flag("allowSaslFailedClients", "false", (c, v) => With(c, c.Sasl.Options with { ServesFailedClients = v }))
+            .Means("Keep connections whose login failed, without the identity."),
+        Text("superUser", null, "a user", WithSuperUser)
+            .Means("SASL users with all permissions."),
+        Text("superUser.", null, "a user", WithSuperUser)
+            .Means("SASL users with all permissions.") with { IsPrefix = true },
+        Text("letAnySaslUserDoX", null, "a name in ACLs", (c, v) => With(c, c.Sasl.Options with { AnyUser = v }))
+            .Means("An ACL entry `sasl:` with this name matches every SASL user."),
+        Flag("kerberos.removeHostFromPrincipal", "false", (c, v) => WithNames(c, c.Sasl.Names with { RemovesHost = v }))
+            .Means("The user `app/host@REALM` of Kerberos is `app@REALM` in ACLs."),
+        Flag("kerberos.removeRealmFromPrincipal", "false", (c, v) =>
+            WithNames(c, c.Sasl.Names with { RemovesRealm = v }))
+            .Means("The user `alice@REALM` of Kerberos is `alice` in ACLs, if a rule of the next key fits."),
         Text("security.auth_to_local", "DEFAULT", "rules such as RULE:[1:$1@$0](.*@REALM)s/@.*// and DEFAULT", (c, v) =>
-            AuthToLocal.Parse(v) is { } rules ? WithNames(c, c.Sasl.Names with { Rules = rules }) : null),
+            AuthToLocal.Parse(v) is { } rules ? WithNames(c, c.Sasl.Names with { Rules = rules }) : null)
+            .Means("How names of Kerberos are shortened, in Hadoop's syntax. `DEFAULT` fits all names of the default "
+                + "realm in `krb5.conf`. A name without a fitting rule stays as it is."),
         Text("SASLAuthenticationProvider.superPassword", null, "a password", (c, v) =>
-            v.Length > 0 ? c with { Sasl = c.Sasl with { SuperPassword = v } } : null) with { Secret = true },
+            v.Length > 0 ? c with { Sasl = c.Sasl with { SuperPassword = v } } : null)
+            .Means("Replaces the password of the user `super` in the JAAS file.") with { Secret = true },
     ];
 
     // Java accepts a URL, and a second "=" that makes the file replace others.

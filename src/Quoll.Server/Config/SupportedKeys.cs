@@ -16,87 +16,157 @@ internal static class SupportedKeys
     /// <summary>Stands for the default session timeouts: 2 ticks for the minimum, 20 for the maximum.</summary>
     public const int FromTickTime = -1;
 
-    public static IReadOnlyList<ConfigKey> All { get; } =
+    /// <summary>Each topic is a table in <c>docs/reference/keys.md</c>.</summary>
+    public static IReadOnlyList<(string Name, IReadOnlyList<ConfigKey> Keys)> Topics { get; } =
     [
-        .. Server(), .. Quorum(), .. Limits(), .. Storage(), .. Tree(), .. Auth(),
-        .. TlsKeys.All, .. SaslKeys.All, .. PeerLoginKeys.All, .. SessionSecretKeys.All, .. AuditKeys.All, .. AdminKeys.All,
-        .. HttpsKeys.All,
+        ("server", Server()), ("ensembles", Quorum()), ("limits", Limits()), ("storage", Storage()), ("znodes", Tree()),
+        ("access", [.. Auth(), .. SessionSecretKeys.All]), ("tls", TlsKeys.All),
+        ("sasl", [.. SaslKeys.All, .. PeerLoginKeys.All]), ("audit", AuditKeys.All),
+        ("http", [.. AdminKeys.All, .. HttpsKeys.All]),
     ];
+
+    public static IReadOnlyList<ConfigKey> All { get; } = [.. Topics.SelectMany(topic => topic.Keys)];
 
     private static ConfigKey[] Server() =>
     [
-        Int("clientPort", null, 0, (c, v) => c with { Listen = c.Listen with { Port = v } }, max: 65535),
+        Int("clientPort", null, 0, (c, v) => c with { Listen = c.Listen with { Port = v } }, max: 65535)
+            .Means("The port for clients. 0: any free port. A file needs this key, `secureClientPort`, or a port in "
+                + "the server's line."),
         Text("clientPortAddress", null, "an IP address, or a host name that resolves to one", (c, v) =>
-            TryReadAddress(v, out var address) ? c with { Listen = c.Listen with { Address = address } } : null),
-        Int("clientPortListenBacklog", "-1", -1, (c, v) => c with { Listen = c.Listen with { Backlog = v } }),
-        Flag("clientTcpKeepAlive", "false", (c, v) => c with { Listen = c.Listen with { TcpKeepAlive = v } }),
-        Int("tickTime", "3000", 1, (c, v) => c with { Peer = c.Peer with { TickTime = v } }),
-        Int("minSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MinSessionTimeout = v } }),
-        Int("maxSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MaxSessionTimeout = v } }),
-        Int("nio.numSelectorThreads", "0", 0, (c, v) => c with { Listen = c.Listen with { Threads = v } }, max: 1024),
-        Flag("nio.epoll", "true", (c, v) => c with { Listen = c.Listen with { UsesEpoll = v } }),
-        Millis("nio.sessionlessCnxnTimeout", "10000", 1, (c, v) => c with { Listen = c.Listen with { SessionlessTimeout = v } }),
-        Words("4lw.commands.whitelist", "srvr", (c, v) => c with { Commands = v.ToHashSet() }),
-        Flag("readonlymode.enabled", "false", (c, v) => c with { Peer = c.Peer with { ServesReadOnly = v } }),
+            TryReadAddress(v, out var address) ? c with { Listen = c.Listen with { Address = address } } : null)
+            .Means("The address to listen on; by default all, as with `0.0.0.0` and `::`."),
+        Int("clientPortListenBacklog", "-1", -1, (c, v) => c with { Listen = c.Listen with { Backlog = v } })
+            .Means("Connections that may wait to be accepted. -1: 512."),
+        Flag("clientTcpKeepAlive", "false", (c, v) => c with { Listen = c.Listen with { TcpKeepAlive = v } })
+            .Means("TCP keep-alive on client connections."),
+        Int("tickTime", "3000", 1, (c, v) => c with { Peer = c.Peer with { TickTime = v } })
+            .Means("The milliseconds of a tick: the unit of session timeouts, `initLimit` and `syncLimit`."),
+        Int("minSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MinSessionTimeout = v } })
+            .Means("The shortest session timeout that a client gets, in ms. -1: 2 ticks."),
+        Int("maxSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MaxSessionTimeout = v } })
+            .Means("The longest session timeout that a client gets, in ms. -1: 20 ticks."),
+        Int("nio.numSelectorThreads", "0", 0, (c, v) => c with { Listen = c.Listen with { Threads = v } }, max: 1024)
+            .Means("Threads that receive requests and answer reads. 0: one for two processors; for TLS, one for each."),
+        Flag("nio.epoll", "true", (c, v) => c with { Listen = c.Listen with { UsesEpoll = v } })
+            .Means("On Linux, an epoll loop serves the plain client port. `false`: Kestrel does, more slowly."),
+        Millis("nio.sessionlessCnxnTimeout", "10000", 1, (c, v) =>
+            c with { Listen = c.Listen with { SessionlessTimeout = v } })
+            .Means("Milliseconds for which a connection may stay without a session."),
+        Words("4lw.commands.whitelist", "srvr", (c, v) => c with { Commands = v.ToHashSet() })
+            .Means("The list of four-letter words that the server answers besides `srvr`. `*`: all."),
+        Flag("readonlymode.enabled", "false", (c, v) => c with { Peer = c.Peer with { ServesReadOnly = v } })
+            .Means("After 2 s (or a longer tick) without a leader, a member serves clients that accept a read-only "
+                + "server. They may see changes that were never committed. A standalone server only enables `isro`."),
         Choice("logLevel", "Information", Enum.GetNames<LogLevel>(), (c, v) =>
-            c with { LogLevel = Enum.Parse<LogLevel>(v) }),
+            c with { LogLevel = Enum.Parse<LogLevel>(v) })
+            .Means("`Trace`, `Debug`, `Information`, `Warning`, `Error`, `Critical` or `None`. `--log-level` "
+                + "overrides it. Quoll only."),
     ];
 
     private static ConfigKey[] Quorum() =>
     [
-        Int("initLimit", null, 1, (c, v) => c with { Quorum = c.Quorum with { InitLimit = v } }),
-        Int("syncLimit", null, 1, (c, v) => c with { Quorum = c.Quorum with { SyncLimit = v } }),
+        Int("initLimit", null, 1, (c, v) => c with { Quorum = c.Quorum with { InitLimit = v } })
+            .Means("Ticks that a server may take to find a quorum or to join a leader; at least 1. Required."),
+        Int("syncLimit", null, 1, (c, v) => c with { Quorum = c.Quorum with { SyncLimit = v } })
+            .Means("Ticks of silence after which a leader and a follower disconnect; at least 1. Required."),
         Text("leaderTimeout", "900", "0, or at least 100 milliseconds", (c, v) =>
             int.TryParse(v, NumberStyles.None, CultureInfo.InvariantCulture, out var timeout) && timeout is 0 or >= 100
                 ? c with { Peer = c.Peer with { LeaderTimeout = timeout } }
-                : null),
-        Flag("keepConnections", "true", (c, v) => c with { Peer = c.Peer with { KeepsConnections = v } }),
-        Flag("clickHouseExtensions", "false", (c, v) => c with { Peer = c.Peer with { ClickHouseExtensions = v } }),
+                : null)
+            .Means("Milliseconds that a leader may be silent before its followers ask each other; at least 100. 0: "
+                + "they wait for `syncLimit`, as Apache's do. Quoll only."),
+        Flag("keepConnections", "true", (c, v) => c with { Peer = c.Peer with { KeepsConnections = v } })
+            .Means("Connections of clients outlive an election. Apache's servers close them. Quoll only."),
+        Flag("clickHouseExtensions", "false", (c, v) => c with { Peer = c.Peer with { ClickHouseExtensions = v } })
+            .Means("Accept the requests that ClickHouse has added to the protocol. Quoll only."),
         Text("preferredLeaders", null, "server ids, separated by commas", (c, v) =>
-            ServerIds(v) is { } ids ? c with { Peer = c.Peer with { PreferredLeaders = ids } } : null),
-        Int("preferredLeaderDelay", "60000", 0, (c, v) => c with { Peer = c.Peer with { PreferredLeaderDelay = v } }),
+            ServerIds(v) is { } ids ? c with { Peer = c.Peer with { PreferredLeaders = ids } } : null)
+            .Means("A list of server ids. Any other leader hands over to the first that is in sync. Quoll only."),
+        Int("preferredLeaderDelay", "60000", 0, (c, v) => c with { Peer = c.Peer with { PreferredLeaderDelay = v } })
+            .Means("Milliseconds for which that server must be in sync first. Quoll only."),
         Text("dynamicConfigFile", null, "a file", (c, v) =>
-            FullPath(v) is { } file ? c with { Quorum = c.Quorum with { DynamicFile = file } } : null),
-        Flag("reconfigEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { ReconfigEnabled = v } }),
-        Flag("standaloneEnabled", "true", (c, v) => c with { Quorum = c.Quorum with { StandaloneEnabled = v } }),
-        Choice("peerType", "participant", ["participant", "observer"], (c, v) => c with { Quorum = c.Quorum with { PeerType = v } }),
+            FullPath(v) is { } file ? c with { Quorum = c.Quorum with { DynamicFile = file } } : null)
+            .Means("A file that has all lines `server.N`, `group.N` and `weight.N`. With `reconfigEnabled=true`, the "
+                + "server writes it."),
+        Flag("reconfigEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { ReconfigEnabled = v } })
+            .Means("Members can change while the ensemble runs."),
+        Flag("standaloneEnabled", "true", (c, v) => c with { Quorum = c.Quorum with { StandaloneEnabled = v } })
+            .Means("With `false`, a single server is an ensemble of one."),
+        Choice("peerType", "participant", ["participant", "observer"], (c, v) =>
+            c with { Quorum = c.Quorum with { PeerType = v } })
+            .Means("Or `observer`. The server's line overrides it, with a warning."),
         Text("electionAlg", "3", "3 (fast leader election) or 0 (basic, over UDP); Apache's servers refuse 1 and 2, too", (c, v) =>
-            v is "0" or "3" ? c with { Quorum = c.Quorum with { ElectionAlg = Enum.Parse<ElectionAlgorithm>(v) } } : null),
-        Flag("quorumListenOnAllIPs", "false", (c, v) => c with { Quorum = c.Quorum with { ListenOnAllAddresses = v } }),
+            v is "0" or "3"
+                ? c with { Quorum = c.Quorum with { ElectionAlg = Enum.Parse<ElectionAlgorithm>(v) } }
+                : null)
+            .Means("Or `0`, the basic election, only among Quoll's servers. Apache's, too, refuse `1` and `2`."),
+        Flag("quorumListenOnAllIPs", "false", (c, v) => c with { Quorum = c.Quorum with { ListenOnAllAddresses = v } })
+            .Means("Listen for other servers at all addresses, not only at those of this server's line."),
         Int("observerMasterPort", "0", -1, (c, v) =>
-            c with { Quorum = c.Quorum with { ObserverMasterPort = Math.Max(0, v) } }, max: 65535),
-        Int("electionPortBindRetry", "3", 0, (c, v) => c with { Quorum = c.Quorum with { BindRetries = v } }),
-        Millis("cnxTimeout", "5000", 1, (c, v) => c with { Quorum = c.Quorum with { ConnectTimeout = v } }),
-        Flag("localSessionsEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { LocalSessions = v } }),
-        Flag("localSessionsUpgradingEnabled", "false", (c, v) => c with { Peer = c.Peer with { UpgradesLocalSessions = v } }),
-        Flag("tcpKeepAlive", "false", (c, v) => c with { Quorum = c.Quorum with { TcpKeepAlive = v } }),
+            c with { Quorum = c.Quorum with { ObserverMasterPort = Math.Max(0, v) } }, max: 65535)
+            .Means("The port at which followers serve observers, which try them in turn. 0 or -1: none."),
+        Int("electionPortBindRetry", "3", 0, (c, v) => c with { Quorum = c.Quorum with { BindRetries = v } })
+            .Means("Retries, one a second, of a port whose address this machine lacks. 0: without end."),
+        Millis("cnxTimeout", "5000", 1, (c, v) => c with { Quorum = c.Quorum with { ConnectTimeout = v } })
+            .Means("Milliseconds that connecting to another server may take."),
+        Flag("localSessionsEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { LocalSessions = v } })
+            .Means("Only its server knows a new session, which saves a transaction. It cannot move, and ends when "
+                + "that server stops, or closes its connections at an election."),
+        Flag("localSessionsUpgradingEnabled", "false", (c, v) =>
+            c with { Peer = c.Peer with { UpgradesLocalSessions = v } })
+            .Means("A local session may create an ephemeral znode, and then becomes global."),
+        Flag("tcpKeepAlive", "false", (c, v) => c with { Quorum = c.Quorum with { TcpKeepAlive = v } })
+            .Means("TCP keep-alive on connections between servers. Connections for elections always have it."),
     ];
 
     private static ConfigKey[] Limits() =>
     [
-        Int("maxClientCnxns", "60", -1, (c, v) => c with { Limits = c.Limits with { ConnectionsPerAddress = v } }),
-        Int("maxClientCnxnsPerCertificate", "0", 0, (c, v) => c with { Limits = c.Limits with { ConnectionsPerCertificate = v } }),
-        Int("maxCnxns", "0", -1, (c, v) => c with { Limits = c.Limits with { Connections = v } }),
-        Int("jute.maxbuffer", "1048575", 1, (c, v) => c with { Limits = c.Limits with { MaxFrame = v } }),
-        Int("jute.maxbuffer.extrasize", null, 0, (c, v) => c with { Limits = c.Limits with { ExtraSize = Math.Max(1024, v) } }),
-        Kilobytes("treeSizeLimitInKb", "0", (c, v) => c with { Limits = c.Limits with { TreeSize = v } }, min: 0),
-        Int("globalOutstandingLimit", "1000", 0, (c, v) => c with { Peer = c.Peer with { OutstandingLimit = v } }),
+        Int("maxClientCnxns", "60", -1, (c, v) => c with { Limits = c.Limits with { ConnectionsPerAddress = v } })
+            .Means("Connections from one IP address. 0 or -1: no limit."),
+        Int("maxClientCnxnsPerCertificate", "0", 0, (c, v) =>
+            c with { Limits = c.Limits with { ConnectionsPerCertificate = v } })
+            .Means("Connections of one certificate's owner. Unless it is 0, they do not count for their address, "
+                + "which helps behind a NAT. Quoll only."),
+        Int("maxCnxns", "0", -1, (c, v) => c with { Limits = c.Limits with { Connections = v } })
+            .Means("Connections in all. 0 or -1: no limit."),
+        Int("jute.maxbuffer", "1048575", 1, (c, v) => c with { Limits = c.Limits with { MaxFrame = v } })
+            .Means("The longest request, in bytes. Values above 1023 MB count as 1023 MB."),
+        Int("jute.maxbuffer.extrasize", null, 0, (c, v) =>
+            c with { Limits = c.Limits with { ExtraSize = Math.Max(1024, v) } })
+            .Means("Bytes by which a field of a record may exceed that; at least 1024. By default `jute.maxbuffer`."),
+        Kilobytes("treeSizeLimitInKb", "0", (c, v) => c with { Limits = c.Limits with { TreeSize = v } }, min: 0)
+            .Means("The size of the tree at which the leader refuses to let it grow. 0: about half of the heap."),
+        Int("globalOutstandingLimit", "1000", 0, (c, v) => c with { Peer = c.Peer with { OutstandingLimit = v } })
+            .Means("Unanswered requests at which the server stops reading more."),
         Int("request_throttle_max_requests", "0", 0, (c, v) =>
-            c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxRequests = v } } }),
+            c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxRequests = v } } })
+            .Means("How many changes the server processes at a time. The others wait, and so do later requests of "
+                + "their sessions. 0: no limit."),
         Int("throttled_op_wait_time", "0", 0, (c, v) =>
-            c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxWait = v } } }),
+            c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxWait = v } } })
+            .Means("Milliseconds after which a waiting request fails with ThrottledOp, without effect. 0: never."),
         Int("rateLimit.requestsPerSecond", "0", 0, (c, v) =>
-            c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { PerSecond = v } } }),
+            c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { PerSecond = v } } })
+            .Means("The server delays an identity or address that sends more. 0: no limit. Quoll only."),
         Choice("rateLimit.mode", "delay", ["delay", "log"], (c, v) =>
-            c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { OnlyLogs = v == "log" } } }),
-        Admission("tokens", "0", 0, (a, v) => a with { Tokens = v }),
-        Admission("fill_time", "1", 1, (a, v) => a with { FillTime = v }),
-        Admission("fill_count", "1", 1, (a, v) => a with { FillCount = v }),
+            c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { OnlyLogs = v == "log" } } })
+            .Means("`log`: the server only names those who exceed the limit."),
+        Admission("tokens", "0", 0, (a, v) => a with { Tokens = v })
+            .Means("The size of a token bucket. A client needs a token to begin or resume a session, or is refused. "
+                + "The last quarter is for resumed sessions. 0: no limit."),
+        Admission("fill_time", "1", 1, (a, v) => a with { FillTime = v })
+            .Means("Milliseconds between two refills of that bucket."),
+        Admission("fill_count", "1", 1, (a, v) => a with { FillCount = v })
+            .Means("The tokens of each refill."),
         Flag("connection_throttle_weight_enabled", "false", (c, v) =>
-            c with { Peer = c.Peer with { Admission = c.Peer.Admission with { IsWeighted = v } } }),
-        Admission("global_session_weight", "3", 1, (a, v) => a with { NewCost = v }),
-        Admission("local_session_weight", "1", 1, (a, v) => a with { NewLocalCost = v }),
-        Admission("renew_session_weight", "2", 1, (a, v) => a with { ResumedCost = v }),
+            c with { Peer = c.Peer with { Admission = c.Peer.Admission with { IsWeighted = v } } })
+            .Means("Sessions take the following numbers of tokens. `tokens` and `fill_count` then count new sessions."),
+        Admission("global_session_weight", "3", 1, (a, v) => a with { NewCost = v })
+            .Means("For a new session."),
+        Admission("local_session_weight", "1", 1, (a, v) => a with { NewLocalCost = v })
+            .Means("For a new local session."),
+        Admission("renew_session_weight", "2", 1, (a, v) => a with { ResumedCost = v })
+            .Means("For a resumed session."),
     ];
 
     private static ConfigKey Admission(string name, string byDefault, int min, Func<AdmissionOptions, int, AdmissionOptions> set) =>
@@ -106,51 +176,91 @@ internal static class SupportedKeys
     private static ConfigKey[] Storage() =>
     [
         Text("dataDir", null, Directory, (c, v) =>
-            DirectoryAt(v) is { } dir ? c with { Storage = c.Storage with { DataDir = dir } } : null),
+            DirectoryAt(v) is { } dir ? c with { Storage = c.Storage with { DataDir = dir } } : null)
+            .Means("The directory for snapshots, which are in its subdirectory `version-2`. Required in a file."),
         Text("dataLogDir", null, Directory, (c, v) =>
-            DirectoryAt(v) is { } dir ? c with { Storage = c.Storage with { LogDir = dir } } : null),
-        Kilobytes("preAllocSize", "65536", (c, v) => WithLog(c, c.Storage.Log with { PreAllocSize = v }), min: 0),
-        Int("snapCount", "100000", 2, (c, v) => c with { Peer = c.Peer with { SnapCount = v } }) with { Floor = 2 },
-        Kilobytes("snapSizeLimitInKb", "4194304", (c, v) => c with { Peer = c.Peer with { SnapSizeLimit = v } }),
-        Kilobytes("txnLogSizeLimitInKb", "-1", (c, v) => WithLog(c, c.Storage.Log with { SizeLimit = v })),
-        Word("forceSync", "yes", unless: "no", (c, v) => WithLog(c, c.Storage.Log with { ForceSync = v })),
-        Millis("fsync.warningthresholdms", "1000", 0, (c, v) => c with { Storage = c.Storage with { SlowSyncWarning = v } }),
+            DirectoryAt(v) is { } dir ? c with { Storage = c.Storage with { LogDir = dir } } : null)
+            .Means("The directory for transaction logs; by default `dataDir`. A disk of their own makes writes "
+                + "faster."),
+        Kilobytes("preAllocSize", "65536", (c, v) => WithLog(c, c.Storage.Log with { PreAllocSize = v }), min: 0)
+            .Means("Kilobytes by which a log file grows at a time; at least 64. A nearly full disk gets smaller "
+                + "steps."),
+        Int("snapCount", "100000", 2, (c, v) => c with { Peer = c.Peer with { SnapCount = v } })
+            .Means("A snapshot follows after half to all of this many changes; at least 2. After a snapshot of over "
+                + "16 MB, the log must also grow by half its size.") with { Floor = 2 },
+        Kilobytes("snapSizeLimitInKb", "4194304", (c, v) => c with { Peer = c.Peer with { SnapSizeLimit = v } })
+            .Means("Growth of the log between two snapshots, roughly. 0 or less: no limit."),
+        Kilobytes("txnLogSizeLimitInKb", "-1", (c, v) => WithLog(c, c.Storage.Log with { SizeLimit = v }))
+            .Means("The size of one log file. 0 or less: no limit."),
+        Word("forceSync", "yes", unless: "no", (c, v) => WithLog(c, c.Storage.Log with { ForceSync = v }))
+            .Means("`no` confirms changes before they are on disk: a power cut may undo confirmed changes."),
+        Millis("fsync.warningthresholdms", "1000", 0, (c, v) =>
+            c with { Storage = c.Storage with { SlowSyncWarning = v } })
+            .Means("A sync that takes longer is logged."),
         Choice("snapshot.compression.method", "", ["", "gz", "snappy"], (c, v) =>
-            c with { Storage = c.Storage with { Compression = DataFiles.CompressionOf($".{v}") } }),
-        Flag("snapshot.trust.empty", "false", (c, v) => c with { Storage = c.Storage with { TrustEmptySnapshot = v } }),
-        Flag("datadir.autocreate", "true", (c, v) => c with { Storage = c.Storage with { CreateDirectories = v } }),
-        Flag("db.autocreate", "true", (c, v) => c with { Storage = c.Storage with { CreateDatabase = v } }),
-        Flag("serializeLastProcessedZxid.enabled", "true", (c, v) => c with { Peer = c.Peer with { SerializeLastProcessedZxid = v } }),
-
-        // The only default that differs from Apache's. Its servers never purge by default, and so fill disks.
+            c with { Storage = c.Storage with { Compression = DataFiles.CompressionOf($".{v}") } })
+            .Means("`gz` or `snappy`; empty for plain snapshots."),
+        Flag("snapshot.trust.empty", "false", (c, v) => c with { Storage = c.Storage with { TrustEmptySnapshot = v } })
+            .Means("Start from logs without a snapshot. Databases from before 3.5 may need this once."),
+        Flag("datadir.autocreate", "true", (c, v) => c with { Storage = c.Storage with { CreateDirectories = v } })
+            .Means("Create missing directories."),
+        Flag("db.autocreate", "true", (c, v) => c with { Storage = c.Storage with { CreateDatabase = v } })
+            .Means("`false`: an empty directory counts as a lost disk. A member then does not vote until it has all "
+                + "data, and a standalone server does not start. For a new server, create the file `initialize` in "
+                + "`dataLogDir`; the server deletes it."),
+        Flag("serializeLastProcessedZxid.enabled", "true", (c, v) =>
+            c with { Peer = c.Peer with { SerializeLastProcessedZxid = v } })
+            .Means("Write the last zxid into snapshots (the format of 3.9)."),
         Text("autopurge.purgeInterval", "1", "a number of hours, or a number followed by ms, s, m, h or d; 0 means never", (c, v) =>
-            ReadInterval(v) is { } every ? c with { Storage = c.Storage with { PurgeInterval = every } } : null),
-        Int("autopurge.snapRetainCount", "3", 3, (c, v) => c with { Storage = c.Storage with { SnapshotsKept = v } }) with { Floor = 3 },
+            ReadInterval(v) is { } every ? c with { Storage = c.Storage with { PurgeInterval = every } } : null)
+            .Means("Hours between deletions of old snapshots and logs, or a number with `ms`, `s`, `m`, `h` or `d`. "
+                + "0: never. **Apache's default is never**, which fills disks."),
+        Int("autopurge.snapRetainCount", "3", 3, (c, v) => c with { Storage = c.Storage with { SnapshotsKept = v } })
+            .Means("Snapshots to keep, with the logs that they need; at least 3.") with { Floor = 3 },
     ];
 
     private static ConfigKey[] Tree() =>
     [
-        Flag("digest.enabled", "true", (c, v) => c with { Peer = c.Peer with { DigestEnabled = v } }),
-        Flag("extendedTypesEnabled", "false", (c, v) => c with { Peer = c.Peer with { ExtendedTypesEnabled = v } }),
-        Flag("emulate353TTLNodes", "false", (c, v) => c with { Peer = c.Peer with { Emulate353TtlNodes = v } }),
-        Word("skipACL", "no", unless: "yes", (c, v) => c with { Peer = c.Peer with { SkipAcl = v } }),
-        Flag("enforceQuota", "false", (c, v) => c with { Peer = c.Peer with { EnforceQuota = v } }),
-        Flag("closeSessionTxn.enabled", "true", (c, v) => c with { Peer = c.Peer with { CloseSessionTxnEnabled = v } }),
-        Int("znode.container.checkIntervalMs", "60000", 1, (c, v) => c with { Peer = c.Peer with { ContainerCheckInterval = v } }),
-        Int("znode.container.maxPerMinute", "10000", 1, (c, v) => c with { Peer = c.Peer with { ContainerMaxPerMinute = v } }),
+        Flag("digest.enabled", "true", (c, v) => c with { Peer = c.Peer with { DigestEnabled = v } })
+            .Means("Keep a digest of the tree, and compare it with those in logs and snapshots. After a mismatch, a "
+                + "member requests a snapshot from a Quoll leader."),
+        Flag("extendedTypesEnabled", "false", (c, v) => c with { Peer = c.Peer with { ExtendedTypesEnabled = v } })
+            .Means("Allow TTL znodes."),
+        Flag("emulate353TTLNodes", "false", (c, v) => c with { Peer = c.Peer with { Emulate353TtlNodes = v } })
+            .Means("Read TTL znodes as 3.5.3 wrote them."),
+        Word("skipACL", "no", unless: "yes", (c, v) => c with { Peer = c.Peer with { SkipAcl = v } })
+            .Means("`yes` lets everybody do everything. The server then warns at each start."),
+        Flag("enforceQuota", "false", (c, v) => c with { Peer = c.Peer with { EnforceQuota = v } })
+            .Means("Refuse changes that exceed a hard quota."),
+        Flag("closeSessionTxn.enabled", "true", (c, v) => c with { Peer = c.Peer with { CloseSessionTxnEnabled = v } })
+            .Means("Log the ephemeral znodes that are deleted with a session."),
+        Int("znode.container.checkIntervalMs", "60000", 1, (c, v) =>
+            c with { Peer = c.Peer with { ContainerCheckInterval = v } })
+            .Means("How often the server looks for empty containers and expired TTL znodes."),
+        Int("znode.container.maxPerMinute", "10000", 1, (c, v) =>
+            c with { Peer = c.Peer with { ContainerMaxPerMinute = v } })
+            .Means("How many of them it deletes in a minute."),
         Int("znode.container.maxNeverUsedIntervalMs", "0", int.MinValue, (c, v) =>
-            c with { Peer = c.Peer with { ContainerMaxNeverUsed = Math.Max(0, v) } }),
+            c with { Peer = c.Peer with { ContainerMaxNeverUsed = Math.Max(0, v) } })
+            .Means("The age at which it deletes containers that never had a child. 0: never."),
     ];
 
     private static ConfigKey[] Auth() =>
     [
-        Flag("DigestAuthenticationProvider.enabled", "true", (c, v) => c with { Peer = c.Peer with { DigestAuthenticationEnabled = v } }),
+        Flag("DigestAuthenticationProvider.enabled", "true", (c, v) =>
+            c with { Peer = c.Peer with { DigestAuthenticationEnabled = v } })
+            .Means("Allow the authentication scheme `digest`."),
         Choice("DigestAuthenticationProvider.digestAlg", "SHA1", ["SHA1", "SHA-1", "SHA-256", "SHA-384", "SHA-512", "MD5"], (c, v) =>
-            c with { Peer = c.Peer with { DigestAlgorithm = v.Replace("-", "", StringComparison.Ordinal) } }),
+            c with { Peer = c.Peer with { DigestAlgorithm = v.Replace("-", "", StringComparison.Ordinal) } })
+            .Means("`SHA1`, `SHA-1`, `SHA-256`, `SHA-384`, `SHA-512` or `MD5`. After a change, existing digest ACLs "
+                + "match nobody."),
         Text("DigestAuthenticationProvider.superDigest", null, "name:digest in base64, as in super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
-            (c, v) => IsDigestId(v) ? c with { Peer = c.Peer with { SuperDigest = v } } : null) with { Secret = true },
-        Flag("enforce.auth.enabled", "false", (c, v) => c with { Auth = c.Auth with { Enforced = v } }),
-        Words("enforce.auth.schemes", "", (c, v) => c with { Auth = c.Auth with { EnforcedSchemes = v } }),
+            (c, v) => IsDigestId(v) ? c with { Peer = c.Peer with { SuperDigest = v } } : null)
+            .Means("The user with all permissions, as `super:digest`.") with { Secret = true },
+        Flag("enforce.auth.enabled", "false", (c, v) => c with { Auth = c.Auth with { Enforced = v } })
+            .Means("Serve only clients that have an identity of one of the schemes below."),
+        Words("enforce.auth.schemes", "", (c, v) => c with { Auth = c.Auth with { EnforcedSchemes = v } })
+            .Means("A list of `digest`, `ip`, `sasl` and `x509`. Any other scheme is an error."),
     ];
 
     private static ServerConfig WithLog(ServerConfig config, TxnLogOptions log) =>

@@ -30,12 +30,17 @@ internal static class TlsKeys
 
     private static ConfigKey[] Ports() =>
     [
-        Int("secureClientPort", null, 0, (c, v) => c with { Tls = c.Tls with { Port = v } }, max: 65535),
+        Int("secureClientPort", null, 0, (c, v) => c with { Tls = c.Tls with { Port = v } }, max: 65535)
+            .Means("A port that accepts only TLS. `clientPort` may then be missing."),
         Text("secureClientPortAddress", null, "an IP address, or a host name that resolves to one", (c, v) =>
-            TryReadAddress(v, out var address) ? c with { Tls = c.Tls with { Address = address } } : null),
-        Flag("client.portUnification", "false", (c, v) => c with { Tls = c.Tls with { OnClientPort = v } }),
-        Flag("sslQuorum", "false", (c, v) => c with { Tls = c.Tls with { ToPeers = v } }),
-        Flag("portUnification", "false", (c, v) => c with { Tls = c.Tls with { FromPeersToo = v } }),
+            TryReadAddress(v, out var address) ? c with { Tls = c.Tls with { Address = address } } : null)
+            .Means("The address of that port; by default all."),
+        Flag("client.portUnification", "false", (c, v) => c with { Tls = c.Tls with { OnClientPort = v } })
+            .Means("`clientPort` accepts clients with and without TLS."),
+        Flag("sslQuorum", "false", (c, v) => c with { Tls = c.Tls with { ToPeers = v } })
+            .Means("This server connects to the others with TLS."),
+        Flag("portUnification", "false", (c, v) => c with { Tls = c.Tls with { FromPeersToo = v } })
+            .Means("The ports for other servers accept connections with and without TLS."),
         Flag("fips-mode", "false", (c, v) => c with
         {
             Tls = c.Tls with
@@ -43,9 +48,12 @@ internal static class TlsKeys
                 Clients = c.Tls.Clients with { Stores = c.Tls.Clients.Stores with { FipsMode = v } },
                 Peers = c.Tls.Peers with { Stores = c.Tls.Peers.Stores with { FipsMode = v } },
             },
-        }),
+        })
+            .Means("`true` refuses JKS files and logins by DIGEST-MD5. Names in certificates are checked all the "
+                + "same. Which algorithms are allowed is up to the operating system's OpenSSL."),
         Text("X509AuthenticationProvider.superUser", null, "the subject of a certificate, as in CN=admin,O=Example", (c, v) =>
-            v.Contains('=', StringComparison.Ordinal) ? c with { Tls = c.Tls with { SuperUser = v } } : null),
+            v.Contains('=', StringComparison.Ordinal) ? c with { Tls = c.Tls with { SuperUser = v } } : null)
+            .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it."),
     ];
 
     public static ConfigKey[] Options(
@@ -53,27 +61,53 @@ internal static class TlsKeys
     {
         return
         [
-            Store("keyStore.location", "a file or a directory", (s, v) => s with { KeyPath = OrNone(v) }),
-            Store("keyStore.type", StoreTypes, (s, v) => s with { KeyType = v }),
-            Store("keyStore.password", "a password", (s, v) => s with { KeyPassword = v }) with { Secret = true },
-            Store("keyStore.passwordPath", "a file", (s, v) => s with { KeyPasswordPath = OrNone(v) }),
-            Store("trustStore.location", "a file", (s, v) => s with { TrustPath = OrNone(v) }),
-            Store("trustStore.type", StoreTypes, (s, v) => s with { TrustType = v }),
-            Store("trustStore.password", "a password", (s, v) => s with { TrustPassword = v }) with { Secret = true },
-            Store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = OrNone(v) }),
+            Store("keyStore.location", "a file or a directory", (s, v) => s with { KeyPath = OrNone(v) })
+                .Means("The server's key and certificates: a PEM, PKCS12 or JKS file, or a directory with `tls.crt` "
+                    + "and `tls.key`."),
+            Store("keyStore.type", StoreTypes, (s, v) => s with { KeyType = v })
+                .Means("`JKS`, `PEM` or `PKCS12`. The server goes by the file's content."),
+            Store("keyStore.password", "a password", (s, v) => s with { KeyPassword = v })
+                .Means("The store's password; by default empty.") with { Secret = true },
+            Store("keyStore.passwordPath", "a file", (s, v) => s with { KeyPasswordPath = OrNone(v) })
+                .Means("A file with that password."),
+            Store("trustStore.location", "a file", (s, v) => s with { TrustPath = OrNone(v) })
+                .Means("The CAs whose certificates are accepted: a file, or a directory with `ca.crt`."),
+            Store("trustStore.type", StoreTypes, (s, v) => s with { TrustType = v })
+                .Means("`JKS`, `PEM` or `PKCS12`. The server goes by the file's content."),
+            Store("trustStore.password", "a password", (s, v) => s with { TrustPassword = v })
+                .Means("The store's password; by default empty.") with { Secret = true },
+            Store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = OrNone(v) })
+                .Means("A file with that password."),
             Choice(prefix + "clientAuth", "need", ["need", "want", "none"], (c, v) =>
-                with(c, of(c) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) })),
-            Option("protocol", "TLSv1.2 or TLSv1.3", (o, v) => UpTo(v) is { } highest ? o with { UpTo = highest } : null),
+                with(c, of(c) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) }))
+                .Means("Whether those who connect must show a certificate: `need`, `want` or `none`. Between servers, "
+                    + "`none` lets anybody join; with `want`, a server without a certificate is still refused while "
+                    + "names are checked."),
+            Option("protocol", "TLSv1.2 or TLSv1.3", (o, v) =>
+                UpTo(v) is { } highest ? o with { UpTo = highest } : null)
+                .Means("The highest version of TLS: `TLSv1.2` or `TLSv1.3`. By default the operating system decides, "
+                    + "which is both."),
             Option("enabledProtocols", "TLSv1.2, TLSv1.3 or both, separated by a comma", (o, v) =>
-                Versions(v) is { } versions ? o with { Versions = versions } : null),
+                Versions(v) is { } versions ? o with { Versions = versions } : null)
+                .Means("A list of TLS versions; overrides `protocol`. Those before 1.2 have no effect."),
             Option("ciphersuites", SuitesExpected(SystemTls.ChoosesSuites), (o, v) =>
-                Suites(v, SystemTls.ChoosesSuites) is { } suites ? o with { Suites = suites } : null),
-            Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v })),
-            Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v })),
-            Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v })),
-            Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { PrefersOcsp = v })),
+                Suites(v, SystemTls.ChoosesSuites) is { } suites ? o with { Suites = suites } : null)
+                .Means("A list of cipher suites; only on Linux. It slows new connections, and turns off TLS versions "
+                    + "that have no suite in it."),
+            Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v }))
+                .Means("Between servers, the certificate must name the host in the server's own line. The tools that "
+                    + "read the same keys check the server's name. `false` also turns `clientHostnameVerification` "
+                    + "off."),
+            Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v }))
+                .Means("Check the certificate of whoever connects: it must name a client's address, or a server's "
+                    + "host."),
+            Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v }))
+                .Means("Ask the CA whether a certificate was revoked."),
+            Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { PrefersOcsp = v }))
+                .Means("Ask the CA whether a certificate was revoked."),
             Millis(prefix + "handshakeDetectionTimeoutMillis", "5000", int.MinValue, (c, v) =>
-                with(c, of(c) with { HandshakeTimeout = v > TimeSpan.Zero ? v : TimeSpan.FromSeconds(5) })),
+                with(c, of(c) with { HandshakeTimeout = v > TimeSpan.Zero ? v : TimeSpan.FromSeconds(5) }))
+                .Means("How long the other side may be silent during a handshake, in all."),
         ];
 
         ConfigKey Store(string name, string expected, Func<StoreSettings, string, StoreSettings> set) =>

@@ -6,10 +6,33 @@ internal static class WordNames
     /// <summary>Apache's server treats the bytes with which telnet closes a connection as a word.</summary>
     public const string TelnetClose = "telnet close";
 
+    /// <summary>What each word prints, in Markdown, for the manual.</summary>
+    public static IReadOnlyList<(string Name, string Prints)> Described { get; } =
+    [
+        ("cnsl", "For other consoles: the last events and the console's port, as JSON. Quoll only."),
+        ("conf", "The main settings in force, and the ensemble configuration."),
+        ("cons", "Each connection, with its session, counters and latencies."),
+        ("crst", "A confirmation. It resets the counters of `cons`."),
+        ("dirs", "The bytes in the directories of snapshots and logs."),
+        ("dump", "The sessions, their ephemeral znodes, and the connections."),
+        ("envi", "The version, the host, the system and the user."),
+        ("gtmk", "The trace mask, which has no effect in Quoll."),
+        ("hash", "The tree's digest at every 128th zxid; the last 1,024."),
+        ("hist", "For other consoles: the metrics of the last 15 minutes, as JSON. Quoll only."),
+        ("isro", "`rw`, or `ro` on a read-only server, or `null` if it serves no clients."),
+        ("mntr", "The metrics: a name, a tab and a value in each line."),
+        ("ruok", "`imok`, or the fault if the disk hangs. It says nothing about a quorum."),
+        ("srst", "A confirmation. It resets the counters of `srvr`."),
+        ("srvr", "The version, latencies, counts of requests, connections and znodes, the last zxid, and the role."),
+        ("stat", "The same as `srvr`, and a line for each connection."),
+        ("stmk", "The new trace mask, which it takes from the next eight bytes."),
+        ("view", "For Quoll's tools: members, clients, load or changes, as the rest of the line asks. Quoll only."),
+        ("wchc", "The paths with data watches, by session."),
+        ("wchp", "The sessions with data watches, by path."),
+        ("wchs", "The numbers of data watches, and of their connections and paths."),
+    ];
+
     /// <summary>In alphabetical order.</summary>
     public static IReadOnlyList<string> All { get; } =
-    [
-        "cnsl", "conf", "cons", "crst", "dirs", "dump", "envi", "gtmk", "hash", "hist", "isro", "mntr", "ruok", "srst",
-        "srvr", "stat", "stmk", TelnetClose, "view", "wchc", "wchp", "wchs",
-    ];
+        [.. Described.Select(word => word.Name).Append(TelnetClose).Order(StringComparer.Ordinal)];
 }

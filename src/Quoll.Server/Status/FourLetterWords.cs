@@ -62,6 +62,10 @@ internal sealed class FourLetterWords(
 
     private ServerConfig Config => configuration();
 
+    /// <summary>False if the word has its own answer while the server serves no clients.</summary>
+    public static bool NeedsQuorum(string word) =>
+        All.GetValueOrDefault(word) is { NeedsService: true, WithoutService: NotServing };
+
     /// <summary>Returns the command that the first four bytes of a connection name; null if they name none.</summary>
     public static string? NameOf(int code)
     {

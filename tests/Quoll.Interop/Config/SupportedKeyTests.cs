@@ -3,7 +3,7 @@ using Quoll.Interop.Docs;
 
 namespace Quoll.Interop.Config;
 
-/// <summary>Compares the keys that docs/operate/operations.md calls supported with those of <see cref="KeysAttribute"/>.</summary>
+/// <summary>Compares the supported keys in docs/reference/keys.md with those of <see cref="KeysAttribute"/>.</summary>
 public sealed class SupportedKeyTests
 {
     /// <summary>The keys whose effect cannot be seen from outside.</summary>
@@ -15,9 +15,10 @@ public sealed class SupportedKeyTests
     ];
 
     private static IEnumerable<string> Supported =>
-        from line in File.ReadLines(Path.Combine(NewUser.Root, "docs", "operate", "operations.md"))
+        from line in File.ReadLines(Path.Combine(NewUser.Root, "docs", "reference", "keys.md"))
+            .TakeWhile(line => line != "## Keys without effect")
         let cells = line.Split('|', StringSplitOptions.TrimEntries)
-        where cells is ["", _, .., "supported", ""]
+        where cells is ["", ['`', ..], ..]
         from name in cells[1].Split(", ")
         select name.Trim('`');
 

@@ -73,28 +73,4 @@ public class KeyStandingTests : ConfigScratch
     [Fact]
     public void No_key_is_listed_twice() =>
         Assert.Empty(ConfigKeys.All.GroupBy(key => (key.Name, key.IsPrefix)).Where(same => same.Count() > 1).Select(same => same.Key.Name));
-
-    [Fact]
-    public void Every_key_is_in_the_operations_page_with_its_default_and_standing()
-    {
-        var rows = File.ReadLines(OperationsPage()).Where(line => line.StartsWith("| `", StringComparison.Ordinal))
-            .Select(line => line.Trim('|').Split('|', StringSplitOptions.TrimEntries)).ToArray();
-
-        foreach (var key in ConfigKeys.All)
-        {
-            var name = $"`{key.Name}{(key.IsPrefix ? "*" : "")}`";
-            var row = Assert.Single(rows, cells => cells[0].Split(", ").Contains(name));
-            Assert.Equal($"{name} {key.Support.ToString().ToLowerInvariant()}", $"{name} {row[^1]}");
-            if (key.Default is { } text)
-                Assert.Equal($"{name} {(text.Length == 0 ? "empty" : $"`{text}`")}", $"{name} {row[1]}");
-        }
-    }
-
-    private static string OperationsPage()
-    {
-        var at = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(at, "Quoll.slnx")))
-            at = Path.GetDirectoryName(at)!;
-        return Path.Combine(at, "docs", "operate", "operations.md");
-    }
 }
