@@ -42,6 +42,8 @@ public sealed class FileDisk : IDisk
 
     public IDiskFile Open(string path) => new DiskFile(path, FileMode.Open, IsReadOnly ? FileAccess.Read : FileAccess.ReadWrite);
 
+    IDiskFile IDisk.OpenRead(string path) => new DiskFile(path, FileMode.Open, FileAccess.Read);
+
     public void Rename(string from, string to) => SharedFiles.Replace(from, to);
 
     public void Delete(string path) => SharedFiles.Delete(path);

@@ -23,6 +23,9 @@ public interface IDisk
 
     IDiskFile Open(string path);
 
+    /// <summary>Opens a file that may belong to another user, such as an operator's request.</summary>
+    internal IDiskFile OpenRead(string path) => Open(path);
+
     void Rename(string from, string to);
 
     void Delete(string path);

@@ -12,7 +12,7 @@ internal static class SmallFile
     {
         if (!disk.List(directory).Contains(name))
             return null;
-        using var file = disk.Open(Path.Combine(directory, name));
+        using var file = disk.OpenRead(Path.Combine(directory, name));
         var text = new byte[Math.Min(file.Length, Max)];
         return Encoding.UTF8.GetString(text.AsSpan(0, file.Read(0, text)));
     }
