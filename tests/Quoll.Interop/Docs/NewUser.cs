@@ -8,7 +8,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Docs;
 
-/// <summary>Does what a new user does with the README: builds the packages into a local feed, and a new program that uses them.</summary>
+/// <summary>Does what a new user does with the tour: builds the packages into a local feed, and a new program that uses them.</summary>
 public sealed class NewUser : IDisposable
 {
     // Each further process of MSBuild would load and parse the same files again.
@@ -157,8 +157,8 @@ public sealed class NewUser : IDisposable
     private async Task<string> BuildAsync()
     {
         await DotNetAsync(_directory, "new", "console", "--no-restore", "--output", Project);
-        var readme = await File.ReadAllTextAsync(Path.Combine(Root, "README.md"));
-        var sources = readme.Split('\'').Single(text => text.StartsWith("<configuration>", StringComparison.Ordinal));
+        var tour = await File.ReadAllTextAsync(Path.Combine(Root, "docs/start/tour.md"));
+        var sources = tour.Split('\'').Single(text => text.StartsWith("<configuration>", StringComparison.Ordinal));
         sources = sources.Replace("../quoll-feed", await _feed.Value, StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(Project, "nuget.config"), sources);
         await DotNetAsync(Project, "add", "package", "Quoll.Recipes", "--version", "0.*");

@@ -25,7 +25,7 @@ public sealed class ReloadPlanTests : ConfigScratch
     [Fact]
     public void The_manual_lists_each_reloadable_key()
     {
-        var page = File.ReadAllText(Repository.FullPath("docs/operate/limits.md"));
+        var page = File.ReadAllText(Repository.FullPath("docs/operate/configuration.md"));
         var names = SupportedKeys.All.Select(key => key.Name).Where(ReloadableKeys.Contains)
             .Where(name => !name.StartsWith("connection_throttle_", StringComparison.Ordinal));
 
