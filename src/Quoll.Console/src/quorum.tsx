@@ -35,8 +35,8 @@ export const Recovery = () => (
       <code>quoll doctor</code> on their machines.
     </p>
     <p>
-      If they are lost for good, follow “Losing a data centre and getting it back” in <code>docs/operations.md</code>.
-      The Debian package installs that manual in <code>/usr/share/doc/quoll</code>.
+      If they are lost for good, follow “Recover from a lost quorum” in <code>docs/operate/recovery.md</code>. The
+      Debian package installs that manual in <code>/usr/share/doc/quoll</code>.
     </p>
   </section>
 );

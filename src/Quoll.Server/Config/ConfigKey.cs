@@ -51,6 +51,6 @@ internal sealed record ConfigKey(string Name, KeySupport Support)
     /// <summary>Messages must not show the value.</summary>
     public bool Secret { get; init; }
 
-    /// <summary>The key stands for every key that begins with its name; docs/operate/operations.md writes it with a final <c>*</c>.</summary>
+    /// <summary>The key stands for every key that begins with its name; docs/reference/keys.md writes it with a final <c>*</c>.</summary>
     public bool IsPrefix { get; init; }
 }

@@ -9,7 +9,7 @@ using Quoll.Storage;
 namespace Quoll.Server.Config;
 
 /// <summary>
-/// A server's configuration, checked and complete. The keys and their defaults are in <see cref="SupportedKeys"/>; docs/operate/operations.md
+/// A server's configuration, checked and complete. The keys and their defaults are in <see cref="SupportedKeys"/>; docs/reference/keys.md
 /// explains each.
 /// </summary>
 internal sealed record ServerConfig

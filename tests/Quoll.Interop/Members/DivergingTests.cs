@@ -45,7 +45,7 @@ public sealed class DivergingTests
         Assert.Equal("alone both", await site.NamesAsideAsync(3));
     });
 
-    /// <summary>The procedure in operations.md.</summary>
+    /// <summary>The procedure in recovery.md.</summary>
     [Fact]
     public Task The_history_of_one_server_wins_after_the_command_on_the_others() => Site.RunAsync(async site =>
     {

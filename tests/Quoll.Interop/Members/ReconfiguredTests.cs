@@ -2,7 +2,7 @@ using Quoll.Interop.Ensembles;
 
 namespace Quoll.Interop.Members;
 
-/// <summary>The procedures in operations.md that change an ensemble with <c>reconfigEnabled=true</c>.</summary>
+/// <summary>The procedures in change-members.md that change an ensemble with <c>reconfigEnabled=true</c>.</summary>
 [Trait("server", "Quoll")]
 public sealed class ReconfiguredTests
 {

@@ -7,7 +7,7 @@ public sealed class ShrinkingTests
 {
     private static readonly ServerList Three = ServerList.Of(3);
 
-    /// <summary>The procedure in operations.md.</summary>
+    /// <summary>The procedure in change-members.md.</summary>
     [Fact]
     public async Task A_mixed_ensemble_shrinks_under_a_leader_that_stays()
     {
@@ -62,7 +62,7 @@ public sealed class ShrinkingTests
         await scribes.FinishAsync(1);
     });
 
-    /// <summary>The procedure in operations.md. The lost servers have had more elections than the survivors.</summary>
+    /// <summary>The procedure in recovery.md. The lost servers have had more elections than the survivors.</summary>
     [Fact]
     public Task The_survivors_of_a_data_centre_win_when_it_returns() => Site.RunAsync(async site =>
     {
@@ -93,7 +93,7 @@ public sealed class ShrinkingTests
         await scribes.FinishAsync(five.All);
     });
 
-    /// <summary>The procedure in operations.md.</summary>
+    /// <summary>The procedure in recovery.md.</summary>
     [Fact]
     public Task A_single_survivor_is_an_ensemble_of_one_until_the_others_return() => Site.RunAsync(async site =>
     {

@@ -79,7 +79,7 @@ public sealed class OperatorRun
             list.Members.Values, voters.ToDictionary(id => id, _ => 1L), new Dictionary<long, long> { [voters[0]] = 2 });
     }
 
-    // The steps of docs/operate/operations.md: the new list names the leader, which restarts last. If that loses its vote, or its
+    // The steps of change-members.md: the new list names the leader, which restarts last. If that loses its vote, or its
     // quorum in a restart, the new voters may elect another, so the clients stop writing first.
     private void EditCarefully()
     {
