@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Quoll.Interop.Manual;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Packages;
@@ -24,7 +25,7 @@ public sealed class DebianPackageTests
         var output = await CleanRoot.RunAsync(files.Path, $"""
             {WithSystemd}
             rm -rf /etc/zookeeper
-            {string.Join('\n', CommandsOfPage())}
+            {BlockWith("apt install")}
             systemd-analyze verify quoll.service quoll-backup.service quoll-backup.timer
             systemctl is-enabled quoll quoll-backup.timer
             [ "$(stat --format='%U %a' /var/lib/quoll)" = "quoll 750" ]
@@ -41,12 +42,11 @@ public sealed class DebianPackageTests
 
             systemctl stop quoll
             getent passwd zookeeper || adduser --system --group zookeeper
-            mkdir -p /etc/zookeeper/conf /etc/systemd/system/quoll.service.d
+            mkdir -p /etc/zookeeper/conf
             rm -rf /var/lib/zookeeper /etc/zookeeper/conf/*
             install -d -o zookeeper -g zookeeper -m 750 /var/lib/zookeeper
             printf 'dataDir=/var/lib/zookeeper\nclientPort=2181\n' > /etc/zookeeper/conf/zoo.cfg
-            echo '{BlockWith("ExecStart=")}' > /etc/systemd/system/quoll.service.d/override.conf
-            {BlockWith("quoll-backup.service.d").Replace("sudo ", "", StringComparison.Ordinal)}
+            {BlockWith("quoll-backup.service.d")}
             systemctl start quoll
             quoll create /taken over
             systemctl start quoll-backup.service
@@ -127,15 +127,8 @@ public sealed class DebianPackageTests
         return await Deliverables.DebianPackageAsync(files.File("artifacts/package"));
     }
 
-    private static string BlockWith(string text) => File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/start/install.md"))
-        .Split("```").Where((block, index) => index % 2 == 1 && block.Contains(text, StringComparison.Ordinal)).Single();
-
-    // Those of the first block, after the program and the package have been built.
-    private static IEnumerable<string> CommandsOfPage()
-    {
-        var page = File.ReadAllText(Path.Combine(PackagingScript.Source, "docs/start/install.md"));
-        var commands = page.Split("```")[1].Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal(["dotnet publish -c Release src/Quoll.Cli", "packaging/deb/build.sh"], commands[..2]);
-        return commands[2..].Select(command => command.Replace("sudo ", "", StringComparison.Ordinal));
-    }
+    private static string BlockWith(string text) => ManualPage.Named("install").Blocks
+        .Single(block => block.Text.Contains(text, StringComparison.Ordinal)).Text
+        .Replace("sudo ", "", StringComparison.Ordinal)
+        .Replace("packaging/deb/build.sh", "ls ./artifacts/package/*.deb", StringComparison.Ordinal);
 }

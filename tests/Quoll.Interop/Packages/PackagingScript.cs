@@ -25,7 +25,7 @@ internal sealed record PackagingScript(int ExitCode, string Output, string Error
     }
 
     /// <summary>Runs any command.</summary>
-    public static async Task<PackagingScript> RunAsync(ProcessStartInfo command)
+    public static async Task<PackagingScript> RunAsync(ProcessStartInfo command, TimeSpan? endsWithin = null)
     {
         // A file for the output: a server that the script starts would keep a pipe open.
         using var directory = new TempDirectory();
@@ -36,7 +36,7 @@ internal sealed record PackagingScript(int ExitCode, string Output, string Error
             start.Environment[name] = value;
         using var process = Process.Start(start)!;
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        timeout.CancelAfter(EndsWithin);
+        timeout.CancelAfter(endsWithin ?? EndsWithin);
         try
         {
             await process.WaitForExitAsync(timeout.Token);

@@ -66,10 +66,11 @@ def start(unit):
 
 def stop(unit):
     if pid := process_of(unit):
+        ended = os.pidfd_open(pid)
         os.kill(pid, signal.SIGTERM)
-        with open(f"/proc/{pid}/stat", encoding="utf-8"):
-            while process_of(unit):
-                pass
+        select.select([ended], [], [])
+        while process_of(unit):
+            pass
 
 
 verb, *units = [word for word in sys.argv[1:] if not word.startswith("-")]

@@ -1,0 +1,46 @@
+using System.Text.RegularExpressions;
+using Quoll.Interop.Packages;
+
+namespace Quoll.Interop.Manual;
+
+/// <summary>The README, or a page for starting or operating.</summary>
+internal sealed record ManualPage(string Name, string Text)
+{
+    private const string Fenced = @"(?ms)(?<nightly>^<!-- nightly -->\n)?^ *```(?<language>\w*)\n(?<text>.*?)^ *```$"
+        + @"(?<marked>\n\n_Not run by the tests: \w)?";
+
+    public static IReadOnlyList<ManualPage> All { get; } =
+    [
+        .. FilesIn("docs/start").Concat(FilesIn("docs/operate")).Append($"{PackagingScript.Source}/README.md")
+            .Select(file => new ManualPage(Path.GetFileNameWithoutExtension(file), File.ReadAllText(file))),
+    ];
+
+    public IEnumerable<Block> Blocks =>
+        from match in Regex.Matches(Text, Fenced)
+        let line = Text.AsSpan(0, match.Index).Count('\n') + 1
+        let parts = match.Groups
+        select new Block($"{Name}.md:{line}", parts["language"].Value, parts["text"].Value, SceneOf(match));
+
+    /// <summary>The code within sentences and tables.</summary>
+    public IEnumerable<string> Mentions =>
+        from match in Regex.Matches(Regex.Replace(Text, Fenced, ""), "`([^`]+)`")
+        select Regex.Replace(match.Groups[1].Value, @"\s+", " ");
+
+    public static ManualPage Named(string name) => All.Single(page => page.Name == name);
+
+    private static string[] FilesIn(string folder) => Directory.GetFiles($"{PackagingScript.Source}/{folder}", "*.md");
+
+    private string? SceneOf(Match block)
+    {
+        if (block.Groups["marked"].Success)
+            return null;
+        return block.Groups["nightly"].Success ? "nightly" : Name;
+    }
+
+    /// <summary>A block of code. It has no scene if the page says why the tests do not run it.</summary>
+    internal sealed record Block(string Place, string Language, string Text, string? Scene)
+    {
+        /// <summary>False for output and for the contents of files.</summary>
+        public bool HasCommands => Language is not ("text" or "yaml" or "csharp");
+    }
+}

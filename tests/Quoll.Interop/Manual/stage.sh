@@ -1,0 +1,82 @@
+# shellcheck shell=bash
+# Plays the scene $1 of scenes.sh. The blocks that it must run are the files in /mnt/waiting.
+[ $$ = 1 ] || { echo "This script changes /etc and /usr. ManualTests runs it in a copy of the machine." >&2; exit 2; }
+set -eE -o pipefail
+shopt -s inherit_errexit nullglob
+trap 'echo "${BASH_SOURCE[0]##*/}, line $LINENO, exit code $?: $BASH_COMMAND" >&2' ERR
+trap '[ $? = 0 ] || tail -n 15 /dev/null /machines/*/tmp/*.log >&2' EXIT
+exec < /dev/null
+unset "${!QUOLL_@}" "${!ZOO@}" "${!KRB5@}"
+mkdir /mnt/taken
+cd /mnt/quoll || exit
+. tests/Quoll.Interop/Manual/machines.sh
+. tests/Quoll.Interop/Manual/scenes.sh
+
+# Usage: take TEXT [OPTION OF GREP]
+# Prints the file of the first waiting block that contains the text. The caller must run it.
+take() {
+  local file
+  for file in $(printf '%s\n' /mnt/waiting/* | sort --version-sort); do
+    grep -qF "${@:2}" -- "$1" "$file" || continue
+    mv "$file" /mnt/taken
+    echo "/mnt/taken/${file##*/}"
+    return
+  done
+  echo "no block is left that contains: $1" >&2
+  return 1
+}
+
+# Runs a block in this shell, so that its variables and its directory stay.
+run() {
+  block=$(take "$1")
+  . "$block"
+}
+
+# Usage: repeat_on MACHINE. Runs the last block there.
+repeat_on() { ssh "$1" bash -e -o pipefail "$block"; }
+
+# Runs a block in a terminal, and answers its question with yes.
+confirm() {
+  block=$(take "$1")
+  script --quiet --return --command "bash -e -o pipefail $block" /dev/null <<< y
+}
+
+# Starts a block that does not end by itself.
+begin() {
+  block=$(take "$1")
+  setsid bash -e -o pipefail -c "trap : TERM; . $block" &
+  begun=$!
+}
+
+# Stops that block, and fails unless it ends with exit code 0.
+end() {
+  kill -- "-$begun"
+  wait "$begun"
+}
+
+# Usage: sample PAGE TEXT. Prints the page's sample file that contains the text.
+sample() { cat "$(grep -lF -- "$2" /mnt/samples/"$1".md:*)"; }
+
+# Copies its input, and fails unless that contains the text.
+shows() {
+  local output
+  output=$(cat)
+  echo "$output"
+  [[ $output == *"$1"* ]]
+}
+
+eventually() {
+  local limit=$((SECONDS + 120))
+  until "$@" &> /dev/null; do
+    [ $SECONDS -lt $limit ] || { "$@"; return; }
+    sleep 0.1
+  done
+}
+
+serves() {
+  local server
+  for server; do eventually quoll health --ready --server "$server"; done
+}
+
+[ "$1" = nightly ] || prepare_machines
+"scene_${1//-/_}"
