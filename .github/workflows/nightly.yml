@@ -6,7 +6,7 @@ on:
   workflow_dispatch:
     inputs:
       minutes:
-        description: The budget of time, at most 300 minutes
+        description: The budget of time, at most 240 minutes
         default: '90'
 
 permissions:
@@ -16,17 +16,24 @@ jobs:
   nightly:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
-    # The tests of other systems use Debian's emulators and libraries.
+    # The tests of other systems use Debian's emulators and libraries. Others create namespaces.
     container:
       image: debian:12
-      options: --init
+      options: --privileged --init --volume /tmp --volume /dev:/dev
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates curl git libicu72
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git libicu72
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: ./test.sh nightly --minutes "$MINUTES"
         env:
           MINUTES: ${{ inputs.minutes || '90' }}

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The nightly tier: the tiers systems and apache39; then all mutants, new seeds of the simulator, and the fuzzers, within
-# a budget of time. Only the two tiers need more than the SDK.
+# The nightly tier: the tiers systems and apache39, the manual's commands that build, and ClickHouse's client. Then all
+# mutants, new seeds of the simulator, and the fuzzers run within a budget of time. These three need only the SDK.
 minutes=60
 
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
@@ -72,8 +72,19 @@ run_share() {
   fi
 }
 
+test_manual() {
+  dotnet build tests/Quoll.Interop --configuration Release --verbosity quiet -p:Native=false -p:RunAnalyzers=false &&
+    QUOLL_MANUAL_SCENE=nightly test_project Quoll.Interop --filter-class '*.ManualTests'
+}
+
 . tests/tiers/systems.sh
 . tests/tiers/apache39.sh
+run_part manual test_manual
+if command -v npm > /dev/null; then
+  run_part clickhouse bench/clickhouse.sh --quick
+else
+  leave_out "ClickHouse's client" "  because this machine lacks npm"
+fi
 began=$SECONDS
 
 rm -rf "$results"

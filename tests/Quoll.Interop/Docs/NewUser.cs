@@ -38,7 +38,7 @@ public sealed class NewUser : IDisposable
     /// <summary>Builds the packages, and returns their directory.</summary>
     public Task<string> FeedAsync() => _feed.Value;
 
-    /// <summary>Builds the README's program, which is also that of the sample, with the packages.</summary>
+    /// <summary>Builds the tour's program, which is also that of the sample, with the packages.</summary>
     public Task<string> ProgramAsync() => _program.Value;
 
     /// <summary>Publishes the same program, trimmed and with its own runtime.</summary>
