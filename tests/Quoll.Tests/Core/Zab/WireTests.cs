@@ -6,7 +6,8 @@ using Quoll.Tests.Storage;
 namespace Quoll.Tests.Core.Zab;
 
 /// <summary>
-/// Packets that were sent to Apache's servers, with what a follower should do. The numbers are those of <c>docs/internals/apache-bugs.md</c>.
+/// Packets that were sent to Apache's servers, with what a follower should do. The numbers are those of
+/// <c>docs/internals/apache-bugs.md</c>.
 /// </summary>
 public sealed class WireTests
 {
