@@ -47,19 +47,25 @@ internal static class AclText
     public static string Write(Permissions permissions) =>
         new([.. Letters.Where(each => permissions.HasFlag(each.Permission)).Select(each => each.Letter)]);
 
-    /// <summary>Reads one entry, whose id may contain commas.</summary>
-    /// <exception cref="FormatException">The text is not an entry.</exception>
+    /// <summary>Reads one entry that a person wrote. Its id may contain commas.</summary>
+    /// <exception cref="FormatException">The text is not an entry, or has a password for a hash.</exception>
     public static AclEntry ParseEntry(string text)
+    {
+        var entry = ParseStoredEntry(text);
+        if (entry.Scheme == "digest")
+            CheckHash(entry.Id);
+        return entry;
+    }
+
+    /// <summary>Reads one entry that a server had. Servers accept any text as a hash.</summary>
+    /// <exception cref="FormatException">The text is not an entry.</exception>
+    public static AclEntry ParseStoredEntry(string text)
     {
         // Ids may contain colons.
         var (first, last) = (text.IndexOf(':', StringComparison.Ordinal), text.LastIndexOf(':'));
         if (first < 0 || first == last)
             throw new FormatException($"{text} does not have the form scheme:id:perm");
-        var permissions = ParsePermissions(text[(last + 1)..]);
-        var (scheme, id) = (text[..first], text[(first + 1)..last]);
-        if (scheme == "digest")
-            CheckHash(id);
-        return new AclEntry(permissions, scheme, id);
+        return new AclEntry(ParsePermissions(text[(last + 1)..]), text[..first], text[(first + 1)..last]);
     }
 
     /// <exception cref="FormatException">A letter is no permission.</exception>

@@ -105,7 +105,7 @@ internal static partial class ArchiveLine
     {
         var text = members.TryGetProperty("acl", out _) ? Text(members, "acl") : null;
         if (!members.TryGetProperty("entries", out var entries))
-            return text is null ? null : [.. EndOfEntry().Split(text).Select(ReadEntry)];
+            return text is null ? null : [.. EndOfEntry().Split(text).Select(AclText.ParseStoredEntry)];
         List<AclEntry> acl = [.. entries.EnumerateArray().Select(entry =>
             new AclEntry(AclText.ParsePermissions(Text(entry, "permissions")), Text(entry, "scheme"), Text(entry, "id")))];
         if (acl.Count == 0)
@@ -115,15 +115,7 @@ internal static partial class ArchiveLine
             : throw new FormatException("\"acl\" and \"entries\" differ. To change an ACL, remove one of them.");
     }
 
-    // A hidden hash has a message of its own.
-    private static AclEntry ReadEntry(string text) => HiddenEntry().Match(text) is { Success: true } hidden
-        ? new AclEntry(Permissions.None, "digest", hidden.Groups["id"].Value)
-        : AclText.ParseEntry(text);
-
     // The subject of a certificate has commas, too.
     [GeneratedRegex("(?<=:[cdrwa]*),(?=[^,:=]+:)")]
     private static partial Regex EndOfEntry();
-
-    [GeneratedRegex(@"\Adigest:(?<id>[^:]*:x):[cdrwa]*\z")]
-    private static partial Regex HiddenEntry();
 }

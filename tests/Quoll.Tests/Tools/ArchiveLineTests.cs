@@ -11,12 +11,13 @@ public class ArchiveLineTests
     [
         new(Permissions.All, "x509", "CN=alice,OU=Shop,C=DE"), new(Permissions.Read, "ip", "::1/128"),
         new(Permissions.None, "sasl", "bob/host@REALM"), new(Permissions.Read, "world", "anyone"),
+        new(Permissions.Write, "digest", "ann:no-hash"),
     ];
 
     [Fact]
     public async Task An_ACL_returns_as_it_was_whatever_its_identities_contain()
     {
-        AclEntry[] odd = [.. Acl, new(Permissions.Read, "x509", "CN=a:r,ip:b"), new(Permissions.Write, "digest", "ann:no-hash")];
+        AclEntry[] odd = [.. Acl, new(Permissions.Read, "x509", "CN=a:r,ip:b")];
 
         Assert.Equal(odd, Assert.Single(await ReadAsync(ArchiveLine.Write("", [], odd))).Znode.Acl);
     }
