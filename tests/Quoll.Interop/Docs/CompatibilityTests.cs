@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Packages;
+using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Docs;
 
-/// <summary>Compares the libraries with those of each release, by Microsoft's ApiCompat.</summary>
+/// <summary>Compares the libraries with each release's, by Microsoft's ApiCompat, and opens its files.</summary>
 public sealed class CompatibilityTests
 {
     private static readonly string Releases = Path.Combine(NewUser.Root, "tests/released");
@@ -29,6 +31,19 @@ public sealed class CompatibilityTests
         using var downgrade = Compare(current, released);
         Assert.NotEqual(0, await downgrade.EndAsync());
         Assert.Contains("CP0002", $"{downgrade}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(Commits))]
+    public async Task What_a_release_has_stored_opens_whole(string commit)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "a network namespace needs root");
+        Prerequisites.Require("ip");
+        string[] check = ["check", ServerCommand.QuollProgram, $"{Releases}/{commit}/stored.tar.gz"];
+
+        var run = await PackagingScript.RunAsync(new("unshare", ["--net", $"{Releases}/stored.sh", .. check]));
+
+        Assert.True(run.ExitCode == 0, run.Errors + run.Output);
     }
 
     // Binaries depend on signatures. Sources also depend on the names of parameters.

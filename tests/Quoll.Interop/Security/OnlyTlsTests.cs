@@ -60,14 +60,15 @@ public sealed class OnlyTlsTests : IDisposable
     [Fact]
     public async Task Server_and_shell_work_for_a_user_without_a_name_and_a_home()
     {
-        string[] asNobody = ["--map-user=54321", "env", "--unset=HOME", ServerCommand.QuollProgram];
-        if ((await PackagingScript.RunAsync(new("unshare", [asNobody[0], "true"]))).ExitCode != 0)
-            Assert.Skip("this machine allows no user namespaces");
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can become another user");
+        string[] withTestFiles =
+            ["--securebits=+no_setuid_fixup", "--inh-caps=+dac_override", "--ambient-caps=+dac_override"];
+        string[] asNobody = ["--reuid=54321", .. withTestFiles, "env", "--unset=HOME", ServerCommand.QuollProgram];
         Configure(isInLine: true);
-        using var server = ClientProgram.Start("unshare", [.. asNobody, "serve", Configuration]);
+        using var server = ClientProgram.Start("setpriv", [.. asNobody, "serve", Configuration]);
 
         var shell = await PackagingScript.RunAsync(
-            new("unshare", [.. asNobody, "ls", "/", "--timeout", "60s", "--server", $"{Host}:{_port}", .. WithTls]));
+            new("setpriv", [.. asNobody, "ls", "/", "--timeout", "60s", "--server", $"{Host}:{_port}", .. WithTls]));
 
         Assert.True(shell.Output.Contains("zookeeper", StringComparison.Ordinal), $"{shell.Errors}{server}");
     }

@@ -1,0 +1,80 @@
+#!/bin/bash
+# The files that a release stores. Both commands need a network of their own, in which the default ports are free.
+#   stored.sh write PROGRAM ARCHIVE   lets the release's program write each kind of file that it knows
+#   stored.sh check PROGRAM ARCHIVE   checks that a later program reads in them what the release has read
+set -euo pipefail
+quoll=$(realpath "$2") archive=$(realpath "$3") work=$(mktemp -d)
+trap 'jobs -p | xargs --no-run-if-empty kill -9; cat "$work/log"; rm -rf "$work"' EXIT
+cd "$work"
+touch log
+ip link set lo up
+export TZ=UTC
+
+# The digest is that of super:secret.
+start() { # data directory, then further lines
+  printf '%s\n' "dataDir=$1" clientPort=2181 tickTime=2000 initLimit=10 syncLimit=5 preAllocSize=64 snapCount=70 \
+    admin.enableServer=false extendedTypesEnabled=true \
+    DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4= "${@:2}" > zoo.cfg
+  "$quoll" serve zoo.cfg >> log 2>&1 &
+}
+
+start_member() { start member standaloneEnabled=false reconfigEnabled=true server.1=127.0.0.1:2888:3888; }
+
+crash() {
+  kill -9 $!
+  wait $! 2> /dev/null || [ $? -eq 137 ]
+}
+
+ask() { "$quoll" "$@" --auth digest:super:secret --timeout 40; }
+
+# Prints the data, stat and ACL of each znode.
+describe() { ask ls -R /app | LC_ALL=C sort | sed 's/.*/get -s -b &\ngetAcl &/' | ask shell; }
+
+write() {
+  start data
+  {
+    printf '%s\n' 'create /app' 'create /app/grüße ünï' 'create /app/bytes' 'set -b /app/bytes AP+A' \
+      'create /app/closed secret digest:ann:qvKDIbb8xyBJFpPANn6w+6Ikke4=:rw,ip:10.0.0.0/8:r' \
+      'create -c /app/container' 'create /app/container/child' 'create -t 1000000000000 /app/ttl' \
+      'setquota -n 1000 /app'
+    seq --format 'create -s /app/item- %g' 40
+  } | ask shell
+  if "$quoll" --help | grep '^ *backup '; then ask backup backups --data zoo.cfg; fi
+  ask multi 'set /app/ttl later' 'delete /app/item-0000000010'
+  [ ! -d backups ] || ask backup backups --data zoo.cfg
+  ask export /app -f export.jsonl
+  describe > znodes.txt
+  crash
+  if [ -d backups ]; then
+    mkdir member && echo 1 > member/myid
+    start_member
+    ask reconfig -add 'server.2=127.0.0.1:2889:3889:observer;2182'
+    ask config > members.txt
+    crash
+  fi
+  tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
+}
+
+check() {
+  tar --extract --file="$archive"
+  start data
+  describe | diff znodes.txt -
+  ask import /copy -f export.jsonl
+  ask diff /app /copy
+  crash
+  [ -d backups ] || return 0
+
+  "$quoll" backup verify backups
+  "$quoll" restore backups --to restored
+  start restored
+  describe | diff znodes.txt -
+  crash
+  start_member
+  ask config | diff members.txt -
+  crash
+}
+
+case $1 in
+  write | check) "$1" ;;
+  *) echo "stored.sh: there is no command '$1'" > log; exit 2 ;;
+esac
