@@ -34,6 +34,7 @@ put() {
 put 755 /usr/bin "$program"
 put 755 /usr/share/quoll/bin "$source"/packaging/bin/zk*.sh
 put 644 /usr/share/quoll/monitoring "$source"/monitoring/*
+# Change not even a comment in it: at an upgrade, dpkg would ask each operator whether to replace their own file.
 put 644 /etc/quoll "$here/zoo.cfg"
 put 644 /usr/lib/systemd/system "$here"/units/*
 put 755 /usr/share/quoll "$here/serve"
