@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
@@ -18,6 +19,12 @@ internal sealed record Entry(GatheringMember Member, string[]? Roster);
 /// </summary>
 internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
 {
+    /// <summary>
+    /// The znodes of attempts that have not entered. The servers may still have a session that the client has given up,
+    /// as after their restart. Its znode would then count as a second member.
+    /// </summary>
+    private ImmutableList<string> _abandoned = [];
+
     /// <summary>Joins, and waits until the group is complete. If the session ends first, joins again in the next one.</summary>
     /// <param name="data">The data of the member's znode.</param>
     /// <param name="timeout">When this fires, the member withdraws. The result is null, unless the member was counted before.</param>
@@ -30,9 +37,11 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
             ZooKeeperSession? session = null;
             GatheringMember? member = null;
             MarkWitness? witness = null;
+            Entry? entry = null;
             try
             {
                 session = await client.GetSessionAsync(either.Token).ConfigureAwait(false);
+                await DeleteAbandonedAsync(client.InSession(session), either.Token).ConfigureAwait(false);
                 var name = GatheringMember.NewName();
 
                 // A queue needs no witness: its mark stays until all members have gone.
@@ -41,12 +50,13 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
                     : await MarkWitness.StartAsync(client.InSession(session), plan, name, either.Token)
                         .ConfigureAwait(false);
                 member = new GatheringMember(client, session, plan.Path, name, data);
-                if (await WaitAsync(member, witness, either.Token).ConfigureAwait(false) is { } entry)
+                entry = await WaitAsync(member, witness, either.Token).ConfigureAwait(false);
+                if (entry is not null)
                     return entry;
             }
             catch (SessionExpiredException) when (session is not null && client.Session != session)
             {
-                // The server deletes the znode with its session. Join again in the next one.
+                // Join again in the next session.
             }
             catch (OperationCanceledException) when (timeout.IsCancellationRequested && !cancellation.IsCancellationRequested)
             {
@@ -59,6 +69,8 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
             }
             finally
             {
+                if (entry is null && member is not null)
+                    ImmutableInterlocked.Update(ref _abandoned, paths => paths.Add(member.Path));
                 if (witness is not null)
                     await witness.DisposeAsync().ConfigureAwait(false);
             }
@@ -118,6 +130,15 @@ internal sealed class Gathering(ZooKeeperClient client, GatheringPlan plan)
     public async ValueTask<int> CountAsync(CancellationToken cancellation) =>
         plan.MembersOf((await client.AskAsync(token => client.TryGetChildrenAsync(plan.Path, token), cancellation)
             .ConfigureAwait(false))?.Names ?? []).Length;
+
+    private async ValueTask DeleteAbandonedAsync(ZooKeeperClient bound, CancellationToken cancellation)
+    {
+        foreach (var path in _abandoned)
+        {
+            await bound.RepeatAsync(token => bound.TryDeleteAsync(path, -1, token), cancellation).ConfigureAwait(false);
+            ImmutableInterlocked.Update(ref _abandoned, paths => paths.Remove(path));
+        }
+    }
 
     private async ValueTask<Entry?> WaitAsync(
         GatheringMember member, MarkWitness? witness, CancellationToken cancellation)

@@ -39,6 +39,33 @@ public sealed class InterruptedCallTests
     }
 
     [Theory]
+    [InlineData(true, 40)]
+    [InlineData(false, 40)]
+    [InlineData(true, 100)]
+    [InlineData(false, 100)]
+    public async Task A_member_counts_once_if_a_restarted_server_still_has_its_old_session(bool isQueue, int outage)
+    {
+        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        await using var client = zk.CreateClient();
+        var (queue, barrier) = (new GatheringQueue(client, "/group", 2), new DoubleBarrier(client, "/group", 2));
+        Task JoinAsync() => isQueue ? queue.JoinAsync(default).AsTask() : barrier.EnterAsync().AsTask();
+        var session = await client.GetSessionAsync();
+        var first = JoinAsync();
+        _clock.Advance(TimeSpan.FromSeconds(1));
+
+        await zk.Servers[0].StopAsync();
+        _clock.Advance(TimeSpan.FromSeconds(outage));
+        await zk.Servers[0].StartAsync();
+        first = first.IsFaulted ? JoinAsync() : first;
+        _clock.Advance(TimeSpan.FromSeconds(10));
+
+        Assert.NotSame(session, await client.GetSessionAsync());
+        Assert.Equal(1, await (isQueue ? queue.CountAsync() : barrier.CountAsync()));
+        Assert.False(first.IsCompleted);
+        await Task.WhenAll(first, JoinAsync()).WaitAsync(Patience);
+    }
+
+    [Theory]
     [InlineData(OpCode.Multi, OpCode.Multi)]
     [InlineData(OpCode.Multi, OpCode.Sync)]
     [InlineData(OpCode.Sync, OpCode.GetData)]
