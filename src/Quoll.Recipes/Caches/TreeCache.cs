@@ -31,6 +31,7 @@ public sealed class TreeCache : IAsyncDisposable
     private volatile TreeSnapshot _snapshot;
     private volatile StateChange? _loadedIn;
     private volatile Exception? _end;
+    private volatile Exception? _failure;
     private bool _isFresh;
     private volatile bool _hasStream;
 
@@ -46,7 +47,7 @@ public sealed class TreeCache : IAsyncDisposable
         (_client, Path) = (client, path);
         _inbox = new TreeInbox(options.MaxPendingChanges, client.NewPromise<bool>);
         (_ready, _latest) = (client.NewPromise<bool>(), new Latest<TreeSnapshot?>(null, client.NewPromise<bool>));
-        _reader = new TreeReader(client, path, options, _inbox)
+        _reader = new TreeReader(client, path, options with { Filter = Guard(options.Filter) }, _inbox)
         {
             SetsWatches = !options.UsesRecursiveWatch || options.WatchesEachToo,
         };
@@ -97,8 +98,8 @@ public sealed class TreeCache : IAsyncDisposable
                 _feeds.Remove(feed);
         }
 
-        if (_end is not null and not ObjectDisposedException)
-            throw _end;
+        if (_failure is not null)
+            throw _failure;
     }
 
     /// <summary>
@@ -146,7 +147,7 @@ public sealed class TreeCache : IAsyncDisposable
         {
             await loop().ConfigureAwait(false);
         }
-#pragma warning disable CA1031 // The program's filter may throw anything. The cache's readers receive it.
+#pragma warning disable CA1031 // The cache's readers receive the exception.
         catch (Exception e)
 #pragma warning restore CA1031
         {
@@ -154,18 +155,35 @@ public sealed class TreeCache : IAsyncDisposable
         }
     }
 
-    private void End(Exception reason)
+    // A filter's exception may have the type of one that the cache expects from its client.
+    private Func<string, bool>? Guard(Func<string, bool>? filter) => filter is null ? null : path =>
+    {
+        try
+        {
+            return filter(path);
+        }
+        catch (Exception e)
+        {
+            End(e, isFailure: true);
+            throw;
+        }
+    };
+
+    private void End(Exception reason) => End(reason, isFailure: reason is not ObjectDisposedException);
+
+    private void End(Exception reason, bool isFailure)
     {
         lock (_gate)
         {
             if (_end is not null)
                 return;
+            _failure = isFailure ? reason : null;
             _end = reason;
             _feeds.ForEach(feed => feed.End());
         }
 
         _ready.TryFail(reason);
-        _latest.End(reason is ObjectDisposedException ? null : reason);
+        _latest.End(_failure);
         _stop.Cancel();
         Publish(null, null);
     }

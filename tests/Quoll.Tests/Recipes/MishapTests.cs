@@ -16,16 +16,18 @@ public sealed class MishapTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _zk.DisposeAsync();
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_cache_ends_with_the_exception_of_its_filter(bool isRecursive)
+    [InlineData(true, typeof(FormatException))]
+    [InlineData(false, typeof(FormatException))]
+    [InlineData(true, typeof(ObjectDisposedException))]
+    [InlineData(false, typeof(ObjectDisposedException))]
+    public async Task A_cache_ends_with_the_exception_of_its_filter(bool isRecursive, Type thrown)
     {
         await using var client = _zk.CreateClient();
         await client.CreateAsync("/workers");
         await using var cache = new TreeCache(client, "/workers", new TreeCacheOptions
         {
             UsesRecursiveWatch = isRecursive,
-            Filter = path => path == "/workers" ? true : throw new FormatException(),
+            Filter = path => path == "/workers" ? true : throw (Exception)Activator.CreateInstance(thrown, "it")!,
         });
         await cache.Ready;
 
@@ -33,7 +35,7 @@ public sealed class MishapTests : IAsyncLifetime
 
         Task[] readers =
             [cache.ObserveAsync().CountAsync().AsTask(), cache.ObserveSnapshotsAsync().CountAsync().AsTask()];
-        await Assert.AllAsync(readers, reader => Assert.ThrowsAsync<FormatException>(() => reader.WaitAsync(Patience)));
+        await Assert.AllAsync(readers, reader => Assert.ThrowsAsync(thrown, () => reader.WaitAsync(Patience)));
         Assert.False(cache.IsFresh);
     }
 
