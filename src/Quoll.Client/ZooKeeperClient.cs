@@ -220,7 +220,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     /// <exception cref="ArgumentException">Servers never delete this znode: <c>/</c>, <c>/zookeeper</c> or
     /// <c>/zookeeper/quota</c>.</exception>
     public ValueTask DeleteRecursiveAsync(string path, CancellationToken cancellationToken = default) =>
-        Paths.Join(Root, Valid(path)) is "/" or "/zookeeper" or "/zookeeper/quota"
+        Paths.Join(Root, Valid(path)) is "/" || RecursiveDelete.HoldsQuotas(this, path)
             ? throw new ArgumentException($"'{path}' belongs to the server, which never deletes it.", nameof(path))
             : RecursiveDelete.RunAsync(this, path, cancellationToken);
 

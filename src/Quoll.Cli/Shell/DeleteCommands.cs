@@ -25,6 +25,8 @@ internal static class DeleteCommands
         return shell.Define("deleteall", "Delete a znode and all below it.\nquoll deleteall --yes /old", async invocation =>
         {
             var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
+            if (RecursiveDelete.HoldsQuotas(client, at))
+                throw new ShellException($"{at} belongs to the server, and stays. delquota removes a quota.");
             var below = await CountAsync(client, at, invocation.Stop);
 
             // Apache's shell does not ask. It fails for the root, which a script names if a variable is empty.

@@ -33,11 +33,10 @@ internal static class WriteCommands
                 Mode = ModeOf(invocation.Get(ephemeral), invocation.Get(sequential), invocation.Get(container), invocation.Get(ttl) > 0),
                 Ttl = TimeSpan.FromMilliseconds(invocation.Get(ttl)),
                 Acl = invocation.Get(acl!) is { } entries ? AclText.Parse(entries) : AclEntry.Open,
+                CreatesParents = invocation.Get(parents),
             };
             var client = await invocation.ConnectAsync();
             var at = invocation.Get(path);
-            if (invocation.Get(parents))
-                await CreateParentsAsync(client, at, invocation.Stop);
             var made = await CreateAsync(client, at, bytes ?? [], options, invocation);
             invocation.Show(
                 $"Created {made.Path}", "", () => new JsonObject { { "path", made.Path }, JsonAnswer.Stat(made.Stat) });
@@ -77,16 +76,8 @@ internal static class WriteCommands
         return format == ByteFormat.Text ? read.ToArray() : ZnodeBytes.Read(Encoding.UTF8.GetString(read.ToArray()).Trim(), format);
     }
 
-    public static async ValueTask CreateParentsAsync(ZooKeeperClient client, string path, CancellationToken stop)
-    {
-        var parents = new List<string>();
-        for (var slash = path.IndexOf('/', 1); slash > 0; slash = path.IndexOf('/', slash + 1))
-            parents.Add(path[..slash]);
-        if (await KeeperRequests.TryCreateAllAsync(client, parents, stop))
-            return;
-        foreach (var parent in parents)
-            await client.TryCreateAsync(parent, cancellationToken: stop);
-    }
+    public static ValueTask CreateParentsAsync(ZooKeeperClient client, string path, CancellationToken stop) =>
+        MissingParents.CreateAsync(client, path[..path.LastIndexOf('/')], stop);
 
     private static CreateMode ModeOf(bool ephemeral, bool sequential, bool container, bool ttl) =>
         (ephemeral, sequential, container, ttl) switch

@@ -1,3 +1,5 @@
+using Quoll.Protocol;
+
 namespace Quoll.Client.Requests;
 
 /// <summary>Creates the znodes above another one.</summary>
@@ -31,7 +33,7 @@ internal static class MissingParents
         var missing = new Stack<string>();
         for (; path.Length > 0; path = path[..path.LastIndexOf('/')])
         {
-            if (await client.ExistsAsync(path, cancellationToken).ConfigureAwait(false) is not null)
+            if (await ExistsAsync(client, path, cancellationToken).ConfigureAwait(false))
                 break;
             missing.Push(path);
         }
@@ -40,5 +42,18 @@ internal static class MissingParents
             return;
         while (missing.TryPop(out var next))
             await client.TryCreateAsync(next, cancellationToken: cancellationToken).ConfigureAwait(false);
+    }
+
+    // A server refuses the question only for a znode that exists.
+    private static async ValueTask<bool> ExistsAsync(ZooKeeperClient client, string path, CancellationToken stop)
+    {
+        try
+        {
+            return await client.ExistsAsync(path, stop).ConfigureAwait(false) is not null;
+        }
+        catch (NoAuthException e) when (e.Error == ErrorCode.NoAuth)
+        {
+            return true;
+        }
     }
 }

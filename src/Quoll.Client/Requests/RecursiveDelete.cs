@@ -5,6 +5,10 @@ internal static class RecursiveDelete
 {
     private const int MaxAtOnce = 100;
 
+    /// <summary>True for the parents of all quotas. A server refuses only these, after the quotas are gone.</summary>
+    public static bool HoldsQuotas(ZooKeeperClient client, string path) =>
+        Paths.Join(client.Root, path) is "/zookeeper" or "/zookeeper/quota";
+
     public static async ValueTask RunAsync(ZooKeeperClient client, string root, CancellationToken stop)
     {
         if (await KeeperRequests.TryRemoveAsync(client, root, stop).ConfigureAwait(false))

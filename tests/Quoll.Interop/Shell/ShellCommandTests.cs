@@ -42,6 +42,35 @@ public sealed class ShellCommandTests(RecipeServers servers)
 
     [Theory]
     [EachServer]
+    public async Task Only_missing_parents_need_a_permission_and_the_root_is_one_of_them(ServerKind kind)
+    {
+        var shell = new QuollShell($"{(await OpenAsync(kind)).Address}/new");
+        await shell.DoAsync("create", "-p", "/shared/own", "", "world:anyone:c");
+        await shell.DoAsync("setAcl", "/shared", "world:anyone:r");
+
+        await shell.DoAsync("create", "-p", "/shared/own/a/b", "kept");
+        await shell.DoAsync("cp", "/shared/own/a/b", "/shared/own/c/d");
+
+        Assert.Equal(["kept"], await shell.DoAsync("get", "/shared/own/c/d"));
+    }
+
+    [Fact]
+    public async Task A_refused_deleteall_keeps_the_quotas()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var shell = new QuollShell(server.Address);
+        await shell.DoAsync("create", "/app");
+        await shell.DoAsync("setquota", "-N", "5", "/app");
+        var quota = await shell.DoAsync("listquota", "/app");
+
+        Assert.Equal(1, (await shell.RunAsync("deleteall", "--yes", "/zookeeper")).Code);
+        Assert.Equal(1, (await shell.RunAsync("deleteall", "--yes", "/zookeeper/quota")).Code);
+
+        Assert.Equal(quota, await shell.DoAsync("listquota", "/app"));
+    }
+
+    [Theory]
+    [EachServer]
     public async Task An_import_restores_what_was_exported(ServerKind kind)
     {
         var shell = await OpenAsync(kind);
