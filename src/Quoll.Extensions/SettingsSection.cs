@@ -28,6 +28,9 @@ internal static class SettingsSection
                 throw Unknown(entry);
         }
 
+        // The binder ignores an empty value, which a template leaves for a variable that is not set.
+        if (section.GetSection(nameof(settings.Tls)) is { Value: "" } tls)
+            throw new InvalidOperationException($"{tls.Path} is empty: expected true or false.");
         section.Bind(settings);
     }
 

@@ -59,7 +59,19 @@ internal static class TlsFiles
         return policy;
     }
 
-    private static X509Certificate2 WithKey(ZooKeeperSettings settings) => settings.TlsKeyPassword is { } password
-        ? X509Certificate2.CreateFromEncryptedPemFile(settings.TlsCertificateFile!, password, settings.TlsKeyFile)
-        : X509Certificate2.CreateFromPemFile(settings.TlsCertificateFile!, settings.TlsKeyFile);
+    private static X509Certificate2 WithKey(ZooKeeperSettings settings)
+    {
+        var (certificate, key) = (settings.TlsCertificateFile!, settings.TlsKeyFile);
+        try
+        {
+            return settings.TlsKeyPassword is { } password
+                ? X509Certificate2.CreateFromEncryptedPemFile(certificate, password, key)
+                : X509Certificate2.CreateFromPemFile(certificate, key);
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        {
+            throw new ArgumentException(
+                $"{key ?? certificate} has no key for the certificate, or TlsKeyPassword does not fit: {e.Message}", e);
+        }
+    }
 }

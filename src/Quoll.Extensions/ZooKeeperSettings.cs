@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.RegularExpressions;
 using Quoll.Client;
 using Quoll.Protocol;
 
@@ -77,6 +78,8 @@ public sealed class ZooKeeperSettings
         const string Letters = "rwcda";   // in the order of their bits
         if (text.Split(':') is not [[_, ..] scheme, .. [_, ..] id, var letters] || letters.Except(Letters).Any())
             throw new ArgumentException($"{nameof(DefaultAcl)}: expected scheme:id:permissions, such as auth::cdrwa.");
+        if (Regex.IsMatch(text, $@":[{Letters}]+[;| ]+[a-z0-9]+:.*:"))
+            throw new ArgumentException($"{nameof(DefaultAcl)}: expected commas between the entries.");
         var permissions = letters.Distinct().Sum(letter => 1 << Letters.IndexOf(letter, StringComparison.Ordinal));
         return new AclEntry((Permissions)permissions, scheme, string.Join(':', id));
     }

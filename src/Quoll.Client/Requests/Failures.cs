@@ -70,7 +70,7 @@ internal static class Failures
         ErrorCode.NotEmpty => "the znode has children. Delete them first",
         ErrorCode.NoAuth => "the ACL does not allow it. Add a credential that it names",
         ErrorCode.AuthFailed => "the server rejected the credentials. Check their user and password",
-        ErrorCode.InvalidAcl => "the ACL is invalid. AclEntry.Creator needs a client with credentials",
+        ErrorCode.InvalidAcl => "the ACL is invalid. Check its schemes and ids; AclEntry.Creator needs credentials",
         ErrorCode.NoChildrenForEphemerals => "the parent is ephemeral and cannot have children. Create it as persistent",
         ErrorCode.BadArguments => "the server rejected the arguments. Its log has the reason",
         ErrorCode.MarshallingError => "the server could not read the request, or the answer is too large for it",

@@ -242,7 +242,8 @@ internal sealed class SessionMachine
         Connection++;
         Effects.Drop = true;
         Effects.Output.ResetWrittenCount();
-        _lastFailure = $" (no connection; {_server}: {why})";
+        var hint = wasGreeting ? "; it may lack a quorum, or expect other settings of TLS" : "";
+        _lastFailure = $" (no connection; {_server}: {why}{hint})";
         if (!wasOpen)
         {
             Effects.Attempts.Add((Server, why));

@@ -38,6 +38,19 @@ public sealed class ClientSettingsTests
             () => doubting.GetRequiredService<ZooKeeperClient>().ExistsAsync("/").AsTask());
     }
 
+    [Fact]
+    public void The_file_with_a_wrong_key_is_named()
+    {
+        using var authority = new TestAuthority();
+        var (own, other) = (authority.Issue("CN=app", []), authority.Issue("CN=other", []));
+        using var services =
+            Build(["ConnectionString=127.0.0.1:1", "Tls=true", $"TlsCertificateFile={own}", $"TlsKeyFile={other}"]);
+
+        var refusal = Record.Exception(services.GetRequiredService<ZooKeeperClient>);
+
+        Assert.Contains($"{other} has no key", refusal?.Message, StringComparison.Ordinal);
+    }
+
     private static ServiceProvider Build(string[] settings) => new ServiceCollection()
         .AddZooKeeper(new ConfigurationBuilder().AddCommandLine(settings).Build()).BuildServiceProvider();
 }
