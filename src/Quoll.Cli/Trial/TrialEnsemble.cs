@@ -12,6 +12,7 @@ internal sealed class TrialEnsemble(TrialPlan plan)
     private static readonly TimeSpan AsksEvery = TimeSpan.FromMilliseconds(200);
 
     private readonly TrialServer[] _servers = [.. plan.Ids.Select(id => new TrialServer(id, plan))];
+    private Dictionary<int, string> _consoles = [];
 
     public async Task<int> RunAsync(CancellationToken interrupted)
     {
@@ -29,6 +30,7 @@ internal sealed class TrialEnsemble(TrialPlan plan)
             context.Cancel = true;
             hungUp.TrySetResult();
         });
+        _consoles = plan.Ids.ToDictionary(id => id, ConsoleOf);
         Task<int>[] runs = [.. _servers.Select(server => server.RunAsync(stop.Token))];
         var greeting = GreetAsync(stop.Token);
         await Task.WhenAny([hungUp.Task, .. runs]);
@@ -47,22 +49,21 @@ internal sealed class TrialEnsemble(TrialPlan plan)
         ServerConfigReader.Read(null, plan.SettingsOf(id), Environment.GetEnvironmentVariable);
 
     // Servers whose own ports are free would join another ensemble that has the rest.
-    private string? WhyNoPort()
-    {
-        foreach (var port in plan.Ids.SelectMany(plan.PortsOf))
-        {
-            try
-            {
-                using var listener = new TcpListener(IPAddress.Loopback, port);
-                listener.Start();
-            }
-            catch (SocketException e)
-            {
-                return $"the port {port} can't be opened: {e.Message.TrimEnd('.')}";
-            }
-        }
+    private string? WhyNoPort() => plan.Ids.SelectMany(plan.PortsOf)
+        .Select(port => WhyTaken(new IPEndPoint(IPAddress.Loopback, port))).FirstOrDefault(why => why is not null);
 
-        return null;
+    private static string? WhyTaken(IPEndPoint address)
+    {
+        try
+        {
+            using var listener = new TcpListener(address);
+            listener.Start();
+            return null;
+        }
+        catch (SocketException e)
+        {
+            return $"the port {address.Port} can't be opened: {e.Message.TrimEnd('.')}";
+        }
     }
 
     // Returns the reason of a failure.
@@ -113,10 +114,14 @@ internal sealed class TrialEnsemble(TrialPlan plan)
     }
 
     private string Describe(TrialServer server, AskedServer answer) =>
-        $"  server {server.Id}: {answer.Mode}, process {server.ProcessId}{ConsoleOf(server.Id)}";
+        $"  server {server.Id}: {answer.Mode}, process {server.ProcessId}{_consoles[server.Id]}";
 
-    private string ConsoleOf(int id) =>
-        ReadConfig(id).Config?.Admin is { HasConsole: true, Http: { IsOn: true, AllowsPlain: true } http }
-            ? $", console http://{new IPEndPoint(http.Address ?? IPAddress.Loopback, http.Port)}"
-            : "";
+    // A server runs without its console if another program has the port. Call this before the server opens it.
+    private string ConsoleOf(int id)
+    {
+        if (ReadConfig(id).Config?.Admin is not { HasConsole: true, Http: { IsOn: true, AllowsPlain: true } http })
+            return "";
+        var address = new IPEndPoint(http.Address ?? IPAddress.Loopback, http.Port);
+        return WhyTaken(address) is { } why ? $", no console: {why}" : $", console http://{address}";
+    }
 }

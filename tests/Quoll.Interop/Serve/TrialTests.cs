@@ -54,6 +54,20 @@ public sealed class TrialTests : IDisposable
     }
 
     [Fact]
+    public async Task The_port_of_another_program_is_not_shown_as_a_console()
+    {
+        using var lan = Lan.Create(1);
+        string[] settings = ["--set", "clientPort=2000", "--set", $"dataDir={_files.File("other")}"];
+        using var other =
+            ClientProgram.Start(lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, ["serve", .. settings])));
+        await other.ExpectAsync(line => line.Contains(":8080", StringComparison.Ordinal));
+
+        using var trial = await StartAsync(lan);
+
+        Assert.Matches(@"server 1: .*no console: the port 8080.*\n.*server 2: .*console http", $"{trial}");
+    }
+
+    [Fact]
     public async Task A_server_whose_disk_is_not_mounted_ends_the_trial_with_its_exit_code()
     {
         using var lan = Lan.Create(1);
