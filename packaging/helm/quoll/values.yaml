@@ -9,6 +9,7 @@ image:
   # By default the version of the packaged chart. Required if you install the chart from its directory.
   tag: ""
   pullPolicy: IfNotPresent
+  # Such as [{name: my-registry}].
   pullSecrets: []
 
 # Keys of zoo.cfg. A change restarts the servers one by one.

@@ -22,6 +22,10 @@ public sealed class ChartTests
 
     [Theory]
     [InlineData("replicas=1", "replicas")]
+    [InlineData("networkPolicy.enabled=null", "enabled")]
+    [InlineData("backup.keep=1month", "keep")]
+    [InlineData("image.pullSecrets={registry}", "pullSecrets")]
+    [InlineData("podAnnotations.scrape=true", "scrape")]
     [InlineData("tls.enable=true", "enable")]
     [InlineData("image.repository=", "image.repository is missing")]
     [InlineData("tls.enabled=true", "needs either")]

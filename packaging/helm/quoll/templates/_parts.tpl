@@ -93,13 +93,13 @@ volumes:
       name: {{ include "quoll.name" . }}
   - name: secret
     secret:
-      secretName: {{ .Values.existingSecret | default (include "quoll.name" .) }}
+      secretName: {{ .Values.existingSecret | default (include "quoll.name" .) | quote }}
   - name: tmp
     emptyDir: {}
   {{- if .Values.tls.enabled }}
   - name: tls
     secret:
-      secretName: {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "quoll.name" .)) }}
+      secretName: {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "quoll.name" .)) | quote }}
   {{- end }}
   {{- range .Values.extraVolumes }}
   - {{ toJson . }}
