@@ -3,9 +3,9 @@ namespace Quoll.Server.Config;
 /// <summary>Checks that need several keys: values derived from others, contradictions, and the directories.</summary>
 internal static class CrossChecks
 {
-    public static ServerConfig Complete(ServerConfig config, ConfigReport report)
+    public static ServerConfig Complete(ServerConfig config, IEnumerable<Setting> members, ConfigReport report)
     {
-        CheckRequired(config, report);
+        CheckRequired(config, members, report);
         config = WithDerived(config, report);
         CheckAuth(config, report);
         WarnOfSkippedAcls(config, report);
@@ -27,6 +27,7 @@ internal static class CrossChecks
         if (config.Peer.RateLimit is { PerSecond: 0, OnlyLogs: true } && report.Find("rateLimit.mode") is { } mode)
             report.Warn(mode, $"{mode.Key} has no effect without rateLimit.requestsPerSecond");
         WarnOfPreferredLeaders(config, report);
+        WarnOfLargeReads(config, report);
         if (config.Quorum.HasOthers)
         {
             WarnOfJavaOptions(report);
@@ -48,6 +49,14 @@ internal static class CrossChecks
             report.Warn(at, $"{at.Key} has no effect with leaderTimeout=0 or electionAlg=0");
         foreach (var server in config.Peer.PreferredLeaders.Except(config.Quorum.Ensemble?.Voters.ToList() ?? []))
             report.Warn(at, $"{at.Key} names server {server}, which is not a voter");
+    }
+
+    private static void WarnOfLargeReads(ServerConfig config, ConfigReport report)
+    {
+        if (!config.Peer.ClickHouseExtensions || report.Find("jute.maxbuffer") is not null)
+            return;
+        report.Warn(report.Find("clickHouseExtensions")!, "clickHouseExtensions: ClickHouse reads many znodes in one "
+            + "request, which fails above 1 MB. Set jute.maxbuffer=16777216 on all servers");
     }
 
     private static void WarnOfSkippedAcls(ServerConfig config, ConfigReport report)
@@ -82,14 +91,14 @@ internal static class CrossChecks
         }
     }
 
-    private static void CheckRequired(ServerConfig config, ConfigReport report)
+    private static void CheckRequired(ServerConfig config, IEnumerable<Setting> members, ConfigReport report)
     {
         var noFile = config.File is null;
         if (!noFile && report.Find("dataDir") is null)
             report.Error(new ConfigProblem("dataDir is missing", "dataDir", config.File, null));
 
         // Without any port, Apache's server would run without a listener, and serve no clients.
-        if (noFile || report.Find("clientPort") is not null || report.Given.Any(HasClientPart) || config.Listen.Port is not null)
+        if (noFile || report.Find("clientPort") is not null || members.Any(HasClientPart) || config.Listen.Port is not null)
             return;
 
         if (report.Find("clientPortAddress") is { } address)

@@ -62,8 +62,9 @@ internal static class ServerConfigReader
                 WarnUnknown(setting, report);
         }
 
-        config = EnsembleLines.Apply(config, WithDynamicFile(config, members, report), report);
-        config = CrossChecks.Complete(config, report);
+        members = WithDynamicFile(config, members, report);
+        config = EnsembleLines.Apply(config, members, report);
+        config = CrossChecks.Complete(config, members, report);
         report.Config = report.Errors.Count == 0 ? config : null;
         return report;
     }

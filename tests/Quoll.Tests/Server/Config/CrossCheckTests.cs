@@ -15,6 +15,12 @@ public class CrossCheckTests : ConfigScratch
         Assert.Equal([("dataDir", "dataDir is missing"), ("clientPort", "clientPort is missing")], errors.Select(e => (e.Key!, e.Message)));
     }
 
+    [Theory]
+    [InlineData("", 1)]
+    [InlineData("jute.maxbuffer=16777216", 0)]
+    public void The_extensions_of_ClickHouse_ask_for_larger_requests(string limit, int warnings) => Assert.Equal(
+        warnings, ReadText($"dataDir={DataDir}\nclientPort=2181\nclickHouseExtensions=true\n{limit}").Warnings.Count);
+
     [Fact]
     public void An_address_without_a_port_is_an_error()
     {
