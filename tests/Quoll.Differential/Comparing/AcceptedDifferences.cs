@@ -181,7 +181,7 @@ internal static class AcceptedDifferences
         },
         new(
             "server-requests",
-            "Apache accepts createSession and deleteContainer from clients, so any client can delete a container or TTL node; "
+            "Apache accepts createSession and deleteContainer from clients, so any client can delete znodes past their ACLs; "
                 + "Quoll answers Unimplemented and closes the connection, as for any unknown request.",
             "Request.isValid",
             ApacheQuoll)
