@@ -8,7 +8,7 @@ namespace Quoll.Interop.Audit;
 public sealed partial class AuditTests : IDisposable
 {
     private const int NoNode = -101;
-    private const int Requests = 400;   // with their long paths, more than twice what may wait
+    private const int Requests = 640;   // 64 MB: the queue takes 16 MB, and the kernel's buffers up to 36 MB
 
     // Apache's server, with the audit log that its logback.xml describes. Our usual command has another logging library in its class path.
     private const string LogbackXml = """
