@@ -107,9 +107,11 @@ internal static class StatusCommands
             server.Asked.Field("Connections"), $"{server.Answer.Outstanding}", $"{server.Answer.Znodes}",
             server.Answer.Zxid ?? "",
         });
+
+        // A pipe always gets the same narrow columns, which usually fit into 80.
         return console.IsTerminal
             ? TextTable.Write(heads, rows, TextTable.RoomOf(console), " queued", " znodes", " latency", " clients")
-            : TextTable.Write(heads, rows, TextTable.UsualWidth);
+            : TextTable.Write(heads, rows, room: 0, " queued");
     }
 
     // Scripts rely on these heads, and on the values as srvr has them.
