@@ -44,6 +44,12 @@ internal sealed class Membership
     /// <summary>Members can change while the servers run (<c>reconfigEnabled</c>).</summary>
     public bool MayChange { get; private set; }
 
+    /// <summary>
+    /// A person has overruled the saved list, by deleting it or by editing the file of its version. This holds until
+    /// the next epoch begins.
+    /// </summary>
+    public bool IsOverruled { get; private set; }
+
     /// <summary>The lists that other servers use.</summary>
     public ConfigComparison Others { get; }
 
@@ -81,6 +87,7 @@ internal sealed class Membership
         var current = mayChange ? Newer(Current, saved) : Current;
         _isUnsaved = mayChange ? saved is null : saved?.ToString() != current.ToString();
         _needsVersion = saved?.Version == current.Version && current.DifferenceTo(saved) is not null;
+        IsOverruled = saved is null ? mayChange : _needsVersion && !saved.IsFromFile;
 
         // A server that cannot carry out a change is done with it once its file has the same members.
         var next = recovered.NextMembers;
@@ -147,6 +154,7 @@ internal sealed class Membership
         if (_isUnsaved && Votes)
             _lists.SaveCurrent();
         _isUnsaved &= !Votes;
+        IsOverruled = false;
     }
 
     public void OnServing()

@@ -95,8 +95,9 @@ internal sealed record Ensemble(
 
     public DigestRepair Digests { get; } = new();
 
-    /// <summary>True if a person has given this server other voters than its last leader had.</summary>
-    public bool HasEditedVoters => Config.IsFromFile && Keeper.Voters is { } last && last != Config.VotersText;
+    /// <summary>True if a person may have given this server other voters than its last leader had.</summary>
+    public bool HasEditedVoters =>
+        Keeper.Voters is { } last && (Members.IsOverruled || (Config.IsFromFile && last != Config.VotersText));
 
     /// <summary>True if this server has never had a leader, or knows of none with its voters.</summary>
     public bool IsNewcomer => Epochs.Current == 0 || (Config.IsFromFile && Keeper.Voters != Config.VotersText);
@@ -124,9 +125,9 @@ internal sealed record Ensemble(
     /// <summary>A quorum has promised this server's epoch, which it saves as its current one next.</summary>
     public void OnLeadingEpoch()
     {
-        Members.OnEpochBegins();
         if (Members.IsOnlyVoter && HasEditedVoters)
             Notice(NoticeKind.RunsAlone, Self, "");
+        Members.OnEpochBegins();
         Keeper.Voters = (Members.Next ?? Config).VotersText;
         if (Members.IsOnlyVoter)
             Keeper.OnAlone(new LoneRun(History.Last, Epochs.Current));

@@ -27,10 +27,15 @@ internal static class EnsembleLines
 
         if (report.Errors.Count > errors || members.Count == 0)
             return config;
-        return config.Quorum.StandaloneEnabled && members.Count == 1
+        return config.Quorum.StandaloneEnabled && members.Count == 1 && !WaitsToJoin(config, members.Single().Value)
             ? Alone(config, members.Single(), report)
             : Together(config, members, lines, report);
     }
+
+    // A server that has taken the list of a single other server must not serve its own data as a standalone one.
+    private static bool WaitsToJoin(ServerConfig config, Member only) =>
+        config.Quorum is { ReconfigEnabled: true, DynamicFile: not null }
+        && OwnLineFile.Read(config.Storage.DataDir) is { } own && own.Id != only.Id;
 
     private static Member? ReadMember(Setting line, ConfigReport report)
     {

@@ -12,12 +12,17 @@ internal static class OwnLineFile
     public const string Name = "quoll.self";
 
     /// <summary>The line of a server with this number; null if there is none.</summary>
-    public static Member? Read(string directory, long id)
+    public static Member? Read(string directory, long id) => Read(directory) is { } own && own.Id == id ? own : null;
+
+    /// <summary>The line; null if there is none.</summary>
+    public static Member? Read(string directory)
     {
         var path = Path.Combine(directory, Name);
         try
         {
-            return File.Exists(path) && File.ReadAllText(path).Trim().Split('=', 2) is [var key, var value] && key == $"server.{id}"
+            if (!File.Exists(path) || File.ReadAllText(path).Trim().Split('=', 2) is not [var key, var value])
+                return null;
+            return key.Split('.') is ["server", var number] && long.TryParse(number, out var id)
                 ? Member.Parse(id, value, out _)
                 : null;
         }

@@ -14,6 +14,7 @@ internal static class EmptyDirectory
     /// <exception cref="StorageException">The server stands alone, and must not begin with an empty directory.</exception>
     public static bool Check(ServerConfig config, DataDirectory directory, RecoveredState state, ILogger logger)
     {
+        new OtherVotersFile(config).CheckEmptyServer();
         var wasMember = state.Members is not null;
         var marker = DataDirectory.MarkerOfNew(config.Storage);
         var asks = new AskFirstFile(directory.Disk, config).Exists && !File.Exists(marker);

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Quoll.Core.Quorum;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
 
 namespace Quoll.Server.Host;
 
@@ -80,6 +81,7 @@ internal sealed class LocalMembers(ServerConfig config, long written, Func<Membe
         try
         {
             OwnLineFile.Save(config.Storage.DataDir, self ?? _self);
+            new OtherVotersFile(config).Update(list);
             if (config.File is not { } file || list.Version == _written)
                 return;
             new MemberFiles(file).Save(list, self);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Quoll.Interop.Ensembles;
 
 namespace Quoll.Interop.Members;
@@ -8,6 +9,8 @@ public sealed class ReconfiguredTests
 {
     private static readonly ServerList Five = ServerList.Of(5) with { MayChange = true };
     private static readonly ServerList Three = ServerList.Of(3) with { MayChange = true };
+    private static readonly ServerList Two = ServerList.Of(2) with { MayChange = true };
+    private static readonly ServerList One = ServerList.Of(1) with { MayChange = true, IsEnsemble = true };
 
     [Fact]
     public Task Servers_are_added_removed_replaced_and_changed_while_the_ensemble_runs() => Site.RunAsync(async site =>
@@ -65,7 +68,7 @@ public sealed class ReconfiguredTests
 
         await site.StopAsync(1, 2);
         DeleteLists(site, 1, 2);
-        await site.StartAsync(ServerList.Of(2) with { MayChange = true }, 1, 2);
+        await site.StartAsync(Two, 1, 2);
         await scribes.UntilConfirmedAsync();
 
         foreach (var number in Five.All[2..])
@@ -77,6 +80,64 @@ public sealed class ReconfiguredTests
         await scribes.FinishAsync(Five.All);
         await AssertListAsync(site, Five);
     });
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public Task A_survivor_reuses_no_zxid_of_the_others(bool editsDynamicFile, bool deletesList) => Site.RunAsync(async site =>
+    {
+        await GrowToTwoAsync(site);
+        await site.StopAsync(1, 2);
+
+        if (deletesList)
+            DeleteLists(site, 1);
+        await File.WriteAllTextAsync(DynamicFileOf(site, 1), site.LineOf(One, 1));
+        await (editsDynamicFile ? site[1].StartAsync() : site.StartAsync(One, 1));
+
+        await site.WriteAsync(1, "alone");
+        var epoch = await File.ReadAllTextAsync(Path.Combine(site[1].VersionDirectory, "currentEpoch"));
+        Assert.InRange(int.Parse(epoch, CultureInfo.InvariantCulture), 1000, 1100);
+    });
+
+    [Fact]
+    public Task A_server_that_a_single_one_has_not_added_is_not_standalone_after_a_restart() => Site.RunAsync(async site =>
+    {
+        await site.StartAsync(One, 1);
+        await site.StartAsync(Two, 2);
+        await site.StopAsync(2);
+        Assert.Equal(site.LineOf(One, 1), await File.ReadAllTextAsync(DynamicFileOf(site, 2)));
+
+        await site[2].StartAsync();
+
+        await site.WriteAsync(2, "shared");
+        await site.AssertNamesAsync("shared", 1, 2);
+    });
+
+    [Fact]
+    public Task An_emptied_server_does_not_lead_by_a_file_from_before_the_reconfig() => Site.RunAsync(async site =>
+    {
+        await GrowToTwoAsync(site);
+        await site.StopAsync(1);
+        Directory.Delete(site[1].VersionDirectory, recursive: true);
+
+        site.Begin(One, 1);
+
+        Assert.Equal(3, await site[1].EndAsync());
+        await site.StartAsync(Two, 1);
+        await site.AssertNamesAsync("both", 1, 2);
+    });
+
+    private static async Task GrowToTwoAsync(Site site)
+    {
+        await site.StartAsync(One, 1);
+        await site.StartAsync(Two, 2);
+        await AddAsync(site, Two, 2);
+        await site.WriteAsync(1, "both");
+    }
+
+    private static string DynamicFileOf(Site site, int number) =>
+        File.ReadLines(site[number].ConfigFile).Last()["dynamicConfigFile=".Length..];
 
     private static Task<string[]> AddAsync(Site site, ServerList list, int number) =>
         site.QuollAsync(["reconfig", "-add", site.LineOf(list, number), .. MachineSet.Super]);
