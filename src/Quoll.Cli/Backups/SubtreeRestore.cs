@@ -44,7 +44,7 @@ internal sealed class SubtreeRestore(Invocation invocation, SavedTree saved, str
         var done = 0;
         if (todo > 0)
         {
-            invocation.Confirm($"Create, change or delete {todo} znodes?");
+            invocation.Confirm($"Create, change or delete {todo} znodes at {client.Options.ConnectionString}?");
             await Copying.RunAsync(invocation, into, async writer => done = await RestoreAsync(client, writer, isThere));
         }
 
