@@ -89,6 +89,7 @@ fi
 # The folders of the official image, where charts mount volumes and look for scripts.
 root=$work/layer
 install -D --mode=755 --target-directory="$root/usr/bin" "$program"
+install -D --mode=644 --target-directory="$root/usr/share/doc/quoll" "$source"/{LICENSE,packaging/deb/copyright}
 install -D --mode=755 --target-directory="$root/zookeeper/bin" "$source"/packaging/bin/zk*.sh
 install --mode=755 "$here/docker-entrypoint.sh" "$root/docker-entrypoint.sh"
 mkdir --mode=755 "$root"/{conf,data,datalog,logs}

@@ -120,7 +120,8 @@ def main(release):
     ]
     (release / "DEPENDENCIES.md").write_text("# Dependencies and their licences\n" + "".join(tables), "utf-8")
     notices = [file for folder in linked for file in folder.iterdir() if re.search("(?i)license|notice", file.name)]
-    (release / "NOTICES.txt").write_bytes(b"\n".join(
+    own = (Path(__file__).parent.parent / "deb/copyright").read_bytes()
+    (release / "NOTICES.txt").write_bytes(own + b"\n" + b"\n".join(
         f"==== {file.relative_to(cache)}\n\n".encode() + file.read_bytes() for file in sorted(notices)))
 
 
