@@ -5,7 +5,7 @@ namespace Quoll.Simulator.Checks;
 
 /// <summary>
 /// Reads the servers' logs as a feed of changes does, and moves between the servers. It must get exactly the committed
-/// transactions, in order. A server may refuse only a position before its oldest snapshot, unless logs get lost.
+/// transactions, in order. A server may refuse only a position that its files do not cover.
 /// </summary>
 /// <param name="simulation">The ensemble.</param>
 /// <param name="maxPause">The longest time between two reads, in microseconds.</param>
@@ -30,13 +30,32 @@ internal sealed class FeedChecker(Simulation simulation, int maxPause, Random ra
         var (next, left) = (about.TransactionAfter(cursor.Last), random.Next(400));
         if (cursor.TryRead(next, committed, (zxid, txn) => Take(zxid, txn) && left-- > 0))
             return;
-        if (cursor.Last >= OldestSnapshotOf(server) && !simulation.Traits.LosesLog)
+        if (!simulation.Traits.LosesLog && Covers(server, cursor.Last))
             simulation.Report($"the feed of server {server.Id} stops at {cursor.Last}, before {committed}");
         (_feed, _last) = (null, null);
     }
 
     private static Zxid? OldestSnapshotOf(SimServer server) =>
         DataFiles.Snapshots(server.Disk, SimServer.Directory) is [var oldest, ..] ? oldest.Zxid : null;
+
+    // A crash can leave older files beside a leader's snapshot, without the transactions between them.
+    private bool Covers(SimServer server, Zxid last)
+    {
+        var snapshots = DataFiles.Snapshots(server.Disk, SimServer.Directory);
+        return snapshots is [var oldest, ..] && last >= oldest.Zxid
+            && (last >= snapshots[^1].Zxid || HasLoggedNext(server, last));
+    }
+
+    private bool HasLoggedNext(SimServer server, Zxid last)
+    {
+        var ((disk, snapshots, logs), ledger, isNext) = (server.Files, simulation.Ledger, false);
+        new HistoryFiles(disk, snapshots, logs, SimServer.MaxTxn).Read(last, new Zxid(long.MaxValue), (zxid, _) =>
+        {
+            isNext = ledger.IsCommitted(zxid.Value) && ledger.Entries[zxid.Value].Previous == ledger.LastOf(last.Value);
+            return false;
+        });
+        return isNext;
+    }
 
     private (SimServer, int, LogCursor)? Open(SimServer server)
     {
