@@ -25,7 +25,7 @@ public sealed class SaslEnsembleTests : IDisposable
         var file = JaasFile("quorumsecret");
         await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Apache)
         {
-            Settings = Settings(file),
+            Settings = [.. Settings(file), "fips-mode=false"],   // otherwise Apache 3.9.4 uses no passwords
             Environment = _ => new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = $"-Djava.security.auth.login.config={file}" },
             Leader = 3,
         });
