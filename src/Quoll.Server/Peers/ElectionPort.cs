@@ -172,9 +172,20 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             return;
         }
 
-        await using (connection)
-            await UseAsync(server, connection);
-        WithContacts((contacts, now) => contacts.OnDialEnded(server, now));
+        try
+        {
+            await using (connection)
+                await UseAsync(server, connection);
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            _logger.PeerNotReached(server, e.Message);
+        }
+        finally
+        {
+            // Without this, the server would never be dialed again.
+            WithContacts((contacts, now) => contacts.OnDialEnded(server, now));
+        }
     }
 
     private static string RemoteOf(ConnectionContext connection) => RemoteAddress.Of(connection.RemoteEndPoint);

@@ -16,31 +16,31 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
     {
         using var waitTimeout = new CancellationTokenSource(timeout);
         var attempts = addresses.Select(address => TryAsync(address.Host, address.Port, waitTimeout.Token)).ToList();
-        Socket? first = null;
+        DialedConnection? first = null;
         var whys = new List<string>();
         while (attempts.Count > 0)
         {
             var done = await Task.WhenAny(attempts);
             attempts.Remove(done);
-            var (socket, why) = await done;
-            if (socket is null)
+            var (connection, why) = await done;
+            if (connection is null)
             {
                 whys.Add(why);
             }
             else if (first is null)
             {
-                first = socket;
+                first = connection;
                 await waitTimeout.CancelAsync();
             }
             else
             {
-                socket.Dispose();
+                await connection.DisposeAsync();
             }
         }
 
         return first is null
             ? (null, string.Join("; ", whys.DefaultIfEmpty("its address is unknown")))
-            : (new DialedConnection(first, _buffers), "");
+            : (first, "");
     }
 
     /// <summary>True if all these names can be resolved, now or from memory.</summary>
@@ -53,7 +53,8 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
 
     public void Dispose() => _buffers.Dispose();
 
-    private async Task<(Socket? Socket, string Why)> TryAsync(string host, int port, CancellationToken waitTimeout)
+    private async Task<(DialedConnection? Connection, string Why)> TryAsync(
+        string host, int port, CancellationToken waitTimeout)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
@@ -64,7 +65,9 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
             if (found.Length > 0)
             {
                 await socket.ConnectAsync(found, port, waitTimeout);
-                return (socket, "");
+
+                // This throws, too, if the other server has reset the connection meanwhile.
+                return (new DialedConnection(socket, _buffers), "");
             }
 
             socket.Dispose();
