@@ -58,7 +58,7 @@ internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptio
         {
             // The znode has changed meanwhile, or the outcome is unknown. The caller looks again.
         }
-        catch (ZooKeeperException e) when (e.Error is ErrorCode.NotReadOnly or ErrorCode.ThrottledOp)
+        catch (ZooKeeperException e) when (e.Error is ErrorCode.NotReadOnly or ErrorCode.ThrottledOp or ErrorCode.SystemError)
         {
             await _attempts.PauseAsync(cancellation).ConfigureAwait(false);
         }
@@ -108,7 +108,7 @@ internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptio
             await bound.RepeatAsync(token => bound.SyncAsync(path, token)).ConfigureAwait(false);
             while (await bound.RepeatAsync(token => bound.TryGetAsync(path, token)).ConfigureAwait(false) is { } znode
                 && znode.Stat.EphemeralOwner == session.Id)
-                await TryDeleteAsync(bound, znode.Stat.Version).ConfigureAwait(false);
+                await Retry.GiveUpAsync(bound, () => TryDeleteAsync(bound, znode.Stat.Version)).ConfigureAwait(false);
         }).ConfigureAwait(false);
     }
 
