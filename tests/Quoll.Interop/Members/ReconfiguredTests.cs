@@ -85,15 +85,15 @@ public sealed class ReconfiguredTests
     [InlineData(true, true)]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public Task A_survivor_reuses_no_zxid_of_the_others(bool editsDynamicFile, bool deletesList) => Site.RunAsync(async site =>
+    public Task A_survivor_reuses_no_zxid_of_the_others(bool editsDynamic, bool deletes) => Site.RunAsync(async site =>
     {
         await GrowToTwoAsync(site);
         await site.StopAsync(1, 2);
 
-        if (deletesList)
+        if (deletes)
             DeleteLists(site, 1);
         await File.WriteAllTextAsync(DynamicFileOf(site, 1), site.LineOf(One, 1));
-        await (editsDynamicFile ? site[1].StartAsync() : site.StartAsync(One, 1));
+        await (editsDynamic ? site[1].StartAsync() : site.StartAsync(One, 1));
 
         await site.WriteAsync(1, "alone");
         var epoch = await File.ReadAllTextAsync(Path.Combine(site[1].VersionDirectory, "currentEpoch"));
@@ -101,7 +101,7 @@ public sealed class ReconfiguredTests
     });
 
     [Fact]
-    public Task A_server_that_a_single_one_has_not_added_is_not_standalone_after_a_restart() => Site.RunAsync(async site =>
+    public Task A_server_that_waits_to_join_a_single_one_is_never_standalone() => Site.RunAsync(async site =>
     {
         await site.StartAsync(One, 1);
         await site.StartAsync(Two, 2);
