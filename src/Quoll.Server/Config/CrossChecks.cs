@@ -3,9 +3,9 @@ namespace Quoll.Server.Config;
 /// <summary>Checks that need several keys: values derived from others, contradictions, and the directories.</summary>
 internal static class CrossChecks
 {
-    public static ServerConfig Complete(ServerConfig config, IEnumerable<Setting> members, ConfigReport report)
+    public static ServerConfig Complete(ServerConfig config, ConfigReport report)
     {
-        CheckRequired(config, members, report);
+        CheckRequired(config, report);
         config = WithDerived(config, report);
         CheckAuth(config, report);
         WarnOfSkippedAcls(config, report);
@@ -91,14 +91,14 @@ internal static class CrossChecks
         }
     }
 
-    private static void CheckRequired(ServerConfig config, IEnumerable<Setting> members, ConfigReport report)
+    private static void CheckRequired(ServerConfig config, ConfigReport report)
     {
         var noFile = config.File is null;
         if (!noFile && report.Find("dataDir") is null)
             report.Error(new ConfigProblem("dataDir is missing", "dataDir", config.File, null));
 
         // Without any port, Apache's server would run without a listener, and serve no clients.
-        if (noFile || report.Find("clientPort") is not null || members.Any(HasClientPart) || config.Listen.Port is not null)
+        if (noFile || report.Find("clientPort") is not null || report.Given.Any(HasClientPart) || config.Listen.Port is not null)
             return;
 
         if (report.Find("clientPortAddress") is { } address)

@@ -62,9 +62,8 @@ internal static class ServerConfigReader
                 WarnUnknown(setting, report);
         }
 
-        members = WithDynamicFile(config, members, report);
-        config = EnsembleLines.Apply(config, members, report);
-        config = CrossChecks.Complete(config, members, report);
+        config = EnsembleLines.Apply(config, WithDynamicFile(config, members, report), report);
+        config = CrossChecks.Complete(config, report);
         report.Config = report.Errors.Count == 0 ? config : null;
         return report;
     }
