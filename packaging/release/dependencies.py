@@ -7,18 +7,21 @@ import re
 import sys
 import tarfile
 import zipfile
+from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import Any
 from xml.etree import ElementTree
 
 SOURCE = Path(__file__).resolve().parents[2]
 NATIVE = SOURCE / "artifacts/native/obj/Quoll.Cli"
+Row = tuple[str, str, str | None]  # name, version, licence
 
 
-def read_json(path):
+def read_json(path: Path) -> Any:
     return json.loads(path.read_bytes())
 
 
-def nuget_row(folder):
+def nuget_row(folder: Path) -> Row:
     [nuspec] = folder.glob("*.nuspec")
     facts = ElementTree.parse(nuspec).find("{*}metadata")
     stated = facts.find("{*}license")
@@ -29,24 +32,24 @@ def nuget_row(folder):
     return facts.findtext("{*}id"), facts.findtext("{*}version"), licence
 
 
-def linked_packages(cache):
+def linked_packages(cache: Path) -> list[Path]:
     """The folders of the packages whose assemblies the native compiler has read."""
     arguments = (NATIVE / "release/native/quoll.ilc.rsp").read_text()
     return sorted({cache / name for name in re.findall(rf"-r:{re.escape(str(cache))}/+([^/]+/[^/]+)/", arguments)})
 
 
-def package_rows(cache, libraries):
+def package_rows(cache: Path, libraries: Iterable[dict[str, Any]]) -> list[Row]:
     return [nuget_row(cache / library["path"]) for library in libraries if library["type"] == "package"]
 
 
-def tool_rows(cache, release):
+def tool_rows(cache: Path, release: Path) -> list[Row]:
     [package] = release.glob("Quoll.Tool.*.nupkg")
     with zipfile.ZipFile(package) as files:
         [name] = [name for name in files.namelist() if name.endswith("/quoll.deps.json")]
         return package_rows(cache, json.loads(files.read(name))["libraries"].values())
 
 
-def library_rows(cache, release):
+def library_rows(cache: Path, release: Path) -> Iterator[Row]:
     """The packages that the libraries name, and all that those need, for each version of .NET."""
     for package in release.glob("*.nupkg"):
         with zipfile.ZipFile(package) as files:
@@ -58,7 +61,7 @@ def library_rows(cache, release):
                 yield from package_rows(cache, (assets["libraries"][key] for key in closure(named, target)))
 
 
-def closure(names, target):
+def closure(names: Iterable[str], target: dict[str, Any]) -> Iterator[str]:
     unseen = {key.split("/")[0].lower(): key for key in target}
     waiting = list(names)
     while waiting:
@@ -67,13 +70,13 @@ def closure(names, target):
             yield key
 
 
-def console_rows():
+def console_rows() -> Iterator[Row]:
     for path, package in read_json(SOURCE / "src/Quoll.Console/package-lock.json")["packages"].items():
         if path and not package.get("dev"):
             yield path.rpartition("node_modules/")[2], package["version"], package.get("license")
 
 
-def image_rows(release):
+def image_rows(release: Path) -> Iterator[Row]:
     [archive] = release.glob("*.oci.tar")
     with tarfile.open(archive) as image:
         layer = json.load(image.extractfile("./manifest.json"))[0]["Layers"][0]
@@ -83,7 +86,7 @@ def image_rows(release):
                 yield fields["Package"], fields["Version"], debian_licences(base, fields["Package"])
 
 
-def debian_licences(base, package):
+def debian_licences(base: tarfile.TarFile, package: str) -> str:
     folder = base.getmember(f"./usr/share/doc/{package}")
     if folder.issym():
         return debian_licences(base, Path(folder.linkname).name)
@@ -94,7 +97,7 @@ def debian_licences(base, package):
     return "; ".join(dict.fromkeys(names)) or f"the image's file {path}"
 
 
-def table(title, remark, rows):
+def table(title: str, remark: str, rows: Iterable[Row]) -> str:
     lines = []
     for name, version, licence in set(rows):
         if not licence:
@@ -105,7 +108,7 @@ def table(title, remark, rows):
     return f"\n## {title}\n\n{remark}\n\n| name | version | licence |\n|---|---|---|\n" + "".join(sorted(lines))
 
 
-def main(release):
+def main(release: Path) -> None:
     cache = Path(read_json(NATIVE / "project.assets.json")["project"]["restore"]["packagesPath"])
     linked = linked_packages(cache)
     tables = [
@@ -120,7 +123,7 @@ def main(release):
     ]
     (release / "DEPENDENCIES.md").write_text("# Dependencies and their licences\n" + "".join(tables), "utf-8")
     notices = [file for folder in linked for file in folder.iterdir() if re.search("(?i)license|notice", file.name)]
-    own = (Path(__file__).parent.parent / "deb/copyright").read_bytes()
+    own = (SOURCE / "packaging/deb/copyright").read_bytes()
     (release / "NOTICES.txt").write_bytes(own + b"\n" + b"\n".join(
         f"==== {file.relative_to(cache)}\n\n".encode() + file.read_bytes() for file in sorted(notices)))
 

@@ -24,7 +24,7 @@ internal sealed record ConfigKey(string Name, KeySupport Support)
     /// <summary>The default, as it would be written in the file; null if it follows from other keys.</summary>
     public string? Default { get; init; }
 
-    /// <summary>What a supported key does, in Markdown, for the manual.</summary>
+    /// <summary>The manual's table of keys shows this description, which is Markdown.</summary>
     public string Meaning { get; init; } = "";
 
     /// <summary>Describes a valid value, to complete "expected ...".</summary>

@@ -6,7 +6,7 @@ internal static class WordNames
     /// <summary>Apache's server treats the bytes with which telnet closes a connection as a word.</summary>
     public const string TelnetClose = "telnet close";
 
-    /// <summary>What each word prints, in Markdown, for the manual.</summary>
+    /// <summary>The manual's table of words shows these descriptions, which are Markdown.</summary>
     public static IReadOnlyList<(string Name, string Prints)> Described { get; } =
     [
         ("cnsl", "For other consoles: the last events and the console's port, as JSON. Quoll only."),
