@@ -6,6 +6,7 @@ namespace Quoll.Testing;
 /// Timers fire inside <see cref="Advance"/>, on the caller's thread, in the order of their times. When it returns, the servers have
 /// finished all work that this caused. Before each timer, the clock waits up to ten seconds of real time for clients to process what
 /// servers have sent. It does not wait for other threads. If that matters, advance in steps, and between them wait for a visible result.
+/// The clients of an ensemble with this clock resume one caller at a time, unless a caller blocks its thread.
 /// </remarks>
 public sealed class TestClock : TimeProvider
 {

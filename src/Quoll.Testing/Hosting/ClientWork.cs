@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.IO.Pipelines;
 
 namespace Quoll.Testing.Hosting;
@@ -6,33 +5,39 @@ namespace Quoll.Testing.Hosting;
 /// <summary>The work items of the ensemble's clients, which run on the thread pool. This class knows whether any are unfinished. A thread
 /// that waits for them runs those that the pool has not started.</summary>
 /// <remarks>
-/// If an answer arrives before its caller awaits it, the caller continues without a work item, and this class cannot track it. With a clock
-/// that is moved by hand, an item is therefore held back until its scheduler can have reached its <c>await</c>: if another item scheduled
-/// it, until that item ends; if a timer of the clock did, until a thread waits for the work; otherwise for a moment. Each hold has a time
-/// limit, so that callers that block their thread also get their answers.
+/// If a task completes while a caller begins to await it, the caller continues without a work item, and this class
+/// cannot track it. With a clock that is moved by hand, no item therefore starts while a caller can be on its way to an
+/// <c>await</c>. A running item holds the queue until it ends, a timer of the clock until a thread waits for the work,
+/// and any other scheduler for a moment. Each hold has a time limit, so that callers that block their thread also get
+/// their answers.
 /// </remarks>
-internal sealed class ClientWork : PipeScheduler, IThreadPoolWorkItem
+/// <param name="loop">The ensemble's loop, which checks its conditions again when an item ends.</param>
+/// <param name="clock">The clock that is moved by hand; null if there is none.</param>
+internal sealed class ClientWork(EventLoop loop, TestClock? clock) : PipeScheduler, IThreadPoolWorkItem
 {
-    private const int MaxLooks = 20;
+    private const int MaxLooks = 100;
+    private const int MaxBlockedLooks = 5;
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan LongEnough = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(20);
+    private static readonly object Elsewhere = new();
 
     [ThreadStatic]
     private static Item? _current;
 
-    private readonly EventLoop _loop;
-    private readonly TestClock? _clock;
+    private readonly Lock _gate = new();
     private readonly HashSet<Item> _open = [];
-    private readonly ConcurrentQueue<Item> _queue = new();
-    private readonly List<(Item Item, object By)> _held = [];
-    private readonly object _elsewhere = new();
+    private readonly Queue<Item> _queue = new();
+    private readonly List<Hold> _holds = [];
 
-    /// <param name="loop">The ensemble's loop, which checks its conditions again when an item ends.</param>
-    /// <param name="clock">The clock that is moved by hand; null if there is none.</param>
-    public ClientWork(EventLoop loop, TestClock? clock) => (_loop, _clock) = (loop, clock);
-
-    /// <summary>True if an item waits for a thread.</summary>
-    public bool HasQueued => !_queue.IsEmpty;
+    /// <summary>True if an item waits only for a thread.</summary>
+    public bool CanRunOne
+    {
+        get
+        {
+            lock (_gate)
+                return _holds.Count == 0 && _queue.Count > 0;
+        }
+    }
 
     /// <summary>Returns a check whether all items are done, except those that the current thread is running: a caller that continues inside
     /// an item may move the clock. Call this for each wait, on the thread that waits.</summary>
@@ -43,35 +48,34 @@ internal sealed class ClientWork : PipeScheduler, IThreadPoolWorkItem
             own.Add(item);
         return () =>
         {
-            lock (_open)
+            lock (_gate)
                 return _open.IsSubsetOf(own);
         };
     }
 
-    /// <summary>Runs one waiting item. Returns false if there is none.</summary>
+    /// <summary>Runs one waiting item. Returns false if there is none, or if the queue is held.</summary>
     public bool TryRunOne()
     {
-        if (!_queue.TryDequeue(out var item))
-            return false;
+        Item item;
+        lock (_gate)
+        {
+            if (!CanRunOne)
+                return false;
+            item = _queue.Dequeue();
+            HoldFor(item);
+        }
+
         item.Run();
         return true;
     }
 
-    /// <summary>Releases the items that are held back because of the current thread, the clock or other threads. The current thread calls
-    /// this before it waits.</summary>
-    public void ReleaseHeld()
-    {
-        for (var item = _current; item is not null; item = item.Outer)
-            Release(item);
-        if (_clock is not null)
-            Release(_clock);
-        Release(_elsewhere);
-    }
+    /// <summary>Ends the holds that the current thread has caused. It calls this before it waits.</summary>
+    public void ReleaseHeld() => Release(hold => hold.Thread == Thread.CurrentThread);
 
     /// <summary>Stops tracking all unfinished items.</summary>
     public void GiveUp()
     {
-        lock (_open)
+        lock (_gate)
             _open.Clear();
     }
 
@@ -85,72 +89,80 @@ internal sealed class ClientWork : PipeScheduler, IThreadPoolWorkItem
     private void Schedule(Action what)
     {
         var item = new Item(this, what);
-        lock (_open)
+        lock (_gate)
+        {
             _open.Add(item);
+            _queue.Enqueue(item);
+            HoldFor(_current ?? (clock is { IsFiringHere: true } ? clock : Elsewhere));
+        }
 
-        if (_clock is null)
-            Begin(item);
-        else
-            Hold(item, _current ?? (_clock.IsFiringHere ? _clock : _elsewhere));
+        OfferToPool();
     }
 
-    private void Hold(Item item, object by)
+    private void HoldFor(object cause)
     {
-        lock (_held)
-            _held.Add((item, by));
-
-        _ = ReleaseLaterAsync(item, by, Thread.CurrentThread);
+        if (clock is null || _holds.Exists(hold => hold.Cause == cause && hold.Thread == Thread.CurrentThread))
+            return;
+        var hold = new Hold(cause, Thread.CurrentThread);
+        _holds.Add(hold);
+        _ = ReleaseLaterAsync(hold);
     }
 
-    // On a busy machine, a scheduler that has not reached its await may only be slow. Only a blocked one needs its answer.
-    private async Task ReleaseLaterAsync(Item item, object by, Thread scheduler)
+    // On a busy machine, a thread that has not reached its await may only be slow. Only a blocked one needs its answer.
+    private async Task ReleaseLaterAsync(Hold hold)
     {
-        for (var looks = 1; ; looks++)
+        var (pause, looks) = hold.Cause == Elsewhere ? (Moment, 1) : (BetweenLooks, MaxLooks);
+        for (var blocked = 0; looks > 0 && blocked < MaxBlockedLooks && IsInForce(hold); looks--)
         {
-            await Task.Delay(by == _elsewhere ? Moment : LongEnough).ConfigureAwait(false);
-            if (!IsHeld(item))
+            // The caller has the gate, which Release must not have.
+            await Task.Delay(pause).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            blocked = hold.Thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin) ? blocked + 1 : 0;
+        }
+
+        Release(each => each == hold);
+    }
+
+    private bool IsInForce(Hold hold)
+    {
+        lock (_gate)
+            return _holds.Contains(hold);
+    }
+
+    private void Release(Predicate<Hold> which)
+    {
+        lock (_gate)
+        {
+            if (_holds.RemoveAll(which) == 0)
                 return;
-            if (by == _elsewhere || looks == MaxLooks || scheduler.ThreadState.HasFlag(ThreadState.WaitSleepJoin))
-                break;
         }
 
-        Release(by);
-    }
-
-    private bool IsHeld(Item item)
-    {
-        lock (_held)
-            return _held.Exists(held => held.Item == item);
-    }
-
-    private void Release(object by)
-    {
-        List<Item> released;
-        lock (_held)
-        {
-            released = [.. _held.Where(held => held.By == by).Select(held => held.Item)];
-            _held.RemoveAll(held => held.By == by);
-        }
-
-        foreach (var item in released)
-            Begin(item);
-        if (released.Count > 0)
-            _loop.Do(() => { });   // makes waiting threads check for new items
-    }
-
-    private void Begin(Item item)
-    {
-        _queue.Enqueue(item);
-        System.Threading.ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        OfferToPool();
+        WakeWaiters();
     }
 
     private void OnDone(Item item)
     {
-        lock (_open)
+        lock (_gate)
             _open.Remove(item);
 
-        Release(item);
-        _loop.Do(() => { });   // makes waiting threads check again
+        Release(hold => hold.Cause == item);
+        WakeWaiters();
+    }
+
+    private void OfferToPool()
+    {
+        if (CanRunOne)
+            System.Threading.ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    }
+
+    private void WakeWaiters() => loop.Do(() => { });
+
+    private sealed class Hold(object cause, Thread thread)
+    {
+        /// <summary>A running item, the clock, or <see cref="Elsewhere"/>.</summary>
+        public object Cause => cause;
+
+        public Thread Thread => thread;
     }
 
     private sealed class Item(ClientWork work, Action what)

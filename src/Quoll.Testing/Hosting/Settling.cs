@@ -20,8 +20,9 @@ internal sealed class Settling(EventLoop loop, TestClock? clock)
         {
             while (!isDone())
             {
+                Work.ReleaseHeld();
                 if (!Work.TryRunOne())
-                    loop.WaitAsync(() => isDone() || Work.HasQueued, timeout.Token).GetAwaiter().GetResult();
+                    loop.WaitAsync(() => isDone() || Work.CanRunOne, timeout.Token).GetAwaiter().GetResult();
             }
         }
         catch (OperationCanceledException)

@@ -36,6 +36,56 @@ public sealed class CreateClientTests
         }
     }, TestContext.Current.CancellationToken);
 
+    // If one caller completed a task while another began to await it, the other would continue unseen by the clock.
+    [Fact]
+    public async Task Clients_resume_one_caller_at_a_time()
+    {
+        await using var zk = await StartAsync(1);
+        await using var first = zk.CreateClient();
+        await using var second = zk.CreateClient();
+        var (running, overlaps) = (0, 0);
+        Task[] callers = [];
+        using var start = _clock.CreateTimer(
+            _ => callers = [CallAsync(first), CallAsync(first), CallAsync(second)], null, TimeSpan.Zero, default);
+
+        _clock.Advance(TimeSpan.Zero);
+        await Task.WhenAll(callers);
+
+        Assert.Equal((3, 0), (callers.Length, overlaps));
+
+        async Task CallAsync(ZooKeeperClient client)
+        {
+            for (var i = 0; i < 100; i++)
+            {
+                await client.ExistsAsync("/", TestContext.Current.CancellationToken).ConfigureAwait(false);
+                if (Interlocked.Increment(ref running) > 1)
+                    Interlocked.Increment(ref overlaps);
+                Thread.SpinWait(10_000);
+                Interlocked.Decrement(ref running);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_caller_that_blocks_its_thread_gets_its_answer_and_lets_others_go_on()
+    {
+        var token = TestContext.Current.CancellationToken;
+        await using var zk = await StartAsync(1);
+        await using var client = zk.CreateClient();
+
+        var found = await Task.WhenAll(BlockAsync(), BlockAsync()).WaitAsync(TimeSpan.FromSeconds(60), token);
+
+        Assert.Equal([true, true], found);
+
+        async Task<bool> BlockAsync()
+        {
+            await client.ExistsAsync("/", token).ConfigureAwait(false);
+            return Exists();
+        }
+
+        bool Exists() => client.ExistsAsync("/", token).AsTask().GetAwaiter().GetResult() is not null;
+    }
+
     [Fact]
     public async Task A_client_whose_server_stops_connects_to_another_as_time_passes()
     {
