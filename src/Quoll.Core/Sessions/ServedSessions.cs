@@ -39,7 +39,9 @@ internal sealed class ServedSessions(SessionTracker shared, int tickTime)
         {
             Shared.Remove(session);
             var activeAt = session.ActiveAt;
-            (session.Owner, session.Touched) = (Session.Here, false);
+
+            // The next leader's history may still show that the client has moved, perhaps to this server's observer.
+            (session.Owner, session.Touched) = (null, false);
             next.Add(session, now);
             session.ActiveAt = activeAt;
         }

@@ -82,6 +82,28 @@ public sealed class KeptConnectionTests
     }
 
     [Fact]
+    public void A_follower_that_missed_a_move_to_an_observer_forwards_the_sessions_changes_after_an_election()
+    {
+        using var ensemble = Serves(options => options with { FollowersServeObservers = true });
+        var follower = 3 - ensemble[4].Peer.Follows!.Value;
+        var old = ensemble.Client(follower);
+        ensemble.CutOff(follower);
+        old.Send(Ask.Create("/late"));
+        var moved = Resume(ensemble, old, 4);
+
+        ensemble.Crash(3);
+        ensemble.Part(follower);
+        ensemble.Heal();
+        ensemble.Join(follower);
+        ensemble.Run(700);
+
+        Assert.Equal(follower, ensemble[4].Peer.Follows);
+        Assert.True(old.IsClosed);
+        Assert.Equal(ErrorCode.Ok, ensemble.Ask(moved, Ask.Create("/a")));
+        Assert.Equal(["/a"], ensemble.AssertSame());
+    }
+
+    [Fact]
     public void A_local_session_outlives_an_election_and_is_upgraded_before_its_ephemeral_znode()
     {
         using var ensemble = Serves(options => options with { LocalSessions = true, UpgradesLocalSessions = true });
