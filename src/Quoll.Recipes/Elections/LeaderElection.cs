@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Quoll.Client;
-using Quoll.Protocol;
 using Quoll.Recipes.Queueing;
 using Quoll.Recipes.Watching;
 
@@ -132,8 +131,7 @@ public sealed class LeaderElection
             {
                 return await CampaignAsync(cancellation).ConfigureAwait(false);
             }
-            catch (ZooKeeperException e)
-                when (Retry.Passes(e) || e.Error is ErrorCode.NotReadOnly or ErrorCode.SystemError)
+            catch (ZooKeeperException e) when (Retry.Passes(e) || Retry.IsRefusedForNow(e))
             {
                 cancellation.ThrowIfCancellationRequested();
             }

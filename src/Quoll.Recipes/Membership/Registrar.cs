@@ -58,8 +58,7 @@ internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptio
         {
             // The znode has changed meanwhile, or the outcome is unknown. The caller looks again.
         }
-        catch (ZooKeeperException e)
-            when (e.Error is ErrorCode.NotReadOnly or ErrorCode.ThrottledOp or ErrorCode.SystemError)
+        catch (ZooKeeperException e) when (Retry.IsRefusedForNow(e))
         {
             await _attempts.PauseAsync(cancellation).ConfigureAwait(false);
         }

@@ -1,5 +1,4 @@
 using Quoll.Client;
-using Quoll.Protocol;
 using Quoll.Recipes.Partitioning;
 using Quoll.Recipes.Queueing;
 using Quoll.Recipes.Watching;
@@ -88,9 +87,9 @@ public sealed class PartitionMember : IAsyncDisposable
         {
             // Join again in the next session, as another member with the same id.
         }
-        catch (ZooKeeperException e) when (e.Error is ErrorCode.NotReadOnly or ErrorCode.ThrottledOp)
+        catch (ZooKeeperException e) when (Retry.IsRefusedForNow(e))
         {
-            // The server refuses changes for now. The member joins again after a pause.
+            // The member joins after a pause.
         }
 
         await _attempts.PauseAsync(_stop.Token).ConfigureAwait(false);

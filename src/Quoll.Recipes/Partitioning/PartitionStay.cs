@@ -61,13 +61,7 @@ internal sealed class PartitionStay : IAsyncDisposable
             await _client.CreateParentsAsync(_paths.Members, cancellation).ConfigureAwait(false);
             await _client.RepeatAsync(token => _client.TryCreateAsync(_node, default, CreateMode.Ephemeral, token), CancellationToken.None)
                 .ConfigureAwait(false);
-            while (!IsLost)
-            {
-                var isDone = await PassAsync(cancellation).ConfigureAwait(false);
-                onJoined();
-                if (isDone)
-                    await _pulse.WaitAsync(cancellation).ConfigureAwait(false);
-            }
+            await FollowAsync(onJoined, cancellation).ConfigureAwait(false);
         }
         catch (NoNodeException)
         {
@@ -89,6 +83,26 @@ internal sealed class PartitionStay : IAsyncDisposable
     {
         _pool.Remove(lease);
         _pulse.Set();
+    }
+
+    private async ValueTask FollowAsync(Action onJoined, CancellationToken cancellation)
+    {
+        var refusals = new RetryPauses(_client);
+        while (!IsLost)
+        {
+            try
+            {
+                var isDone = await PassAsync(cancellation).ConfigureAwait(false);
+                onJoined();
+                if (isDone)
+                    await _pulse.WaitAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (ZooKeeperException e) when (Retry.IsRefusedForNow(e))
+            {
+                // The member keeps its partitions meanwhile. If it left, it could not join again.
+                await refusals.PauseAsync(cancellation).ConfigureAwait(false);
+            }
+        }
     }
 
     private void Lose()

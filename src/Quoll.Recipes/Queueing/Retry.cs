@@ -48,6 +48,10 @@ internal static class Retry
     public static bool Passes(ZooKeeperException e) =>
         e is ConnectionLossException or RequestTimeoutException || e.Error == ErrorCode.ThrottledOp;
 
+    /// <summary>True if a server refuses changes for now: it is read-only, overloaded or full.</summary>
+    public static bool IsRefusedForNow(ZooKeeperException e) =>
+        e.Error is ErrorCode.NotReadOnly or ErrorCode.ThrottledOp or ErrorCode.SystemError;
+
     /// <summary>Reads a znode and watches it; null, and no watch, if it does not exist.</summary>
     public static ValueTask<Watched<Znode>?> TryGetAndWatchAsync(
         this ZooKeeperClient client, string path, CancellationToken cancellation) =>
@@ -169,14 +173,27 @@ internal static class Retry
         }
     }
 
+    // A server refuses the question only for a znode that exists.
+    private static async ValueTask<bool> IsThereAsync(ZooKeeperClient client, string path, CancellationToken stop)
+    {
+        try
+        {
+            var stat = await client.RepeatAsync(token => client.ExistsAsync(path, token), stop).ConfigureAwait(false);
+            return stat is not null;
+        }
+        catch (NoAuthException e) when (e.Error == ErrorCode.NoAuth)
+        {
+            return true;
+        }
+    }
+
     private static async ValueTask CreateMissingAsync(ZooKeeperClient client, string path, CancellationToken cancellation)
     {
         var missing = new Stack<string>();
         var next = path;
         for (; next.Length > 1; next = ZnodePaths.ParentOf(next))
         {
-            var at = next;
-            if (await client.RepeatAsync(token => client.ExistsAsync(at, token), cancellation).ConfigureAwait(false) is not null)
+            if (await IsThereAsync(client, next, cancellation).ConfigureAwait(false))
                 break;
             missing.Push(next);
         }

@@ -19,7 +19,6 @@ namespace Quoll.Recipes;
 /// </remarks>
 public sealed class SharedValue
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly ZooKeeperClient _client;
     private readonly string _path;
     private readonly ReadOnlyMemory<byte> _initial;
@@ -100,10 +99,11 @@ public sealed class SharedValue
     public async IAsyncEnumerable<Znode> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         (long, long)? seen = null;
+        var refusals = new RetryPauses(_client);
         while (true)
         {
             await Sessions.NextAsync(_client, cancellationToken).ConfigureAwait(false);
-            if (await ReadAndWatchAsync(cancellationToken).ConfigureAwait(false) is not { } read)
+            if (await ReadAndWatchAsync(refusals, cancellationToken).ConfigureAwait(false) is not { } read)
                 continue;
             using var watch = read.Watch;
             var state = (read.Value.Stat.Czxid, read.Value.Stat.Mzxid);
@@ -118,7 +118,7 @@ public sealed class SharedValue
     }
 
     // Null if the caller must retry.
-    private async ValueTask<Watched<Znode>?> ReadAndWatchAsync(CancellationToken cancellation)
+    private async ValueTask<Watched<Znode>?> ReadAndWatchAsync(RetryPauses refusals, CancellationToken cancellation)
     {
         try
         {
@@ -131,10 +131,10 @@ public sealed class SharedValue
         {
             return null;
         }
-        catch (ZooKeeperException e) when (e.Error == ErrorCode.NotReadOnly)
+        catch (ZooKeeperException e) when (Retry.IsRefusedForNow(e))
         {
-            // The znode does not exist, and a read-only server cannot create it.
-            await Background.PauseAsync(Pause, _client.Options.TimeProvider, cancellation).ConfigureAwait(false);
+            // The znode does not exist, and the server cannot create it now.
+            await refusals.PauseAsync(cancellation).ConfigureAwait(false);
             return null;
         }
     }

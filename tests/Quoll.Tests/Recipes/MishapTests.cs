@@ -1,9 +1,11 @@
+using Quoll.Client;
+using Quoll.Protocol;
 using Quoll.Recipes;
 using Quoll.Testing;
 
 namespace Quoll.Tests.Recipes;
 
-/// <summary>Recipes with a filter that throws, a distant server, and a long outage.</summary>
+/// <summary>Recipes with a filter that throws, an unreadable parent, a distant server, and a long outage.</summary>
 public sealed class MishapTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
@@ -37,6 +39,19 @@ public sealed class MishapTests : IAsyncLifetime
             [cache.ObserveAsync().CountAsync().AsTask(), cache.ObserveSnapshotsAsync().CountAsync().AsTask()];
         await Assert.AllAsync(readers, reader => Assert.ThrowsAsync(thrown, () => reader.WaitAsync(Patience)));
         Assert.False(cache.IsFresh);
+    }
+
+    [Fact]
+    public async Task Recipes_create_their_parents_below_a_znode_that_they_may_not_read()
+    {
+        await using var client = _zk.CreateClient();
+        await client.CreateAsync("/tenants");
+        await client.SetAclAsync("/tenants", [new AclEntry(Permissions.Create, "world", "anyone")]);
+
+        await using var held = await new Quoll.Recipes.DistributedLock(client, "/tenants/a/lock").AcquireAsync();
+
+        Assert.False(held.IsLost);
+        Assert.Equal(1, await new DistributedCounter(client, "/tenants/b/count").AddAsync(1));
     }
 
     [Fact]
