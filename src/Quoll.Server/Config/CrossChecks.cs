@@ -3,9 +3,14 @@ namespace Quoll.Server.Config;
 /// <summary>Checks that need several keys: values derived from others, contradictions, and the directories.</summary>
 internal static class CrossChecks
 {
-    public static ServerConfig Complete(ServerConfig config, ConfigReport report)
+    public static ServerConfig Complete(ServerConfig config, bool hasValidMembers, ConfigReport report)
     {
-        CheckRequired(config, report);
+        if (config.File is not null && report.Find("dataDir") is null)
+            report.Error(new ConfigProblem("dataDir is missing", "dataDir", config.File, null));
+
+        // The port may be in this server's line, which only valid members reveal.
+        if (config.File is not null && hasValidMembers)
+            CheckClientPort(config, report);
         config = WithDerived(config, report);
         CheckAuth(config, report);
         WarnOfSkippedAcls(config, report);
@@ -91,14 +96,10 @@ internal static class CrossChecks
         }
     }
 
-    private static void CheckRequired(ServerConfig config, ConfigReport report)
+    // Without any port, Apache's server would run without a listener, and serve no clients.
+    private static void CheckClientPort(ServerConfig config, ConfigReport report)
     {
-        var noFile = config.File is null;
-        if (!noFile && report.Find("dataDir") is null)
-            report.Error(new ConfigProblem("dataDir is missing", "dataDir", config.File, null));
-
-        // Without any port, Apache's server would run without a listener, and serve no clients.
-        if (noFile || report.Find("clientPort") is not null || report.Given.Any(HasClientPart) || config.Listen.Port is not null)
+        if (report.Find("clientPort") is not null || report.Given.Any(HasClientPart) || config.Listen.Port is not null)
             return;
 
         if (report.Find("clientPortAddress") is { } address)

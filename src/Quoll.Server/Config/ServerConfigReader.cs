@@ -62,8 +62,9 @@ internal static class ServerConfigReader
                 WarnUnknown(setting, report);
         }
 
+        var errors = report.Errors.Count;
         config = EnsembleLines.Apply(config, WithDynamicFile(config, members, report), report);
-        config = CrossChecks.Complete(config, report);
+        config = CrossChecks.Complete(config, hasValidMembers: report.Errors.Count == errors, report);
         report.Config = report.Errors.Count == 0 ? config : null;
         return report;
     }

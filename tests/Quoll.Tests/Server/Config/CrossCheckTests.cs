@@ -16,6 +16,20 @@ public class CrossCheckTests : ConfigScratch
     }
 
     [Theory]
+    [InlineData("2", "clientPort is missing")]
+    [InlineData("none", "myid")]
+    public void A_port_counts_as_missing_only_if_the_own_line_of_a_dynamic_file_is_known(string id, string error)
+    {
+        var members = Path.Combine(Root, "zoo.cfg.dynamic");
+        File.WriteAllText(members, "server.1=127.0.0.1:2888:3888;2181\nserver.2=127.0.0.1:2889:3889\n");
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(DataDir).FullName, "myid"), id);
+
+        var errors = ReadText($"dataDir={DataDir}\ninitLimit=10\nsyncLimit=5\ndynamicConfigFile={members}\n").Errors;
+
+        Assert.Contains(error, Assert.Single(errors).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("", 1)]
     [InlineData("jute.maxbuffer=16777216", 0)]
     public void The_extensions_of_ClickHouse_ask_for_larger_requests(string limit, int warnings) => Assert.Equal(
