@@ -130,7 +130,9 @@ public sealed class TxnLogReader : IDisposable
         + $"set jute.maxbuffer to {length} or more, as it was when this was written");
 
     private StorageException Damaged(string what) => new(
-        $"{_path}: offset {Position}: {what}. The file is damaged, and may contain confirmed changes: restore it from a copy. "
+        $"{_path}: offset {Position}: {what}. The file is damaged, and may contain confirmed changes. "
+        + "While a quorum serves, a member of an ensemble can get all data from it (docs/operate/recovery.md). "
+        + "If you need this file, restore it from a copy. "
         + $"To start without this transaction and all later ones, truncate it (truncate -s {Position} {_path}) "
         + "and move later logs and snapshots away");
 

@@ -194,6 +194,7 @@ public class TxnLogTearTests
 
         var refusal = Assert.Throws<StorageException>(() => LogFiles.Read(_disk, path)).Message;
         Assert.Contains("restore it from a copy", refusal, StringComparison.Ordinal);
+        Assert.Contains("a member of an ensemble", refusal, StringComparison.Ordinal);
         Assert.Contains($"truncate -s 16 {path}", refusal, StringComparison.Ordinal);
     }
 
