@@ -53,6 +53,75 @@ public sealed class StartDifferenceTests
     }
 
     [Theory, EachServer]
+    public async Task Only_Apache_loses_changes_by_a_dated_copy_of_a_snapshot(ServerKind kind)
+    {
+        await using var server = await ServerProcess.StartAsync(kind);
+        await WriteAndKillAsync(server);
+
+        var snapshot = Path.Combine(server.VersionDirectory, "snapshot");
+        File.Copy($"{snapshot}.0", $"{snapshot}.20261218");
+
+        Assert.Equal(kind == ServerKind.Quoll, await StartsWithAsync(server, "/b"));
+    }
+
+    [Theory, EachServer]
+    public async Task Only_Apache_goes_on_with_a_deleted_log(ServerKind kind)
+    {
+        const int DiskFailed = 5;
+        await using var server = await ServerProcess.StartAsync(kind);
+        using var client = await WireClient.OpenAsync(server.Port);
+        Assert.Equal(0, (await client.CreateAsync("/a", [])).Error);
+
+        File.Delete(Path.Combine(server.VersionDirectory, "log.1"));
+
+        if (kind == ServerKind.Quoll)
+            Assert.Equal(DiskFailed, await server.EndAsync());
+        else
+            Assert.Equal(0, (await client.CreateAsync("/b", [])).Error);
+        await server.StopAsync();
+        Assert.Equal(kind == ServerKind.Quoll, await StartsWithAsync(server, "/a"));
+    }
+
+    [Theory, EachServer]
+    public async Task Only_Apache_keeps_the_reserved_space_of_a_closed_log(ServerKind kind)
+    {
+        await using var server = await ServerProcess.StartAsync(kind, "txnLogSizeLimitInKb=1", "preAllocSize=64");
+        await WriteAndKillAsync(server);
+
+        var length = new FileInfo(Path.Combine(server.VersionDirectory, "log.1")).Length;
+
+        Assert.Equal(kind == ServerKind.Apache, length >= 64 * 1024);
+    }
+
+    [Theory, EachServer]
+    public async Task Only_Apache_shares_its_data_directory_with_a_second_server(ServerKind kind)
+    {
+        await using var first = await ServerProcess.StartAsync(kind);
+        await using var second = ServerProcess.Create(kind);
+        second.Configure([$"dataDir={first.DataDirectory}"]);
+
+        if (kind == ServerKind.Quoll)
+            await AssertRefusesAsync(second, "another server");
+        else
+            Assert.True(await StartsWithAsync(second, "/zookeeper"));
+    }
+
+    [Theory, EachServer]
+    public async Task Only_Quoll_starts_with_the_basic_election(ServerKind kind)
+    {
+        await using var server = ServerProcess.Create(kind);
+        var line = $"server.1=127.0.0.1:{LoopbackPorts.Free()}:{LoopbackPorts.Free()}";
+        server.Configure([line, "standaloneEnabled=false", "initLimit=10", "syncLimit=5", "electionAlg=0"]);
+        var id = Path.Combine(server.DataDirectory, "myid");
+        await File.WriteAllTextAsync(id, "1", TestContext.Current.CancellationToken);
+
+        if (kind == ServerKind.Quoll)
+            Assert.True(await StartsWithAsync(server, "/zookeeper"));
+        else
+            await AssertRefusesAsync(server, "Invalid electionAlg value");
+    }
+
+    [Theory, EachServer]
     public async Task Only_Apache_serves_with_an_RSA_key_of_1024_bits(ServerKind kind)
     {
         using var authority = await OpenSslAuthority.StartAsync();
