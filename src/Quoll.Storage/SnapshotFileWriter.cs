@@ -16,7 +16,9 @@ public sealed class SnapshotFileWriter : IDisposable
     internal const int Version = 2;
     internal const int HeaderLength = 16;
     internal const string TemporaryPrefix = "writing.";
-    private const int SyncEvery = 16 * 1024 * 1024;
+
+    // On a shared disk, the log's syncs wait behind each of these.
+    private const int SyncEvery = 4 * 1024 * 1024;
 
     private readonly IDisk _disk;
     private readonly string _directory;
