@@ -1,3 +1,5 @@
+using Quoll.Testing.Hosting;
+
 namespace Quoll.Testing;
 
 /// <summary>A clock that stands still until the test moves it. Pass it to a <see cref="TestEnsemble"/>, and to the code under test as its
@@ -17,7 +19,6 @@ public sealed class TestClock : TimeProvider
     private readonly Lock _advancing = new();
     private readonly PriorityQueue<(ClockTimer Timer, int Version), (long Due, long Order)> _timers = new();
     private readonly DateTimeOffset _start;
-    private Action _settle = () => { };
     private long _now;
     private long _order;
 
@@ -29,7 +30,7 @@ public sealed class TestClock : TimeProvider
 
     /// <summary>Creates a clock that starts at a given time.</summary>
     /// <param name="start">The start time.</param>
-    public TestClock(DateTimeOffset start) => _start = start;
+    public TestClock(DateTimeOffset start) => (_start, Work) = (start, new ClientWork(this));
 
     /// <summary>Always UTC.</summary>
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
@@ -70,11 +71,11 @@ public sealed class TestClock : TimeProvider
         lock (_advancing)
         {
             var target = GetTimestamp() + by.Ticks;
-            Settle();
+            Work.Settle();
             while (TakeDue(target) is { } timer)
             {
                 Fire(timer);
-                Settle();
+                Work.Settle();
             }
 
             lock (_gate)
@@ -85,18 +86,8 @@ public sealed class TestClock : TimeProvider
     /// <summary>True if the current thread runs a timer of this clock.</summary>
     internal bool IsFiringHere => _firing == this;
 
-    /// <summary>Adds a callback that runs before each timer and waits for work that is due at the current time.</summary>
-    internal void AddSettling(Action settle)
-    {
-        lock (_gate)
-            _settle += settle;
-    }
-
-    internal void RemoveSettling(Action settle)
-    {
-        lock (_gate)
-            _settle = (Action)Delegate.Remove(_settle, settle)!;
-    }
+    /// <summary>The work of the clients of all ensembles with this clock.</summary>
+    internal ClientWork Work { get; }
 
     private void Fire(ClockTimer timer)
     {
@@ -110,15 +101,6 @@ public sealed class TestClock : TimeProvider
         {
             _firing = outer;
         }
-    }
-
-    private void Settle()
-    {
-        Action settle;
-        lock (_gate)
-            settle = _settle;
-
-        settle();
     }
 
     private ClockTimer? TakeDue(long target)

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net.Sockets;
 using Quoll.Client;
 using Quoll.Core;
@@ -17,7 +18,6 @@ public sealed class TestEnsemble : IAsyncDisposable
 {
     private const int ClientPort = 2181;
     private readonly EventLoop _loop;
-    private readonly Settling _settling;
     private readonly TestEnsembleOptions _options;
     private readonly TestClock? _clock;
     private Exception? _failure;
@@ -30,8 +30,6 @@ public sealed class TestEnsemble : IAsyncDisposable
         _options = options;
         _loop = new EventLoop(options.TimeProvider, tick / 2, maxStep: tick) { OnFailure = e => _failure = e };
         _clock = options.TimeProvider as TestClock;
-        _settling = new Settling(_loop, _clock);
-        _clock?.AddSettling(_settling.Wait);
         var network = new PeerNetwork(_loop);
         Faults = new TestFaults(this, network);
         var members = Enumerable.Range(1, options.Servers).Select(MemberOf).ToList();
@@ -65,6 +63,8 @@ public sealed class TestEnsemble : IAsyncDisposable
     /// gives up within a tick. Until then there may be two leaders, and this is the newer one.</summary>
     public TestServer? Leader => _loop.Ask(
         () => Servers.Where(server => server.Process.IsLeading).MaxBy(server => server.Process.Peer!.LeadsInEpoch ?? 0));
+
+    private PipeScheduler Scheduler => _clock?.Work ?? PipeScheduler.ThreadPool;
 
     /// <summary>Creates an ensemble, starts its servers, and waits until all of them serve clients. This takes no time of their
     /// clock.</summary>
@@ -124,7 +124,7 @@ public sealed class TestEnsemble : IAsyncDisposable
             ConnectionString = ConnectionString,
             Connect = ConnectAsync,
             TimeProvider = _options.TimeProvider,
-            Schedule = _settling.Work.Schedule,
+            Schedule = item => Scheduler.Schedule(static next => ((IThreadPoolWorkItem)next!).Execute(), item),
             ReconnectsAtOnce = _clock is not null,
             GoesOnInline = _clock is not null,
         };
@@ -159,8 +159,7 @@ public sealed class TestEnsemble : IAsyncDisposable
         var leader = NotifyLeader(peer => peer.TryExpire(sessionId) ? null : $"there is no session 0x{sessionId:x}");
         await WaitAsync(() => !IsSame(leader) || !leader.Peer.HasSession(sessionId), cancellationToken).ConfigureAwait(false);
         ThrowIfDeposed(leader);
-        if (_clock is not null)
-            _settling.Wait();
+        _clock?.Work.Settle();
     }
 
     /// <summary>Sets the number of the next sequential znode below a parent, on all servers, to test large numbers. Numbers stop at
@@ -195,7 +194,6 @@ public sealed class TestEnsemble : IAsyncDisposable
         if (_disposed)
             return;
         _disposed = true;
-        _clock?.RemoveSettling(_settling.Wait);
         _loop.Do(() =>
         {
             foreach (var server in Servers)
@@ -231,7 +229,7 @@ public sealed class TestEnsemble : IAsyncDisposable
     }
 
     internal MemoryConnection NewConnection(ServerProcess server) =>
-        new(_loop, server, Faults.Replies, _settling.Work, () => Faults.ClientDelay);
+        new(_loop, server, Faults.Replies, Scheduler, () => Faults.ClientDelay);
 
     internal void Do(Action what)
     {

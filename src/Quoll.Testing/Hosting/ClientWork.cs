@@ -1,168 +1,165 @@
+using System.Diagnostics;
 using System.IO.Pipelines;
 
 namespace Quoll.Testing.Hosting;
 
-/// <summary>The work items of the ensemble's clients, which run on the thread pool. This class knows whether any are unfinished. A thread
-/// that waits for them runs those that the pool has not started.</summary>
+/// <summary>
+/// The work items of all clients that share a clock. They run on the thread pool, or on a thread that waits for them.
+/// </summary>
 /// <remarks>
 /// If a task completes while a caller begins to await it, the caller continues without a work item, and this class
-/// cannot track it. With a clock that is moved by hand, no item therefore starts while a caller can be on its way to an
-/// <c>await</c>. A running item holds the queue until it ends, a timer of the clock until a thread waits for the work,
-/// and any other scheduler for a moment. Each hold has a time limit, so that callers that block their thread also get
-/// their answers.
+/// cannot track it. So no item starts while a caller can be on its way to an <c>await</c>: a thread that runs or
+/// schedules an item holds the queue, until its own item ends, it waits for the work, or it is idle. Each hold has a
+/// time limit, too.
 /// </remarks>
-/// <param name="loop">The ensemble's loop, which checks its conditions again when an item ends.</param>
-/// <param name="clock">The clock that is moved by hand; null if there is none.</param>
-internal sealed class ClientWork(EventLoop loop, TestClock? clock) : PipeScheduler, IThreadPoolWorkItem
+internal sealed class ClientWork(TestClock clock) : PipeScheduler, IThreadPoolWorkItem
 {
-    private const int MaxLooks = 100;
-    private const int MaxBlockedLooks = 5;
-    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(20);
-    private static readonly object Elsewhere = new();
+    /// <summary>Ends a wait for work that itself waits for the clock. Other work takes far less.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    /// <summary>For items and the clock's timers. Their holds end by themselves, unless a caller blocks.</summary>
+    private static readonly Patience Inside = new(TimeSpan.FromMilliseconds(20), IdleLooks: 5, MaxLooks: 100);
+
+    /// <summary>For other threads, which may have turned to other work long since.</summary>
+    private static readonly Patience Outside = new(TimeSpan.FromMilliseconds(1), IdleLooks: 1, MaxLooks: 25);
 
     [ThreadStatic]
     private static Item? _current;
 
-    private readonly Lock _gate = new();
+    private readonly object _gate = new();
     private readonly HashSet<Item> _open = [];
     private readonly Queue<Item> _queue = new();
     private readonly List<Hold> _holds = [];
 
-    /// <summary>True if an item waits only for a thread.</summary>
-    public bool CanRunOne
+    private bool CanRunOne => _holds.Count == 0 && _queue.Count > 0;
+
+    /// <summary>
+    /// Returns when clients have read what has arrived and finished their work, or when the time limit has passed.
+    /// Otherwise, a client could time out although its answer has arrived.
+    /// </summary>
+    public void Settle()
     {
-        get
-        {
-            lock (_gate)
-                return _holds.Count == 0 && _queue.Count > 0;
-        }
+        var began = Stopwatch.GetTimestamp();
+        while (WaitForItem(began) is { } item)
+            item.Run();
     }
 
-    /// <summary>Returns a check whether all items are done, except those that the current thread is running: a caller that continues inside
-    /// an item may move the clock. Call this for each wait, on the thread that waits.</summary>
-    public Func<bool> NothingElseIsOpen()
+    /// <summary>Resumes a client that can read now, or one of its callers.</summary>
+    public override void Schedule(Action<object?> action, object? state)
     {
-        var own = new HashSet<Item>();
-        for (var item = _current; item is not null; item = item.Outer)
-            own.Add(item);
-        return () =>
-        {
-            lock (_gate)
-                return _open.IsSubsetOf(own);
-        };
-    }
-
-    /// <summary>Runs one waiting item. Returns false if there is none, or if the queue is held.</summary>
-    public bool TryRunOne()
-    {
-        Item item;
-        lock (_gate)
-        {
-            if (!CanRunOne)
-                return false;
-            item = _queue.Dequeue();
-            HoldFor(item);
-        }
-
-        item.Run();
-        return true;
-    }
-
-    /// <summary>Ends the holds that the current thread has caused. It calls this before it waits.</summary>
-    public void ReleaseHeld() => Release(hold => hold.Thread == Thread.CurrentThread);
-
-    /// <summary>Stops tracking all unfinished items.</summary>
-    public void GiveUp()
-    {
-        lock (_gate)
-            _open.Clear();
-    }
-
-    public void Schedule(IThreadPoolWorkItem item) => Schedule(item.Execute);
-
-    /// <summary>Resumes a client that can read now.</summary>
-    public override void Schedule(Action<object?> action, object? state) => Schedule(() => action(state));
-
-    void IThreadPoolWorkItem.Execute() => TryRunOne();
-
-    private void Schedule(Action what)
-    {
-        var item = new Item(this, what);
+        var item = new Item(this, () => action(state));
         lock (_gate)
         {
             _open.Add(item);
             _queue.Enqueue(item);
-            HoldFor(_current ?? (clock is { IsFiringHere: true } ? clock : Elsewhere));
-        }
+            var running = RunningHere().FirstOrDefault(_open.Contains);
+            HoldFor(running, running is not null || clock.IsFiringHere ? Inside : Outside);
 
-        OfferToPool();
+            // A thread of the pool usually takes this itself as soon as it is free, and so ends its hold.
+            if (running is null)
+                System.Threading.ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
+        }
     }
 
-    private void HoldFor(object cause)
+    void IThreadPoolWorkItem.Execute()
     {
-        if (clock is null || _holds.Exists(hold => hold.Cause == cause && hold.Thread == Thread.CurrentThread))
+        Item? item;
+        lock (_gate)
+        {
+            Release(hold => hold.Thread == Thread.CurrentThread);
+            item = CanRunOne ? Take() : null;
+        }
+
+        item?.Run();
+    }
+
+    // A caller that continues inside an item may move the clock.
+    private static IEnumerable<Item> RunningHere()
+    {
+        for (var item = _current; item is not null; item = item.Outer)
+            yield return item;
+    }
+
+    // Returns null when the wait is over.
+    private Item? WaitForItem(long began)
+    {
+        lock (_gate)
+        {
+            Release(hold => hold.Thread == Thread.CurrentThread);
+            while (!_open.IsSubsetOf(RunningHere()))
+            {
+                if (CanRunOne)
+                    return Take();
+                var left = MaxWait - Stopwatch.GetElapsedTime(began);
+                if (left <= TimeSpan.Zero || !Monitor.Wait(_gate, left))
+                    _open.Clear();
+            }
+
+            return null;
+        }
+    }
+
+    private Item Take()
+    {
+        var item = _queue.Dequeue();
+        HoldFor(item, Inside);
+        return item;
+    }
+
+    private void HoldFor(Item? running, Patience patience)
+    {
+        if (_holds.Exists(hold => hold.Running == running && hold.Thread == Thread.CurrentThread))
             return;
-        var hold = new Hold(cause, Thread.CurrentThread);
+        var hold = new Hold(running, Thread.CurrentThread);
         _holds.Add(hold);
-        _ = ReleaseLaterAsync(hold);
+        _ = ReleaseLaterAsync(hold, patience);
     }
 
-    // On a busy machine, a thread that has not reached its await may only be slow. Only a blocked one needs its answer.
-    private async Task ReleaseLaterAsync(Hold hold)
+    // On a busy machine, a thread that has not reached its await may only be slow. Only an idle one needs its answer.
+    private async Task ReleaseLaterAsync(Hold hold, Patience patience)
     {
-        var (pause, looks) = hold.Cause == Elsewhere ? (Moment, 1) : (BetweenLooks, MaxLooks);
-        for (var blocked = 0; looks > 0 && blocked < MaxBlockedLooks && IsInForce(hold); looks--)
+        for (var (looks, idle) = (0, 0); looks < patience.MaxLooks && idle < patience.IdleLooks; looks++)
         {
-            // The caller has the gate, which Release must not have.
-            await Task.Delay(pause).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            blocked = hold.Thread.ThreadState.HasFlag(ThreadState.WaitSleepJoin) ? blocked + 1 : 0;
+            await Task.Delay(patience.BetweenLooks).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            idle = hold.IsIdle ? idle + 1 : 0;
+            lock (_gate)
+            {
+                if (!_holds.Contains(hold))
+                    return;
+            }
         }
 
-        Release(each => each == hold);
-    }
-
-    private bool IsInForce(Hold hold)
-    {
         lock (_gate)
-            return _holds.Contains(hold);
-    }
-
-    private void Release(Predicate<Hold> which)
-    {
-        lock (_gate)
-        {
-            if (_holds.RemoveAll(which) == 0)
-                return;
-        }
-
-        OfferToPool();
-        WakeWaiters();
+            Release(each => each == hold);
     }
 
     private void OnDone(Item item)
     {
         lock (_gate)
+        {
             _open.Remove(item);
-
-        Release(hold => hold.Cause == item);
-        WakeWaiters();
+            Release(hold => hold.Running == item);
+        }
     }
 
-    private void OfferToPool()
+    private void Release(Predicate<Hold> which)
     {
-        if (CanRunOne)
+        if (_holds.RemoveAll(which) > 0 && CanRunOne)
             System.Threading.ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        Monitor.PulseAll(_gate);
     }
 
-    private void WakeWaiters() => loop.Do(() => { });
+    private sealed record Patience(TimeSpan BetweenLooks, int IdleLooks, int MaxLooks);
 
-    private sealed class Hold(object cause, Thread thread)
+    private sealed class Hold(Item? running, Thread thread)
     {
-        /// <summary>A running item, the clock, or <see cref="Elsewhere"/>.</summary>
-        public object Cause => cause;
+        public Item? Running => running;
 
         public Thread Thread => thread;
+
+        /// <summary>True if the thread is blocked, or is free to ask this itself.</summary>
+        public bool IsIdle =>
+            thread == Thread.CurrentThread || thread.ThreadState.HasFlag(System.Threading.ThreadState.WaitSleepJoin);
     }
 
     private sealed class Item(ClientWork work, Action what)

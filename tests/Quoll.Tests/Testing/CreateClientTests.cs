@@ -87,6 +87,29 @@ public sealed class CreateClientTests
     }
 
     [Fact]
+    public async Task The_clock_waits_for_a_caller_that_alternates_between_two_ensembles()
+    {
+        await using var here = await StartAsync(1);
+        await using var there = await StartAsync(1);
+        await using var first = here.CreateClient();
+        await using var second = there.CreateClient();
+        var began = _clock.GetTimestamp();
+        Task<TimeSpan>? calling = null;
+        using var start = _clock.CreateTimer(_ => calling = CallAsync(), null, TimeSpan.Zero, default);
+
+        _clock.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(TimeSpan.Zero, await calling!);
+
+        async Task<TimeSpan> CallAsync()
+        {
+            foreach (var client in (ZooKeeperClient[])[first, second, first, second, first, second, first])
+                await client.ExistsAsync("/", TestContext.Current.CancellationToken).ConfigureAwait(false);
+            return _clock.GetElapsedTime(began);
+        }
+    }
+
+    [Fact]
     public async Task A_client_whose_server_stops_connects_to_another_as_time_passes()
     {
         await using var zk = await StartAsync(3);
