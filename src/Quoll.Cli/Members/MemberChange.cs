@@ -184,7 +184,8 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
             ? waiting
             : throw new ShellException(
                 $"Nothing was changed: {problem}.\nStart the new server with its own line and those of the others, "
-                + "and run this command again. quoll reconfig --force adds it without data.");
+                + "and run this command again. If it runs, quoll status and its log say why it stays out.\n"
+                + "quoll reconfig --force adds it without data.");
     }
 
     // A server is idle if it runs and has no leader. Servers whose address for clients is unknown are not checked.

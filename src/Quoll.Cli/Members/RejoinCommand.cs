@@ -71,8 +71,12 @@ internal static class RejoinCommand
         else if (wait == TimeSpan.Zero)
             invocation.Console.Line("The server waits for the new history.");
         else
-            throw new ShellException("The server still waits for the new history. That needs a leader, and so a quorum.");
+            throw StillWaits();
     }
+
+    private static ShellException StillWaits() => new(
+        "The server still waits for the new history. That needs a leader, and so a quorum.\n"
+        + "With TLS or Kerberos between the servers, the leader also needs this server's line: add it.");
 
     private static async Task<bool> ReachesAsync(Rejoining rejoining, RejoinProgress step, TimeSpan wait, CancellationToken stop)
     {
