@@ -55,13 +55,27 @@ internal sealed class Connection
             // The program may return the same options for all servers.
             var settings = (SslClientAuthenticationOptions)MemberwiseClone(tls());
             settings.TargetHost ??= server.Host;
-            await secured.AuthenticateAsClientAsync(settings, cancellation).ConfigureAwait(false);
+            await ShakeHandsAsync(secured, settings, cancellation).ConfigureAwait(false);
             return secured;
         }
         catch
         {
             await secured.DisposeAsync().ConfigureAwait(false);
             throw;
+        }
+    }
+
+    private static async Task ShakeHandsAsync(
+        SslStream stream, SslClientAuthenticationOptions settings, CancellationToken cancellation)
+    {
+        try
+        {
+            await stream.AuthenticateAsClientAsync(settings, cancellation).ConfigureAwait(false);
+        }
+        catch (IOException e)
+        {
+            throw new IOException(
+                $"the TLS handshake broke off; this port may not use TLS, or refuse this client: {e.Message}", e);
         }
     }
 

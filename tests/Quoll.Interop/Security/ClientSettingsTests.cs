@@ -39,6 +39,21 @@ public sealed class ClientSettingsTests
     }
 
     [Fact]
+    public async Task The_error_of_TLS_on_a_plain_port_names_that_cause()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        await using var services = Build([$"ConnectionString={server.Address}", "Tls=true", "RequestTimeout=00:00:03"]);
+        var client = services.GetRequiredService<ZooKeeperClient>();
+        var first = client.ExistsAsync("/").AsTask();
+        await server.UntilSaidAsync("it speaks TLS");
+
+        var failure = await Assert.ThrowsAsync<RequestTimeoutException>(() => client.ExistsAsync("/").AsTask());
+
+        Assert.Contains("this port may not use TLS", failure.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<RequestTimeoutException>(() => first);
+    }
+
+    [Fact]
     public void The_file_with_a_wrong_key_is_named()
     {
         using var authority = new TestAuthority();
