@@ -1,3 +1,4 @@
+using Quoll.Interop.Config;
 using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
 
@@ -72,7 +73,7 @@ public sealed class KillTests
     [Fact]
     public async Task A_leader_that_was_suspended_while_another_was_elected_acknowledges_nothing()
     {
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "keepConnections=false"));
         await ensemble.ExplainAsync(async () =>
         {
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
@@ -102,6 +103,31 @@ public sealed class KillTests
             Assert.Null(await after.GetAsync("/stale"));
             await load.FinishAsync();
         });
+    }
+
+    [Fact]
+    public async Task A_suspended_leader_that_keeps_its_connections_answers_only_through_its_successor()
+    {
+        const int BadVersion = -103;
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, Observations.LastingSessions));
+        var old = await ensemble.LeaderAsync();
+        var others = ensemble.Servers.Where(server => server != old).ToList();
+        using var before = await RawSession.OpenAsync(old.EndPoint);
+        Assert.Equal(0, (await before.CreateAsync("/a", "0")).Error);
+        old.Suspend();
+        var stale = before.SetAsync("/a", "stale", 0);
+        await ensemble.AgreeAsync(others);
+        using (var session = await RawSession.OpenAsync(others[0].EndPoint))
+            Assert.Equal(0, (await session.SetAsync("/a", "newer", 0)).Error);
+
+        old.Resume();
+
+        // The connection stays only if the server follows the new leader in time.
+        if (await Record.ExceptionAsync(() => stale) is not IOException)
+            Assert.Equal(BadVersion, (await stale).Error);
+        await ensemble.AgreeAsync();
+        using var after = await RawSession.OpenAsync(old.EndPoint);
+        Assert.Equal("newer", (await after.GetAsync("/a"))?.Data);
     }
 
     private static async Task<ServerProcess> VictimAsync(EnsembleRun ensemble, bool isLeader)
