@@ -156,8 +156,9 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
             },
             () => string.Join("\n----\n", views.Select(view => string.Join(
                 '\n', view.Znodes.Where(line => !views.TrueForAll(other => other.Znodes.Contains(line))).Take(5)))));
+        var output = string.Join('\n', _servers.Select(server => server.WholeOutput));
         foreach (var (server, view) in _servers.Zip(views))
-            view.AssertDigestsFit(server.Kind, server);
+            view.AssertDigestsFit(server.Kind, server, output);
     }
 
     public async ValueTask DisposeAsync()

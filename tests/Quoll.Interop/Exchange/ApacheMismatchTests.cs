@@ -24,6 +24,10 @@ public sealed class ApacheMismatchTests
         ["same"] = End("11", "99"),
         ["other-zxid"] = End("10", "99"),
         ["other-digest"] = End("11", "98"),
+        ["elected"] = Peer + "INFO Learner - FOLLOWING - LEADER ELECTION TOOK - 20 MS",
+        ["from-apache"] = Peer + "INFO Learner - Getting a snapshot from leader 0x10",
+        ["from-quoll"] = Peer + "INFO Learner - Getting a snapshot from leader 0x1",
+        ["AGAIN"] = Commit + "WARN DataTree - Message:Digests are not matching. Value is Zxid. Value:18",
         ["COMMIT"] = Commit + Mismatch,
         ["PEER"] = Peer + Mismatch,
         ["MAIN"] = "[main] " + Mismatch,
@@ -45,11 +49,17 @@ public sealed class ApacheMismatchTests
     [InlineData("own other-digest MAIN", MismatchCause.Unknown)]
     [InlineData("own same own MAIN", MismatchCause.Unknown)]
     [InlineData("own same COMMIT", MismatchCause.Unknown)]
-    public void The_entries_before_a_mismatch_show_its_cause(string entries, MismatchCause cause)
+    [InlineData("from-apache PEER serve", MismatchCause.FuzzySnapshotOfLeader)]
+    [InlineData("from-apache PEER serve AGAIN", MismatchCause.FuzzySnapshotOfLeader, MismatchCause.Unknown)]
+    [InlineData("from-apache serve COMMIT", MismatchCause.Unknown)]
+    [InlineData("from-apache elected PEER", MismatchCause.Unknown)]
+    [InlineData("from-quoll PEER serve", MismatchCause.Unknown)]
+    public void The_entries_before_a_mismatch_show_its_cause(string entries, params MismatchCause[] causes)
     {
+        const string Leader = "INFO LearnerHandler - Sending snapshot … send zxid of db as 0x10, 1 concurrent";
         var output = string.Join('\n', entries.Split(' ').Select(name => Entries[name]));
 
-        Assert.Equal([cause], ApacheMismatches.In(output, new HashSet<string> { "/own" }));
+        Assert.Equal(causes, ApacheMismatches.In(output, new HashSet<string> { "/own" }, Leader));
     }
 
     [Fact]

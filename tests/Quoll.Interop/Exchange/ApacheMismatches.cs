@@ -20,26 +20,37 @@ public enum MismatchCause
     /// ahead of its digest, until the server has replayed that transaction.
     /// </summary>
     SnapshotAhead,
+
+    /// <summary>
+    /// A learner of 3.9.4 checks the transactions that follow a leader's snapshot. If that leader is Apache's, the
+    /// snapshot may have later changes already. The digests match again when the learner has applied these.
+    /// </summary>
+    FuzzySnapshotOfLeader,
 }
 
 /// <summary>Finds the digest mismatches in the output of Apache's server, and the cause of each.</summary>
-internal sealed partial class ApacheMismatches(IReadOnlySet<string> ownSnapshots)
+internal sealed partial class ApacheMismatches(IReadOnlySet<string> ownSnapshots, string leadersOutput)
 {
     private const string Mismatch = "First digest mismatch on txn";
+    private const string AnyMismatch = "Digests are not matching";
     private bool _hasLostLeader;
     private bool _isLeaving;
     private bool _commitThreadLingers;
     private bool _isOwnSnapshot;
+    private bool _completesFuzzySnapshot;
     private (long Zxid, string Digest)? _snapshotEnd;
 
     /// <param name="output">The server's output.</param>
     /// <param name="ownSnapshots">The paths of the snapshots that Apache's server wrote itself.</param>
-    public static List<MismatchCause> In(string output, IReadOnlySet<string> ownSnapshots)
+    /// <param name="leadersOutput">The output of all servers that may have sent it a snapshot.</param>
+    public static List<MismatchCause> In(string output, IReadOnlySet<string> ownSnapshots, string leadersOutput = "")
     {
-        var (reader, causes) = (new ApacheMismatches(ownSnapshots), new List<MismatchCause>());
+        var (reader, causes) = (new ApacheMismatches(ownSnapshots, leadersOutput), new List<MismatchCause>());
         foreach (var entry in EntryStart().Split(output))
         {
-            if (entry.Contains(Mismatch, StringComparison.Ordinal))
+            // Nothing bounds the number of mismatches in a fuzzy snapshot, so each later one needs a cause, too.
+            var sought = causes.Contains(MismatchCause.FuzzySnapshotOfLeader) ? AnyMismatch : Mismatch;
+            if (entry.Contains(sought, StringComparison.Ordinal))
                 causes.Add(reader.CauseOf(entry));
             else
                 reader.Follow(entry);
@@ -53,6 +64,11 @@ internal sealed partial class ApacheMismatches(IReadOnlySet<string> ownSnapshots
         // Only a server that starts logs on its main thread.
         if (IsFrom("main]", entry))
             (_isLeaving, _commitThreadLingers) = (false, false);
+
+        if (SnapshotReceived().Match(entry) is { Success: true } received)
+            _completesFuzzySnapshot = IsSentByApache(received.Groups["zxid"].Value);
+        else if (Has("Configuring CommitProcessor") || Has("LEADER ELECTION TOOK"))
+            _completesFuzzySnapshot = false;
 
         if (Has("Exception when following the leader") || Has("Exception when observing the leader"))
             (_hasLostLeader, _isLeaving) = (true, true);
@@ -79,6 +95,9 @@ internal sealed partial class ApacheMismatches(IReadOnlySet<string> ownSnapshots
             return IsAtEndOfOwnSnapshot(entry) ? MismatchCause.SnapshotAhead : MismatchCause.Unknown;
         }
 
+        if (_completesFuzzySnapshot)
+            return MismatchCause.FuzzySnapshotOfLeader;
+
         // The server does not wait for its commit thread, which can finish its last change after the election begins.
         var isLastCommit = _commitThreadLingers && IsFrom("CommitProcessor", entry);
         return _isLeaving || isLastCommit ? MismatchCause.LostLeader : MismatchCause.Unknown;
@@ -94,6 +113,9 @@ internal sealed partial class ApacheMismatches(IReadOnlySet<string> ownSnapshots
         return _snapshotEnd == (zxid, txn.Groups["digest"].Value);
     }
 
+    private bool IsSentByApache(string zxid) =>
+        leadersOutput.Contains($"send zxid of db as {zxid},", StringComparison.Ordinal);
+
     private static bool IsFrom(string thread, string entry) => entry.StartsWith($"[{thread}", StringComparison.Ordinal);
 
     // An entry begins with the name of its thread in brackets, and may have several lines.
@@ -102,6 +124,9 @@ internal sealed partial class ApacheMismatches(IReadOnlySet<string> ownSnapshots
 
     [GeneratedRegex("FileSnap - Reading snapshot (?<path>.+)")]
     private static partial Regex SnapshotRead();
+
+    [GeneratedRegex("Getting a snapshot from leader (?<zxid>0x[0-9a-f]+)")]
+    private static partial Regex SnapshotReceived();
 
     [GeneratedRegex(@"The digest in the snapshot .* zxid as 0x(?<zxid>[0-9a-f]+), and digest value as (?<digest>\d+)")]
     private static partial Regex SnapshotDigest();

@@ -46,12 +46,13 @@ internal sealed partial record ServerView(IReadOnlyList<string> Znodes, IReadOnl
     /// </summary>
     /// <param name="writer">The kind of server whose snapshots it may have read.</param>
     /// <param name="server">The server of this view.</param>
-    public void AssertDigestsFit(ServerKind writer, ServerProcess server)
+    /// <param name="leadersOutput">The output of all servers that may have sent it a snapshot.</param>
+    public void AssertDigestsFit(ServerKind writer, ServerProcess server, string leadersOutput = "")
     {
         var output = server.Output;
-        var logged = ApacheMismatches.In(server.WholeOutput, server.ApacheSnapshots);
+        var logged = ApacheMismatches.In(server.WholeOutput, server.ApacheSnapshots, leadersOutput);
         Assert.False(logged.Contains(MismatchCause.Unknown), $"no bug of Apache's explains a mismatch\n{output}");
-        if (logged.Contains(MismatchCause.LostLeader))
+        if (logged.Contains(MismatchCause.LostLeader) || logged.Contains(MismatchCause.FuzzySnapshotOfLeader))
             return;
 
         // Apache's server counts a snapshot that is ahead twice: for the snapshot's digest, and for the transaction's.

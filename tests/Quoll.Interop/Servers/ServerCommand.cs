@@ -45,6 +45,7 @@ internal static class ServerCommand
 
         // A few lines for each start and election, from which ApacheMismatches finds the cause of a digest mismatch.
         .. ((string[])["DataTree", "persistence.FileSnap", "quorum.CommitProcessor"])
+            .Concat(ApacheRelease.Is39 ? ["quorum.Learner", "quorum.LearnerHandler"] : [])
             .Select(name => $"-Dorg.slf4j.simpleLogger.log.org.apache.zookeeper.server.{name}=info"),
         "-cp",
         string.Join(':', Jars),
