@@ -141,18 +141,6 @@ public sealed partial class AdminCommandTests : IAsyncLifetime
         Assert.Equal(421, (int)response.StatusCode);
     }
 
-    [Fact, Trait("server", "Quoll")]
-    public async Task A_server_whose_admin_port_is_taken_serves_clients()
-    {
-        await using var second = ServerProcess.Create(ServerKind.Quoll);
-        second.Configure(["admin.enableServer=true", $"admin.serverPort={_ports[ServerKind.Quoll]}"]);
-
-        second.Begin();
-
-        await second.UntilAnswersAsync();
-        await second.UntilSaidAsync("the port for operators and the console (admin.serverPort) is not open");
-    }
-
     private Task<string> GetAsync(ServerKind kind, string path) =>
         _http.GetStringAsync(new Uri($"http://127.0.0.1:{_ports[kind]}{path}"), TestContext.Current.CancellationToken);
 

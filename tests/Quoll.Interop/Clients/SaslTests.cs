@@ -63,11 +63,17 @@ public sealed class SaslTests : IDisposable
     }
 
     /// <summary>Apache's server before 3.9.3 accepts it: ZOOKEEPER-4839.</summary>
-    [Fact, Trait("server", "Quoll")]
-    public async Task An_unknown_user_is_refused_with_the_password_of_the_last_one_too()
+    [Theory, EachServer]
+    public async Task An_unknown_user_is_refused_with_the_password_of_the_last_one_too(ServerKind kind)
     {
-        await using var server = await StartAsync(ServerKind.Quoll);
+        await using var server = await StartAsync(kind);
         await using var bob = await ConnectAsync(server, "bob", "bobsecret");
+        if (kind == ServerKind.Apache && !ApacheRelease.Is39)
+        {
+            await using var mallory = await ConnectAsync(server, "mallory", "bobsecret");
+            Assert.Contains(new Identity("sasl", "mallory"), await mallory.WhoAmIAsync());
+            return;
+        }
 
         await KazooRefusedAsync(server, "mallory", "bobsecret");
         await RefusedAsync(server, "mallory", "bobsecret");

@@ -1,5 +1,6 @@
 using Quoll.Interop.Config;
 using Quoll.Interop.Crash;
+using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Compare;
@@ -29,6 +30,20 @@ public sealed class RequestDifferenceTests(ServerPair servers) : IClassFixture<S
         var first = await client.ReadFrameAsync();
         Assert.NotNull(first);
         Assert.Equal(kind == ServerKind.Apache, new JuteParser(first).Int() == EventXid);
+    }
+
+    [Theory, EachServer]
+    public async Task Only_a_newer_Apache_takes_no_zxid_for_a_truncated_change(ServerKind kind)
+    {
+        const int MarshallingError = -5;
+        await using var server = await ServerProcess.StartAsync(kind);
+        using var client = await WireClient.OpenAsync(server.Port);
+
+        var reply = await client.CallAsync(Create, body => body.String("/short"));
+
+        // The session has the zxid 1.
+        var zxid = kind == ServerKind.Apache && ApacheRelease.Is39 ? 1 : 2;
+        Assert.Equal((MarshallingError, zxid), (reply.Error, reply.Zxid));
     }
 
     [Theory, EachServer]

@@ -1,13 +1,16 @@
+using System.Net;
+using System.Net.Sockets;
 using Quoll.Interop.Admin;
 using Quoll.Interop.Config;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Faults;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
+using static Quoll.Interop.Compare.Starts;
 
 namespace Quoll.Interop.Compare;
 
-/// <summary>Files and settings with which the servers start differently, as docs/start/differences.md says.</summary>
+/// <summary>Settings with which the servers start differently, as docs/start/differences.md says.</summary>
 public sealed class StartDifferenceTests
 {
     [Theory, EachServer]
@@ -22,88 +25,89 @@ public sealed class StartDifferenceTests
     }
 
     [Theory, EachServer]
-    public async Task Only_Quoll_starts_if_all_snapshots_are_damaged(ServerKind kind)
+    public async Task Only_Quoll_finds_its_line_without_myid(ServerKind kind)
     {
-        await using var server = await ServerProcess.StartAsync(kind);
-        await WriteAndKillAsync(server);
-        foreach (var snapshot in Directory.GetFiles(server.VersionDirectory, "snapshot.*"))
-            await File.WriteAllTextAsync(snapshot, "damaged", TestContext.Current.CancellationToken);
+        using var lan = Lan.Create(3);
+        await using var server = ServerProcess.Create(kind, lan.PlaceOf(2));
+        var lines = Enumerable.Range(1, 3).Select(id => $"server.{id}={lan.PlaceOf(id).Address}:2888:3888");
+        server.Configure([.. lines, "initLimit=10", "syncLimit=5"]);
 
-        if (kind == ServerKind.Quoll)
-            Assert.True(await StartsWithAsync(server, "/b"));
-        else
-            await AssertRefusesAsync(server, "No snapshot found");
+        if (kind == ServerKind.Apache)
+        {
+            await AssertRefusesAsync(server, "myid file is missing");
+            return;
+        }
+
+        server.Begin();
+        await server.UntilSaidAsync("listening for clients");
+        Assert.Equal("2\n", await File.ReadAllTextAsync(Path.Combine(server.DataDirectory, "myid")));
     }
 
     [Theory, EachServer]
-    public async Task Only_an_older_Apache_starts_with_a_gap_in_its_log(ServerKind kind)
+    public async Task Only_Quoll_reads_a_key_with_the_prefix_of_its_Java_property(ServerKind kind)
     {
-        await using var server = await ServerProcess.StartAsync(kind, "txnLogSizeLimitInKb=1", "preAllocSize=64");
-        await WriteAndKillAsync(server);
-
-        // The session has the zxid 1, so this file has /b.
-        File.Delete(Assert.Single(Directory.GetFiles(server.VersionDirectory, "log.3")));
-
-        if (kind == ServerKind.Quoll)
-            await AssertRefusesAsync(server, "the log between them is missing");
-        else if (ApacheRelease.Is39)
-            await AssertRefusesAsync(server, "0x4 is not the next proposal of 0x2");
-        else
-            Assert.False(await StartsWithAsync(server, "/b"));
-    }
-
-    [Theory, EachServer]
-    public async Task Only_Apache_loses_changes_by_a_dated_copy_of_a_snapshot(ServerKind kind)
-    {
-        await using var server = await ServerProcess.StartAsync(kind);
-        await WriteAndKillAsync(server);
-
-        var snapshot = Path.Combine(server.VersionDirectory, "snapshot");
-        File.Copy($"{snapshot}.0", $"{snapshot}.20261218");
-
-        Assert.Equal(kind == ServerKind.Quoll, await StartsWithAsync(server, "/b"));
-    }
-
-    [Theory, EachServer]
-    public async Task Only_Apache_goes_on_with_a_deleted_log(ServerKind kind)
-    {
-        const int DiskFailed = 5;
-        await using var server = await ServerProcess.StartAsync(kind);
+        const int AllButRead = 30;
+        const int NoAuth = -102;
+        await using var server = await ServerProcess.StartAsync(kind, "zookeeper.skipACL=yes");
         using var client = await WireClient.OpenAsync(server.Port);
-        Assert.Equal(0, (await client.CreateAsync("/a", [])).Error);
+        await client.CallAsync(1, body => body
+            .String("/closed").Int(0).Int(1).Int(AllButRead).String("world").String("anyone").Int(0));
 
-        File.Delete(Path.Combine(server.VersionDirectory, "log.1"));
-
-        if (kind == ServerKind.Quoll)
-            Assert.Equal(DiskFailed, await server.EndAsync());
-        else
-            Assert.Equal(0, (await client.CreateAsync("/b", [])).Error);
-        await server.StopAsync();
-        Assert.Equal(kind == ServerKind.Quoll, await StartsWithAsync(server, "/a"));
+        Assert.Equal(kind == ServerKind.Quoll ? 0 : NoAuth, (await client.GetAsync("/closed")).Error);
     }
 
     [Theory, EachServer]
-    public async Task Only_Apache_keeps_the_reserved_space_of_a_closed_log(ServerKind kind)
+    public async Task Only_Apache_starts_with_ambiguous_values(ServerKind kind)
     {
-        await using var server = await ServerProcess.StartAsync(kind, "txnLogSizeLimitInKb=1", "preAllocSize=64");
-        await WriteAndKillAsync(server);
+        await using var server = ServerProcess.Create(kind);
+        server.Configure(["enforceQuota=yes", "snapCount=010"]);
 
-        var length = new FileInfo(Path.Combine(server.VersionDirectory, "log.1")).Length;
+        if (kind == ServerKind.Apache)
+        {
+            Assert.True(await StartsWithAsync(server, "/zookeeper"));
+            return;
+        }
 
-        Assert.Equal(kind == ServerKind.Apache, length >= 64 * 1024);
+        await AssertRefusesAsync(server, "enforceQuota");
+        Assert.Contains("snapCount", server.WholeOutput, StringComparison.Ordinal);
     }
 
     [Theory, EachServer]
-    public async Task Only_Apache_shares_its_data_directory_with_a_second_server(ServerKind kind)
+    public async Task Only_Quoll_serves_if_its_admin_port_is_taken(ServerKind kind)
     {
-        await using var first = await ServerProcess.StartAsync(kind);
-        await using var second = ServerProcess.Create(kind);
-        second.Configure([$"dataDir={first.DataDirectory}"]);
+        var port = LoopbackPorts.Free();
+        using var other = new TcpListener(IPAddress.Loopback, port);
+        other.Start();
+        await using var server = ServerProcess.Create(kind);
+        server.Configure(["admin.enableServer=true", "admin.serverAddress=127.0.0.1", $"admin.serverPort={port}"]);
 
-        if (kind == ServerKind.Quoll)
-            await AssertRefusesAsync(second, "another server");
-        else
-            Assert.True(await StartsWithAsync(second, "/zookeeper"));
+        if (kind == ServerKind.Apache)
+        {
+            await AssertRefusesAsync(server, "Unable to start AdminServer");
+            return;
+        }
+
+        server.Begin();
+        await server.UntilAnswersAsync();
+        await server.UntilSaidAsync("the port for operators and the console (admin.serverPort) is not open");
+    }
+
+    [Theory, EachServer]
+    public async Task Only_Apaches_admin_server_names_znodes_without_a_login(ServerKind kind)
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await ServerProcess.StartAsync(
+            kind, "admin.enableServer=true", "admin.serverAddress=127.0.0.1", $"admin.serverPort={port}",
+            "enforce.auth.enabled=true", "enforce.auth.schemes=digest", "maxSessionTimeout=60000");
+        using var client = await WireClient.OpenAsync(server.Port);
+        Assert.Equal(0, await Observations.LogInAsync(client, "ann:secret"));
+        Assert.Equal(0, (await client.CreateAsync("/private", [], flags: 1)).Error);
+        using var web = new WebCaller(port);
+
+        var (status, text) = await web.AskAsync("/commands/dump");
+
+        Assert.Equal(kind == ServerKind.Quoll ? 403 : 200, status);
+        Assert.Equal(kind == ServerKind.Apache, text.Contains("/private", StringComparison.Ordinal));
     }
 
     [Theory, EachServer]
@@ -158,27 +162,5 @@ public sealed class StartDifferenceTests
         Assert.Contains($"127.0.0.1:{port}", listener, StringComparison.Ordinal);
         Assert.Equal(200, await web.StatusAsync("/commands/snapshot", Super));
         Assert.Equal(200, await web.StatusAsync("/commands/snapshot", Super));
-    }
-
-    private static async Task WriteAndKillAsync(ServerProcess server)
-    {
-        using var client = await WireClient.OpenAsync(server.Port);
-        foreach (var path in (string[])["/a", "/b", "/c"])
-            Assert.Equal(0, (await client.CreateAsync(path, new byte[2_000])).Error);
-        server.Kill();
-    }
-
-    private static async Task<bool> StartsWithAsync(ServerProcess server, string path)
-    {
-        await server.StartAsync();
-        using var client = await WireClient.OpenAsync(server.Port);
-        return await client.ExistsAsync(path);
-    }
-
-    private static async Task AssertRefusesAsync(ServerProcess server, string reason)
-    {
-        server.Begin();
-        Assert.NotEqual(0, await server.EndAsync());
-        Assert.True(server.WholeOutput.Contains(reason, StringComparison.Ordinal), server.Output);
     }
 }

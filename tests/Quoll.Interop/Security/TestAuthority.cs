@@ -65,7 +65,8 @@ internal sealed class TestAuthority : IDisposable
                     names.AddDnsName(host);
             }
 
-            request.CertificateExtensions.Add(names.Build());
+            // RFC 5280 demands this of a certificate without a subject.
+            request.CertificateExtensions.Add(names.Build(critical: subject.Length == 0));
         }
 
         var now = DateTimeOffset.UtcNow;

@@ -99,13 +99,14 @@ public sealed class TlsClientTests : IDisposable
         Assert.Equal("imok", await AskAsync(_port, "ruok", _aliceKey));
     }
 
-    [Fact]
-    public async Task Clients_whose_certificates_have_no_subject_share_no_identity()
+    [Theory, EachServer]
+    public async Task Only_Apache_gives_an_identity_to_certificates_without_a_subject(ServerKind kind)
     {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings());
+        await using var server = await ServerProcess.StartAsync(kind, Settings());
         await using var client = await ConnectAsync(_authority.Issue("", ["alice"]));
 
-        Assert.Equal(["ip"], (await client.WhoAmIAsync()).Select(identity => identity.Scheme));
+        Identity[] expected = kind == ServerKind.Apache ? [new("x509", "")] : [];
+        Assert.Equal(expected, (await client.WhoAmIAsync()).Where(identity => identity.Scheme != "ip"));
     }
 
     [Fact]
