@@ -109,17 +109,22 @@ public sealed class KillTests
     public async Task A_suspended_leader_that_keeps_its_connections_answers_only_through_its_successor()
     {
         const int BadVersion = -103;
-        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, Observations.LastingSessions));
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "maxSessionTimeout=600000"));
         var old = await ensemble.LeaderAsync();
         var others = ensemble.Servers.Where(server => server != old).ToList();
-        using var before = await RawSession.OpenAsync(old.EndPoint);
+        using var before = await RawSession.OpenAsync(old.Port, 600_000);
+        using var mortal = await RawSession.OpenAsync(old.Port, 5_000);
+        Assert.Equal(0, (await mortal.CreateAsync("/mortal", "", flags: 1)).Error);
         Assert.Equal(0, (await before.CreateAsync("/a", "0")).Error);
         old.Suspend();
         var stale = before.SetAsync("/a", "stale", 0);
         await ensemble.AgreeAsync(others);
-        using (var session = await RawSession.OpenAsync(others[0].EndPoint))
-            Assert.Equal(0, (await session.SetAsync("/a", "newer", 0)).Error);
+        using var session = await RawSession.OpenAsync(others[0].EndPoint);
+        Assert.Equal(0, (await session.SetAsync("/a", "newer", 0)).Error);
 
+        // No session expires within the old leader's lease. After it, that server holds requests and logs nothing.
+        await Deadline.UntilAsync(
+            Observations.WaitTimeout, "the session expires", async () => await session.GetAsync("/mortal") is null);
         old.Resume();
 
         // The connection stays only if the server follows the new leader in time.
