@@ -342,7 +342,8 @@ internal sealed class RoleChanges : ILearnerHost
     private MasterPort MasterUnder(long leader) =>
         Ensemble.Members.Observes && _options.FollowersServeObservers
         && Ensemble.Members.Others.NewVotersOf(leader)?.Voters.Contains(Ensemble.Self) != true
-            ? (_masters ??= new ObserverMasters(Ensemble, new Prng(_options.Seed))).Next(leader, _lastLeader)
+            ? (_masters ??= new ObserverMasters(Ensemble.Members.Voters, new Prng(_options.Seed)))
+                .Next(leader, _lastLeader)
             : new MasterPort(leader, ForObservers: false);
 
     private void Lead(Leader leader)

@@ -13,10 +13,12 @@ internal sealed class ObserverMasters
 {
     private readonly List<long> _voters;
     private int _next;
+    private long? _former;
+    private int _triesBeforeFormer;
 
-    public ObserverMasters(Ensemble ensemble, Prng prng)
+    public ObserverMasters(IEnumerable<long> voters, Prng prng)
     {
-        _voters = [.. ensemble.Members.Voters.Order()];
+        _voters = [.. voters.Order()];
         for (var last = _voters.Count - 1; last > 0; last--)
         {
             var other = (int)prng.Below(last + 1);
@@ -26,10 +28,15 @@ internal sealed class ObserverMasters
 
     /// <summary>The next follower; the leader, at its port for all learners, if there is no other voter.</summary>
     /// <param name="leader">The leader.</param>
-    /// <param name="former">The leader before. It has probably failed, so any other follower comes first.</param>
-    public MasterPort Next(long leader, long? former = null)
+    /// <param name="last">
+    /// The leader of the last attempt. If it leads no more, it has probably failed, so all other followers come first.
+    /// </param>
+    public MasterPort Next(long leader, long? last)
     {
-        var skipped = _voters.Exists(voter => voter != leader && voter != former) ? former : null;
+        if (last != leader)
+            (_former, _triesBeforeFormer) = (last, _voters.Count(voter => voter != leader && voter != last));
+        var skipped = _triesBeforeFormer > 0 ? _former : null;
+        _triesBeforeFormer = Math.Max(_triesBeforeFormer - 1, 0);
         for (var tried = 0; tried < _voters.Count; tried++)
         {
             var voter = _voters[_next++ % _voters.Count];
