@@ -6,8 +6,9 @@ namespace Quoll.Interop.Manual;
 /// <summary>The README, or a page for starting or operating.</summary>
 internal sealed record ManualPage(string Name, string Text)
 {
-    private const string Fenced = @"(?ms)(?<nightly>^<!-- nightly -->\n)?^ *```(?<language>\w*)\n(?<text>.*?)^ *```$"
-        + @"(?<marked>\n\n_Not run by the tests: \w)?";
+    private const string Fenced = @"(?ms)(^ *<!-- ((?<nightly>nightly)|(?<marked>not run: [^\n]+)) -->\n)?"
+        + @"^(?<indent> *)```(?<language>\w*)\n(?<text>.*?)^ *```$"
+        + @"(\n\n *```output\n(?<output>.*?)^ *```$)?";
 
     public static IReadOnlyList<ManualPage> All { get; } =
     [
@@ -19,7 +20,9 @@ internal sealed record ManualPage(string Name, string Text)
         from match in Regex.Matches(Text, Fenced)
         let line = Text.AsSpan(0, match.Index).Count('\n') + 1
         let parts = match.Groups
-        select new Block($"{Name}.md:{line}", parts["language"].Value, parts["text"].Value, SceneOf(match));
+        let text = Regex.Replace(parts["text"].Value, $"(?m)^{parts["indent"].Value}", "")
+        let output = parts["output"].Success ? parts["output"].Value : null
+        select new Block($"{Name}.md:{line}", parts["language"].Value, text, SceneOf(match), output);
 
     /// <summary>The code within sentences and tables.</summary>
     public IEnumerable<string> Mentions =>
@@ -38,9 +41,9 @@ internal sealed record ManualPage(string Name, string Text)
     }
 
     /// <summary>A block of code. It has no scene if the page says why the tests do not run it.</summary>
-    internal sealed record Block(string Place, string Language, string Text, string? Scene)
+    internal sealed record Block(string Place, string Language, string Text, string? Scene, string? Output)
     {
         /// <summary>False for output and for the contents of files.</summary>
-        public bool HasCommands => Language is not ("text" or "yaml" or "csharp");
+        public bool HasCommands => Language is not ("text" or "yaml" or "csharp" or "mermaid");
     }
 }

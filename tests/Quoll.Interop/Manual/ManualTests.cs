@@ -5,7 +5,7 @@ using Quoll.Interop.Servers;
 namespace Quoll.Interop.Manual;
 
 /// <summary>
-/// Runs the commands of the manual as they are written. Each page has a scene in <c>scenes.sh</c>, which prepares the
+/// Runs the commands of the manual as they are written. Each page has a scene in <c>scenes</c>, which prepares the
 /// machines, runs the page's blocks, and checks their effects. A block that its scene leaves out fails the test.
 /// </summary>
 public sealed class ManualTests
@@ -37,6 +37,10 @@ public sealed class ManualTests
         (await PackagingScript.RunAsync(new("bash", copy))).Success();
         File.Copy(ServerCommand.QuollProgram, files.File("program"));
         Write(files.File("waiting"), Commands.Where(block => block.Scene == scene));
+        Write(files.File("shown"),
+            from block in Commands
+            where block.Scene == scene && block.Output is not null
+            select block with { Text = block.Output! });
         Write(files.File("samples"), Blocks.Where(block => !block.HasCommands));
 
         if (scene == "nightly")
@@ -45,6 +49,7 @@ public sealed class ManualTests
             await CleanRoot.RunAsync(files.Path, $"{Play} {scene}");
 
         Assert.Empty(Directory.GetFiles(files.File("waiting")).Select(file => $"not run: {Path.GetFileName(file)}"));
+        Assert.Empty(Directory.GetFiles(files.File("shown")).Select(file => $"not compared: {Path.GetFileName(file)}"));
     }
 
     [Fact]

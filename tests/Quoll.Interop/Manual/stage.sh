@@ -1,16 +1,17 @@
 # shellcheck shell=bash
-# Plays the scene $1 of scenes.sh. The blocks that it must run are the files in /mnt/waiting.
+# Plays the scene $1. A scene does what its page tells the reader to do, and runs each block, which it names by a part
+# of its text. The blocks are the files in /mnt/waiting, and the output that the page shows for them is in /mnt/shown.
 [ $$ = 1 ] || { echo "This script changes /etc and /usr. ManualTests runs it in a copy of the machine." >&2; exit 2; }
 set -eE -o pipefail
 shopt -s inherit_errexit nullglob
 trap 'echo "${BASH_SOURCE[0]##*/}, line $LINENO, exit code $?: $BASH_COMMAND" >&2' ERR
-trap '[ $? = 0 ] || tail -n 15 /dev/null /machines/*/tmp/*.log >&2' EXIT
+trap '[ $? = 0 ] || tail -n 15 /dev/null /machines/*/tmp/*.log /mnt/printed/* >&2' EXIT
 exec < /dev/null
 unset "${!QUOLL_@}" "${!ZOO@}" "${!KRB5@}"
-mkdir /mnt/taken
+mkdir /mnt/taken /mnt/printed
 cd /mnt/quoll || exit
 . tests/Quoll.Interop/Manual/machines.sh
-. tests/Quoll.Interop/Manual/scenes.sh
+for file in tests/Quoll.Interop/Manual/scenes/*.sh; do . "$file"; done
 
 # Usage: take TEXT [OPTION OF GREP]
 # Prints the file of the first waiting block that contains the text. The caller must run it.
@@ -26,10 +27,21 @@ take() {
   return 1
 }
 
+# Usage: as_shown BLOCK COMMAND...
+# Runs the command. If the page shows the output of that block, the command must print it.
+as_shown() {
+  local name=${1##*/}
+  [ -f "/mnt/shown/$name" ] || { "${@:2}"; return; }
+  "${@:2}" &> "/mnt/printed/$name"
+  cat "/mnt/printed/$name"
+  python3 /mnt/quoll/tests/Quoll.Interop/Manual/output.py "/mnt/shown/$name" "/mnt/printed/$name" >> /mnt/differences
+  rm "/mnt/shown/$name" "/mnt/printed/$name"
+}
+
 # Runs a block in this shell, so that its variables and its directory stay.
 run() {
   block=$(take "$1")
-  . "$block"
+  as_shown "$block" . "$block"
 }
 
 # Usage: repeat_on MACHINE. Runs the last block there.
@@ -38,7 +50,7 @@ repeat_on() { ssh "$1" bash -e -o pipefail "$block"; }
 # Runs a block in a terminal, and answers its question with yes.
 confirm() {
   block=$(take "$1")
-  script --quiet --return --command "bash -e -o pipefail $block" /dev/null <<< y
+  as_shown "$block" script --quiet --return --command "bash -e -o pipefail $block" /dev/null <<< y
 }
 
 # Starts a block that does not end by itself.
@@ -80,3 +92,4 @@ serves() {
 
 [ "$1" = nightly ] || prepare_machines
 "scene_${1//-/_}"
+[ ! -s /mnt/differences ] || { cat /mnt/differences >&2; exit 1; }

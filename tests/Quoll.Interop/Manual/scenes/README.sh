@@ -1,0 +1,6 @@
+# shellcheck shell=bash
+scene_README() {
+  install_files
+  trial
+  end
+}

@@ -1,0 +1,21 @@
+# shellcheck shell=bash
+scene_backups() {
+  ensemble
+  quoll create -p /app/config first
+  run 'backup /backups'
+  run 'backup verify'
+  quoll delete /kept
+  run '--to restored'
+  run before-restore
+  repeat_on zk2
+  repeat_on zk3
+  for id in 1 2 3; do ssh "zk$id" systemctl start quoll; done
+  have_kept zk1 zk2 zk3
+
+  local before
+  before=$(quoll set -s /app/config second | sed -n 's/^mZxid = //p')
+  quoll deleteall --yes /app
+  run 'quoll history' | shows "$before"
+  MOMENT=$before confirm '--subtree /app'
+  quoll get /app/config | shows second
+}

@@ -1,0 +1,40 @@
+# shellcheck shell=bash
+# Usage: exchange TEXT COMMAND... Runs a block with quoll replace, and the command on each machine that it names.
+exchange() {
+  local step host output
+  output=$(mktemp)
+  begin "$1" 2> >(tee "$output")
+  for step in 1 2 3; do
+    eventually grep "^$step of 3: stop" "$output"
+    host=$(grep -oP "^$step of 3: stop \Kzk." "$output")
+    kill -- "-${group_of[$host]}"
+    eventually grep "^$host.* has stopped" "$output"
+    wait "${group_of[$host]}" || [ $? = 143 ] # Java's exit code after SIGTERM
+    launch "$host" "${@:2}"
+  done
+  wait "$begun"
+  have_kept zk1 zk2 zk3
+}
+
+launch() {
+  setsid ssh "$@" &>> "/machines/$1/tmp/server.log" &
+  group_of[$1]=$!
+}
+
+scene_migration() {
+  local -A group_of
+  local apache=(sudo -u zookeeper java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp /usr/share/java/zookeeper.jar
+    org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/zookeeper/conf/zoo.cfg)
+  machines 1 2 3
+  printf '%s\n' dataDir=/var/lib/zookeeper tickTime=2000 initLimit=10 syncLimit=5 admin.enableServer=false \
+    "$(lines_of 1 2 3)" > /etc/zookeeper/conf/zoo.cfg
+  cd /
+  for id in 1 2 3; do
+    ssh "zk$id" sh -ec "echo $id > /var/lib/zookeeper/myid; chown zookeeper /var/lib/zookeeper"
+    launch "zk$id" "${apache[@]}"
+  done
+  serves zk1 zk2 zk3
+  quoll create /kept yes
+  exchange 'replace --server' bash -ec "trap : TERM; . $(take 'quoll serve')"
+  exchange '--to apache' "${apache[@]}"
+}

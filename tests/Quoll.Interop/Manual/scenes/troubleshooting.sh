@@ -1,0 +1,5 @@
+# shellcheck shell=bash
+scene_troubleshooting() {
+  ensemble
+  run 'quoll doctor'
+}
