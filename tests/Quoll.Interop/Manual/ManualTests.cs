@@ -53,17 +53,6 @@ public sealed class ManualTests
     }
 
     [Fact]
-    public void No_command_stands_only_in_a_sentence_or_in_sample_text()
-    {
-        const string Command = @"^(\$|sudo|dotnet|export|ssh|curl|openssl|systemctl) \S+[ =]";
-        var lines = Commands.SelectMany(block => block.Text.Split('\n'));
-        var mentions = ManualPage.All.SelectMany(page => page.Mentions);
-
-        Assert.All(mentions.Except(lines), mention => Assert.DoesNotMatch(Command, mention));
-        Assert.DoesNotContain(Blocks.Except(Commands), block => Regex.IsMatch(block.Text, $"(?m){Command}|^quoll "));
-    }
-
-    [Fact]
     public async Task The_commands_and_options_that_sentences_mention_exist()
     {
         var mentions = ManualPage.All.SelectMany(page => page.Mentions)

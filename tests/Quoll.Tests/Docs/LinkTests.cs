@@ -26,7 +26,7 @@ public class LinkTests
 
         Repository.AssertNone(
             from page in Repository.Pages
-            where page.Path.Split('/') is ["docs", not "decisions", _]
+            where page.Path.Split('/') is ["docs", _, _]
             where !linked.Contains(Path.GetFullPath(page.Path, Repository.Root))
             select page.Path);
     }
