@@ -58,6 +58,10 @@ find "$source/docs" -name '*.md' -printf '%d %P\n' | while read -r depth page; d
   mend_links "$page" "(\.\./){$depth}"
 done
 
+# The comments in zoo.cfg name these two pages. The index says where their subjects are.
+ln --symbolic README.md "$root$docs/operations.md"
+ln --symbolic README.md "$root$docs/security.md"
+
 gzip -9n > "$root$docs/changelog.gz" <<END
 quoll ($version) unstable; urgency=medium
 
