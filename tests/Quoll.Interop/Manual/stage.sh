@@ -50,7 +50,7 @@ repeat_on() { ssh "$1" bash -e -o pipefail "$block"; }
 # Runs a block in a terminal, and answers its question with yes.
 confirm() {
   block=$(take "$1")
-  as_shown "$block" script --quiet --return --command "bash -e -o pipefail $block" /dev/null <<< y
+  as_shown "$block" script --echo never --quiet --return --command "bash -e -o pipefail $block" /dev/null <<< y
 }
 
 # Starts a block that does not end by itself.
@@ -77,6 +77,9 @@ shows() {
   [[ $output == *"$1"* ]]
 }
 
+# A bare "! COMMAND" would not end the scene.
+fails() { ! "$@"; }
+
 eventually() {
   local limit=$((SECONDS + 120))
   until "$@" &> /dev/null; do
@@ -92,4 +95,4 @@ serves() {
 
 [ "$1" = nightly ] || prepare_machines
 "scene_${1//-/_}"
-[ ! -s /mnt/differences ] || { cat /mnt/differences >&2; exit 1; }
+[ ! -s /mnt/differences ] || { trap - EXIT; cat /mnt/differences >&2; exit 1; }
