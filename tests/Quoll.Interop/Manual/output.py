@@ -3,6 +3,7 @@ import re
 import sys
 from pathlib import Path
 
+ERASED = re.compile(r"[^\n]*\r\x1b\[K")
 COLOUR = re.compile(r"\x1b(\[[0-9;?]*[A-Za-z]|[=>])")
 VARYING = re.compile(r"0x[0-9a-f]+|(?<=log\.)[0-9a-f]+\b|(?<=snapshot\.)[0-9a-f]+\b|\d+([.,]\d+)*( ?[kKMGT]B\b)?")
 ROLE = re.compile(r"\b(leader|follower)\b")
@@ -15,8 +16,10 @@ def stable(text: str) -> str:
 
 def main(shown: Path, printed: Path) -> None:
     pattern = ".*".join(re.escape(stable(part)) for part in shown.read_text().split("..."))
-    if not re.fullmatch(pattern, stable(printed.read_text())):
-        print(f"{shown.name} shows:\n{shown.read_text()}but the commands printed:\n{printed.read_text()}")
+    # Read as bytes, which keeps the carriage returns of progress lines that a terminal erases.
+    visible = ERASED.sub("", printed.read_bytes().decode())
+    if not re.fullmatch(pattern, stable(visible)):
+        print(f"{shown.name} shows:\n{shown.read_text()}but the commands printed:\n{visible}")
 
 
 main(Path(sys.argv[1]), Path(sys.argv[2]))

@@ -8,6 +8,7 @@ trap 'echo "${BASH_SOURCE[0]##*/}, line $LINENO, exit code $?: $BASH_COMMAND" >&
 trap '[ $? = 0 ] || tail -n 15 /dev/null /machines/*/tmp/*.log /mnt/printed/* >&2' EXIT
 exec < /dev/null
 unset "${!QUOLL_@}" "${!ZOO@}" "${!KRB5@}"
+export TZ=UTC
 mkdir /mnt/taken /mnt/printed
 cd /mnt/quoll || exit
 . tests/Quoll.Interop/Manual/machines.sh
