@@ -3,11 +3,11 @@
 # meanwhile. Prints the medians of all rounds as Markdown.
 #   bench/clickhouse.sh [--quick] [--write]
 # Installs chdb (600 MB) with npm, unless CHDB names a directory with it in node_modules. --write updates the tables in
-# docs/operate/clickhouse.md.
+# docs/reference/clickhouse.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
-page=docs/operate/clickhouse.md
+page=docs/reference/clickhouse.md
 rounds=5
 for option in "$@"; do
   case $option in

@@ -14,6 +14,7 @@ prepare_machines() {
   rm -f /usr/sbin/policy-rc.d /usr/bin/{sudo,ssh} /etc/{hosts,resolv.conf} /etc/zookeeper/conf/zoo.cfg
   cat > /usr/bin/sudo <<'END'
 #!/bin/bash
+unset QUOLL_SERVER QUOLL_CLIENT_CONFIGURATION
 [ "$1" != -u ] || exec setpriv --reuid "$2" --regid "$2" --init-groups -- "${@:3}"
 exec "$@"
 END
@@ -40,6 +41,7 @@ install_files() {
   install -D packaging/deb/serve /usr/share/quoll/serve
   cp packaging/deb/units/* /usr/lib/systemd/system
   getent passwd quoll || useradd --system --user-group quoll
+  install -d -o quoll -g quoll -m 750 /var/backups/quoll
 }
 
 # Usage: machines ID...
@@ -81,13 +83,13 @@ member() {
   {
     grep -v ^clientPortAddress packaging/deb/zoo.cfg
     lines_of 1 2 3 "$1"
-    echo reconfigEnabled=true
+    echo "reconfigEnabled=${reconfig:-true}"
     echo "DigestAuthenticationProvider.superDigest=super:$(printf super:PASSWORD | openssl sha1 -binary | base64)"
   } > "/machines/zk$1/etc/quoll/zoo.cfg"
   ssh "zk$1" systemctl start quoll
 }
 
-# Starts three servers that have the znode /kept.
+# Starts three servers that have the znode /kept. With reconfig=false, their files decide who the members are.
 ensemble() {
   for id in 1 2 3; do member "$id"; done
   serves zk1 zk2 zk3

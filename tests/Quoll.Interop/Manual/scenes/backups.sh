@@ -2,14 +2,15 @@
 scene_backups() {
   ensemble
   quoll create -p /app/config first
-  run 'backup /backups'
+  run '--keep 30d'
   run 'backup verify'
   quoll delete /kept
+  run 'systemctl stop'
   run '--to restored'
   run before-restore
   repeat_on zk2
   repeat_on zk3
-  for id in 1 2 3; do ssh "zk$id" systemctl start quoll; done
+  run 'systemctl start'
   have_kept zk1 zk2 zk3
 
   local before

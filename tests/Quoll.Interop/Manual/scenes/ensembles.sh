@@ -8,6 +8,7 @@ scene_ensembles() {
     repeat_on "zk$id"
   done
   serves zk1 zk2 zk3
+  run 'quoll status'
   quoll create /kept yes
   have_kept zk2 zk3
 }

@@ -1,5 +1,9 @@
 # shellcheck shell=bash
 scene_locks() {
   standalone
-  quoll lock /jobs/report -- bash -e "$(take 'quoll locks')" | shows '/jobs/report: lock, held'
+  for waiting in 0 1; do
+    quoll lock /jobs/report --timeout 40s -- sleep infinity &
+    eventually sh -c "quoll locks /jobs -o json | grep '\"waiting\": *$waiting'"
+  done
+  run 'quoll locks'
 }

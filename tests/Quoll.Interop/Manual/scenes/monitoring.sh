@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 scene_monitoring() {
-  machines 1
-  sample monitoring metricsProvider >> /etc/quoll/zoo.cfg
-  systemctl start quoll
+  ensemble
+  run 'quoll status'
   run 'quoll top'
+  sample monitoring metricsProvider >> /etc/quoll/zoo.cfg
+  systemctl restart quoll
   eventually curl --fail http://zk1:7000/metrics
 }

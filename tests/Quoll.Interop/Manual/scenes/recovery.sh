@@ -1,13 +1,32 @@
 # shellcheck shell=bash
 scene_recovery() {
-  ensemble
+  reconfig=false ensemble
+  systemctl stop quoll
+  sed -i s/kept/kepT/ /var/lib/quoll/version-2/log.*
+  fails systemctl start quoll
+  grep 'The file is damaged, and may contain confirmed changes' /tmp/quoll.service.log
+  eventually quoll leader --server zk2,zk3
+  run 'quoll leader'
   run /damaged
+  run 'systemctl start'
   have_kept zk1 zk2 zk3
+  grep 'its disk was lost' /tmp/quoll.service.log
+  run 'quoll status'
+
   run 'quoll rejoin'
   have_kept zk1
+
   ssh zk2 systemctl stop quoll
   ssh zk3 systemctl stop quoll
   run standaloneEnabled
+  run 'systemctl start'
   have_kept zk1
+  run /recovered
   quoll set /kept alone
+  run 'ssh zk2'
+  run zoo.cfg.before
+  serves zk1 zk2
+  run 'ssh zk3'
+  have_kept zk1 zk2 zk3
+  quoll get /kept --server zk3 | shows alone
 }

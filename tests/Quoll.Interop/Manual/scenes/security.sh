@@ -13,9 +13,10 @@ start_realm() {
 
 scene_security() {
   standalone
+  run 'create /private'
+  fails quoll get /private --auth digest:super:PASSWORD
   run superDigest
-  quoll create /closed secret ip:10.0.0.9:r
-  quoll get /closed --auth digest:super:PASSWORD
+  run 'get /private'
   systemctl stop quoll
 
   begin session-secret

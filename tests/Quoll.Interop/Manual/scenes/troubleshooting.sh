@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 scene_troubleshooting() {
   ensemble
-  run 'quoll doctor'
+  run 'sudo quoll doctor'
+  run 'quoll doctor --server'
 }

@@ -6,9 +6,13 @@ scene_upgrade() {
   mkdir old
   dpkg-deb -Znone --build /tmp/old old
   dpkg --install old/*.deb
-  quoll create /kept yes
+  systemctl stop quoll
+  ensemble
+  run quoll-backup
   run ./new/ | shows 'over (0.0.1)'
+  run 'cp /usr/bin/quoll'
   run ./old/ | shows 'Setting up quoll (0.0.1)'
-  systemctl restart quoll
-  have_kept localhost
+  run --can-stop
+  have_kept zk1 zk2 zk3
+  run 'quoll-new status'
 }
