@@ -10,9 +10,7 @@ internal static class GeneratedTables
 
     public static void Check(string page, params IEnumerable<(string Name, string Text)> parts)
     {
-        var path = Repository.FullPath($"docs/reference/{page}");
-        var actual = File.ReadAllText(path).ReplaceLineEndings("\n");
-        var expected = actual;
+        var expected = Read(page);
         foreach (var (name, text) in parts)
         {
             var (begin, end) = ($"<!-- generated: {name} -->\n", $"<!-- end of {name} -->");
@@ -21,10 +19,15 @@ internal static class GeneratedTables
             expected = pieces[0] + begin + text + end + pieces[2];
         }
 
+        CheckFile(page, expected);
+    }
+
+    public static void CheckFile(string name, string expected)
+    {
         if (Environment.GetEnvironmentVariable(AcceptVariable) == "1")
-            File.WriteAllText(path, expected);
+            File.WriteAllText(PathOf(name), expected);
         else
-            Assert.True(expected == actual, $"{page} differs from the code. Run this test with {AcceptVariable}=1.");
+            Assert.True(expected == Read(name), $"{name} is out of date. Run this test with {AcceptVariable}=1.");
     }
 
     public static string Table(string[] head, IEnumerable<string[]> rows) =>
@@ -32,6 +35,10 @@ internal static class GeneratedTables
 
     /// <summary>Writes names as code, separated by commas.</summary>
     public static string Code(params IEnumerable<string> names) => string.Join(", ", names.Select(name => $"`{name}`"));
+
+    private static string PathOf(string name) => Repository.FullPath($"docs/reference/{name}");
+
+    private static string Read(string name) => File.ReadAllText(PathOf(name)).ReplaceLineEndings("\n");
 
     private static string Row(string[] cells) =>
         $"| {string.Join(" | ", cells.Select(cell => cell.Replace("|", "\\|", StringComparison.Ordinal)))} |\n";
