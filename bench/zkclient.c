@@ -116,6 +116,8 @@ int main(int argc, char **argv) {
   outstanding = atoi(argv[3]);
   zoo_set_debug_level(ZOO_LOG_LEVEL_ERROR);
   client = zookeeper_init(argv[1], on_event, 30000, 0, 0, 0);
+  // By default, the library resolves the server's name again for each request, which would dominate its CPU time.
+  zoo_set_servers_resolution_delay(client, -1);
   await(&connected, 1);
   for (int i = outstanding; i > 0; i--) {
     int sent = zoo_aget(client, path, 0, on_data, 0);
