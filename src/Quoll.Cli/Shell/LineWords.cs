@@ -12,7 +12,7 @@ internal static class LineWords
         var words = new List<string>();
         for (var at = 0; at < line.Length; at++)
         {
-            if (char.IsWhiteSpace(line[at]))
+            if (IsSeparator(line[at]))
                 continue;
             var isQuoted = line[at] is '\'' or '"';
             var end = isQuoted ? EndOfQuote(line, at) : EndOfWord(line, at);
@@ -23,10 +23,13 @@ internal static class LineWords
         return words;
     }
 
+    // Other spaces, such as U+00A0 and U+3000, are valid in paths and data. Splitting there would name another znode.
+    private static bool IsSeparator(char character) => char.IsAscii(character) && char.IsWhiteSpace(character);
+
     private static int EndOfWord(string line, int start)
     {
         var end = start;
-        while (end < line.Length && !char.IsWhiteSpace(line[end]))
+        while (end < line.Length && !IsSeparator(line[end]))
             end++;
         return end;
     }
@@ -36,7 +39,7 @@ internal static class LineWords
     {
         for (var end = start + 1; end < line.Length; end++)
         {
-            if (line[end] == line[start] && (end + 1 == line.Length || char.IsWhiteSpace(line[end + 1])))
+            if (line[end] == line[start] && (end + 1 == line.Length || IsSeparator(line[end + 1])))
                 return end;
         }
 

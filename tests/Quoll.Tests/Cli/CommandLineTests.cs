@@ -14,6 +14,9 @@ public sealed class CommandLineTests
     [InlineData("set /x 'two words'", "set", "/x", "two words")]
     [InlineData("set /x \"{\"a\": \"b c\"}\"", "set", "/x", "{\"a\": \"b c\"}")]
     [InlineData("set /x ''", "set", "/x", "")]
+    [InlineData("deleteall\t/a\u3000b\r", "deleteall", "/a\u3000b")]
+    [InlineData("set /a\u2003 \u00a01\u202f0\u0085\u2028", "set", "/a\u2003", "\u00a01\u202f0\u0085\u2028")]
+    [InlineData("set /a 'b'\u00a0c'", "set", "/a", "b'\u00a0c")]
     public void A_line_is_split_into_words_as_in_zkCli(string line, params string[] words) => Assert.Equal(words, LineWords.Split(line));
 
     [Fact]
