@@ -21,7 +21,36 @@ if [ "${1-}" = --config ] && [ $# -gt 1 ]; then
   ZOOCFGDIR=$2
   shift 2
 fi
+
+# In an unpacked ZooKeeper, conf is beside bin. The script there may be a link, or the target of one.
+for quoll_file in "$0" "$(readlink -f -- "$0")"; do
+  [ -z "${ZOOCFGDIR-}" ] || break
+  quoll_home=$(readlink -f -- "$(dirname -- "$quoll_file")/..")
+  [ -d "$quoll_home/conf" ] || continue
+  [ -f "$quoll_home/conf/${ZOOCFG:-zoo.cfg}" ] || [ ! -d /etc/quoll ] || continue
+  # A server that has stored data with /etc/quoll must not continue on other data.
+  quoll_logs=$(value_of dataLogDir /etc/quoll/zoo.cfg)
+  if ls "${quoll_logs:-$(value_of dataDir /etc/quoll/zoo.cfg)}"/version-2/log.* > /dev/null 2>&1; then
+    echo "Using /etc/quoll, whose server has data, instead of $quoll_home/conf. Set ZOOCFGDIR to choose." >&2
+    break
+  fi
+  ZOOCFGDIR=$quoll_home/conf
+  : "${ZOO_LOG_DIR:=$quoll_home/logs}"
+done
 : "${ZOOCFGDIR:=/etc/quoll}"
+
+replaces_server_flags() {
+  [ -z "${SERVER_JVMFLAGS+set}" ] || return 0
+  grep -Ehs '^[^#]*\bSERVER_JVMFLAGS=' "$ZOOCFGDIR/zookeeper-env.sh" | grep -Eqv '\$\{?SERVER_JVMFLAGS'
+}
+
+# The image opens the admin server to the network, except in containers with their own SERVER_JVMFLAGS: those can
+# depend on it staying on loopback.
+quoll_admin_notice=
+if [ "${QUOLL_DEFAULT_FLAGS-}" = -Dzookeeper.admin.serverAddress=0.0.0.0 ] && replaces_server_flags; then
+  unset QUOLL_DEFAULT_FLAGS
+  quoll_admin_notice="SERVER_JVMFLAGS is set, so the admin server listens on loopback"
+fi
 export QUOLL_INHERITED_FLAGS="${SERVER_JVMFLAGS-} ${JVMFLAGS-}"
 quoll_is_sourced=${BASH_VERSION-}
 for quoll_file in zookeeper-env.sh ${BASH_VERSION:+java.env}; do

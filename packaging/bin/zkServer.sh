@@ -98,6 +98,17 @@ find_port() {
   : "${address:=localhost}"
 }
 
+ask() {
+  "$QUOLL" status --server "$address:$port" -o json 2> /dev/null
+}
+
+# JVMFLAGS is for both sides. If its stores suit only the server, the caller tries again with the client's settings.
+ask_with_common_flags() {
+  [ "$tls" = true ] && [ -n "${JVMFLAGS-}" ] || return 1
+  export QUOLL_CLIENT_FLAGS="${CLIENT_JVMFLAGS-} $JVMFLAGS -Dzookeeper.client.secure=true -Dzookeeper.sasl.client=false"
+  ask
+}
+
 status() {
   find_port
   echo "Client port found: $port. Client address: $address. Client SSL: $tls."
@@ -105,7 +116,7 @@ status() {
   if [ "$tls" = true ] && [ -n "${CLIENT_JVMFLAGS-}" ]; then
     export QUOLL_CLIENT_FLAGS="$CLIENT_JVMFLAGS -Dzookeeper.client.secure=true"
   fi
-  if mode=$("$QUOLL" status --server "$address:$port" -o json 2> /dev/null); then
+  if mode=$(ask_with_common_flags) || mode=$(ask); then
     echo "$mode" | sed -n 's/.*"mode": *"\([^"]*\)".*/Mode: \1/p'
     return
   fi
@@ -128,6 +139,9 @@ case ${1-} in
   *) usage ;;
 esac
 : "${ZOOPIDFILE:=$(value_of dataDir)/zookeeper_server.pid}"
+case $1 in
+  *start*) [ -z "$quoll_admin_notice" ] || echo "$quoll_admin_notice unless you set admin.serverAddress." >&2 ;;
+esac
 
 case $1 in
   start | stop | status) "$1" ;;

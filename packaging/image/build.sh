@@ -3,6 +3,8 @@
 # Its base layer is made of Debian's packages, with apt-get, and kept for the next time. The result is an OCI archive, which docker load,
 # podman load and skopeo read. The script prints its name. COMPRESSION is the level of gzip, from 1 to 9.
 set -euo pipefail
+# The server does not run as root, and must be able to enter the directories of the image.
+umask 022
 here=$(dirname "$(readlink -f "$0")")
 source=$(readlink -f "$here/../..")
 target=${1:-$source/artifacts/package}
@@ -106,8 +108,10 @@ ln -s /zookeeper/bin "$root/opt/bitnami/zookeeper/bin"
 install --mode=755 "$here/bitnami-healthcheck.sh" "$root/$bitnami/healthcheck.sh"
 install --mode=755 "$here/keytool.sh" "$root/usr/bin/keytool"
 
+# Container engines reject a layer that contains a path twice.
 tar --create --file="$work/layer.tar" --directory="$root" --sort=name --numeric-owner --owner=0 --group=0 \
-  --mtime="@$SOURCE_DATE_EPOCH" ./docker-entrypoint.sh ./entrypoint.sh ./run.sh ./opt ./usr ./zookeeper
+  --mtime="@$SOURCE_DATE_EPOCH" --exclude=./opt/bitnami/zookeeper \
+  ./docker-entrypoint.sh ./entrypoint.sh ./run.sh ./opt ./usr ./zookeeper
 tar --append --file="$work/layer.tar" --directory="$root" --numeric-owner --owner=1000 --group=1000 \
   --mtime="@$SOURCE_DATE_EPOCH" ./conf ./data ./datalog ./logs
 tar --append --file="$work/layer.tar" --directory="$root" --numeric-owner --owner=1001 --group=0 --mode=g+w \
@@ -143,6 +147,9 @@ cat > "$work/config" <<END
     "ExposedPorts": {"2181/tcp": {}, "2888/tcp": {}, "3888/tcp": {}, "8080/tcp": {}},
     "Volumes": {"/data": {}, "/datalog": {}, "/logs": {}}
   },
+  "history": [
+    {"created": "$created", "created_by": "Debian packages"}, {"created": "$created", "created_by": "Quoll $version"}
+  ],
   "rootfs": {"type": "layers", "diff_ids": ["sha256:$(unpacked_sum "$base")", "sha256:$(unpacked_sum "$work/layer.tar.gz")"]}
 }
 END

@@ -9,6 +9,31 @@ changes_user=false
 # The other entry point sets up its own configuration.
 case $1 in /entrypoint.sh | /opt/bitnami/scripts/zookeeper/entrypoint.sh) exec "$@" ;; esac
 
+# The rule of zkEnv.sh, for a server that starts without that script.
+if [[ "${1##*/} $2" == 'quoll serve' && -v SERVER_JVMFLAGS ]]; then
+  QUOLL_DEFAULT_FLAGS=${QUOLL_DEFAULT_FLAGS#-Dzookeeper.admin.serverAddress=0.0.0.0}
+  echo "SERVER_JVMFLAGS is set, so the admin server listens on loopback unless you set admin.serverAddress." >&2
+fi
+
+# A variable such as ALLOW_ANONYMOUS_LOGIN proves nothing: files for the official image have it too, and their data
+# must not move out of their volume at /data.
+bitnami_data=/bitnami/zookeeper/data
+is_for_bitnami() {
+  [[ ! -f $ZOO_CONF_DIR/zoo.cfg && ! -d $ZOO_DATA_DIR/version-2 && $ZOO_DATA_DIR != /bitnami* ]] || return 1
+  [[ ! -d $bitnami_data/version-2 && ! -f /opt/bitnami/zookeeper/conf/zoo.cfg ]] || return 0
+  [[ -z $ZOO_MY_ID && $ZOO_SERVERS != *=* ]] || return 1
+  [[ $ZOO_SERVERS == *:* ]] || grep -q ' /bitnami[ /]' /proc/mounts
+}
+
+if is_for_bitnami; then
+  echo "Using the variables of Bitnami's image, and the data in $bitnami_data." >&2
+  $changes_user || exec /entrypoint.sh "$@"
+  mkdir -p "$bitnami_data" "${ZOO_DATA_LOG_DIR:-$bitnami_data}"
+  # Some volumes refuse this, and are writable anyway. The server checks that.
+  chown -R 1001 "$bitnami_data" "${ZOO_DATA_LOG_DIR:-$bitnami_data}" || true
+  exec setpriv --reuid=1001 --regid=0 --clear-groups /entrypoint.sh "$@"
+fi
+
 # Refuse a switch of Bitnami's image unless it has one of the values that protect nothing.
 only() {
   local harmless="^($1)?$" name file value
@@ -46,8 +71,20 @@ fi
 if $changes_user; then
   # Some volumes refuse this, and are writable anyway. The server checks that.
   chown -R zookeeper: "$ZOO_DATA_DIR" "$ZOO_DATA_LOG_DIR" "$ZOO_LOG_DIR" || true
-  exec setpriv --reuid=zookeeper --regid=zookeeper --init-groups "$0" "$@"
+  as_server=(setpriv --reuid=zookeeper --regid=zookeeper --init-groups)
+  # A mounted configuration keeps its owner, except for the files that the server could not read.
+  "${as_server[@]}" find "$ZOO_CONF_DIR/" \( ! -readable -o -type d ! -executable \) -prune -print0 |
+    xargs --null --no-run-if-empty chown -R zookeeper: || true
+  exec "${as_server[@]}" "$0" "$@"
 fi
+
+advice="For Bitnami's data and variables, use the command: /entrypoint.sh /run.sh"
+if [ -d "$bitnami_data/version-2" ] && ! grep -Fq "$bitnami_data" "$ZOO_CONF_DIR/zoo.cfg"; then
+  echo "Warning: the data in $bitnami_data is not used, since $ZOO_CONF_DIR or $ZOO_DATA_DIR is in use. $advice" >&2
+fi
+for name in ZOO_{SERVER_ID,PORT_NUMBER,ENABLE_ADMIN_SERVER,ENABLE_PROMETHEUS_METRICS}; do
+  [ -z "${!name}" ] || echo "Warning: $name has no effect here. $advice" >&2
+done
 [ -f "$ZOO_DATA_DIR/myid" ] || echo "${ZOO_MY_ID:-1}" > "$ZOO_DATA_DIR/myid"
 
 exec "$@"

@@ -19,6 +19,8 @@ packages=(
   # File systems that fill up, and the checks of the package and its services
   e2fsprogs systemd lintian
   prometheus chromium curl git procps tzdata
+  # A container engine, which loads and runs the image
+  podman crun netavark
 )
 
 # The tests build the console again, to compare it.

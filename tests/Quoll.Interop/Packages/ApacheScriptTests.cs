@@ -77,6 +77,28 @@ public sealed class ApacheScriptTests : IDisposable
     }
 
     [Fact]
+    public async Task The_scripts_use_the_conf_beside_them_unless_the_server_of_the_package_has_data()
+    {
+        CleanRoot.Require();
+        var output = await CleanRoot.RunAsync($"{PackagingScript.Source}/packaging", """
+            unset ZOOCFGDIR ZOOCFG
+            used() { "$1/bin/zkServer.sh" print-cmd 2>&1 | sed -n 's/^Using config: //p'; }
+            mkdir -p /tmp/{copied,linked}/{bin,conf} /etc/quoll /tmp/data/version-2
+            touch /tmp/{copied,linked}/conf/zoo.cfg
+            echo dataDir=/tmp/data > /etc/quoll/zoo.cfg
+            cp bin/* /tmp/copied/bin
+            ln -s /mnt/bin/zkServer.sh /tmp/linked/bin
+            used /tmp/copied
+            used /tmp/linked
+            ZOOCFGDIR=/chosen used /tmp/copied
+            touch /tmp/data/version-2/log.1
+            used /tmp/copied
+            """);
+        Assert.Equal(
+            "/tmp/copied/conf/zoo.cfg\n/tmp/linked/conf/zoo.cfg\n/chosen/zoo.cfg\n/etc/quoll/zoo.cfg\n", output);
+    }
+
+    [Fact]
     public async Task ZkServer_says_why_a_server_did_not_start()
     {
         await File.WriteAllTextAsync(_home.File("bad.cfg"), $"dataDir={Data}\n", TestContext.Current.CancellationToken);

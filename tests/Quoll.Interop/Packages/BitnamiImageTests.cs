@@ -51,6 +51,23 @@ public sealed class BitnamiImageTests(ImageRoot image)
     }
 
     [Fact]
+    public async Task Three_servers_of_a_compose_file_form_an_ensemble_with_the_default_command()
+    {
+        using var lan = Lan.Create(3);
+        var servers = string.Join(',', Enumerable.Range(1, 3).Select(id => $"{lan.PlaceOf(id).Address}:2888:3888"));
+        await using var first = await RunAsync(1);
+        await using var second = await RunAsync(2);
+        await using var third = await RunAsync(3);
+
+        await first.UntilAsync("zkServer.sh status && quoll create /shared");
+        await second.UntilAsync("quoll stat /shared && grep -x 2 /bitnami/zookeeper/data/myid");
+        await third.UntilAsync("quoll stat /shared && test -d /bitnami/zookeeper/data/version-2");
+
+        Task<Container> RunAsync(int id) => Container.RunAsync(
+            image, lan.PlaceOf(id), ["ALLOW_ANONYMOUS_LOGIN=yes", $"ZOO_SERVER_ID={id}", $"ZOO_SERVERS={servers}"]);
+    }
+
+    [Fact]
     public async Task The_probe_reaches_a_server_with_only_TLS_and_fails_without_a_server()
     {
         using var lan = Lan.Create(1);
@@ -61,5 +78,10 @@ public sealed class BitnamiImageTests(ImageRoot image)
             {Probe} || exec /entrypoint.sh /run.sh
             """]);
         await pod.UntilAsync(Probe);
+
+        const string Flags = "'-Dzookeeper.ssl.keyStore.location=/tmp/key -Dzookeeper.ssl.trustStore.location=/tmp/ca'";
+        await pod.UntilAsync($"JVMFLAGS={Flags} zkServer.sh status | grep -x 'Mode: standalone'");
+        var withOwnStores = $"CLIENT_JVMFLAGS={Flags} JVMFLAGS=-Dzookeeper.ssl.keyStore.location=/none";
+        (await pod.ExecAsync($"{withOwnStores} zkServer.sh status")).Success();
     }
 }

@@ -31,8 +31,10 @@ internal static class Deliverables
             return file.CopyTo(Path.Combine(directory, file.Name), overwrite: true).FullName;
         }
 
+        // A package must work even if its builder has a strict umask.
+        var script = $"{PackagingScript.Source}/packaging/{builder}/build.sh";
         var build = new ProcessStartInfo(
-            $"{PackagingScript.Source}/packaging/{builder}/build.sh", [directory, ServerCommand.QuollProgram]);
+            "sh", ["-c", "umask 027; exec \"$0\" \"$@\"", script, directory, ServerCommand.QuollProgram]);
         build.Environment["COMPRESSION"] = compression;
         return (await PackagingScript.RunAsync(build)).Success().Trim();
     }

@@ -20,6 +20,9 @@ public sealed class ImageRoot : IDisposable
     /// <summary>The directory of the unpacked files.</summary>
     public string Path => _files.File("root");
 
+    /// <summary>The image's file, once it is built.</summary>
+    public string Archive => Directory.GetFiles(_files.Path, "*.oci.tar").Single();
+
     /// <summary>The tag, once the image is built.</summary>
     public string? Tag { get; private set; }
 

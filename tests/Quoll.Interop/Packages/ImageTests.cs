@@ -30,7 +30,9 @@ public sealed class ImageTests(ImageRoot image)
     }
 
     [Theory]
-    [InlineData("SERVER_JVMFLAGS=-Xmx1g", true)]
+    [InlineData("JVMFLAGS=-Xmx1g", true)]
+    [InlineData("SERVER_JVMFLAGS=-Xmx1g", false)]
+    [InlineData("SERVER_JVMFLAGS=-Dzookeeper.admin.serverAddress=0.0.0.0", true)]
     [InlineData("JAVA_TOOL_OPTIONS=-Dzookeeper.admin.serverAddress=127.0.0.1", false)]
     public async Task Probes_reach_the_admin_server_unless_a_setting_moves_it(string variable, bool isReached)
     {
