@@ -37,7 +37,7 @@ put 644 /usr/share/quoll/monitoring "$source"/monitoring/*
 # Change not even a comment in it: at an upgrade, dpkg would ask each operator whether to replace their own file.
 put 644 /etc/quoll "$here/zoo.cfg"
 put 644 /usr/lib/systemd/system "$here"/units/*
-put 755 /usr/share/quoll "$here/serve"
+put 755 /usr/share/quoll "$here"/{serve,take-over}
 install -D --mode=644 "$here/lintian-overrides" "$root/usr/share/lintian/overrides/quoll"
 
 docs=/usr/share/doc/quoll

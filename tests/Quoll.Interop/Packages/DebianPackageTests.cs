@@ -26,6 +26,7 @@ public sealed class DebianPackageTests
             {WithSystemd}
             rm -rf /etc/zookeeper
             {BlockWith("apt install")}
+            {BlockWith("enable --now quoll-backup.timer")}
             systemd-analyze verify quoll.service quoll-backup.service quoll-backup.timer
             systemctl is-enabled quoll quoll-backup.timer
             [ "$(stat --format='%U %a' /var/lib/quoll)" = "quoll 750" ]
@@ -40,20 +41,7 @@ public sealed class DebianPackageTests
             dpkg --install artifacts/package/*.deb
             [ "$process" = "$(pgrep -x quoll)" ]
 
-            systemctl stop quoll
-            getent passwd zookeeper || adduser --system --group zookeeper
-            mkdir -p /etc/zookeeper/conf
-            rm -rf /var/lib/zookeeper /etc/zookeeper/conf/*
-            install -d -o zookeeper -g zookeeper -m 750 /var/lib/zookeeper
-            printf 'dataDir=/var/lib/zookeeper\nclientPort=2181\n' > /etc/zookeeper/conf/zoo.cfg
-            {BlockWith("quoll-backup.service.d")}
-            systemctl start quoll
-            quoll create /taken over
-            systemctl start quoll-backup.service
-            [ "$(quoll get /taken --at 0x2 --data /var/backups/quoll)" = over ]
-
             dpkg --remove quoll
-            rm -r /etc/systemd/system/quoll*.d
             [ -z "$(pgrep -x quoll)" ]
             ls /var/lib/quoll/version-2/log.* /etc/quoll/zoo.cfg
             dpkg --purge quoll
@@ -96,6 +84,19 @@ public sealed class DebianPackageTests
             add
             """);
         Assert.Equal("disabled\nrefuses\nserves\nrefuses\nserves\nCreated /own\nserves\ndisabled\n", output);
+    }
+
+    [Theory]
+    [InlineData("from_apache")]
+    [InlineData("from_drop_in_files")]
+    public async Task After_a_takeover_a_purge_of_the_old_package_deletes_nothing_that_Quoll_needs(string scenario)
+    {
+        CleanRoot.Require("dpkg-deb", "systemctl", "java", "openssl", "/etc/zookeeper/conf/zoo.cfg");
+        using var files = new TempDirectory();
+        await BuildAsync(files);
+        File.Copy($"{PackagingScript.Source}/tests/Quoll.Interop/Packages/takeover.sh", files.File("takeover.sh"));
+
+        await CleanRoot.RunAsync(files.Path, $"{WithSystemd}\n. ./takeover.sh\n{scenario}");
     }
 
     [Fact]

@@ -57,6 +57,8 @@ def start(unit):
         sys.exit(process.wait())
     with open(f"/run/{unit}.pid", "w", encoding="utf-8") as file:
         file.write(str(process.pid))
+    if values["Type"] == "simple":
+        return
     ended = os.pidfd_open(process.pid)
     while manager in select.select([manager, ended], [], [], 30)[0]:
         if manager.recv(4096) == b"READY=1":
@@ -79,7 +81,7 @@ if verb not in ("start", "stop", "restart", "is-active", "daemon-reload"):
     code = subprocess.run(["systemctl.real", "--root=/", *arguments], check=False).returncode
     if code != 0 or "--now" not in sys.argv:
         sys.exit(code)
-    verb = "start"
+    verb = "start" if verb == "enable" else "stop"
 units = [unit if "." in unit else f"{unit}.service" for unit in units]
 for each in units:
     if verb == "is-active" and process_of(each) is None:

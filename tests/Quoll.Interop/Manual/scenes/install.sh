@@ -1,9 +1,29 @@
 # shellcheck shell=bash
 scene_install() {
-  COMPRESSION=0 run 'apt install' | shows standalone
-  systemctl stop quoll
-  printf 'dataDir=/var/lib/zookeeper\nclientPort=2182\n' > /etc/zookeeper/conf/zoo.cfg
-  run User=zookeeper
-  systemctl start quoll
-  serves zk1:2182
+  COMPRESSION=0 run 'apt install'
+  run 'quoll health'
+  run 'enable --now quoll-backup.timer'
+
+  # The same machine with Debian's ZooKeeper in place of Quoll's server.
+  systemctl disable --now quoll
+  rm -rf /var/lib/{quoll,zookeeper}/version-2
+  printf '%s\n' dataDir=/var/lib/zookeeper clientPort=2181 admin.enableServer=false preAllocSize=64 \
+    > /etc/zookeeper/conf/zoo.cfg
+  echo 1 > /etc/zookeeper/conf/myid
+  local java='java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp /usr/share/java/zookeeper.jar'
+  printf '%s\n' '[Service]' Type=simple User=zookeeper \
+    "ExecStart=$java org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/zookeeper/conf/zoo.cfg" \
+    '[Install]' WantedBy=multi-user.target > /usr/lib/systemd/system/zookeeper.service
+  systemctl enable --now zookeeper
+  serves zk1
+  quoll create /app apache
+
+  run take-over
+  run 'quoll ls'
+  quoll set /app quoll
+  run before-quoll
+  run 'start zookeeper'
+  serves zk1
+  [ -z "$(pgrep -x quoll || true)" ]
+  quoll get /app | shows quoll
 }
