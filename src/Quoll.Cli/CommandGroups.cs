@@ -15,7 +15,7 @@ internal static class CommandGroups
         ("Change znodes", "edit cp mv deleteall multi"),
         ("Access and quotas", "getAcl setAcl moveacl addauth whoami listquota setquota delquota"),
         ("Operate servers", "sessions health reload leader balance config reconfig replace rejoin bench"),
-        ("Backups and files", "backup restore history export import log snapshot purge toolkit"),
+        ("Backups and files", "backup restore undelete history export import log snapshot purge toolkit"),
         ("Scripts", "lock elect completion"),
         ("The prompt", "pwd connect close redo printwatches removewatches version help quit"),
     ];

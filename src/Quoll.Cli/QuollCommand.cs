@@ -51,7 +51,8 @@ internal static class QuollCommand
         root.Subcommands.Add(prompt);
         Command[] forOperators =
         [
-            BackupCommand.Create(shell), RestoreCommand.Create(shell), new PastCommands().History(shell), .. DoctorCommands.All(shell),
+            BackupCommand.Create(shell), RestoreCommand.Create(shell), UndeleteCommand.Create(shell),
+            new PastCommands().History(shell), .. DoctorCommands.All(shell),
         ];
         foreach (var command in ShellCommands.All(shell).Concat(forOperators))
         {

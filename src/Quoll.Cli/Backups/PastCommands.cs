@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
+using Quoll.Cli.Trial;
 using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Tools.Backups;
@@ -16,7 +17,10 @@ internal sealed class PastCommands
     private const string Packaged = "/etc/quoll/zoo.cfg";
 
     public Option<string?> Data { get; } = ShellCommands.Value<string?>(
-        "--data", $"The server's configuration file or data directory; without --server, by default {Packaged}.", "path");
+        "--data",
+        "The server's configuration file or data directory. By default ./quoll-data if the server runs on it, "
+            + $"or else, without --server, {Packaged}.",
+        "path");
 
     public Option<string?> Logs { get; } = BackupCommand.DataLog();
 
@@ -28,35 +32,51 @@ internal sealed class PastCommands
         var help = listCommands is null
             ? "List the changes of a znode that a server's logs have.\nquoll history /app/config --data /etc/quoll/zoo.cfg"
             : "List the last commands, with their numbers; with a path, the changes of that znode.";
-        return shell.Define("history", help, invocation =>
+        return shell.Define("history", help, async invocation =>
         {
             if (invocation.Parsed.GetValue(path) is { } at)
-                List(invocation, Sources.OpenWholeServer(SourceOf(invocation), invocation.Get(Logs)), RealPath(invocation, at));
+            {
+                var source = Sources.OpenWholeServer(await SourceOfAsync(invocation, at), invocation.Get(Logs));
+                List(invocation, source, RealPath(invocation, at));
+            }
             else
+            {
                 listCommands!();
+            }
         }, path, Data, Logs);
     }
 
     /// <summary>Reads a znode as it was at a point, and says which moment that is.</summary>
     public async Task<Znode> GetAsync(Invocation invocation, string path, BackupPoint point)
     {
-        var restored = await Sources.LoadAsync(invocation, SourceOf(invocation), invocation.Get(Logs), point, ignoresDigests: false);
+        var source = await SourceOfAsync(invocation, path);
+        var restored = await Sources.LoadAsync(invocation, source, invocation.Get(Logs), point, ignoresDigests: false);
         invocation.Console.Note($"The state of {Sources.MomentOf(restored)}");
         var then = new SavedTree(restored.State.Database.Tree).Find(RealPath(invocation, path))
             ?? throw new ShellException($"There was no {path} at that moment.");
         return new Znode(then.Data, then.Stat) { IsDataNull = then.IsDataNull };
     }
 
-    private static string RealPath(Invocation invocation, string path) =>
+    /// <summary>The path with the chroot of <c>--server</c>.</summary>
+    public static string RealPath(Invocation invocation, string path) =>
         ZnodeCopy.PathIn(RestoreCommand.ChrootOf(invocation) ?? "/", path.TrimEnd('/'));
 
-    // The files of this machine's server say nothing about another server.
-    private string SourceOf(Invocation invocation)
+    private async Task<string> SourceOfAsync(Invocation invocation, string path)
     {
+        if (invocation.Get(Data) is { } named)
+            return named;
+        if (await TrialData.FindAsync(invocation) is { } found)
+        {
+            // The user has not asked for files, and expects the znode's ACL to apply. This read fails if it forbids.
+            var client = await invocation.ConnectAsync();
+            await client.TryGetAsync(path, invocation.Stop);
+            return found;
+        }
+
+        // The files of this machine's server say nothing about another server.
         var usual = Environment.GetEnvironmentVariable("ZOOCFGDIR") is { Length: > 0 } folder ? Path.Combine(folder, "zoo.cfg") : Packaged;
         var isOwn = !invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && File.Exists(usual);
-        return invocation.Get(Data) ?? (isOwn ? usual : throw new UsageException(
-            "Earlier versions are in a server's files. Run this on its machine, and name its zoo.cfg or its data directory in --data."));
+        return isOwn ? usual : throw TrialData.NotFound("in --data");
     }
 
     private static void List(Invocation invocation, BackupSource source, string path)

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
+using Quoll.Cli.Trial;
 using Quoll.Core.Quorum;
 using Quoll.Core.Tree;
 using Quoll.Tools.Backups;
@@ -14,8 +15,9 @@ internal static class RestoreCommand
 {
     public static Command Create(ShellContext shell)
     {
-        var source = new Argument<string>("source")
+        var source = new Argument<string?>("source")
         {
+            Arity = ArgumentArity.ZeroOrOne,
             Description = "Backups (a folder, or s3://bucket/prefix); a server's zoo.cfg or data directory; or a file with a snapshot.",
         };
         var at = MomentText.Option("The last state at this time, or up to this zxid; by default the newest.");
@@ -37,8 +39,9 @@ internal static class RestoreCommand
             if (invocation.Get(to) is null == invocation.Get(subtree) is null)
                 throw new UsageException("Use either --to, for a new data directory, or --subtree, for a running ensemble.");
             var paths = invocation.Get(subtree) is { } path ? PathsOf(invocation, path, invocation.Get(into)) : default;
+            var files = invocation.Get(source) ?? await TrialData.RequireAsync(invocation, "as the source");
             var restored = await Sources.LoadAsync(
-                invocation, invocation.Get(source), invocation.Get(logs), invocation.Get(at), invocation.Get(ignore));
+                invocation, files, invocation.Get(logs), invocation.Get(at), invocation.Get(ignore));
             if (invocation.Get(to) is { } directory)
             {
                 await WriteAsync(invocation, restored, directory, invocation.Get(exact));

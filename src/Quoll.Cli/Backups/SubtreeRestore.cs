@@ -38,8 +38,8 @@ internal sealed class SubtreeRestore(Invocation invocation, SavedTree saved, str
         var held = _extra.RemoveAll(znode => _parentsOfEphemerals.Contains(znode.Path));
         var todo = _missing + (Overwrites ? _changed : 0) + (Deletes ? _extra.Count : 0);
         invocation.Console.Note(
-            $"{_missing} znodes are missing, {_changed} have changed{(Overwrites ? "" : " (--overwrite)")}, "
-            + $"{_extra.Count} are newer{(Deletes ? "" : " (--delete)")}"
+            $"{_missing} znodes are missing, {_changed} have changed{Hint("--overwrite", Overwrites)}, "
+            + $"{_extra.Count} are newer{Hint("--delete", Deletes)}"
             + (held > 0 ? $"; {held} newer ones stay, because ephemeral znodes are below them" : ""));
         var done = 0;
         if (todo > 0)
@@ -50,6 +50,10 @@ internal sealed class SubtreeRestore(Invocation invocation, SavedTree saved, str
 
         invocation.Show(() => $"{done} znodes were restored", () => done);
     }
+
+    // Suggests an option only if the running command has it.
+    private string Hint(string option, bool isUsed) =>
+        !isUsed && invocation.Parsed.CommandResult.Command.Options.Any(own => own.Name == option) ? $" ({option})" : "";
 
     private async IAsyncEnumerable<Difference> CompareAsync(ZooKeeperClient client, bool isThere)
     {

@@ -1,4 +1,5 @@
 using Quoll.Cli.Shell;
+using Quoll.Cli.Trial;
 using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Protocol;
@@ -53,6 +54,8 @@ internal sealed class MemberRequests(Invocation invocation)
         await using var client = await ConnectAsync(server);
         try
         {
+            if (client.Options.Credentials is [] && await TrialSuperuser.FindAsync(invocation, client) is { } login)
+                await client.AddAuthAsync(login, invocation.Stop);
             var (count, refusal) = await client.MaintainAsync(action, argument, invocation.Stop);
             Closed += refusal is null ? count : throw Failure(refusal);
         }

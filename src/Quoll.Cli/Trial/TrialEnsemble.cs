@@ -18,7 +18,7 @@ internal sealed class TrialEnsemble(TrialPlan plan)
     {
         if (WhyNoPort() is { } taken)
             return Fail(ExitCode.Port, $"{taken}. Choose other ports with --set clientPort=PORT");
-        if (WriteIds() is { } fault)
+        if (PrepareDirectories() is { } fault)
             return Fail(ExitCode.DataDirectory, $"the data directory {plan.Directory} can't be used: {fault}");
         if (ReadConfig(1) is { Config: null } wrong)
             return Fail(ExitCode.Usage, string.Join("\nquoll: ", wrong.Errors));
@@ -67,7 +67,7 @@ internal sealed class TrialEnsemble(TrialPlan plan)
     }
 
     // Returns the reason of a failure.
-    private string? WriteIds()
+    private string? PrepareDirectories()
     {
         try
         {
@@ -77,6 +77,8 @@ internal sealed class TrialEnsemble(TrialPlan plan)
                 File.WriteAllText(Path.Combine(directory, MyIdFile.Name), $"{id}\n");
             }
 
+            if (ReadConfig(1).Config?.Peer is { SuperDigest: null, DigestAuthenticationEnabled: true } peer)
+                plan.Set(ReloadableKeys.SuperDigest, TrialSuperuser.Prepare(plan.Directory, peer.DigestAlgorithm));
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

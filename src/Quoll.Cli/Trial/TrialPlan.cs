@@ -47,6 +47,9 @@ internal sealed class TrialPlan
 
     public string Directory { get; }
 
+    /// <summary>True if the user has chosen no log level, so that routine messages are hidden.</summary>
+    public bool IsQuiet => !_settings.ContainsKey("logLevel");
+
     public string DirectoryOf(int id) => Path.Combine(Directory, $"server-{id}");
 
     public string AddressOf(int id) => $"127.0.0.1:{PortOf("clientPort", id)}";
@@ -67,7 +70,8 @@ internal sealed class TrialPlan
 
     private int PortOf(string key, int id) => int.Parse(_settings[key], CultureInfo.InvariantCulture) + id - 1;
 
-    private void Set(string key, string value)
+    /// <summary>Sets a key on all servers.</summary>
+    public void Set(string key, string value)
     {
         if (RefusedKeys.Contains(key) || EnsembleLines.IsOne(key))
             throw new UsageException($"--set {key} does not work with --ensemble: start each server by itself");

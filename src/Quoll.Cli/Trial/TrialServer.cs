@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 
 namespace Quoll.Cli.Trial;
 
@@ -6,7 +7,7 @@ namespace Quoll.Cli.Trial;
 /// Runs one server of a trial as a child process. The child stops when its standard input ends. That needs no signals,
 /// and every system closes the pipe if the parent is killed.
 /// </summary>
-internal sealed class TrialServer(int id, TrialPlan plan)
+internal sealed partial class TrialServer(int id, TrialPlan plan)
 {
     public const string ChildOption = "--stop-at-end-of-input";
 
@@ -96,7 +97,14 @@ internal sealed class TrialServer(int id, TrialPlan plan)
         () =>
         {
             while (from.ReadLine() is { } line)
-                to.WriteLine($"[{id}] {line}");
+            {
+                if (!plan.IsQuiet || !RoutineMessage().IsMatch(line))
+                    to.WriteLine($"[{id}] {line}");
+            }
         },
         CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    // The level Information, except for the messages 42 and 43, which report the result of an election.
+    [GeneratedRegex(@"\A\S+ \S+ info: [\w.]+\[(?!4[23]\])")]
+    private static partial Regex RoutineMessage();
 }

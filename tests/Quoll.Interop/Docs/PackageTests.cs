@@ -1,4 +1,6 @@
+using System.Text.RegularExpressions;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Manual;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 
@@ -22,7 +24,9 @@ public sealed class PackageTests(RecipeServers servers, NewUser user)
         var root = await servers.CreateRootAsync(kind);
         using var run = ClientProgram.Start(program, await servers.AddressesAsync(kind) + root);
         var said = Assert.Single(await run.FinishAsync());
-        Assert.StartsWith("/locks/report/", said, StringComparison.Ordinal);
+        var shown = ManualPage.Named("README").Blocks
+            .Single(block => block.Text.Contains("samples/HoldALock", StringComparison.Ordinal));
+        Assert.Matches($"^{Regex.Replace(shown.Output!.Trim(), @"\.{3}|\d\w*", @"\S+")}$", said);
         await using var client = await servers.ConnectAsync(kind, root);
         await client.SyncAsync("/report");
         Assert.Equal("written under the lock"u8.ToArray(), (await client.GetAsync("/report")).Data);

@@ -54,6 +54,53 @@ public sealed class TrialTests : IDisposable
     }
 
     [Fact]
+    public async Task The_shell_uses_the_superuser_only_to_move_the_leader_and_only_in_the_trials_directory()
+    {
+        using var lan = Lan.Create(1);
+        using var trial = await StartAsync(lan, "--set", "DigestAuthenticationProvider.digestAlg=SHA-256");
+        Assert.DoesNotMatch("info: (?!.*this server (leads|follows))", $"{trial}");
+        var follower = Regex.Match($"{trial}", @"server (\d): follower").Groups[1].Value;
+        var password = _files.File("quoll-data/ensemble-3/superuser-password");
+        Assert.Equal("600\n", (await RunAsync(lan, "stat", "--format=%a", password)).Success());
+        (await BesideAsync(lan, "create /closed secret world:anyone:c")).Success();
+
+        foreach (var read in (string[])["get /closed", "get /closed --at 0s", "history /closed"])
+        {
+            var refused = await BesideAsync(lan, read);
+            Assert.Equal("", refused.Output);
+            Assert.Matches("permission", refused.Errors);
+        }
+
+        Assert.Matches("superuser", (await QuollAsync(lan, "leader", follower)).Errors);
+        Assert.Matches("superuser", (await BesideAsync(lan, $"leader {follower} --auth digest:ann:a")).Errors);
+        Assert.Matches($"Server {follower} leads", (await BesideAsync(lan, $"leader {follower}")).Success());
+        Assert.Equal(3, Regex.Count((await BesideAsync(lan, "status --all")).Success(), "(?m)^127.0.0.1:218"));
+    }
+
+    [Fact]
+    public async Task Earlier_versions_come_from_the_directory_of_the_server_that_was_asked()
+    {
+        using var lan = Lan.Create(1);
+        using var trial = await StartAsync(lan, "--log-level", "Information");
+        Assert.Matches("looking for a leader", $"{trial}");
+        using var single = await ServeAsync(lan, 2000, "quoll-data");
+        using var unrelated = await ServeAsync(lan, 2001, "elsewhere");
+        (await BesideAsync(lan, "create /app of-three")).Success();
+        (await BesideAsync(lan, "create /app of-one --server 127.0.0.1:2000")).Success();
+
+        Assert.Matches("of-three", (await BesideAsync(lan, "history /app --server localhost:2183")).Success());
+        Assert.Matches("of-one", (await BesideAsync(lan, "history /app --server 127.0.0.1:2000")).Success());
+        foreach (var command in (string[])["history /app", "undelete /app -y", "restore --subtree /app -y"])
+            Assert.Matches("name its zoo.cfg", (await BesideAsync(lan, $"{command} --server 127.0.0.1:2001")).Errors);
+        Assert.Matches("no delete of /app", (await BesideAsync(lan, "undelete /app -y")).Errors);
+
+        (await BesideAsync(lan, "restore --subtree /app --into /app/copy -y")).Success();
+        (await BesideAsync(lan, "delete /app/copy")).Success();
+        (await BesideAsync(lan, "undelete /copy -y --server 127.0.0.1:2181/app")).Success();
+        Assert.Equal("of-three", (await BesideAsync(lan, "get /app/copy")).Success().Trim());
+    }
+
+    [Fact]
     public async Task The_port_of_another_program_is_not_shown_as_a_console()
     {
         using var lan = Lan.Create(1);
@@ -108,9 +155,29 @@ public sealed class TrialTests : IDisposable
     private static async Task<string> ProcessesAsync(Lan lan) =>
         (await PackagingScript.RunAsync(new("ip", ["netns", "pids", lan.PlaceOf(1).Namespace!]))).Success();
 
-    private async Task<ClientProgram> StartAsync(Lan lan)
+    // Runs a command in the directory in which the trial was started.
+    private Task<PackagingScript> BesideAsync(Lan lan, string words) =>
+        RunAsync(lan, "env", ["--chdir", _files.Path, ServerCommand.QuollProgram, .. words.Split(' ')]);
+
+    private async Task<ClientProgram> ServeAsync(Lan lan, int port, string directory)
     {
-        var command = lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, ["serve", "--ensemble", "3"]));
+        string[] words = ["serve", "--set", $"clientPort={port}", "--set", $"dataDir={_files.File(directory)}"];
+        var server = ClientProgram.Start(lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, words)));
+        try
+        {
+            (await BesideAsync(lan, $"ls / --server 127.0.0.1:{port} --timeout 60s")).Success();
+            return server;
+        }
+        catch
+        {
+            server.Dispose();
+            throw;
+        }
+    }
+
+    private async Task<ClientProgram> StartAsync(Lan lan, params string[] options)
+    {
+        var command = lan.PlaceOf(1).Enter(new(ServerCommand.QuollProgram, ["serve", "--ensemble", "3", .. options]));
         command.WorkingDirectory = _files.Path;
         var trial = ClientProgram.Start(command);
         try

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using Quoll.Cli.Shell;
+using Quoll.Cli.Trial;
+using Quoll.Protocol;
+using Quoll.Tools.Backups;
+using Quoll.Tools.Transactions;
+
+namespace Quoll.Cli.Backups;
+
+/// <summary><c>quoll undelete</c>: <c>restore --subtree</c> at the moment before the subtree was deleted.</summary>
+internal static class UndeleteCommand
+{
+    public static Command Create(ShellContext shell)
+    {
+        var (path, logs) = (ShellCommands.Path(shell), BackupCommand.DataLog());
+        var data = ShellCommands.Value<string?>(
+            "--data", "The server's configuration file or data directory, unless it runs on ./quoll-data.", "path");
+        const string Help = "Restore a deleted znode and its subtree, from a server's files.\n"
+            + "quoll undelete /app --data /etc/quoll/zoo.cfg";
+        return shell.Define("undelete", Help, async invocation =>
+        {
+            var real = PastCommands.RealPath(invocation, invocation.Get(path));
+            if (Subtree.IsOfServer(real))
+                throw new UsageException($"{real} belongs to the servers. To restore a quota, use setquota.");
+            var source = invocation.Get(data) ?? await TrialData.RequireAsync(invocation, "in --data");
+            var point = BeforeDelete(Sources.OpenWholeServer(source, invocation.Get(logs)), real, invocation.Stop);
+            var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);
+            invocation.Console.Note($"The state of {Sources.MomentOf(then)}");
+            var into = invocation.Get(path).TrimEnd('/').PadLeft(1, '/');
+            await new SubtreeRestore(invocation, new SavedTree(then.State.Database.Tree), real, into).RunAsync();
+        }, path, data, logs);
+    }
+
+    private static BackupPoint BeforeDelete(BackupSource source, string path, CancellationToken stop)
+    {
+        var deletion = new LastDelete(path);
+        DirectoryPast.ReadAll(source, txn =>
+        {
+            stop.ThrowIfCancellationRequested();
+            LoggedChange.In(txn).ForEach(deletion.Add);
+        });
+        return deletion.First is { } first
+            ? new BackupPoint(null, new Zxid(first.Value - 1))
+            : throw new ShellException(
+                $"The server's logs contain no delete of {path}. For an older one, use quoll restore with a backup.");
+    }
+}
