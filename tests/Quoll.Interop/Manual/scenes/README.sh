@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 scene_README() {
-  install_files
-  trial
-  end
+  install -D "$program" artifacts/bin/Quoll.Cli/release/quoll
+  "$program" serve &
+  eventually "$program" health --ready
+  run 'quoll create'
+  kill $!
+  wait $!
 }

@@ -12,6 +12,7 @@ scene_nightly() {
 
   # Servers get a network of their own, where nothing can be downloaded.
   dotnet restore src/Quoll.Cli -p:Configuration=Release
+  dotnet restore samples/HoldALock -p:Configuration=Release
   unshare --net bash -e -o pipefail -c "$(declare -f); ip link set lo up; hold_a_lock"
 
   run 'dotnet tool install'
@@ -27,6 +28,7 @@ hold_a_lock() {
     kill -0 "$begun"
     sleep 1
   done
+  run samples/HoldALock
   cd ../hold-a-lock
   run 'dotnet run' | shows 'is ours'
 }

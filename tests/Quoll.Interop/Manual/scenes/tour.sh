@@ -1,14 +1,20 @@
 # shellcheck shell=bash
-trial() {
-  begin 'serve --ensemble 3'
-  serves 127.0.0.1:{2181,2182,2183}
-  run 'quoll create' | shows 'Created /greeting'
-}
-
 scene_tour() {
+  export TZ=UTC
   run 'export PATH'
-  trial
+  begin 'serve --ensemble 3' > /mnt/trial.log
+  eventually grep 'Ctrl+C' /mnt/trial.log
+  as_shown "$block" cat /mnt/trial.log
+  eventually sh -c 'quoll status 2>&1 | grep "can lose one more"'
+  run 'quoll status'
+  run 'quoll create'
+  quoll leader 2
+  eventually quoll status --can-stop 2
+  run 'quoll lock'
+  run 'quoll history'
+  run 'quoll undelete'
   PATH=$PATH:/usr/share/zookeeper/bin run zkCli.sh
-  python3 "$(take kazoo)" | shows from-java
+  block=$(take kazoo)
+  as_shown "$block" python3 "$block"
   end
 }
