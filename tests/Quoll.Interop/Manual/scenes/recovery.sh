@@ -19,6 +19,7 @@ scene_recovery() {
   ssh zk2 systemctl stop quoll
   ssh zk3 systemctl stop quoll
   run standaloneEnabled
+  local shrink=$block
   run 'systemctl start'
   have_kept zk1
   run /recovered
@@ -29,4 +30,19 @@ scene_recovery() {
   run 'ssh zk3'
   have_kept zk1 zk2 zk3
   quoll get /kept --server zk3 | shows alone
+
+  # The same with reconfigEnabled=true, where quoll.members overrides zoo.cfg.
+  sed -i s/reconfigEnabled=false/reconfigEnabled=true/ /machines/*/etc/quoll/zoo.cfg
+  for verb in stop start; do
+    for id in 1 2 3; do ssh "zk$id" systemctl "$verb" quoll; done
+  done
+  serves zk1 zk2 zk3
+  for id in 2 3; do ssh "zk$id" systemctl stop quoll; done
+  . "$shrink"
+  systemctl start quoll
+  have_kept zk1
+  quoll set /kept again
+  ssh zk2 systemctl start quoll
+  quoll reconfig --auth digest:super:PASSWORD -add "$(lines_of 2)"
+  have_kept zk2
 }
