@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Quoll.Client;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Docs;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
@@ -33,6 +34,20 @@ public sealed class ApiTests : IAsyncLifetime
         await _server.DisposeAsync();
         _http.Dispose();
         _api.Dispose();
+    }
+
+    [Fact]
+    public async Task The_OpenAPI_file_describes_exactly_the_routes_of_the_server()
+    {
+        var file = await File.ReadAllTextAsync(Path.Combine(NewUser.Root, "docs/reference/openapi.json"));
+        var described = from path in JsonElement.Parse(file).GetProperty("paths").EnumerateObject()
+                        from method in path.Value.EnumerateObject()
+                        select $"{method.Name.ToUpperInvariant()} {path.Name.Split("/{")[0]}";
+
+        var served = (await GetAsync("")).GetProperty("routes").EnumerateArray()
+            .Select(route => $"{route.GetProperty("method")} {route.GetProperty("path")}");
+
+        Assert.Equal(served.Order(StringComparer.Ordinal), described.Order(StringComparer.Ordinal));
     }
 
     [Fact]
