@@ -130,7 +130,7 @@ public sealed record PeerOptions
 
     public bool DigestAuthenticationEnabled { get; init; } = true;
 
-    /// <summary>The hash of digest identities: SHA1, SHA-256, SHA-384, SHA-512 or MD5.</summary>
+    /// <summary>The hash of digest identities: SHA1, MD5, SHA-256, -384 or -512, or SHA3-256, -384 or -512.</summary>
     public string DigestAlgorithm { get; init; } = "SHA1";
 
     /// <summary>A connection must authenticate with one of these schemes before any other request; empty if not enforced.</summary>

@@ -246,6 +246,9 @@ internal sealed class AccessControl(PeerOptions options)
             "SHA256" => HashAlgorithmName.SHA256,
             "SHA384" => HashAlgorithmName.SHA384,
             "SHA512" => HashAlgorithmName.SHA512,
+            "SHA3256" => HashAlgorithmName.SHA3_256,
+            "SHA3384" => HashAlgorithmName.SHA3_384,
+            "SHA3512" => HashAlgorithmName.SHA3_512,
             "MD5" => HashAlgorithmName.MD5,
             _ => HashAlgorithmName.SHA1,
         };

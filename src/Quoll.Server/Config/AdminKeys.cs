@@ -6,15 +6,13 @@ namespace Quoll.Server.Config;
 /// <summary>The keys of the admin server and of the port for metrics.</summary>
 internal static class AdminKeys
 {
-    private const string AnAddress = "an IP address, or a host name that resolves to one";
     private const string Prometheus = "PrometheusMetricsProvider";
 
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         Flag("admin.enableServer", "true", (c, v) => With(c, c.Admin.Http with { IsOn = v }))
             .Means("Run the admin server."),
-        Text("admin.serverAddress", $"{IPAddress.Loopback}", AnAddress, (c, v) =>
-            TryReadAddress(v, out var address) ? With(c, c.Admin.Http with { Address = address }) : null)
+        Address("admin.serverAddress", $"{IPAddress.Loopback}", (c, v) => With(c, c.Admin.Http with { Address = v }))
             .Means("The address to listen on. `0.0.0.0` and `::` mean all addresses. **Apache's default is all.**"),
         Int("admin.serverPort", "8080", 0, (c, v) => With(c, c.Admin.Http with { Port = v }), max: 65535)
             .Means("Its port. 0: any free port."),
@@ -37,15 +35,14 @@ internal static class AdminKeys
         Text("metricsProvider.className", null, "a class", (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { IsOn = v.EndsWith(Prometheus, StringComparison.Ordinal) }))
             .Means("A name that ends in `PrometheusMetricsProvider` opens the port for metrics."),
-        Text("metricsProvider.httpHost", "0.0.0.0", AnAddress, (c, v) =>
-            TryReadAddress(v, out var address) ? WithMetrics(c, c.Admin.Metrics with { Address = address }) : null)
+        Address("metricsProvider.httpHost", "0.0.0.0", (c, v) => WithMetrics(c, c.Admin.Metrics with { Address = v }))
             .Means("The address of that port."),
         Int("metricsProvider.httpPort", "7000", -1, (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { Port = v }), max: 65535)
             .Means("Its number. -1: none. Beside `httpsPort`, it opens only if it is set."),
         Flag("metricsProvider.counterSuffix", "false", (c, v) =>
             c with { Admin = c.Admin with { CountersEndInTotal = v } })
-            .Means("The names of counters end in `_total`, as in Apache's development version. Quoll only."),
+            .Means("The names of counters end in `_total`, as in Apache's development version."),
     ];
 
     private static ServerConfig With(ServerConfig config, HttpSettings http) => config with { Admin = config.Admin with { Http = http } };

@@ -5,16 +5,11 @@ namespace Quoll.Server.Config;
 /// <summary>The keys of <see cref="AuditSettings"/>. Only the first is Apache's: its servers configure the rest in their logging.</summary>
 internal static class AuditKeys
 {
-    private const string FailedLogins = "authFailure";
-    private const string RefusedConnections = "connectionRefused";
-    private const string Reasons = "reason";
-
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         Flag("audit.enable", "false", (c, v) => c with { Audit = c.Audit with { Enabled = v } })
             .Means("Write an audit log."),
-        Text("audit.file", null, "a file", (c, v) =>
-            v.Length == 0 || v.Contains('\0') ? null : c with { Audit = c.Audit with { File = Path.GetFullPath(v) } })
+        FilePath("audit.file", (c, v) => c with { Audit = c.Audit with { File = v } })
             .Means("By default `audit.log` in `dataDir`. `/dev/stdout` works if it is a pipe, as in a container."),
         Choice("audit.whenFull", "drop", ["drop", "wait"], (c, v) =>
             c with { Audit = c.Audit with { WaitsWhenFull = v == "wait" } })
@@ -23,24 +18,11 @@ internal static class AuditKeys
         Choice("audit.format", "text", ["text", "json"], (c, v) =>
             c with { Audit = c.Audit with { IsJson = v == "json" } })
             .Means("`text`: the lines of Apache's servers. `json`: one object in each line."),
-        Text("audit.add", "", $"a comma-separated list of {FailedLogins}, {RefusedConnections} and {Reasons}", Add)
+        Text("audit.add", "", "a comma-separated list of authFailure, connectionRefused and reason", (c, v) =>
+            Split(v).Except(["authFailure", "connectionRefused", "reason"]).Any()
+                ? null
+                : c with { Audit = c.Audit with { Additions = Split(v) } })
             .Means("A list of additions to Apache's lines: `authFailure`, `connectionRefused`, and `reason` (the "
                 + "error of a failed operation)."),
     ];
-
-    private static ServerConfig? Add(ServerConfig config, string text)
-    {
-        var words = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (words.Except([FailedLogins, RefusedConnections, Reasons]).Any())
-            return null;
-        return config with
-        {
-            Audit = config.Audit with
-            {
-                HasFailedLogins = words.Contains(FailedLogins),
-                HasRefusedConnections = words.Contains(RefusedConnections),
-                HasReasons = words.Contains(Reasons),
-            },
-        };
-    }
 }

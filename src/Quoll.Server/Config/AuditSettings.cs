@@ -13,12 +13,14 @@ internal sealed record AuditSettings
 
     public bool IsJson { get; init; }
 
+    public string[] Additions { get; init; } = [];
+
     /// <summary>The log has also the failed authentications.</summary>
-    public bool HasFailedLogins { get; init; }
+    public bool HasFailedLogins => Additions.Contains("authFailure");
 
     /// <summary>The log has also the connections that the client port refused.</summary>
-    public bool HasRefusedConnections { get; init; }
+    public bool HasRefusedConnections => Additions.Contains("connectionRefused");
 
     /// <summary>Each failed operation has its error.</summary>
-    public bool HasReasons { get; init; }
+    public bool HasReasons => Additions.Contains("reason");
 }

@@ -10,25 +10,17 @@ namespace Quoll.Server.Config;
 internal sealed partial class AuthToLocal
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-    private readonly List<Rule> _rules = [];
+    private List<Rule> _rules = [];
 
     public static AuthToLocal Default { get; } = Parse("DEFAULT")!;
 
     /// <summary>Reads the rules; null if they are malformed.</summary>
     public static AuthToLocal? Parse(string text)
     {
-        var (rules, at) = (new AuthToLocal(), 0);
-        text = text.Trim();
-        while (at < text.Length)
-        {
-            var match = Syntax().Match(text, at);
-            if (!match.Success || Rule.Of(match) is not { } rule)
-                return null;
-            rules._rules.Add(rule);
-            at += match.Length;
-        }
-
-        return at == 0 ? null : rules;
+        var matches = Syntax().Matches(text);
+        var rules = matches.Select(Rule.Of).OfType<Rule>().ToList();
+        var isWhole = rules.Count == matches.Count && matches.Sum(match => match.Length) == text.TrimEnd().Length;
+        return isWhole && rules.Count > 0 ? new AuthToLocal { _rules = rules } : null;
     }
 
     /// <summary>The short name by the first rule that fits; null if none does, or if the result still has a host or a realm.</summary>
@@ -37,13 +29,8 @@ internal sealed partial class AuthToLocal
     /// <exception cref="RegexMatchTimeoutException">A pattern takes too long.</exception>
     public string? Shorten(string[] parts, string defaultRealm)
     {
-        foreach (var rule in _rules)
-        {
-            if (rule.Apply(parts, defaultRealm) is { } name)
-                return name.AsSpan().ContainsAny('/', '@') ? null : name;
-        }
-
-        return null;
+        var name = _rules.Select(rule => rule.Apply(parts, defaultRealm)).FirstOrDefault(name => name is not null);
+        return name.AsSpan().ContainsAny('/', '@') ? null : name;
     }
 
     [GeneratedRegex(

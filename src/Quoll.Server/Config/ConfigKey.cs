@@ -53,4 +53,7 @@ internal sealed record ConfigKey(string Name, KeySupport Support)
 
     /// <summary>The key stands for every key that begins with its name; docs/reference/keys.md writes it with a final <c>*</c>.</summary>
     public bool IsPrefix { get; init; }
+
+    public bool AsksForNothing(string value) =>
+        Support == KeySupport.Ignored || Harmless.Contains(value, StringComparer.OrdinalIgnoreCase);
 }

@@ -6,7 +6,7 @@ internal static class ConfigKeys
     private const string JavaPrefix = "zookeeper.";
 
     private static readonly Dictionary<string, ConfigKey> Exact =
-        SupportedKeys.All.Concat(OtherKeys.All).Where(key => !key.IsPrefix).ToDictionary(key => key.Name, StringComparer.Ordinal);
+        All.Where(key => !key.IsPrefix).ToDictionary(key => key.Name, StringComparer.Ordinal);
 
     /// <summary>The longest first, so that <c>ssl.quorum.</c> is tried before <c>ssl.</c></summary>
     private static readonly ConfigKey[] Prefixes =
@@ -54,8 +54,8 @@ internal static class ConfigKeys
         if (unknown.Length > 64)
             return null;
 
-        var nearest = Exact.Values.Append(new ConfigKey("server.1", KeySupport.Supported))
-            .Select(key => (key.Name, Distance: Distance(unknown.ToUpperInvariant(), key.Name.ToUpperInvariant())))
+        var nearest = Exact.Keys.Append("server.1")
+            .Select(name => (Name: name, Distance: Distance(unknown.ToUpperInvariant(), name.ToUpperInvariant())))
             .MinBy(candidate => candidate.Distance);
         return nearest.Distance <= Math.Min(3, unknown.Length / 3) ? nearest.Name : null;
     }

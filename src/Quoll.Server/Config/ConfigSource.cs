@@ -35,7 +35,10 @@ internal sealed class ConfigSource(
         }
 
         _lastValid = bytes;
-        WarnOfOverrides(bytes, report);
+        var overridden = report.Stated.Where(at => at.File == _path && at.Line is not null)
+            .Where(line => ReloadableKeys.Contains(line.Key) && report.Find(line.Key) is { FromCommandLine: true });
+        foreach (var line in overridden)
+            report.Warn(line, $"{line.Key} has no effect: the command line overrides it");
         return report;
     }
 
@@ -53,10 +56,4 @@ internal sealed class ConfigSource(
             ? "seems to be cut off. If it is complete, end its last line with a line break"
             : null;
     }
-
-    private void WarnOfOverrides(byte[] bytes, ConfigReport report) => report.Warnings.AddRange(
-        from entry in ZooCfgFile.Parse(bytes).Entries
-        let key = ConfigKeys.Canonical(entry.Key)
-        where ReloadableKeys.Contains(key) && report.Find(key) is { FromCommandLine: true }
-        select new ConfigProblem($"{key} has no effect: the command line overrides it", key, _path, entry.Line));
 }

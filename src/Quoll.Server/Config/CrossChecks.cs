@@ -13,17 +13,19 @@ internal static class CrossChecks
             CheckClientPort(config, report);
         config = WithDerived(config, report);
         CheckAuth(config, report);
-        WarnOfSkippedAcls(config, report);
+        if (config.Peer.SkipAcl && report.Find("skipACL") is { } skip)
+            report.Warn(skip, "skipACL=yes: the server checks no ACL, so every client can read and change all znodes");
         config = SessionSecretKeys.Complete(config, report);
         config = HttpsKeys.Complete(TlsChecks.Complete(config, report), report);
         var logins = config.Sasl.LoginFile is { } file ? JaasFile.Read(file, report) : null;
         config = PeerLoginKeys.Complete(SaslChecks.Complete(config, logins, report), logins, report);
 
         var limits = config.Limits;
+        var extraSize = limits.ExtraSize == 0 ? DefaultExtraSize(limits.MaxFrame, report) : limits.ExtraSize;
         var storage = config.Storage;
         config = config with
         {
-            Limits = limits with { ExtraSize = limits.ExtraSize == 0 ? Math.Max(1024, limits.MaxFrame) : limits.ExtraSize },
+            Limits = limits with { ExtraSize = extraSize },
             Storage = storage with { LogDir = storage.LogDir.Length == 0 ? storage.DataDir : storage.LogDir },
         };
         DirectoryChecks.Check(config.Storage, report);
@@ -34,11 +36,7 @@ internal static class CrossChecks
         WarnOfPreferredLeaders(config, report);
         WarnOfLargeReads(config, report);
         if (config.Quorum.HasOthers)
-        {
-            WarnOfJavaOptions(report);
             WarnOfOpenPorts(config, report);
-        }
-
         return config;
     }
 
@@ -64,21 +62,11 @@ internal static class CrossChecks
             + "request, which fails above 1 MB. Set jute.maxbuffer=16777216 on all servers");
     }
 
-    private static void WarnOfSkippedAcls(ServerConfig config, ConfigReport report)
-    {
-        if (!config.Peer.SkipAcl || report.Find("skipACL") is not { } at)
-            return;
-        var difference = at.HasPrefix ? " (Apache's server ignores this line, because it begins with zookeeper.)" : "";
-        report.Warn(at, $"skipACL=yes: the server checks no ACL, so every client can read and change all znodes{difference}");
-    }
-
-    // In a mixed ensemble, a leader with a larger limit would accept requests that the other servers refuse.
-    private static void WarnOfJavaOptions(ConfigReport report)
-    {
-        var inFile = report.Given.Where(setting => !setting.IsJavaProperty);
-        foreach (var setting in inFile.Where(setting => setting.Key.StartsWith("jute.maxbuffer", StringComparison.Ordinal)))
-            report.Warn(setting, $"{setting.Key}: Apache's servers read it from -D{setting.Key} only, and all servers need the same value");
-    }
+    // The stored data may have been written under a larger limit, which another source overrides. It must still load.
+    private static int DefaultExtraSize(int maxFrame, ConfigReport report) => report.Stated
+        .Where(setting => setting is { Key: "jute.maxbuffer", Standing: >= Standing.Fallback })
+        .Select(setting => KeyKinds.TryReadNumber(setting.Value, out var size) ? Math.Clamp(size, 0, 1 << 30) : 0)
+        .Select(size => (int)((2 * size) - maxFrame)).Concat([1024, maxFrame]).Max();
 
     // An operator who protects only the ports for clients may believe that no stranger can change anything.
     private static void WarnOfOpenPorts(ServerConfig config, ConfigReport report)

@@ -11,9 +11,7 @@ namespace Quoll.Server.Config;
 /// </summary>
 internal static class EnsembleLines
 {
-    public static bool IsOne(string key) =>
-        key.StartsWith("server.", StringComparison.Ordinal) || key.StartsWith("group.", StringComparison.Ordinal)
-        || key.StartsWith("weight.", StringComparison.Ordinal);
+    public static bool IsOne(string key) => KeyTraits.Has(["server.", "group.", "weight."], key);
 
     public static ServerConfig Apply(ServerConfig config, IReadOnlyList<Setting> lines, ConfigReport report)
     {
@@ -27,7 +25,7 @@ internal static class EnsembleLines
 
         if (report.Errors.Count > errors || members.Count == 0)
             return config;
-        return config.Quorum.StandaloneEnabled && members.Count == 1 && !WaitsToJoin(config, members.Single().Value)
+        return config.Peer.StandaloneEnabled && members.Count == 1 && !WaitsToJoin(config, members.Single().Value)
             ? Alone(config, members.Single(), report)
             : Together(config, members, lines, report);
     }
@@ -76,8 +74,7 @@ internal static class EnsembleLines
         if (report.Find("observerMasterPort") is { } port && !self.IsObserver
             && self.Addresses.Any(at => forObservers == at.QuorumPort || forObservers == at.ElectionPort))
             report.Error(port, $"observerMasterPort={port.Value}: {line.Key} uses this port already");
-        var saysObserver = config.Quorum.PeerType == "observer";
-        if (report.Find("peerType") is { } type && saysObserver != self.IsObserver)
+        if (report.Find("peerType") is { } type && (type.Value == "observer") != self.IsObserver)
             report.Warn(type, $"peerType={type.Value}: ignored, because {line.Key} says otherwise");
         config = config with { Quorum = config.Quorum with { Ensemble = ensemble, ServerId = id, OwnLine = self } };
         return WithClientAddress(config, line, self, report);

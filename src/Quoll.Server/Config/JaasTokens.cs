@@ -71,14 +71,7 @@ internal sealed partial class JaasTokens
     // An octal number has up to three digits; of three, the first is at most 3.
     private static string Unescape(Match escaped) => escaped.Value[1..] switch
     {
-        [>= '0' and <= '7', ..] and var octal => ((char)Convert.ToInt32(octal, 8)).ToString(),
-        "a" => "\a",
-        "b" => "\b",
-        "f" => "\f",
-        "n" => "\n",
-        "r" => "\r",
-        "t" => "\t",
-        "v" => "\v",
+        [>= '0' and <= '7', ..] or "a" or "b" or "f" or "n" or "r" or "t" or "v" => Regex.Unescape(escaped.Value),
         var other => other,
     };
 

@@ -8,10 +8,10 @@ internal sealed record JavaProperty(string Name, string? Value, string Written)
     /// <summary>The properties of Java itself that ZooKeeper depends on.</summary>
     private static readonly string[] OfJava = [SaslKeys.LoginFile, "java.security.krb5.", "com.sun.net.ssl.checkRevocation"];
 
-    private static readonly string[] Prefixes = ["zookeeper.", "jute.", "readonlymode.", "znode.", .. OfJava];
+    private static readonly string[] Prefixes = ["zookeeper.", "jute.", "readonlymode.", "znode.", "fsync.", .. OfJava];
 
     /// <summary>False for the properties of other libraries.</summary>
-    public bool IsOfZooKeeper => Array.Exists(Prefixes, prefix => Name.StartsWith(prefix, StringComparison.Ordinal));
+    public bool IsOfZooKeeper => KeyTraits.Has(Prefixes, Name);
 
     public string Key => ConfigKeys.Canonical(Name);
 
@@ -31,6 +31,15 @@ internal static partial class JavaProperties
     /// <summary>The files from which Java would read more flags.</summary>
     public static IEnumerable<string> FilesIn(string flags) => FlagFile().Matches(flags).Select(match => match.Groups["file"].Value);
 
+    /// <summary>True if a client with these flags, such as Kafka's broker, could need this key for itself.</summary>
+    public static bool MayBeClients(string key, string flags) =>
+        KeyTraits.Has(["ssl.key", "ssl.trust", "ssl.protocol", "ssl.enabled", "ssl.cipher", "ssl.host", "fips"], key)
+        || (key is "ssl.crl" or "ssl.ocsp" && flags.Contains("client.secure=true", StringComparison.Ordinal));
+
+    /// <summary>Finds a word that could be any setting, because a command supplies it or its name.</summary>
+    [GeneratedRegex(@"(?<!\S)(?:-D[^\s=]*)?\uE001")]
+    public static partial Regex UnknownFlag();
+
     private static JavaProperty Of(Match flag) =>
         new(flag.Groups["name"].Value, flag.Groups["value"].Success ? flag.Groups["value"].Value : null, flag.Value);
 
@@ -43,6 +52,6 @@ internal static partial class JavaProperties
     [GeneratedRegex("""-D(?<name>[^\s="']+)=["']?(?<value>[^\s"']*)""")]
     private static partial Regex Mention();
 
-    [GeneratedRegex(@"(?<!\S)(?:@|-XX:VMOptionsFile=)(?<file>[^\s\uE000]+)")]
+    [GeneratedRegex(@"(?<!\S)(?:@|-XX:VMOptionsFile=)(?<file>[^\s\0\uE000]+)")]
     private static partial Regex FlagFile();
 }

@@ -1,10 +1,8 @@
-using System.Text;
-
 namespace Quoll.Server.Config;
 
 /// <summary>
 /// Reads the settings that Apache's server would receive as Java properties: from the environment, and from the scripts beside the
-/// configuration. Settings that may or may not reach that server go to <see cref="Doubts"/>.
+/// configuration. Those that may not reach that server get a lower <see cref="Standing"/>.
 /// </summary>
 internal sealed class JvmFlags
 {
@@ -23,6 +21,9 @@ internal sealed class JvmFlags
     /// <summary>The start scripts of Kafka and of distributions pass these to the server; Apache's own script does not.</summary>
     private static readonly string[] OfOtherScripts = ["KAFKA_OPTS", "EXTRA_ARGS", "JAVA_OPTS"];
 
+    private const string NeedsShell = "only a shell can tell whether and how it is set here. "
+        + "Write it as a plain assignment, or start the server with zkServer.sh";
+
     private readonly Func<string, string?> _environment;
     private readonly ConfigReport _report;
 
@@ -33,123 +34,150 @@ internal sealed class JvmFlags
     {
         (_environment, _report) = (environment, report);
         var directory = Path.GetDirectoryName(configFile);
-        var variables = new ShellVariables(directory ?? "", environment);
-        Keep(Defaults);
+        var variables = new ShellVariables(directory ?? "", environment, report.Warnings);
+        Keep(Defaults, reason: null);
         if (directory is not null)
         {
             ReadDebians(directory);
+            ReadFallbacks(directory);
             var isSourced = environment(Sourced) is { Length: > 0 } sourced && Path.GetRelativePath(directory, sourced) == ".";
-            foreach (var file in isSourced ? [] : ScriptsIn(directory, "zookeeper-env.sh", "java.env"))
-                variables.Read(file);
+            variables.ReadScripts(isSourced ? [] : ["zookeeper-env.sh", "java.env"]);
         }
 
-        Keep(Inherited, "SERVER_JVMFLAGS", "JVMFLAGS");
-        foreach (var name in Variables.Where(name => name.EndsWith("JVMFLAGS", StringComparison.Ordinal) || variables.IsExported(name)))
-            Take(variables, name);
-        DoubtTheRest(variables);
-        foreach (var line in ZooCfgFile.Parse(Encoding.UTF8.GetBytes(ExtraLines())).Entries)
-            Doubts.AddExpectedLine(new Setting(ConfigKeys.Canonical(line.Key), line.Value, "ZOO_CFG_EXTRA", null));
+        // A script that replaces a variable must not undo the settings of a container or a service.
+        foreach (var name in (string[])[Inherited, "SERVER_JVMFLAGS", "JVMFLAGS"])
+            Keep(name, "Apache's server ignores it, because a script replaces this variable");
+        Take(variables, [.. Variables.Where(name => IsOfZkServer(name) || variables.IsExported(name))]);
+        NoteTheRest(variables);
     }
 
-    /// <summary>The settings that certainly apply; the last one of a key counts.</summary>
     public List<Setting> Settings { get; } = [];
 
-    public DoubtfulSettings Doubts { get; } = new();
-
-    private static IEnumerable<string> ScriptsIn(string directory, params string[] names) =>
-        names.Select(name => Path.Combine(directory, name)).Where(File.Exists);
-
-    // A container's entry point writes these lines only into a new zoo.cfg.
-    private string ExtraLines() => (_environment("ZOO_CFG_EXTRA") ?? "").Replace(' ', '\n');
+    private static bool IsOfZkServer(string name) => name is "SERVER_JVMFLAGS" or "JVMFLAGS";
 
     // Debian's service reads the file "environment" alone, and passes JAVA_OPTS. The file /etc/environment is another one.
     private void ReadDebians(string directory)
     {
         if (directory == "/etc")
             return;
-        var variables = new ShellVariables(directory, name => Variables.Contains(name) || name == "JAVA_OPTS" ? null : _environment(name));
-        foreach (var file in ScriptsIn(directory, "environment"))
-            variables.Read(file);
-        foreach (var name in Variables.Append("JAVA_OPTS"))
-            Take(variables, name);
-        Doubts.AddUnevaluated(variables);
+        string[] names = [.. Variables, "JAVA_OPTS"];
+        var variables = new ShellVariables(
+            directory, name => names.Contains(name) ? null : _environment(name), _report.Warnings);
+        variables.ReadScripts("environment");
+        Take(variables, names);
     }
 
-    // A script that replaces a variable must not undo the settings of a container or a service. Only skipACL is too dangerous to keep.
-    private void Keep(params string[] names)
+    // Installations of 0.1.731 may depend on these variables of java.env. A client's small buffer is not the server's.
+    private void ReadFallbacks(string directory)
     {
+        var variables = new ShellVariables(directory, _ => null, []);
+        variables.ReadScripts("java.env");
+        Settings.AddRange(
+            from name in OfOtherScripts.Prepend("CLIENT_JVMFLAGS")
+            from setting in SettingsIn(variables, name)
+            let key = ConfigKeys.Find(setting.Key)
+            where key is { Support: KeySupport.Supported, Name: not SaslKeys.KerberosFile }
+            where !KeyTraits.IsProtective(key.Name) && !setting.Value.AsSpan().Contains(ShellWords.Unknown)
+            where key.Name != "jute.maxbuffer" || (KeyKinds.TryReadNumber(setting.Value, out var n) && n >= 1 << 20)
+            select setting.As(Standing.Fallback, $"Apache's server ignores {name}; set it in SERVER_JVMFLAGS"));
+    }
+
+    private void Keep(string name, string? reason) => Settings.AddRange(
+        from flag in JavaProperties.In(_environment(name) ?? "")
+        where flag is { IsOfZooKeeper: true, Value: not null } && !IsMember(flag)
+        let source = new ShellText("", name == Inherited ? "SERVER_JVMFLAGS or JVMFLAGS" : name)
+        select SettingOf(flag, source).As(Standing.Fallback, reason));
+
+    private void Take(ShellVariables variables, string[] names)
+    {
+        variables.Unevaluated.ForEach(text => Doubt(text, NeedsShell));
+        foreach (var name in names.Where(name => JavaProperties.UnknownFlag().IsMatch(variables.ValueOf(name) ?? "")))
+        {
+            // The unknown part, such as ${flags[*]}, may come from any assignment that is not for clients.
+            var ofClients = variables.ValueOf("CLIENT_JVMFLAGS") + variables.ValueOf("KAFKA_OPTS");
+            variables.Assigned.FindAll(each => !ofClients.Contains(each.Value.Text, StringComparison.Ordinal))
+                .ForEach(each => Doubt(each.Value, NeedsShell));
+            variables.Warn(OriginOf(variables.ValueOf(name)!, variables, name), $"only a shell can evaluate {name}");
+        }
+
         foreach (var name in names)
         {
-            var source = new ShellText("", name == Inherited ? "SERVER_JVMFLAGS or JVMFLAGS" : name);
-            Settings.AddRange(JavaProperties.In(_environment(name) ?? "")
-                .Where(flag => flag is { IsOfZooKeeper: true, Value: not null, Key: not "skipACL" } && !IsMember(flag))
-                .Select(flag => SettingOf(flag, source)));
+            var flags = variables.ValueOf(name) ?? "";
+            foreach (var file in JavaProperties.FilesIn(flags))
+            {
+                var lines = variables.TextOf(file).Split('\n').Where(line => !line.TrimStart().StartsWith('#'));
+                Doubt(new ShellText(string.Join('\n', lines), file),
+                    "the server does not evaluate files of flags. Set it in the configuration file");
+            }
+
+            foreach (var flag in JavaProperties.In(flags))
+                Take(flag, SettingOf(flag, OriginOf(flag.Written, variables, name)));
         }
     }
 
-    private void Take(ShellVariables variables, string name)
-    {
-        var flags = variables.ValueOf(name) ?? "";
-        foreach (var flag in JavaProperties.In(flags))
-            Take(flag, OriginOf(flag.Written, variables, name));
-        foreach (var file in JavaProperties.FilesIn(flags))
-            Doubts.AddFile(file, OriginOf(file, variables, name));
-        if (flags.Split().Any(word => word.StartsWith(ShellWords.Unknown)))
-            Doubts.AddUnknown(name, variables.Assigned.FindLast(each => each.Name == name).Value ?? new ShellText("", name));
-    }
+    private void Doubt(ShellText text, string reason) => Settings.AddRange(
+        from flag in JavaProperties.MentionedIn(text.Text)
+        where flag.IsOfZooKeeper && !IsMember(flag)
+        select SettingOf(flag, text).As(Standing.Doubtful, reason));
 
-    private void Take(JavaProperty flag, ShellText origin)
+    private void Take(JavaProperty flag, Setting setting)
     {
-        var setting = SettingOf(flag, origin);
         if (!flag.IsOfZooKeeper)
         {
             if (ConfigKeys.Find(flag.Name) is { Support: KeySupport.Supported })
-                Doubts.AddIgnored(setting, $"as a Java property, its name is zookeeper.{flag.Name}");
+                Settings.Add(setting.As(Standing.Missed, $"as a Java property, its name is zookeeper.{flag.Name}"));
         }
-        else if (flag.Name.Contains(ShellWords.Unknown, StringComparison.Ordinal))
-            Doubts.AddUnknown("a Java property", origin);
-        else if (flag.Written.AsSpan().ContainsAny(ShellWords.Maybe, ShellWords.Unknown))
-            Doubts.AddUnevaluated(setting);
-        else if (flag.Value is null)
-            Doubts.AddIgnored(setting, "it has no value");
         else if (IsMember(flag))
-            _report.Warn(setting, $"{setting.Key} has no effect: the lines server.N belong in the configuration file");
+            Settings.Add(setting.As(Standing.Missed, "the lines server.N belong in the configuration file"));
+        else if (flag.Written.AsSpan().ContainsAny(ShellWords.Maybe, ShellWords.Unknown))
+            Settings.Add(setting.As(Standing.Doubtful, NeedsShell));
+        else if (flag.Value is null)
+            Settings.Add(setting.As(Standing.Missed, "it has no value"));
         else if (flag.Name == "com.sun.net.ssl.checkRevocation")
-            Settings.InsertRange(0, [setting with { Key = "ssl.crl" }, setting with { Key = "ssl.quorum.crl" }]);
+        {
+            var fallback = setting.As(Standing.Fallback, reason: null);
+            Settings.AddRange([fallback with { Key = "ssl.crl" }, fallback with { Key = "ssl.quorum.crl" }]);
+        }
         else
-            Settings.Add(setting);
+            Settings.Add(Precedence.AsWritten(setting, flag.Name));
     }
 
-    private void DoubtTheRest(ShellVariables variables)
+    // Any variable may be one that another start script, such as Pulsar's, passes to the server.
+    private void NoteTheRest(ShellVariables variables)
     {
-        Doubts.AddUnevaluated(variables);
-        var ofClients = variables.ValueOf("CLIENT_JVMFLAGS") ?? "";
-        foreach (var name in variables.Assigned.Select(each => each.Name).Union(OfOtherScripts))
-        {
-            var mayBeServers = OfOtherScripts.Contains(name) || Variables.Contains(name);
-            foreach (var flag in JavaProperties.In(variables.ValueOf(name) ?? "").Where(flag => flag.IsOfZooKeeper))
-            {
-                var setting = SettingOf(flag, OriginOf(flag.Written, variables, name));
-                if (mayBeServers || !ofClients.Contains(flag.Written, StringComparison.Ordinal))
-                    Doubts.AddIgnored(setting, $"{name} does not reach the server", mayBeServers);
-            }
-        }
+        var known = Settings.Where(each => each.Standing != Standing.Fallback).Select(Pair).ToHashSet();
+        var ofClients = SettingsIn(variables, "CLIENT_JVMFLAGS").Select(Pair).ToHashSet();
+        var names = Environment.GetEnvironmentVariables().Keys.Cast<string>()
+            .Where(name => name is not (Defaults or Inherited or "QUOLL_CLIENT_FLAGS"));
+        Settings.AddRange(
+            from name in names.Union(variables.Assigned.Select(each => each.Name)).Union(OfOtherScripts)
+            let mayBeServers = OfOtherScripts.Contains(name) || Variables.Contains(name)
+            from setting in SettingsIn(variables, name)
+            where !known.Contains(Pair(setting)) && (mayBeServers || !ofClients.Contains(Pair(setting)))
+            let isServers = mayBeServers && !JavaProperties.MayBeClients(setting.Key, variables.ValueOf(name)!)
+            select setting.As(isServers ? Standing.Missed : Standing.Foreign,
+                $"{name} does not reach the server. If it is meant for the server, set it in the configuration file"));
+
+        static (string, string) Pair(Setting setting) => (setting.Key, setting.Value);
     }
+
+    private IEnumerable<Setting> SettingsIn(ShellVariables variables, string name) =>
+        JavaProperties.In(variables.ValueOf(name) ?? "").Where(flag => flag.IsOfZooKeeper)
+            .Select(flag => SettingOf(flag, OriginOf(flag.Written, variables, name)));
 
     private static bool IsMember(JavaProperty flag) => EnsembleLines.IsOne(flag.Key) && ConfigKeys.Find(flag.Key) is null;
 
     /// <summary>The variable of the environment, or else the first assignment, that has this flag.</summary>
     private ShellText OriginOf(string flag, ShellVariables variables, string name)
     {
-        flag = flag.Replace($"{ShellWords.Maybe}", "", StringComparison.Ordinal);
+        flag = Unmarked(flag);
         if (!Has(_environment(name)))
         {
             return variables.Assigned.Where(each => Has(each.Value.Text)).OrderBy(each => each.Name != name).FirstOrDefault().Value
                 ?? variables.Assigned.FindLast(each => each.Name == name).Value ?? new ShellText("", name);
         }
 
-        var isFromScript = _environment(Sourced) is not null && name.EndsWith("JVMFLAGS", StringComparison.Ordinal)
-            && !Has(_environment(Inherited));
+        var isFromScript = _environment(Sourced) is not null && IsOfZkServer(name) && !Has(_environment(Inherited));
         return new ShellText("", isFromScript ? $"{name} of zookeeper-env.sh or java.env" : name);
 
         bool Has(string? text) => text?.Contains(flag, StringComparison.Ordinal) == true;

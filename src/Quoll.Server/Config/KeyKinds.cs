@@ -73,18 +73,28 @@ internal static class KeyKinds
     public static ConfigKey Text(string name, string? byDefault, string expected, Func<ServerConfig, string, ServerConfig?> set) =>
         new(name, KeySupport.Supported) { Default = byDefault, Expected = expected, Apply = set };
 
+    public static ConfigKey Address(string name, string? byDefault, Func<ServerConfig, IPAddress?, ServerConfig> set) =>
+        Text(name, byDefault, "an IP address, or a host name that resolves to one", (config, text) =>
+            TryReadAddress(text, out var address) ? set(config, address) : null);
+
+    public static ConfigKey FilePath(string name, Func<ServerConfig, string, ServerConfig> set) =>
+        Text(name, null, "a file", (config, text) => FullPath(text) is { } path ? set(config, path) : null);
+
+    public static string? FullPath(string text) => text is "" || text.Contains('\0') ? null : Path.GetFullPath(text);
+
     /// <summary>Reads a comma-separated list of server ids; null if the text is something else.</summary>
     public static long[]? ServerIds(string text)
     {
-        var words = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        long[] ids = [.. words.Select(word => TryReadNumber(word, out var id) ? id : -1)];
+        long[] ids = [.. Split(text).Select(word => TryReadNumber(word, out var id) ? id : -1)];
         return Array.TrueForAll(ids, id => id >= 0) ? ids : null;
     }
 
     /// <summary>A comma-separated list.</summary>
     public static ConfigKey Words(string name, string byDefault, Func<ServerConfig, string[], ServerConfig> set) =>
-        Text(name, byDefault, "a comma-separated list of words", (config, text) =>
-            set(config, text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)));
+        Text(name, byDefault, "a comma-separated list of words", (config, text) => set(config, Split(text)));
+
+    public static string[] Split(string list) =>
+        list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>
     /// Reads the numbers of Java's Integer.decode, except octal ones: Apache's server reads 010 as ten for some keys, and as eight for

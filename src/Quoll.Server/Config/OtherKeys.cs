@@ -46,6 +46,9 @@ internal static class OtherKeys
     private static IEnumerable<ConfigKey> Warned() =>
     [
         Warn("admin.*", "the admin server has no such setting"),
+        Warn("metricsProvider.ssl.*", "the port for metrics has no such setting"),
+        Warn("watchManagerName", "Quoll uses its own watch manager", "org.apache.zookeeper.server.watch.WatchManager",
+            "org.apache.zookeeper.server.watch.WatchManagerOptimized"),
         Warn("syncEnabled", "an observer keeps its log on disk", "true"),
         Warn("leaderServes", "a leader serves clients too", "yes"),
         Warn("forceSnapshotSync", "a leader sends only the part of the log that a learner lacks, if it still has that part", "false"),
@@ -70,15 +73,11 @@ internal static class OtherKeys
 
     private static IEnumerable<ConfigKey> Refused() =>
     [
-        Refuse("ssl.*", "Quoll does not know this setting of TLS; remove it") with { Secret = true },
-        Refuse("metricsProvider.ssl.*", "Quoll does not know this setting of TLS; remove it") with { Secret = true },
         Refuse("ssl.context.supplier.class", "Quoll cannot load Java classes; name the files in ssl.keyStore.location"),
         Refuse("ssl.quorum.context.supplier.class", "Quoll cannot load Java classes; name the files in ssl.quorum.keyStore.location"),
         Refuse("ssl.authProvider", "Quoll cannot load this authentication provider; remove it", "x509"),
         Refuse("ssl.quorum.authProvider", "Quoll cannot load this authentication provider; remove it", "x509"),
         Refuse("serverCnxnFactory", "Quoll cannot load a Java connection factory; remove it", Nio, Netty),
-        Refuse("watchManagerName", "Quoll cannot load a Java watch manager; remove it",
-            "org.apache.zookeeper.server.watch.WatchManager", "org.apache.zookeeper.server.watch.WatchManagerOptimized"),
         Refuse("oraclePath", "Quoll cannot ask an oracle for the missing vote of two servers; remove it"),
     ];
 

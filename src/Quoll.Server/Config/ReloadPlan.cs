@@ -13,6 +13,14 @@ internal sealed record ReloadPlan(ServerConfig Next, IReadOnlyList<string> Chang
             return null;
         foreach (var objection in Objections(running, wanted))
             read.Error(new ConfigProblem(objection, null, null, null));
+
+        // A typing error must not reset a limit of a running server to its default.
+        foreach (var (key, problem) in wanted.InvalidKeys.Except(running.InvalidKeys))
+        {
+            read.Error(read.Stated.Last(setting => setting.Key == key), problem);
+            read.Warnings.RemoveAll(warning => warning.Key == key);
+        }
+
         var next = WithDerived(ReloadableKeys.Merge(running, wanted), read);
         if (read.Errors.Count > 0)
             return null;

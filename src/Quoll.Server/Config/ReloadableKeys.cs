@@ -18,8 +18,7 @@ internal static class ReloadableKeys
 
     private static readonly string[] Prefixes = ["connection_throttle_", "rateLimit.", "autopurge.", "superUser."];
 
-    public static bool Contains(string key) =>
-        Names.Contains(key) || Array.Exists(Prefixes, prefix => key.StartsWith(prefix, StringComparison.Ordinal));
+    public static bool Contains(string key) => Names.Contains(key) || KeyTraits.Has(Prefixes, key);
 
     /// <summary>Returns the running configuration with these keys from the next one.</summary>
     public static ServerConfig Merge(ServerConfig running, ServerConfig next)
@@ -29,6 +28,7 @@ internal static class ReloadableKeys
         return running with
         {
             Given = [.. running.Given.Where(old => !Contains(old.Key)), .. next.Given.Where(set => Contains(set.Key))],
+            InvalidKeys = next.InvalidKeys,
             Peer = peer,
             Commands = next.Commands,
             LogLevel = next.LogLevel,
@@ -44,7 +44,6 @@ internal static class ReloadableKeys
                 PurgeInterval = next.Storage.PurgeInterval,
                 SnapshotsKept = next.Storage.SnapshotsKept,
             },
-            Tls = running.Tls with { SuperUser = next.Tls.SuperUser },
             Sasl = running.Sasl with
             {
                 LoginFile = next.Sasl.LoginFile,

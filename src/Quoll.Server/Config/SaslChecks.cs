@@ -139,12 +139,8 @@ internal static class SaslChecks
 
     private static void WarnOfUnusedKeys(ConfigReport report)
     {
-        foreach (var setting in report.Given)
-        {
-            var isUnused = setting.Key is "superUser" or "letAnySaslUserDoX" or "SASLAuthenticationProvider.superPassword"
-                || setting.Key.StartsWith("superUser.", StringComparison.Ordinal);
-            if (isUnused)
-                report.Warn(setting, $"{setting.Key} has no effect: no client can log in by SASL without {SaslKeys.LoginFile}");
-        }
+        string[] needLogins = ["superUser", "letAnySaslUserDoX", "SASLAuthenticationProvider.superPassword"];
+        foreach (var at in report.Given.Where(setting => KeyTraits.Has(needLogins, setting.Key)))
+            report.Warn(at, $"{at.Key} has no effect: no client can log in by SASL without {SaslKeys.LoginFile}");
     }
 }

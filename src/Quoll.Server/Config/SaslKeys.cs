@@ -65,7 +65,7 @@ internal static class SaslKeys
             path = Uri.UnescapeDataString(path["file:".Length..]);
         if (path.StartsWith("//", StringComparison.Ordinal))
             path = path[2..];
-        return path.Length == 0 || path.Contains('\0', StringComparison.Ordinal) ? null : Path.GetFullPath(path);
+        return FullPath(path);
     }
 
     private static ServerConfig? WithProvider(ServerConfig config, string name)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
@@ -19,6 +20,9 @@ internal sealed record ServerConfig
 
     /// <summary>The settings as the operator wrote them.</summary>
     public IReadOnlyList<Setting> Given { get; init; } = [];
+
+    /// <summary>The keys that have their default because their value is invalid, each with its problem.</summary>
+    public ImmutableDictionary<string, string> InvalidKeys { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     public LogLevel LogLevel { get; init; } = LogLevel.Information;
 
@@ -80,12 +84,6 @@ internal sealed record QuorumSettings
 
     /// <summary>The file that lists the servers; null if the configuration itself does.</summary>
     public string? DynamicFile { get; init; }
-
-    /// <summary>A single participant is a standalone server, not an ensemble of one.</summary>
-    public bool StandaloneEnabled { get; init; }
-
-    /// <summary>The value of <c>peerType</c>; the ensemble configuration overrides it.</summary>
-    public string? PeerType { get; init; }
 
     /// <summary>The server retries a port this number of times if its address does not exist yet; 0 means without end.</summary>
     public int BindRetries { get; init; }

@@ -1,10 +1,11 @@
 using System.Net;
+using System.Text;
 using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Config;
 
 /// <summary>
-/// Reads a configuration from Java properties, a file and the <c>--set</c> options of the command line; each overrides those before it.
+/// Reads a configuration from Java properties, a file and the <c>--set</c> options of the command line.
 /// All settings pass the same checks. It reports all errors at once, so that the operator can correct them in one go.
 /// </summary>
 internal static class ServerConfigReader
@@ -34,40 +35,42 @@ internal static class ServerConfigReader
     {
         var report = new ConfigReport();
         var path = file is null ? null : Path.GetFullPath(Directory.Exists(file) ? Path.Combine(file, "zoo.cfg") : file);
-        var flags = new JvmFlags(path, environment, report);
-        List<Setting> settings = [.. flags.Settings];
-        if (path is not null)
-            ReadFile(path, settings, report);
+        var settings = new JvmFlags(path, environment, report).Settings;
+        var lines = path is null ? [] : ReadFile(path, report);
+        settings.AddRange([.. lines, .. MissingLines(environment("ZOO_CFG_EXTRA") ?? "", lines)]);
         foreach (var (key, value) in overrides)
             settings.Add(new Setting(ConfigKeys.Canonical(key.Trim()), value.Trim(), null, null) { FromCommandLine = true });
 
+        report.Stated = [.. settings.Select(InStandardSpelling)];
+        report.Given = new Precedence(report, isTool).Choose();
         var config = Defaults(path);
-        report.Given = Effective([.. settings.Select(InStandardSpelling)], report);
-        flags.Doubts.Report(report, refuses: !isTool);
-        if (isTool)
-        {
-            var assumed = flags.Doubts.Assumable.Where(setting => report.Find(setting.Key) is null).DistinctBy(setting => setting.Key);
-            report.Given = [.. assumed.Select(InStandardSpelling), .. report.Given];
-        }
-
-        config = config with { Given = report.Given };
         var members = new List<Setting>();
         foreach (var setting in report.Given)
         {
             if (ConfigKeys.Find(setting.Key) is { } key)
-                config = Take(config, key, setting, report, refuses: !isTool || !setting.IsJavaProperty);
+                config = Take(config, key, setting, report, isTool);
             else if (EnsembleLines.IsOne(setting.Key))
                 members.Add(setting);
             else
                 WarnUnknown(setting, report);
         }
 
+        report.Given = [.. report.Given.Where(setting => !config.InvalidKeys.ContainsKey(setting.Key))];
+        config = config with { Given = report.Given };
         var errors = report.Errors.Count;
         config = EnsembleLines.Apply(config, WithDynamicFile(config, members, report), report);
         config = CrossChecks.Complete(config, hasValidMembers: report.Errors.Count == errors, report);
         report.Config = report.Errors.Count == 0 ? config : null;
         return report;
     }
+
+    // A container's entry point writes its lines only into a new zoo.cfg. A blank ends each, except in Bitnami's file.
+    private static IEnumerable<Setting> MissingLines(string extra, List<Setting> lines) =>
+        from entry in ZooCfgFile.Parse(Encoding.UTF8.GetBytes(extra.Replace(' ', '\n'))).Entries
+        group new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, "ZOO_CFG_EXTRA", null) by entry.Key into same
+        let wanted = same.Last()
+        where lines.FindLast(line => line.Key == wanted.Key)?.Value.Split(' ')[0] != wanted.Value
+        select wanted.As(Standing.Missed, "zoo.cfg exists already. Set it in the configuration file, or remove it");
 
     private static Setting InStandardSpelling(Setting setting) =>
         ConfigKeys.Find(setting.Key) is { } key ? setting with { Value = key.Spelling(setting.Value) } : setting;
@@ -81,15 +84,17 @@ internal static class ServerConfigReader
             return members;
         foreach (var setting in members)
             report.Error(setting, $"{setting.Key} belongs in the file {path}, which dynamicConfigFile names");
-        var settings = new List<Setting>();
-        ReadFile(path, settings, report);
+        var settings = ReadFile(path, report);
         foreach (var other in settings.Where(setting => !EnsembleLines.IsOne(setting.Key)))
             report.Error(other, $"{other.Key}: this file may only have the keys server.N, group.N and weight.N");
-        return [.. Effective(settings, report).Where(setting => EnsembleLines.IsOne(setting.Key))];
+        return [.. settings.Where(setting => EnsembleLines.IsOne(setting.Key))
+            .GroupBy(setting => setting.Key, (_, same) => same.Last())];
     }
 
     /// <summary>Reads a configuration file; returns null if that failed, after reporting the reason.</summary>
-    public static byte[]? ReadBytes(string path, ConfigReport report)
+    public static byte[]? ReadBytes(string path, ConfigReport report) => ReadBytes(path, report.Errors);
+
+    public static byte[]? ReadBytes(string path, List<ConfigProblem> problems)
     {
         try
         {
@@ -98,28 +103,27 @@ internal static class ServerConfigReader
             var length = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             if (length <= MaxFileSize)
                 return bytes[..length];
-            report.Error(new ConfigProblem("is larger than 1 MiB; is it a configuration?", null, path, null));
+            problems.Add(new ConfigProblem("is larger than 1 MiB; is it a configuration?", null, path, null));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            report.Error(new ConfigProblem($"cannot be read: {e.Message}", null, path, null));
+            problems.Add(new ConfigProblem($"cannot be read: {e.Message}", null, path, null));
         }
 
         return null;
     }
 
-    private static void ReadFile(string path, List<Setting> settings, ConfigReport report)
+    private static List<Setting> ReadFile(string path, ConfigReport report)
     {
-        if (ReadBytes(path, report) is not { } bytes)
-            return;
-        var parsed = ZooCfgFile.Parse(bytes);
+        var parsed = ZooCfgFile.Parse(ReadBytes(path, report));
         foreach (var fault in parsed.Faults)
             report.Error(new ConfigProblem($"{fault.Key}: {fault.Message}", fault.Key, path, fault.Line));
-        foreach (var entry in parsed.Overridden.Concat(parsed.Entries).OrderBy(entry => entry.Line))
-        {
-            var hasPrefix = entry.Key.StartsWith("zookeeper.", StringComparison.Ordinal);
-            settings.Add(new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, path, entry.Line) { HasPrefix = hasPrefix });
-        }
+        var lines = parsed.Entries.Select(entry => InStandardSpelling(Precedence.AsWritten(
+            new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, path, entry.Line), entry.Key))).ToList();
+        var repeated = lines.GroupBy(line => (line.Key, line.Standing)).SelectMany(same => same.Zip(same.Skip(1)));
+        foreach (var (earlier, later) in repeated.Where(pair => pair.First.Value != pair.Second.Value))
+            ReportDuplicate(earlier, later.Line, report);
+        return lines;
     }
 
     /// <summary>The defaults of all keys. Without a file, only this machine can reach the server.</summary>
@@ -143,24 +147,9 @@ internal static class ServerConfigReader
         };
     }
 
-    /// <summary>The last setting of each key. A <c>--set</c> is meant to override; a second line in the file is a mistake.</summary>
-    private static List<Setting> Effective(List<Setting> settings, ConfigReport report)
-    {
-        var last = new Dictionary<string, Setting>(StringComparer.Ordinal);
-        foreach (var setting in settings)
-        {
-            if (setting.Line is { } line && last.TryGetValue(setting.Key, out var earlier) && earlier.Line is not null
-                && !earlier.IsJavaProperty && earlier.Value != setting.Value)
-                ReportDuplicate(earlier, line, report);
-            last[setting.Key] = setting;
-        }
-
-        return [.. settings.Where(setting => ReferenceEquals(last[setting.Key], setting))];
-    }
-
     // Each machine may have been given the same id. If only the last line counted, each would be a standalone server
     // with its own tree.
-    private static void ReportDuplicate(Setting earlier, int line, ConfigReport report)
+    private static void ReportDuplicate(Setting earlier, int? line, ConfigReport report)
     {
         if (earlier.Key.StartsWith("server.", StringComparison.Ordinal))
             report.Error(earlier, $"{earlier.Key} is another server on line {line}: each server needs its own id");
@@ -168,16 +157,17 @@ internal static class ServerConfigReader
             report.Warn(earlier, $"{earlier.Key} is set again on line {line}; this line has no effect");
     }
 
-    private static ServerConfig Take(ServerConfig config, ConfigKey key, Setting setting, ConfigReport report, bool refuses)
+    private static ServerConfig Take(
+        ServerConfig config, ConfigKey key, Setting setting, ConfigReport report, bool isTool)
     {
         if (key.Support == KeySupport.Supported)
             return Apply(config, key, setting, report);
 
-        var asksForNothing = key.Support == KeySupport.Ignored || key.Harmless.Contains(setting.Value, StringComparer.OrdinalIgnoreCase);
-        if (asksForNothing)
+        if (key.AsksForNothing(setting.Value))
             return config;
 
-        if (key.Support == KeySupport.Warned || !refuses)
+        var isTolerated = setting.Standing < Standing.Doubtful || (isTool && setting.IsJavaProperty);
+        if (key.Support == KeySupport.Warned || isTolerated)
             report.Warn(setting, $"{setting.Key} is not supported: {key.Instead}");
         else
             report.Error(setting, $"{Shown(key, setting)} is refused: {key.Instead}");
@@ -201,8 +191,15 @@ internal static class ServerConfigReader
         }
 
         var hint = value.Contains('#', StringComparison.Ordinal) ? "; a comment needs a line of its own" : "";
-        report.Error(setting, $"{Shown(key, setting)}: expected {key.Expected}{hint}");
-        return config;
+        var problem = $"{Shown(key, setting)}: expected {key.Expected}{hint}";
+
+        // Apache's server uses the default in place of a property that it cannot parse. It has no key logLevel.
+        var apacheStarts = KeyTraits.SourceOf(key.Name) is ApacheSource.Both or ApacheSource.Flag
+            || setting is { Standing: not Standing.Certain } or { Key: "logLevel" };
+        var isError = !apacheStarts || setting.FromCommandLine || KeyTraits.IsProtective(key.Name);
+        report.Warnings.RemoveAll(said => (said.Key, said.File, said.Line) == (key.Name, setting.File, setting.Line));
+        report.Add(setting, isError ? problem : $"{problem}. The default applies", isError);
+        return isError ? config : config with { InvalidKeys = config.InvalidKeys.Add(setting.Key, problem) };
     }
 
     private static void WarnUnknown(Setting setting, ConfigReport report)

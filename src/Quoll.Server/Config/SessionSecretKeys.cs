@@ -13,10 +13,7 @@ internal static class SessionSecretKeys
 
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
-        Text(PathKey, null, "a file", (c, v) =>
-            v.Length == 0 || v.Contains('\0')
-                ? null
-                : c with { Auth = c.Auth with { SessionSecretPath = Path.GetFullPath(v) } })
+        FilePath(PathKey, (c, v) => c with { Auth = c.Auth with { SessionSecretPath = v } })
             .Means("A file with a secret of at least 16 characters, the same on all servers. Without it, anybody can "
                 + "take over a session."),
         Choice(UseKey, "require", ["accept", "give", "require"], (c, v) =>

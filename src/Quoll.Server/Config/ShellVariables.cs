@@ -16,10 +16,12 @@ internal sealed record ShellText(string Text, string Source, int? Line = null);
 /// </summary>
 /// <param name="directory">The directory of the configuration.</param>
 /// <param name="environment">Returns the value of an environment variable; null for none.</param>
-internal sealed partial class ShellVariables(string directory, Func<string, string?> environment)
+/// <param name="warnings">Receives the files and commands that could not be read.</param>
+internal sealed partial class ShellVariables(
+    string directory, Func<string, string?> environment, List<ConfigProblem> warnings)
 {
     private const int MaxFiles = 32;
-    private const string AnyVariable = "only a shell can tell which variables this sets. Write them out";
+    private const string AnyVariable = "only a shell can tell which variables this sets";
     private static readonly SearchValues<char> NotLiteral = SearchValues.Create($"{ShellWords.Maybe}{ShellWords.Unknown}\0*?[{{");
     private readonly Dictionary<string, string?> _values = new(StringComparer.Ordinal);
     private readonly HashSet<string> _exported = new(StringComparer.Ordinal);
@@ -30,9 +32,6 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
 
     /// <summary>Commands and functions. Java properties in them may or may not reach the server.</summary>
     public List<ShellText> Unevaluated { get; } = [];
-
-    /// <summary>The files and commands that could not be read. Each could hide any setting.</summary>
-    public List<ConfigProblem> Unread { get; } = [];
 
     /// <summary>The value of a variable; null if it is not set.</summary>
     public string? ValueOf(string name) => _values.TryGetValue(name, out var value) ? value : name switch
@@ -48,17 +47,17 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
 
     public bool IsExported(string name) => _exported.Contains(name) || environment(name) is not null;
 
-    /// <summary>Reads a script, as the command <c>source</c> does.</summary>
-    public void Read(string path) => Read(path, isConditional: false);
+    /// <summary>Reads those scripts of the directory that exist, as the command <c>source</c> does.</summary>
+    public void ReadScripts(params string[] names) =>
+        Array.ForEach(names, name => Read(Path.Combine(directory, name), isConditional: false));
+
+    public string TextOf(string path) =>
+        ZooCfgFile.Decode(ServerConfigReader.ReadBytes(path, warnings)).Replace("\r\n", "\n", StringComparison.Ordinal);
 
     private void Read(string path, bool isConditional)
     {
-        var problems = new ConfigReport();
-        if (++_files > MaxFiles)
-            problems.Error(new ConfigProblem($"cannot be read: the scripts include more than {MaxFiles} files", null, path, null));
-        else if (ServerConfigReader.ReadBytes(path, problems) is { } bytes)
-            new Script(this, path, ZooCfgFile.Decode(bytes).Replace("\r\n", "\n", StringComparison.Ordinal), isConditional).Run();
-        Unread.AddRange(problems.Errors);
+        if (File.Exists(path))
+            new Script(this, path, TextOf(path), isConditional).Run();
     }
 
     private void Assign(string name, ShellText value, bool isConditional)
@@ -80,14 +79,16 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
         // A name such as $(dirname $0)/more.sh usually means a file beside the script.
         var isKnown = Path.IsPathRooted(named.Text) && !named.Text.AsSpan().ContainsAny(NotLiteral);
         var path = isKnown ? named.Text : Path.Combine(Path.GetDirectoryName(named.Source)!, Path.GetFileName(named.Text));
-        if (File.Exists(path))
+        if (File.Exists(path) && ++_files > MaxFiles)
+            Warn(named, $"the scripts include more than {MaxFiles} files, so this one is not read");
+        else if (File.Exists(path))
             Read(Path.GetFullPath(path), isConditional || !isKnown);
         else if (!isKnown)
-            Refuse(named, "includes a file that only a shell can find. Write out its path");
+            Warn(named, "includes a file that only a shell can find");
     }
 
-    private void Refuse(ShellText at, string why) =>
-        Unread.Add(new ConfigProblem($"{why}, or start the server with zkServer.sh", null, at.Source, at.Line));
+    public void Warn(ShellText at, string why) => warnings.Add(new ConfigProblem(
+        $"{why}. If that hides a setting, write it out, or start with zkServer.sh", null, at.Source, at.Line));
 
     [GeneratedRegex(@"\A(?<name>[A-Za-z_]\w*)(?<appends>\+)?=")]
     private static partial Regex Assignment();
@@ -132,8 +133,7 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
             _isChained |= end is "|" or "&";
             if (command.Count > 0 && !_words.IsBroken)
                 Execute(command);
-            var isEmptyLine = command.Count == 0 && end == "\n";
-            if (!isEmptyLine)
+            if (command.Count > 0 || end != "\n")
                 _isChained = end is "&&" or "||" or "|";
             _brackets = Math.Max(0, _brackets + (end == "(" ? 1 : end == ")" ? -1 : 0));
         }
@@ -175,8 +175,8 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
                     variables.Include(Here(arguments[0].Value), IsConditional);
                     break;
                 case "." or "source" or "eval":
-                    variables.Refuse(Here(""), AnyVariable);
-                    break;
+                    variables.Warn(Here(""), AnyVariable);
+                    goto default;
                 case "return" or "exit":
                     _mayHaveEnded = true;
                     break;
@@ -212,7 +212,7 @@ internal sealed partial class ShellVariables(string directory, Func<string, stri
             if (isExported)
                 variables._exported.Add(name);
             if (!match.Success && name.Contains(ShellWords.Unknown, StringComparison.Ordinal))
-                variables.Refuse(Here(""), AnyVariable);
+                variables.Warn(Here(""), AnyVariable);
 
             // A function may run later, after other assignments.
             if (!match.Success || (_braces > 0 && !name.Contains("CLIENT", StringComparison.Ordinal)))

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Quoll.Core.Election;
 using Quoll.Core.Sessions;
@@ -30,10 +31,9 @@ internal static class SupportedKeys
     private static ConfigKey[] Server() =>
     [
         Int("clientPort", null, 0, (c, v) => c with { Listen = c.Listen with { Port = v } }, max: 65535)
-            .Means("The port for clients. 0: any free port. A file needs this key, `secureClientPort`, or a port in "
-                + "the server's line."),
-        Text("clientPortAddress", null, "an IP address, or a host name that resolves to one", (c, v) =>
-            TryReadAddress(v, out var address) ? c with { Listen = c.Listen with { Address = address } } : null)
+            .Means("The port for clients. 0: any free port, or none if `secureClientPort` is a fixed port. A file "
+                + "needs this key, `secureClientPort`, or a port in the server's line."),
+        Address("clientPortAddress", null, (c, v) => c with { Listen = c.Listen with { Address = v } })
             .Means("The address to listen on; by default all, as with `0.0.0.0` and `::`."),
         Int("clientPortListenBacklog", "-1", -1, (c, v) => c with { Listen = c.Listen with { Backlog = v } })
             .Means("Connections that may wait to be accepted. -1: 512."),
@@ -60,7 +60,7 @@ internal static class SupportedKeys
         Choice("logLevel", "Information", Enum.GetNames<LogLevel>(), (c, v) =>
             c with { LogLevel = Enum.Parse<LogLevel>(v) })
             .Means("`Trace`, `Debug`, `Information`, `Warning`, `Error`, `Critical` or `None`. `--log-level` "
-                + "overrides it. Quoll only."),
+                + "overrides it."),
     ];
 
     private static ConfigKey[] Quorum() =>
@@ -74,26 +74,24 @@ internal static class SupportedKeys
                 ? c with { Peer = c.Peer with { LeaderTimeout = timeout } }
                 : null)
             .Means("Milliseconds that a leader may be silent before its followers ask each other; at least 100. 0: "
-                + "they wait for `syncLimit`, as Apache's do. Quoll only."),
+                + "they wait for `syncLimit`, as Apache's do."),
         Flag("keepConnections", "true", (c, v) => c with { Peer = c.Peer with { KeepsConnections = v } })
-            .Means("Connections of clients outlive an election. Apache's servers close them. Quoll only."),
+            .Means("Connections of clients outlive an election. Apache's servers close them."),
         Flag("clickHouseExtensions", "false", (c, v) => c with { Peer = c.Peer with { ClickHouseExtensions = v } })
-            .Means("Accept the requests that ClickHouse has added to the protocol. Quoll only."),
+            .Means("Accept the requests that ClickHouse has added to the protocol."),
         Text("preferredLeaders", null, "server ids, separated by commas", (c, v) =>
             ServerIds(v) is { } ids ? c with { Peer = c.Peer with { PreferredLeaders = ids } } : null)
-            .Means("A list of server ids. Any other leader hands over to the first that is in sync. Quoll only."),
+            .Means("A list of server ids. Any other leader hands over to the first that is in sync."),
         Int("preferredLeaderDelay", "60000", 0, (c, v) => c with { Peer = c.Peer with { PreferredLeaderDelay = v } })
-            .Means("Milliseconds for which that server must be in sync first. Quoll only."),
-        Text("dynamicConfigFile", null, "a file", (c, v) =>
-            FullPath(v) is { } file ? c with { Quorum = c.Quorum with { DynamicFile = file } } : null)
+            .Means("Milliseconds for which that server must be in sync first."),
+        FilePath("dynamicConfigFile", (c, v) => c with { Quorum = c.Quorum with { DynamicFile = v } })
             .Means("A file that has all lines `server.N`, `group.N` and `weight.N`. With `reconfigEnabled=true`, the "
                 + "server writes it."),
         Flag("reconfigEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { ReconfigEnabled = v } })
             .Means("Members can change while the ensemble runs."),
-        Flag("standaloneEnabled", "true", (c, v) => c with { Quorum = c.Quorum with { StandaloneEnabled = v } })
+        Flag("standaloneEnabled", "true", (c, v) => c with { Peer = c.Peer with { StandaloneEnabled = v } })
             .Means("With `false`, a single server is an ensemble of one."),
-        Choice("peerType", "participant", ["participant", "observer"], (c, v) =>
-            c with { Quorum = c.Quorum with { PeerType = v } })
+        Choice("peerType", "participant", ["participant", "observer"], (c, _) => c)
             .Means("Or `observer`. The server's line overrides it, with a warning."),
         Text("electionAlg", "3", "3 (fast leader election) or 0 (basic, over UDP); Apache's servers refuse 1 and 2, too", (c, v) =>
             v is "0" or "3"
@@ -126,7 +124,7 @@ internal static class SupportedKeys
         Int("maxClientCnxnsPerCertificate", "0", 0, (c, v) =>
             c with { Limits = c.Limits with { ConnectionsPerCertificate = v } })
             .Means("Connections of one certificate's owner. Unless it is 0, they do not count for their address, "
-                + "which helps behind a NAT. Quoll only."),
+                + "which helps behind a NAT."),
         Int("maxCnxns", "0", -1, (c, v) => c with { Limits = c.Limits with { Connections = v } })
             .Means("Connections in all. 0 or -1: no limit."),
         Int("jute.maxbuffer", "1048575", 1, (c, v) => c with { Limits = c.Limits with { MaxFrame = v } })
@@ -147,7 +145,7 @@ internal static class SupportedKeys
             .Means("Milliseconds after which a waiting request fails with ThrottledOp, without effect. 0: never."),
         Int("rateLimit.requestsPerSecond", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { PerSecond = v } } })
-            .Means("The server delays an identity or address that sends more. 0: no limit. Quoll only."),
+            .Means("The server delays an identity or address that sends more. 0: no limit."),
         Choice("rateLimit.mode", "delay", ["delay", "log"], (c, v) =>
             c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { OnlyLogs = v == "log" } } })
             .Means("`log`: the server only names those who exceed the limit."),
@@ -250,10 +248,9 @@ internal static class SupportedKeys
         Flag("DigestAuthenticationProvider.enabled", "true", (c, v) =>
             c with { Peer = c.Peer with { DigestAuthenticationEnabled = v } })
             .Means("Allow the authentication scheme `digest`."),
-        Choice("DigestAuthenticationProvider.digestAlg", "SHA1", ["SHA1", "SHA-1", "SHA-256", "SHA-384", "SHA-512", "MD5"], (c, v) =>
-            c with { Peer = c.Peer with { DigestAlgorithm = v.Replace("-", "", StringComparison.Ordinal) } })
-            .Means("`SHA1`, `SHA-1`, `SHA-256`, `SHA-384`, `SHA-512` or `MD5`. After a change, existing digest ACLs "
-                + "match nobody."),
+        DigestAlgorithm(SHA3_256.IsSupported)
+            .Means("`SHA1`, `SHA-1`, `SHA-256`, `SHA-384`, `SHA-512`, `MD5`, or, if the operating system has them, "
+                + "`SHA3-256`, `SHA3-384` and `SHA3-512`. After a change, existing digest ACLs match nobody."),
         Text("DigestAuthenticationProvider.superDigest", null, "name:digest in base64, as in super:D/InIHSb7yEEbrWz8b9l71RjZJU=",
             (c, v) => IsDigestId(v) ? c with { Peer = c.Peer with { SuperDigest = v } } : null)
             .Means("The user with all permissions, as `super:digest`.") with { Secret = true },
@@ -262,6 +259,15 @@ internal static class SupportedKeys
         Words("enforce.auth.schemes", "", (c, v) => c with { Auth = c.Auth with { EnforcedSchemes = v } })
             .Means("A list of `digest`, `ip`, `sasl` and `x509`. Any other scheme is an error."),
     ];
+
+    internal static ConfigKey DigestAlgorithm(bool hasSha3)
+    {
+        string[] sha3 = hasSha3 ? ["SHA3-256", "SHA3-384", "SHA3-512"] : [];
+        string[] names = ["SHA1", "SHA-1", "SHA-256", "SHA-384", "SHA-512", "MD5", .. sha3];
+        var key = Choice("DigestAuthenticationProvider.digestAlg", "SHA1", names, (c, v) =>
+            c with { Peer = c.Peer with { DigestAlgorithm = v.Replace("-", "", StringComparison.Ordinal) } });
+        return hasSha3 ? key : key with { Expected = $"{key.Expected}; this operating system does not provide SHA3" };
+    }
 
     private static ServerConfig WithLog(ServerConfig config, TxnLogOptions log) =>
         config with { Storage = config.Storage with { Log = log } };
@@ -275,8 +281,6 @@ internal static class SupportedKeys
     private static bool IsOdd(string text) =>
         text[0] is '"' or '\'' or '~' || text.Contains("${", StringComparison.Ordinal) || text.Contains(" #", StringComparison.Ordinal)
         || (text is [_, ':', ..] && !Path.IsPathFullyQualified(text));
-
-    private static string? FullPath(string text) => text.Length == 0 || text.Contains('\0') ? null : Path.GetFullPath(text);
 
     private static bool IsDigestId(string text)
     {

@@ -6,6 +6,12 @@ internal static class TlsChecks
     public static ServerConfig Complete(ServerConfig config, ConfigReport report)
     {
         Check(config, report);
+        if (config is { Listen.Port: 0, Tls.Port: > 0 } && report.Find("clientPort") is { } zero)
+        {
+            report.Warn(zero, "clientPort=0 beside a fixed TLS port opens no plaintext port; you can remove it");
+            config = config with { Listen = config.Listen with { Port = null } };
+        }
+
         if (config.Quorum.Ensemble is null)
             return config;
         var peers = config.Tls.Peers;
@@ -22,9 +28,6 @@ internal static class TlsChecks
             report.Error(address, "secureClientPortAddress is set but secureClientPort is not");
         if (tls.OnClientPort && config.Listen.Port is null && report.Find("client.portUnification") is { } unified)
             report.Error(unified, "client.portUnification=true has no effect without clientPort");
-        if (tls is { ForClients: true, Clients.ChecksNames: false } && report.Find("ssl.clientHostnameVerification") is { } callers
-            && callers.Value.Equals("true", StringComparison.OrdinalIgnoreCase))
-            report.Warn(callers, $"{callers.Key}={callers.Value} has no effect with ssl.hostnameVerification=false");
         if (tls.ForClients && (report.Find("secureClientPort") ?? report.Find("client.portUnification")) is { } forClients)
             CheckStores(forClients, tls.Clients, needsTrust: tls.Clients.Demand != CertificateDemand.None, report);
         if (!tls.ForPeers || config.Quorum.Ensemble is null

@@ -9,14 +9,6 @@ internal static class TlsKeys
 {
     private const string StoreTypes = "JKS, PEM or PKCS12";
 
-    private static readonly Dictionary<string, SslProtocols> Known = new(StringComparer.OrdinalIgnoreCase)
-    {
-        ["TLSv1.3"] = SslProtocols.Tls13,
-        ["TLSv1.2"] = SslProtocols.Tls12,
-        ["TLSv1.1"] = SslProtocols.None,
-        ["TLSv1"] = SslProtocols.None,
-    };
-
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         .. Ports(),
@@ -32,8 +24,7 @@ internal static class TlsKeys
     [
         Int("secureClientPort", null, 0, (c, v) => c with { Tls = c.Tls with { Port = v } }, max: 65535)
             .Means("A port that accepts only TLS. `clientPort` may then be missing."),
-        Text("secureClientPortAddress", null, "an IP address, or a host name that resolves to one", (c, v) =>
-            TryReadAddress(v, out var address) ? c with { Tls = c.Tls with { Address = address } } : null)
+        Address("secureClientPortAddress", null, (c, v) => c with { Tls = c.Tls with { Address = v } })
             .Means("The address of that port; by default all."),
         Flag("client.portUnification", "false", (c, v) => c with { Tls = c.Tls with { OnClientPort = v } })
             .Means("`clientPort` accepts clients with and without TLS."),
@@ -52,7 +43,7 @@ internal static class TlsKeys
             .Means("`true` refuses JKS files and logins by DIGEST-MD5. Names in certificates are checked all the "
                 + "same. Which algorithms are allowed is up to the operating system's OpenSSL."),
         Text("X509AuthenticationProvider.superUser", null, "the subject of a certificate, as in CN=admin,O=Example", (c, v) =>
-            v.Contains('=', StringComparison.Ordinal) ? c with { Tls = c.Tls with { SuperUser = v } } : null)
+            v.Contains('=', StringComparison.Ordinal) ? c with { Peer = c.Peer with { SuperSubject = v } } : null)
             .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it."),
     ];
 
@@ -96,8 +87,8 @@ internal static class TlsKeys
                     + "that have no suite in it."),
             Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v }))
                 .Means("Between servers, the certificate must name the host in the server's own line. The tools that "
-                    + "read the same keys check the server's name. `false` also turns `clientHostnameVerification` "
-                    + "off."),
+                    + "read the same keys check the server's name. Between servers, `false` also turns "
+                    + "`ssl.quorum.clientHostnameVerification` off."),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v }))
                 .Means("Check the certificate of whoever connects: it must name a client's address, or a server's "
                     + "host."),
@@ -132,15 +123,14 @@ internal static class TlsKeys
     // Lists often still name versions that no system accepts any more.
     private static SslProtocols? Versions(string list)
     {
-        var versions = SslProtocols.None;
-        foreach (var name in Split(list))
+        var names = Split(list.ToUpperInvariant()).Except(["TLSV1", "TLSV1.1"]).Order(StringComparer.Ordinal);
+        return names.ToArray() switch
         {
-            if (!Known.TryGetValue(name, out var version))
-                return null;
-            versions |= version;
-        }
-
-        return versions == SslProtocols.None ? null : versions;
+            ["TLSV1.2"] => SslProtocols.Tls12,
+            ["TLSV1.3"] => SslProtocols.Tls13,
+            ["TLSV1.2", "TLSV1.3"] => SslProtocols.Tls12 | SslProtocols.Tls13,
+            _ => null,
+        };
     }
 
     internal static string SuitesExpected(bool isLinux) => isLinux
@@ -163,6 +153,4 @@ internal static class TlsKeys
 
         return suites;
     }
-
-    private static string[] Split(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }

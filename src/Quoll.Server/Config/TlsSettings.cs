@@ -26,9 +26,6 @@ internal sealed record TlsSettings
 
     public TlsOptions Peers { get; init; } = new("ssl.quorum.");
 
-    /// <summary>The subject of the certificate whose owner has all permissions.</summary>
-    public string? SuperUser { get; init; }
-
     public bool ForClients => Port is not null || OnClientPort;
 
     public bool ForPeers => ToPeers || FromPeersToo;
@@ -63,9 +60,9 @@ internal sealed record TlsOptions(string Prefix)
 
     /// <summary>
     /// Also checks the names in the certificates of those who connect: a client's must name the address from which it connects.
-    /// As for Apache's server, only together with <see cref="ChecksNames"/>.
+    /// Between servers, only together with <see cref="ChecksNames"/>.
     /// </summary>
-    public bool ChecksCallers { get => field && ChecksNames; init; }
+    public bool ChecksCallers { get => field && (ChecksNames || Prefix == "ssl."); init; }
 
     /// <summary>The value of the key <c>crl</c>.</summary>
     public bool ReadsLists { get; init; }

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using System.Text.Unicode;
 
 namespace Quoll.Server.Config;
 
@@ -9,17 +10,9 @@ internal readonly record struct ZooCfgEntry(string Key, string Value, int Line);
 /// <summary>A place where the file cannot be read as properties.</summary>
 internal readonly record struct ZooCfgFault(string Key, string Message, int Line);
 
-/// <summary>
-/// Reads a zoo.cfg in the syntax of java.util.Properties, without interpreting the keys. As in Java, the last value of a repeated key
-/// counts; the earlier ones are in <see cref="Overridden"/>, for warnings.
-/// </summary>
-internal sealed partial record ZooCfgFile(
-    IReadOnlyList<ZooCfgEntry> Entries,
-    IReadOnlyList<ZooCfgEntry> Overridden,
-    IReadOnlyList<ZooCfgFault> Faults)
+/// <summary>Reads a zoo.cfg in the syntax of java.util.Properties. A repeated key has several entries.</summary>
+internal sealed partial record ZooCfgFile(IReadOnlyList<ZooCfgEntry> Entries, IReadOnlyList<ZooCfgFault> Faults)
 {
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>Only these: .NET also ends a line at a form feed, which is a blank in a properties file.</summary>
     private static readonly string[] LineEnds = ["\r\n", "\n", "\r"];
 
@@ -29,15 +22,7 @@ internal sealed partial record ZooCfgFile(
         var faults = new List<ZooCfgFault>();
         foreach (var (text, line) in LogicalLines(Decode(bytes)))
             ReadEntry(text, line, all, faults);
-
-        var last = new Dictionary<string, int>(StringComparer.Ordinal);
-        for (var i = 0; i < all.Count; i++)
-            last[all[i].Key] = i;
-
-        return new ZooCfgFile(
-            [.. all.Where((entry, i) => last[entry.Key] == i)],
-            [.. all.Where((entry, i) => last[entry.Key] != i)],
-            faults);
+        return new ZooCfgFile(all, faults);
     }
 
     /// <summary>Java reads Latin-1, but most files are UTF-8. Latin-1 text with accents is practically never valid UTF-8.</summary>
@@ -52,14 +37,7 @@ internal sealed partial record ZooCfgFile(
         if (bytes is [0, not 0, ..] or [not 0, 0, ..])
             return (bytes[0] == 0 ? Encoding.BigEndianUnicode : Encoding.Unicode).GetString(bytes);
 
-        try
-        {
-            return StrictUtf8.GetString(bytes);
-        }
-        catch (DecoderFallbackException)
-        {
-            return Encoding.Latin1.GetString(bytes);
-        }
+        return (Utf8.IsValid(bytes) ? Encoding.UTF8 : Encoding.Latin1).GetString(bytes);
     }
 
     /// <summary>Joins continued lines; leaves out blank lines and comments. A comment cannot be continued.</summary>
@@ -67,18 +45,14 @@ internal sealed partial record ZooCfgFile(
     {
         var joined = new StringBuilder();
         var first = 0;
-        var number = 0;
-        foreach (var natural in text.Split(LineEnds, StringSplitOptions.None))
-        {
-            number++;
-            var line = natural.TrimStart(' ', '\t', '\f');
-            if (joined.Length == 0 && (line.Length == 0 || line[0] is '#' or '!'))
-            {
-                first = 0;
-                continue;
-            }
 
-            first = first == 0 ? number : first;
+        // The added line ends a continuation at the end of the file.
+        foreach (var (index, natural) in text.Split(LineEnds, StringSplitOptions.None).Append("").Index())
+        {
+            var line = natural.TrimStart(' ', '\t', '\f');
+            if (joined.Length == 0 && line is "" or ['#' or '!', ..])
+                continue;
+            first = joined.Length == 0 ? index + 1 : first;
             var continues = EndsInOddBackslashes(line);
             joined.Append(continues ? line[..^1] : line);
             if (continues)
@@ -86,11 +60,7 @@ internal sealed partial record ZooCfgFile(
 
             yield return (joined.ToString(), first);
             joined.Clear();
-            first = 0;
         }
-
-        if (first != 0)
-            yield return (joined.ToString(), first);
     }
 
     private static bool EndsInOddBackslashes(string line) => (line.Length - line.TrimEnd('\\').Length) % 2 == 1;
@@ -111,11 +81,7 @@ internal sealed partial record ZooCfgFile(
     {
         text = Escape().Replace(escaped, escape => escape.Value switch
         {
-            [_, 'u', _, ..] unicode => ((char)Convert.ToInt32(unicode[2..], 16)).ToString(),
-            @"\t" => "\t",
-            @"\n" => "\n",
-            @"\r" => "\r",
-            @"\f" => "\f",
+            [_, 'u', _, ..] or [_, 't' or 'n' or 'r' or 'f'] => Regex.Unescape(escape.Value),
             var itself => itself[1..],
         });
         return Escape().Matches(escaped).All(escape => escape.Value != @"\u");

@@ -44,16 +44,19 @@ public sealed class StartDifferenceTests
     }
 
     [Theory, EachServer]
-    public async Task Only_Quoll_reads_a_key_with_the_prefix_of_its_Java_property(ServerKind kind)
+    public async Task Only_Quoll_reads_a_key_with_a_prefix_but_neither_skips_ACLs_for_it(ServerKind kind)
     {
         const int AllButRead = 30;
         const int NoAuth = -102;
-        await using var server = await ServerProcess.StartAsync(kind, "zookeeper.skipACL=yes");
+        await using var server = await ServerProcess.StartAsync(
+            kind, "zookeeper.skipACL=yes", "zookeeper.maxSessionTimeout=77777");
         using var client = await WireClient.OpenAsync(server.Port);
         await client.CallAsync(1, body => body
             .String("/closed").Int(0).Int(1).Int(AllButRead).String("world").String("anyone").Int(0));
 
-        Assert.Equal(kind == ServerKind.Quoll ? 0 : NoAuth, (await client.GetAsync("/closed")).Error);
+        Assert.Equal(NoAuth, (await client.GetAsync("/closed")).Error);
+        var settings = (await server.AskAsync("conf")).Split('\n');
+        Assert.Equal(kind == ServerKind.Quoll, settings.Contains("maxSessionTimeout=77777"));
     }
 
     [Theory, EachServer]

@@ -82,10 +82,11 @@ public sealed class TlsKeyTests : IDisposable
     }
 
     [Theory]
-    [Keys("ssl.clientHostnameVerification", "ssl.hostnameVerification")]
+    [Keys("ssl.clientHostnameVerification")]
     [InlineData("", false)]
-    [InlineData("ssl.hostnameVerification=false", true)]
-    public async Task A_clients_certificate_must_name_its_address_unless_no_names_are_checked(string setting, bool isServed)
+    [InlineData("ssl.hostnameVerification=false", false)]
+    [InlineData("ssl.clientHostnameVerification=false", true)]
+    public async Task A_clients_certificate_must_name_its_address_if_that_is_configured(string setting, bool isServed)
     {
         await using var ensemble = await StartWithTlsAsync("ssl.clientHostnameVerification=true", setting);
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -5,6 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Quoll.Client;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Packages;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Security;
@@ -212,6 +214,47 @@ public sealed class TlsClientTests : IDisposable
 
         await server.UntilSaidAsync("ssl.keyStore.location");
         Assert.Equal(2, await server.EndAsync());
+    }
+
+    [Theory, EachServer]
+    public async Task Only_Quoll_keeps_an_explicit_check_of_client_names(ServerKind kind)
+    {
+        await using var server = await ServerProcess.StartAsync(
+            kind, [.. Settings(), "ssl.clientHostnameVerification=true", "ssl.hostnameVerification=false"]);
+
+        Assert.Equal("imok", await AskAsync(_port, "ruok", _serverKey));
+        Assert.Equal(kind == ServerKind.Quoll ? "" : "imok", await TryAskAsync(_port, "ruok", _aliceKey));
+    }
+
+    [Theory, EachServer]
+    public async Task Only_Apache_39_opens_client_port_0_beside_a_TLS_port(ServerKind kind)
+    {
+        await using var server = ServerProcess.Create(kind);
+        string[] lines = [$"dataDir={server.DataDirectory}", "admin.enableServer=false", "4lw.commands.whitelist=*"];
+        await File.WriteAllLinesAsync(server.ConfigFile, [.. lines, .. Settings(), "clientPort=0"]);
+        server.Begin();
+        await server.UntilPortsAreOpenAsync(_port);
+        await Deadline.UntilAsync(
+            TimeSpan.FromSeconds(60), "it serves", async () => await TryAskAsync(_port, "isro", _aliceKey) == "rw");
+
+        var settings = (await AskAsync(_port, "conf", _aliceKey)).Split('\n');
+
+        Assert.Equal(kind == ServerKind.Quoll || !ApacheRelease.Is39, settings.Contains("clientPort=-1"));
+    }
+
+    [Fact, Keys("ssl.hostnameVerification")]
+    public async Task A_tool_accepts_the_certificate_of_another_host_if_it_checks_no_names()
+    {
+        using var home = new TempDirectory();
+        string[] settings = [.. Settings(), $"ssl.keyStore.location={_authority.Issue("CN=other", ["other.example"])}"];
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, settings);
+        var file = home.File("client.cfg");
+        await File.WriteAllLinesAsync(file, [.. settings, "client.secure=true", "ssl.hostnameVerification=false"]);
+
+        var run = await PackagingScript.RunAsync(new ProcessStartInfo(
+            ServerCommand.QuollProgram, ["whoami", "--server", $"127.0.0.1:{_port}", "--client-configuration", file]));
+
+        Assert.Contains("CN=other", run.Success(), StringComparison.Ordinal);
     }
 
     private string[] Settings() =>

@@ -15,13 +15,13 @@ public sealed class ServerReferenceTests : ConfigScratch
     [Fact]
     public void The_page_has_all_keys()
     {
-        // Keys that share a default and a meaning share a row, in the topic of the first.
-        var rows = SupportedKeys.All.GroupBy(key => (key.Default, key.Meaning)).ToList();
+        // Keys that share a default, a source and a meaning share a row, in the topic of the first.
+        var rows = SupportedKeys.All.GroupBy(key => (key.Default, Source: SourceOf(key), key.Meaning)).ToList();
         var supported =
             from topic in SupportedKeys.Topics
             let cells = rows.Where(row => topic.Keys.Contains(row.First()))
-                .Select(row => new[] { NamesOf(row), DefaultOf(row.First()), row.Key.Meaning })
-            select (topic.Name, Table(["key", "default", "meaning"], cells));
+                .Select(row => new[] { NamesOf(row), DefaultOf(row.First()), row.Key.Source, row.Key.Meaning })
+            select (topic.Name, Table(["key", "default", "Apache reads", "meaning"], cells));
         var others =
             from key in OtherKeys.All
             group key by key.Support into keys
@@ -59,6 +59,12 @@ public sealed class ServerReferenceTests : ConfigScratch
 
     private static string NamesOf(IEnumerable<ConfigKey> keys) =>
         Code(keys.Select(key => key.IsPrefix ? $"{key.Name}*" : key.Name));
+
+    private static string SourceOf(ConfigKey key) => KeyTraits.SourceOf(key.Name) switch
+    {
+        ApacheSource.None => "Quoll only",
+        var source => source.ToString().ToLowerInvariant(),
+    };
 
     private static string DefaultOf(ConfigKey key) => key.Default is { Length: > 0 } text ? Code(text) : "";
 

@@ -2,9 +2,11 @@
 scene_configuration() {
   machines 1
   cd /
+  sample configuration dataDir= > /etc/quoll/zoo.cfg
   begin 'quoll serve'
   serves localhost
-  echo maxCnxns=50 >> /etc/quoll/zoo.cfg
-  run 'quoll reload' | shows '1 changed'
+  run 'maxCnxns=500'
+  run 'quoll reload'
+  run 'java.env'
   end
 }

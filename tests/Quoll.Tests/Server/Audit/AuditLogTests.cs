@@ -81,7 +81,7 @@ public sealed class AuditLogTests : ILogger, IDisposable
     [Fact]
     public void Failed_logins_and_refused_connections_are_written_on_demand()
     {
-        foreach (var settings in new[] { Settings, Settings with { HasFailedLogins = true, HasRefusedConnections = true } })
+        foreach (var settings in new[] { Settings, Settings with { Additions = ["authFailure", "connectionRefused"] } })
         {
             var log = Open(settings);
             log.Take([AuditTrail.FailedLogin(1, "10.0.0.7", [], new LoginFault("kerberos", null, ""))]);

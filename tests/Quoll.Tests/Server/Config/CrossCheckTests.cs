@@ -33,7 +33,8 @@ public class CrossCheckTests : ConfigScratch
     [InlineData("", 1)]
     [InlineData("jute.maxbuffer=16777216", 0)]
     public void The_extensions_of_ClickHouse_ask_for_larger_requests(string limit, int warnings) => Assert.Equal(
-        warnings, ReadText($"dataDir={DataDir}\nclientPort=2181\nclickHouseExtensions=true\n{limit}").Warnings.Count);
+        warnings, ReadText($"dataDir={DataDir}\nclientPort=2181\nclickHouseExtensions=true\n{limit}").Warnings
+            .Count(warning => warning.Key == "clickHouseExtensions"));
 
     [Fact]
     public void An_address_without_a_port_is_an_error()
@@ -127,7 +128,8 @@ public class CrossCheckTests : ConfigScratch
     [Fact]
     public void A_limit_for_waiting_requests_has_a_warning_if_none_waits()
     {
-        Assert.Contains("no request waits", OnlyWarning("throttledOpWaitTime=100").Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "no request waits", OnlyWarning("throttled_op_wait_time=100").Message, StringComparison.Ordinal);
         var throttle = Good("throttled_op_wait_time=100", "zookeeper.request_throttle_max_requests=7").Peer.Throttle;
         Assert.Equal((7, 100), (throttle.MaxRequests, throttle.MaxWait));
     }

@@ -52,20 +52,12 @@ public sealed class JvmFlagsTests : ConfigScratch
     [InlineData($"A=({Enforce})\nJVMFLAGS=\"${{A[*]}}\"")]
     [InlineData($"JVMFLAGS=\"{Enforce}")]
     [InlineData(Enforce)]
-    [InlineData("JVMFLAGS=\"-ea $(cat flags)\"")]
-    [InlineData("read -r JVMFLAGS < flags")]
+    [InlineData($"JVMFLAGS='{Enforce}'\nJVMFLAGS=${{JVMFLAGS/1g/2g}}")]
     [InlineData("JVMFLAGS=-Djava.security.auth.login.config=$(dirname $0)/jaas.conf")]
     [InlineData("JVMFLAGS=-Djava.security.auth.login.config=$ZOOBINDIR/jaas.conf")]
-    [InlineData("source \"$(find /etc -name more.sh)\"")]
-    [InlineData("for f in /etc/zookeeper/env.d/*.sh; do . \"$f\"; done")]
-    [InlineData("for f in /a.sh /b.sh\ndo\n source $f\ndone")]
-    [InlineData(". /etc/zookeeper/env.d/*.sh")]
-    [InlineData(". more.sh")]
-    [InlineData("source <(cat /a.sh)")]
-    [InlineData("eval \"$(cat /a.sh)\"")]
-    [InlineData("export $(xargs < /a.env)")]
-    [InlineData("while read -r line; do export \"$line\"; done < /a.env")]
-    public void A_setting_that_only_a_shell_can_evaluate_is_refused_but_does_not_stop_tools(string script)
+    [InlineData("[ -f /a ] && JVMFLAGS=-Dzookeeper.forceSync=no")]
+    [InlineData("[ -f /a ] && JVMFLAGS=-Dzookeeper.DigestAuthenticationProvider.superDigest=a:AAAA")]
+    public void A_protective_setting_in_doubt_is_refused_but_does_not_stop_tools(string script)
     {
         var elsewhere = Path.Combine(Directory.CreateDirectory(Path.Combine(Root, "elsewhere")).FullName, "java.env");
         File.WriteAllText(elsewhere, script);
@@ -79,10 +71,77 @@ public sealed class JvmFlagsTests : ConfigScratch
         }
     }
 
-    [Fact]
-    public void A_script_that_grows_without_end_or_includes_itself_is_refused()
+    [Theory]
+    [InlineData("JVMFLAGS=\"-ea $(cat flags)\"")]
+    [InlineData("read -r JVMFLAGS < flags")]
+    [InlineData("source \"$(find /etc -name more.sh)\"")]
+    [InlineData("for f in /etc/zookeeper/env.d/*.sh; do . \"$f\"; done")]
+    [InlineData("for f in /a.sh /b.sh\ndo\n source $f\ndone")]
+    [InlineData(". /etc/zookeeper/env.d/*.sh")]
+    [InlineData(". more.sh")]
+    [InlineData("source <(cat /a.sh)")]
+    [InlineData("eval \"$(cat /a.sh)\"")]
+    [InlineData("export $(xargs < /a.env)")]
+    [InlineData("while read -r line; do export \"$line\"; done < /a.env")]
+    [InlineData(". $ZOOCFGDIR/java.env")]
+    [InlineData("JVMFLAGS=-Dzookeeper.snapCount=$(cat count)")]
+    public void A_script_that_shows_no_protective_setting_is_only_a_warning(string script)
     {
-        Assert.Null(Read("java.env", ". $ZOOCFGDIR/java.env").Config);
+        var read = Read("java.env", $"SERVER_JVMFLAGS={Seven}\n{script}");
+
+        Assert.Equal(7, read.Config!.Peer.SnapCount);
+        Assert.Matches("java.env.*zkServer.sh", Assert.Single(read.Warnings).ToString());
+    }
+
+    [Theory]
+    [InlineData("if true; then JVMFLAGS=-Djute.maxbuffer=5000000; fi", "", "applies, but only a shell")]
+    [InlineData("JAVA_OPTS=-Djute.maxbuffer=5000000", "", "applies, but Apache's server ignores JAVA_OPTS")]
+    [InlineData("CLIENT_JVMFLAGS=-Djute.maxbuffer=5000000", "", "ignores CLIENT_JVMFLAGS")]
+    [InlineData("", "jute.maxbuffer=5000000", "applies, but .* write -Djute.maxbuffer=")]
+    [InlineData("JVMFLAGS=-Djute.maxbuffer=5M", "jute.maxbuffer=5000000", "applies, but")]
+    [InlineData("JVMFLAGS=-Djute.maxbuffer=5000000", "jute.maxbuffer=1048575", "no effect .*java.env applies")]
+    [InlineData("JVMFLAGS=-Djute.maxbuffer=5000000", "jute.maxbuffer=9000000", "no effect .*java.env applies")]
+    public void The_value_that_Apache_would_use_wins_and_others_are_warnings(string script, string line, string warning)
+    {
+        var read = Read("java.env", script, line);
+
+        Assert.Equal(5_000_000, read.Config!.Limits.MaxFrame);
+        Assert.Matches(warning, Assert.Single(read.Warnings).Message);
+    }
+
+    [Theory]
+    [InlineData("JVMFLAGS=-Dzookeeper.tickTime=7", "")]
+    [InlineData("JVMFLAGS=-Dzookeeper.tickTime=8", "tickTime=7")]
+    [InlineData("", "tickTime=7\nzookeeper.tickTime=8")]
+    public void A_key_that_Apache_reads_only_in_the_file_is_a_warning_elsewhere(string script, string lines)
+    {
+        var read = Read("java.env", script, lines);
+
+        Assert.Equal(7, read.Config!.Peer.TickTime);
+        Assert.Matches("ignores it; write tickTime=... in zoo.cfg", Assert.Single(read.Warnings).Message);
+    }
+
+    [Fact]
+    public void A_smaller_buffer_in_a_flag_does_not_make_stored_transactions_too_long()
+    {
+        var overridden = Read("java.env", "JVMFLAGS=-Djute.maxbuffer=4096", "jute.maxbuffer=9000000").Config!;
+
+        Assert.Equal(18_000_000, overridden.Limits.MaxTxn);
+        Assert.Equal(1048575, Read("java.env", "CLIENT_JVMFLAGS=-Djute.maxbuffer=4096").Config!.Limits.MaxFrame);
+    }
+
+    [Fact]
+    public void Even_a_line_that_Apache_ignores_overrides_a_default_of_the_image()
+    {
+        _environment["QUOLL_DEFAULT_FLAGS"] = "-Dzookeeper.admin.serverAddress=0.0.0.0";
+
+        Assert.Null(Read("java.env", "").Config!.Admin.Http.Address);
+        Assert.NotNull(Read("java.env", "", "zookeeper.admin.serverAddress=127.0.0.1").Config!.Admin.Http.Address);
+    }
+
+    [Fact]
+    public void A_script_that_grows_without_end_is_refused_if_it_has_a_protective_setting()
+    {
         Assert.Null(Read("java.env", $"A='{NoAcls} '\n" + string.Concat(Enumerable.Repeat("A=$A$A\n", 60))).Config);
     }
 
@@ -117,7 +176,7 @@ public sealed class JvmFlagsTests : ConfigScratch
     }
 
     [Fact]
-    public void A_file_that_replaces_a_variable_undoes_only_skipACL()
+    public void A_file_that_replaces_a_variable_keeps_its_protections()
     {
         _environment["SERVER_JVMFLAGS"] = $"{Enforce} {NoAcls}";
 
@@ -146,6 +205,8 @@ public sealed class JvmFlagsTests : ConfigScratch
     [InlineData("JVMFLAGS", "-Dzookeeper.sessionRequireClientSASLAuth", true)]
     [InlineData("ZOO_CFG_EXTRA", "maxCnxns=0 sslQuorum=true", true)]
     [InlineData("KAFKA_OPTS", NoAcls, false)]
+    [InlineData("KAFKA_OPTS", "-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.location=/t", false)]
+    [InlineData("KAFKA_OPTS", "-Dzookeeper.ssl.crl=true", true)]
     [InlineData("EXTRA_ARGS", Seven, false)]
     public void A_setting_that_does_not_reach_the_server_is_refused_if_it_closes_something(string name, string flags, bool closes)
     {
@@ -194,10 +255,12 @@ public sealed class JvmFlagsTests : ConfigScratch
         }
     }
 
-    [Fact]
-    public void Only_the_spelling_that_Apaches_server_reads_turns_a_protection_off()
+    [Theory]
+    [InlineData("skipACL=YES", "forceSync=No")]
+    [InlineData("zookeeper.skipACL=yes", "zookeeper.forceSync=no")]
+    public void Only_the_spelling_that_Apaches_server_reads_turns_a_protection_off(string acls, string syncs)
     {
-        var read = ReadWith("skipACL=YES", "forceSync=No");
+        var read = ReadWith(acls, syncs);
 
         Assert.Equal((false, true, 2), (read.Config!.Peer.SkipAcl, read.Config.Storage.Log.ForceSync, read.Warnings.Count));
     }
@@ -206,7 +269,7 @@ public sealed class JvmFlagsTests : ConfigScratch
     public void The_server_always_warns_if_it_checks_no_ACL()
     {
         Assert.Contains("checks no ACL", OnlyWarning("skipACL=yes").Message, StringComparison.Ordinal);
-        Assert.Contains("Apache's server ignores this line", OnlyWarning("zookeeper.skipACL=yes").Message, StringComparison.Ordinal);
+        Assert.Contains("write skipACL=", OnlyWarning("zookeeper.skipACL=yes").Message, StringComparison.Ordinal);
         Assert.Matches("java.env, line 2: skipACL=yes", Assert.Single(Read("java.env", $"\nJVMFLAGS={NoAcls}").Warnings).ToString());
     }
 

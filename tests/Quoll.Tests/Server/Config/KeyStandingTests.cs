@@ -26,6 +26,8 @@ public class KeyStandingTests : ConfigScratch
     }
 
     [Theory]
+    [InlineData("watchManagerName=com.example.Watches", "its own watch manager")]
+    [InlineData("metricsProvider.ssl.provider=own", "has no such setting")]
     [InlineData("admin.httpVersion=11", "the admin server has no such setting")]
     [InlineData("admin.forceHttps=true", "needs ssl.quorum.keyStore.location, so the admin server is not started")]
     public void An_unsupported_setting_is_a_warning_that_says_what_happens_instead(string line, string instead)
@@ -38,7 +40,7 @@ public class KeyStandingTests : ConfigScratch
 
     [Theory]
     [InlineData("ssl.context.supplier.class=com.example.Supplier")]
-    [InlineData("watchManagerName=com.example.Watches")]
+    [InlineData("serverCnxnFactory=com.example.Factory")]
     public void An_unsupported_setting_that_cannot_be_ignored_safely_is_an_error(string line)
     {
         var error = OnlyError(line);
@@ -52,6 +54,8 @@ public class KeyStandingTests : ConfigScratch
     [InlineData("tikcTime=1", "; did you mean tickTime?")]
     [InlineData("autopurge.purgeIntervall=1", "; did you mean autopurge.purgeInterval?")]
     [InlineData("somethingElseEntirely=1", "no effect")]
+    [InlineData("ssl.keystore.location=/k", "; did you mean ssl.keyStore.location?")]
+    [InlineData("ssl.client.enable=true", "no effect")]
     [InlineData("x=1", "no effect")]
     public void An_unknown_key_is_a_warning_with_the_nearest_name(string line, string ending) =>
         Assert.EndsWith(ending, OnlyWarning(line).Message, StringComparison.Ordinal);

@@ -27,7 +27,8 @@ public sealed class PeerLoginKeysTests : ConfigScratch
         var result = Login(
             $$"""QuorumServer { {{Digest}} user_zk="x"; }; QuorumLearner { {{Digest}} username=zk password=x; };""", "electionAlg=0");
 
-        Assert.Contains("for which servers do not log in", Assert.Single(result.Warnings).Message, StringComparison.Ordinal);
+        var warning = Assert.Single(result.Warnings, each => each.Key != SaslKeys.LoginFile);
+        Assert.Contains("for which servers do not log in", warning.Message, StringComparison.Ordinal);
     }
 
     [Fact]

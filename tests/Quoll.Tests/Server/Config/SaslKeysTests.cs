@@ -72,7 +72,7 @@ public sealed class SaslKeysTests : ConfigScratch
 
         var error = OnlyError(LoginFile, Provider, "sessionRequireClientSASLAuth=true");
 
-        Assert.Equal(error, OnlyWarning(LoginFile, Provider));
+        Assert.Equal(error, OnlyWarningOfFile(Provider));
         Assert.Equal(File, error.File);
         Assert.Contains("has no section Server with a login module", error.Message, StringComparison.Ordinal);
     }
@@ -83,7 +83,7 @@ public sealed class SaslKeysTests : ConfigScratch
         Write($$"""QuorumServer { {{Login}} user_s1="x"; }; QuorumLearner { {{Login}} username=s1 password=x; };""");
 
         Assert.Null(Good(LoginFile).Sasl.Passwords);
-        Assert.Contains("has no section Server", OnlyWarning(LoginFile, Provider).Message, StringComparison.Ordinal);
+        Assert.Contains("has no section Server", OnlyWarningOfFile(Provider).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -214,7 +214,8 @@ public sealed class SaslKeysTests : ConfigScratch
 
         var result = ReadWith(LoginFile, "fips-mode=false", "SASLAuthenticationProvider.superPassword=x");
 
-        Assert.Contains("has no option user_super", Assert.Single(result.Warnings).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "has no option user_super", Assert.Single(result.Warnings, IsOfFile).Message, StringComparison.Ordinal);
         Assert.Equal(["bob"], result.Config!.Sasl.Passwords!.Keys);
     }
 
@@ -223,7 +224,7 @@ public sealed class SaslKeysTests : ConfigScratch
     {
         Write($$"""Server { {{Login}}; };""");
 
-        Assert.Contains("nobody can log in", OnlyWarning(LoginFile, "fips-mode=false").Message, StringComparison.Ordinal);
+        Assert.Contains("nobody can log in", OnlyWarningOfFile("fips-mode=false").Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -236,8 +237,8 @@ public sealed class SaslKeysTests : ConfigScratch
         Write($$"""Server { {{Login}} user_bob="x"; };""");
 
         Assert.Contains("DIGEST-MD5, is not allowed", OnlyError(LoginFile, "fips-mode=true").Message, StringComparison.Ordinal);
-        Assert.Contains("-Dzookeeper.fips-mode=false", OnlyWarning(LoginFile).Message, StringComparison.Ordinal);
-        Assert.Empty(ReadWith(LoginFile, "fips-mode=false").Warnings);
+        Assert.Contains("-Dzookeeper.fips-mode=false", OnlyWarningOfFile().Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(ReadWith(LoginFile, "fips-mode=false").Warnings, IsOfFile);
     }
 
     [Fact]
@@ -248,6 +249,15 @@ public sealed class SaslKeysTests : ConfigScratch
         var sasl = Good(LoginFile, "SASLAuthenticationProvider.superPassword=hush").Sasl;
 
         Assert.DoesNotContain("hush", sasl.ToString(), StringComparison.Ordinal);
+    }
+
+    private bool IsOfFile(ConfigProblem problem) => problem.File == File;
+
+    private ConfigProblem OnlyWarningOfFile(params string[] lines)
+    {
+        var read = ReadWith([LoginFile, .. lines]);
+        Assert.Empty(read.Errors);
+        return Assert.Single(read.Warnings, IsOfFile);
     }
 
     private void Write(string text) => System.IO.File.WriteAllText(File, text);

@@ -139,7 +139,7 @@ public class ServerConfigReaderTests : ConfigScratch
     [Fact]
     public void A_second_line_for_a_key_is_a_warning_at_the_line_that_is_ignored()
     {
-        var warning = OnlyWarning("tickTime=1000", "zookeeper.tickTime=2000");
+        var warning = OnlyWarning("tickTime=1000", "tickTime=2000");
 
         Assert.Equal((3, "tickTime"), (warning.Line, warning.Key));
         Assert.Contains("set again on line 4", warning.Message, StringComparison.Ordinal);
@@ -149,18 +149,20 @@ public class ServerConfigReaderTests : ConfigScratch
     public void Every_error_is_reported_with_its_line_and_what_was_expected()
     {
         var result = ReadText(
-            "tickTime=abc\nmaxCnxns=-2\nforceSync=true # really\nsnapCount=many\nclientPort=99999\nbad=\\u1\nwatchManagerName=Own\n");
+            "tickTime=abc\nmaxClientCnxns=-2\nforceSync=true # really\ninitLimit=many\n"
+            + "clientPort=99999\nbad=\\u1\nserverCnxnFactory=Own\n");
 
         Assert.Null(result.Config);
         Assert.Equal(
             [
                 $"{CfgPath}, line 6: bad: \\u must be followed by four hexadecimal digits (a backslash is written \\\\)",
                 $"{CfgPath}, line 1: tickTime=abc: expected a whole number, 1 or more",
-                $"{CfgPath}, line 2: maxCnxns=-2: expected a whole number, -1 or more",
+                $"{CfgPath}, line 2: maxClientCnxns=-2: expected a whole number, -1 or more",
                 $"{CfgPath}, line 3: forceSync=true # really: expected yes or no; a comment needs a line of its own",
-                $"{CfgPath}, line 4: snapCount=many: expected a whole number, 2 or more",
+                $"{CfgPath}, line 4: initLimit=many: expected a whole number, 1 or more",
                 $"{CfgPath}, line 5: clientPort=99999: expected a whole number from 0 to 65535",
-                $"{CfgPath}, line 7: watchManagerName=Own is refused: Quoll cannot load a Java watch manager; remove it",
+                $"{CfgPath}, line 7: serverCnxnFactory=Own is refused: "
+                    + "Quoll cannot load a Java connection factory; remove it",
                 $"{CfgPath}: dataDir is missing",
             ],
             result.Errors.Select(error => error.ToString()));
@@ -214,13 +216,13 @@ public class ServerConfigReaderTests : ConfigScratch
     }
 
     [Theory]
-    [InlineData("globalOutstandingLimit=010")]
-    [InlineData("globalOutstandingLimit=")]
-    [InlineData("globalOutstandingLimit=1.5")]
-    [InlineData("globalOutstandingLimit=2147483648")]
-    [InlineData("globalOutstandingLimit=99999999999999999999")]
-    [InlineData("digest.enabled=yes")]
-    [InlineData("snapshot.compression.method=zip")]
+    [InlineData("maxClientCnxns=010")]
+    [InlineData("maxClientCnxns=")]
+    [InlineData("maxClientCnxns=1.5")]
+    [InlineData("maxClientCnxns=2147483648")]
+    [InlineData("maxClientCnxns=99999999999999999999")]
+    [InlineData("enforce.auth.enabled=yes")]
+    [InlineData("audit.format=xml")]
     [InlineData("dataLogDir=")]
     [InlineData("clientPortAddress=300.1.1.1")]
     [InlineData("clientPortAddress=no such host")]
@@ -232,6 +234,40 @@ public class ServerConfigReaderTests : ConfigScratch
 
         Assert.Equal((line.Split('=')[0], 3), (error.Key, error.Line));
         Assert.Contains("expected", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("preAllocSize=64M")]
+    [InlineData("jute.maxbuffer=0x400000 # 4 MB")]
+    [InlineData("globalOutstandingLimit=")]
+    [InlineData("extendedTypesEnabled=yes")]
+    [InlineData("zookeeper.maxSessionTimeout=1m")]
+    [InlineData("logLevel=INFO")]
+    public void A_bad_value_that_endangers_nothing_is_a_warning(string line)
+    {
+        var read = ReadWith(line);
+
+        Assert.Matches("expected .* The default applies", Assert.Single(read.Warnings).Message);
+        Assert.Equal(Good().Given, read.Config!.Given);
+        Assert.Equal((Good().Limits, Good().Storage), (read.Config.Limits, read.Config.Storage));
+    }
+
+    [Fact]
+    public void A_reload_refuses_only_bad_values_that_are_new()
+    {
+        var running = Good("preAllocSize=64M", "maxCnxns=5");
+
+        Assert.NotNull(ReloadPlan.Of(running, ReadWith("preAllocSize=64M", "maxCnxns=6")));
+        Assert.Null(ReloadPlan.Of(running, ReadWith("preAllocSize=64M", "maxCnxns=6k")));
+    }
+
+    [Fact]
+    public void SHA3_is_refused_with_the_reason_where_the_system_lacks_it()
+    {
+        var key = SupportedKeys.DigestAlgorithm(hasSha3: false);
+
+        Assert.Null(key.Apply(Good(), "SHA3-256"));
+        Assert.EndsWith("does not provide SHA3", key.Expected, StringComparison.Ordinal);
     }
 
     [Fact]

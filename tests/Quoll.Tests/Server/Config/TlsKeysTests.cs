@@ -82,8 +82,7 @@ public class TlsKeysTests : ConfigScratch
     [InlineData("ssl.quorum.protocol=SSLv3")]
     [InlineData("ssl.ciphersuites=TLS_AES_128_GCM_SHA256,BEST")]
     [InlineData("ssl.clientAuth=maybe")]
-    [InlineData("ssl.keystore.location=/k")]
-    public void A_wrong_value_or_name_is_an_error(string line) => OnlyError(line);
+    public void A_wrong_value_is_an_error(string line) => OnlyError(line);
 
     [Fact]
     public void Outside_Linux_cipher_suites_are_refused_with_the_reason()
@@ -102,15 +101,25 @@ public class TlsKeysTests : ConfigScratch
     }
 
     [Fact]
-    public void Without_the_check_of_names_those_of_clients_are_not_checked_either()
+    public void An_explicit_check_of_the_names_of_clients_always_applies()
     {
         string[] lines = ["secureClientPort=2281", Stores, "ssl.clientHostnameVerification=true"];
         Assert.True(Good(lines).Tls.Clients.ChecksCallers);
 
         var read = ReadWith([.. lines, "ssl.hostnameVerification=false"]);
 
-        Assert.False(read.Config!.Tls.Clients.ChecksCallers);
-        Assert.EndsWith("no effect with ssl.hostnameVerification=false", Assert.Single(read.Warnings).Message, StringComparison.Ordinal);
+        Assert.True(read.Config!.Tls.Clients.ChecksCallers);
+        Assert.Empty(read.Warnings);
+    }
+
+    [Theory]
+    [InlineData("secureClientPort=2281", null)]
+    [InlineData("server.1=a:2888:3888;;2281", null)]
+    [InlineData("secureClientPort=0", 0)]
+    [InlineData("", 0)]
+    public void Client_port_0_means_no_port_only_beside_a_fixed_TLS_port(string line, int? port)
+    {
+        Assert.Equal(port, Good("clientPort=0", line, Stores).Listen.Port);
     }
 
     [Fact]

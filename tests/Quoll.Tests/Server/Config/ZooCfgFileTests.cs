@@ -47,12 +47,11 @@ public class ZooCfgFileTests
     }
 
     [Fact]
-    public void The_last_of_two_equal_keys_counts_and_the_other_is_listed_separately()
+    public void A_repeated_key_has_all_its_entries_in_order()
     {
         var file = Parse("a=1\nb=2\na=3");
 
-        Assert.Equal([new("b", "2", 2), new("a", "3", 3)], file.Entries);
-        Assert.Equal([new("a", "1", 1)], file.Overridden);
+        Assert.Equal([new("a", "1", 1), new("b", "2", 2), new("a", "3", 3)], file.Entries);
     }
 
     [Fact]

@@ -1,0 +1,98 @@
+namespace Quoll.Server.Config;
+
+/// <summary>
+/// Chooses the setting of each key: the last one of the highest <see cref="Standing"/>. Reports those whose effect
+/// could surprise the operator. That is an error only if a protective setting is in doubt.
+/// </summary>
+/// <param name="report">Has the stated settings, and receives the problems.</param>
+/// <param name="isTool">A tool serves nobody, so it only warns, and may assume protective settings.</param>
+internal sealed class Precedence(ConfigReport report, bool isTool)
+{
+    /// <summary>Lowers the standing of a setting if Apache's server ignores it in this place or spelling.</summary>
+    public static Setting AsWritten(Setting setting, string name)
+    {
+        var (key, source) = (setting.Key, KeyTraits.SourceOf(setting.Key));
+        var isRead = (source, setting.IsJavaProperty) switch
+        {
+            (ApacheSource.None, _) => true,
+            (ApacheSource.File, true) or (ApacheSource.Flag, false) => false,
+            (ApacheSource.Both, true) => name == $"zookeeper.{key}" || name == "fsync.warningthresholdms",
+            _ => name == key,
+        };
+        var right = source == ApacheSource.Flag ? $"-D{key}=... in SERVER_JVMFLAGS" : $"{key}=... in zoo.cfg";
+        return isRead ? setting : setting.As(Standing.IgnoredByApache, $"Apache's server ignores it; write {right}");
+    }
+
+    public List<Setting> Choose()
+    {
+        var chosen = new Dictionary<string, Setting>(StringComparer.Ordinal);
+        foreach (var setting in report.Stated.Where(CanApply).OrderBy(RankOf))
+        {
+            var replacesLine = chosen.GetValueOrDefault(setting.Key) is { IsJavaProperty: false };
+            if (!replacesLine || !IsInvalidFlag(setting))
+                chosen[setting.Key] = setting;
+        }
+
+        var surprises = report.Stated.Where(each => each.Reason is not null)
+            .Where(each => Surprises(each, chosen.GetValueOrDefault(each.Key)));
+        foreach (var setting in surprises.DistinctBy(each => (each.Key, each.Value, each.Standing)))
+            Explain(setting, chosen.GetValueOrDefault(setting.Key));
+        return [.. report.Stated.Where(setting => ReferenceEquals(chosen.GetValueOrDefault(setting.Key), setting))];
+    }
+
+    private static bool IsInvalidFlag(Setting at) =>
+        at.IsJavaProperty && ConfigKeys.Find(at.Key)?.Apply(new ServerConfig(), at.Value) is null;
+
+    // An assumed flag keeps its place among the other flags.
+    private static Standing RankOf(Setting at) => at.Standing is Standing.Doubtful ? Standing.Certain : at.Standing;
+
+    private bool CanApply(Setting setting) => setting switch
+    {
+        { Standing: Standing.Certain } => true,
+        { Standing: < Standing.Fallback } or { Key: "skipACL" or "forceSync" } => false,
+        { Standing: not Standing.Doubtful } => true,
+        _ when setting.Value.AsSpan().ContainsAny(ShellWords.Unknown, '$') => false,
+        _ => isTool || !KeyTraits.IsProtective(setting.Key),
+    };
+
+    private static bool Surprises(Setting setting, Setting? chosen)
+    {
+        if (ConfigKeys.Find(setting.Key) is not { } key)
+            return EnsembleLines.IsOne(setting.Key);
+        if (key.AsksForNothing(setting.Value))
+            return false;
+        if (ReferenceEquals(setting, chosen))
+            return key.Support == KeySupport.Supported && (setting.Value != key.Default || setting.IsJavaProperty);
+        var inForce = chosen?.Value ?? key.Default;
+        return setting.Value != inForce && setting switch
+        {
+            { Standing: Standing.Fallback } => chosen is null,
+            { Standing: Standing.Doubtful } => chosen is not { IsJavaProperty: false },
+
+            // A line with the default may be older than the flag that was meant to replace it.
+            { Standing: < Standing.Fallback, IsJavaProperty: true } => inForce == key.Default,
+            _ => true,
+        };
+    }
+
+    private void Explain(Setting setting, Setting? chosen)
+    {
+        var applies = ReferenceEquals(setting, chosen);
+        var winner = chosen is null ? "" : $" (the value in {chosen.File ?? "--set"} applies)";
+        var message = $"{setting.Key} {(applies ? "applies, but" : $"has no effect{winner}:")} {setting.Reason}";
+        report.Add(setting, message, isError: !isTool && IsDangerous(setting));
+    }
+
+    private static bool IsDangerous(Setting setting) => setting.Standing switch
+    {
+        Standing.Doubtful => KeyTraits.IsProtective(setting.Key),
+        Standing.Missed when setting.Key == SaslKeys.LoginFile => HasUsersOfServer(setting.Value),
+        Standing.Missed => KeyTraits.IsGuard(setting.Key),
+        _ => false,
+    };
+
+    // On a machine with Kafka's broker, the same variables name the broker's JAAS file.
+    private static bool HasUsersOfServer(string value) =>
+        SaslKeys.PathOf(value) is { } path && JaasFile.Read(path, new ConfigReport()) is { } file
+        && (file.Sections.ContainsKey("Server") || file.Sections.ContainsKey("QuorumServer"));
+}
