@@ -31,6 +31,7 @@ internal sealed class RoleChanges : ILearnerHost
     private Zxid _adopted;
     private byte[] _folderForCopy = [];
     private Instant _nextSnapshot;
+    private Instant? _looksAt;   // the files were read again, and the learner that has ended still rests
 
     public RoleChanges(PeerOptions options, Replica replica, RecoveredState recovered, Outbox outbox, Instant now)
     {
@@ -216,7 +217,9 @@ internal sealed class RoleChanges : ILearnerHost
         {
             if (learner is { Ended: { } why })
                 Leave(why);
-            Look();
+            _looksAt = Learner?.RestsUntil;
+            if (_looksAt is null)
+                Look();
         }
 
         UpdateRole();
@@ -370,6 +373,13 @@ internal sealed class RoleChanges : ILearnerHost
             Leave(why);
         if (Ensemble.Epochs.Saving || _reloading || IsHandingOver)
             return;
+        if (_looksAt is { } end && !_mustReload)
+        {
+            if (_now >= end)
+                Look();
+            return;
+        }
+
         if (memoryIsUnknown || _mustReload)
         {
             Reload();
@@ -414,6 +424,7 @@ internal sealed class RoleChanges : ILearnerHost
     {
         var successor = _returnsToMaster ? Learner?.Master : Leader?.Successor ?? Learner?.Successor;
         _returnsToMaster = false;
+        _looksAt = null;
         if (Learner is { WasReached: false } or { RestsUntil: not null })
             Election.Avoid(Learner.Master, _now + Ensemble.InitTime);
         Leader = null;

@@ -95,6 +95,22 @@ public sealed class OtherConfigTests
         AssertRests(server, leader, "the ensemble was changed at 0x200000001 (only there: server.4 votes)");
     }
 
+    // Without the pause, the leader would send one snapshot after another.
+    [Fact]
+    public void A_server_also_rests_if_it_has_received_a_snapshot_before_the_newer_list()
+    {
+        using var server = Server();
+        var leader = new ScriptedLeader(server, 3).Elect();
+        leader.Greet();
+        leader.SendTree(Z.Of(2, 1), new DataDirectory().Log(1, 1, 3).Log(2, 1, 1).Snapshot(Z.Of(2, 1)));
+        var list = Encoding.UTF8.GetBytes(Same + "server.4=d:1:2:participant\nversion=200000001");
+        leader.Say(PacketType.NewLeader, Z.Of(3, 0), list);
+        server.RunDisk();
+
+        Assert.Equal(Z.Of(1, 3), server.Peer.LastProcessed);
+        AssertRests(server, leader, "the ensemble was changed at 0x200000001");
+    }
+
     [Theory]
     [InlineData(PacketType.Proposal)]
     [InlineData(PacketType.InformAndActivate)]
