@@ -41,6 +41,12 @@ for directory in "$data" "$logs"; do
   if [ -e "$directory/quoll.lock" ] && ! flock --nonblock "$directory/quoll.lock" true; then
     refuse "A server is using $directory: stop it first."
   fi
+  # Apache's server takes no lock, but keeps its log open.
+  for link in $(find /proc/[0-9]*/fd -lname '*/log.*' 2> /dev/null); do
+    if [ "$link" -ef "$directory/version-2/$(basename "$(readlink "$link")")" ]; then
+      refuse "Process $(echo "$link" | cut -d / -f 3) is using $directory: stop it first."
+    fi
+  done
 done
 
 umask 027

@@ -6,7 +6,6 @@ using Quoll.Admin.Metrics;
 using Quoll.Admin.Shapes;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
-using Quoll.Server.Tls;
 
 namespace Quoll.Admin;
 
@@ -61,14 +60,13 @@ internal sealed class AdminPorts : IAsyncDisposable
 
         _sender = OtlpStart.StartSender(subject, logger);
 
-        HttpsLayer? HttpsOf(string name, HttpSettings port) => port.Tls is { } tls
-            ? new HttpsLayer(certificates.Add(name, tls), port.AllowsPlain, refusals)
+        HttpsLayer? HttpsOf(string name, HttpSettings port) => port.Tls is not null
+            ? new HttpsLayer(certificates.Of(name)!, port.AllowsPlain, refusals)
             { OfClients = certificates.ForClients }
             : null;
     }
 
     /// <summary>Opens them, now or later.</summary>
-    /// <exception cref="KeyStoreException">A store for HTTPS can't be used.</exception>
     public static async Task<IAsyncDisposable> OpenAsync(ServerParts server)
     {
         var admin = new AdminPorts(server);

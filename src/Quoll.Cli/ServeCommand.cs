@@ -177,7 +177,7 @@ internal static class ServeCommand
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            await Console.Error.WriteLineAsync($"quoll: {WhyNoPort(reloader.Config, e)}");
+            await Console.Error.WriteLineAsync($"quoll: {StartChecks.WhyNoPort(reloader.Config, e)}");
             return ExitCode.Port;
         }
 
@@ -209,19 +209,4 @@ internal static class ServeCommand
 
     // Clients are served before the start has ended, so a signal may have to wait for that.
     private static async Task DescribeAsync(Task<ServerHost> started) => await (await started).DescribeAsync();
-
-    private static string WhyNoPort(ServerConfig config, Exception e)
-    {
-        if (!config.Quorum.HasOthers)
-        {
-            var port = config.Listen.Address is { } address ? $"{config.Listen.Port} of {address}" : $"{config.Listen.Port}";
-            return $"the port {port} can't be opened: {e.Message}";
-        }
-
-        var hint = e is SocketException { SocketErrorCode: SocketError.AddressNotAvailable }
-            ? $". This machine does not have that address. Check server.{config.Quorum.ServerId} in the configuration, and myid. "
-                + "If the address is translated (NAT), set quorumListenOnAllIPs=true"
-            : "";
-        return $"a port can't be opened: {e.Message}{hint}";
-    }
 }

@@ -54,6 +54,9 @@ public sealed class RecoveredState
     /// <summary>Replayed transactions whose digest differs from that of the tree.</summary>
     public long DigestMismatches => Database.DigestMismatches;
 
+    /// <summary>False if the last digest that was compared differs from that of the tree.</summary>
+    internal bool EndsWithRightDigest => Database.IsNewestDigestRight ?? DigestMismatches == 0;
+
     /// <summary>The epochs on disk: the newest promised, and the newest whose history this server has.</summary>
     public long AcceptedEpoch { get; set; }
 

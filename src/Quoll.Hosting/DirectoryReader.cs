@@ -12,9 +12,39 @@ internal static class DirectoryReader
     /// <exception cref="StorageException">The files can't be read, or contradict each other.</exception>
     public static (RecoveredState State, RecoveryReport Report) Read(ServerFiles files, PeerOptions options)
     {
-        var recovery = new Recovery(files.Disk, files.Snapshots, files.Logs, options.MaxTxn, files.TrustEmptySnapshot);
-        var (target, report) = recovery.Run(() => new Target(new RecoveredState(options)));
-        var state = target.State;
+        var recovery = RecoveryOf(files, options);
+        var (state, report) = Load(recovery, files, options);
+        recovery.Repair();
+        if (state.IsOfEnsemble)
+            state.TakeRecord(HistoryRecord.Parse(files.Notes.Read(MemberNotes.History) ?? ""));
+        return (state, report);
+    }
+
+    /// <summary>Makes all checks of <see cref="Read"/>, and changes no file.</summary>
+    public static (RecoveredState State, RecoveryReport Report) Load(ServerFiles files, PeerOptions options) =>
+        Load(RecoveryOf(files, options), files, options);
+
+    /// <summary>Makes the checks that need no tree in memory, and changes no file. The state has no znodes.</summary>
+    public static (RecoveredState State, RecoveryReport Report) Scan(ServerFiles files, PeerOptions options) =>
+        Complete(new RecoveredState(options), RecoveryOf(files, options).Scan(), files, options);
+
+    /// <summary>The ensemble configuration that the server last used; null if none was saved.</summary>
+    public static EnsembleConfig? SavedMembers(ServerFiles files) =>
+        ParseMembers(new MembersFile(files.Disk, files.Snapshots).Read(), files, MembersFile.Name);
+
+    private static Recovery RecoveryOf(ServerFiles files, PeerOptions options) =>
+        new(files.Disk, files.Snapshots, files.Logs, options.MaxTxn, files.TrustEmptySnapshot);
+
+    private static (RecoveredState, RecoveryReport) Load(Recovery recovery, ServerFiles files, PeerOptions options)
+    {
+        var (target, report) = recovery.Read(() => new Target(new RecoveredState(options)));
+        return Complete(target.State, report, files, options);
+    }
+
+    // Adds the small files to the state, and checks that they agree with the snapshot and the log.
+    private static (RecoveredState, RecoveryReport) Complete(
+        RecoveredState state, RecoveryReport report, ServerFiles files, PeerOptions options)
+    {
         var missing = new NewestLogFile(files.Disk, files.Snapshots, files.Logs).Missing();
         if (missing is not null && options.Ensemble is not { Voters.Count: > 1 })
             throw new StorageException(missing);
@@ -23,15 +53,14 @@ internal static class DirectoryReader
         state.IsOfEnsemble = options.Ensemble is not null || epochs.Exist;
         if (state.IsOfEnsemble)
         {
-            (state.AcceptedEpoch, state.CurrentEpoch) = epochs.Read(state.LastZxid);
+            (state.AcceptedEpoch, state.CurrentEpoch) = epochs.Read(report.LastZxid);
             state.LoneRun = LoneRun.Parse(files.Notes.Read(MemberNotes.Alone));
         }
 
         if (options.Ensemble is not null)
         {
-            var members = new MembersFile(files.Disk, files.Snapshots);
-            state.Members = ParseMembers(members.Read(), files, MembersFile.Name);
-            var next = members.ReadNext();
+            state.Members = SavedMembers(files);
+            var next = new MembersFile(files.Disk, files.Snapshots).ReadNext();
             state.NextMembers = ParseMembers(next, files, MembersFile.NextName);
             state.DisplacedMembers = ConfigMarkers.Read(ConfigMarkers.Displaced, next ?? "");
             state.RejoinsFrom = RejoinRequest.Read(files, MemberNotes.Rejoining)?.From;
@@ -55,8 +84,6 @@ internal static class DirectoryReader
                 + "To start with that snapshot alone, move all other snapshots and the logs away");
         }
 
-        if (state.IsOfEnsemble)
-            state.TakeRecord(HistoryRecord.Parse(files.Notes.Read(MemberNotes.History) ?? ""));
         return (state, report);
     }
 

@@ -20,6 +20,11 @@ internal static partial class ServerLogMessages
     [LoggerMessage(4, LogLevel.Information, "the data directory {Directory} is empty: this is a new server")]
     public static partial void NewServer(this ILogger logger, string directory);
 
+    [LoggerMessage(600, LogLevel.Warning,
+        "{Folder} has snapshots or logs that the server does not read: it uses only {Used}. If they are this "
+        + "server's data, stop it, and correct dataDir and dataLogDir or move the files")]
+    public static partial void DataIsNearby(this ILogger logger, string folder, string used);
+
     [LoggerMessage(5, LogLevel.Warning, "{Remark}")]
     public static partial void RecoveryRemark(this ILogger logger, string remark);
 

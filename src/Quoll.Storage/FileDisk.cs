@@ -120,6 +120,8 @@ public sealed class FileDisk : IDisk
 
         public void Truncate(long length) => RandomAccess.SetLength(_handle, length);
 
+        void IDiskFile.ReleaseZeros(long offset) => DiskSpace.Release(_handle, offset, Length - offset);
+
         public void Sync() => FileSync.Sync(_handle, path);
 
         public void Dispose() => _handle.Dispose();

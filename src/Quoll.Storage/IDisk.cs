@@ -51,6 +51,11 @@ public interface IDiskFile : IDisposable
 
     void Truncate(long length);
 
+    /// <summary>Frees the space of the zeros from this offset on, if the disk can. They remain readable.</summary>
+    internal void ReleaseZeros(long offset)
+    {
+    }
+
     /// <summary>Returns once all written data is on disk. If this fails, the disk's state is unknown, and the process must stop.</summary>
     void Sync();
 }

@@ -49,30 +49,39 @@ public sealed record RecoveryReport
 public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDirectory, int maxTxn, bool trustEmpty = false)
 {
     private readonly RecoveryRemarks _remarks = new();
+    private readonly List<Action> _repairs = [];
+    private string? _growing;
     private (Zxid Zxid, string Path)? _newestUnusable;
 
     // The missing changes may be in a snapshot that a setting makes unusable.
     private string Cause => _newestUnusable is null ? "" : $". {_remarks.First}";
 
-    /// <summary>Change no file: the reader is a tool, and not the directory's server.</summary>
-    internal bool IsReadOnly { get; init; }
-
     public (T Target, RecoveryReport Report) Run<T>(Func<T> newTarget)
         where T : IRecoveryTarget
     {
-        if (!IsReadOnly)
-            Prepare();
+        var read = Read(newTarget);
+        Repair();
+        return read;
+    }
+
+    /// <summary>Reads and checks the files without building a tree, and changes none.</summary>
+    internal RecoveryReport Scan() => Read(() => new NoTarget()).Report;
+
+    /// <summary>Reads the files, and changes none. The report describes them as they are after a repair.</summary>
+    internal (T Target, RecoveryReport Report) Read<T>(Func<T> newTarget)
+        where T : IRecoveryTarget
+    {
+        _repairs.Clear();
         var logs = DataFiles.Logs(disk, logDirectory);
         var clock = Stopwatch.StartNew();
         var (target, snapshot) = LoadSnapshot(newTarget, logs);
         var zxid = snapshot?.Zxid ?? default;
         var snapshotTime = clock.Elapsed;
         clock.Restart();
-        var unfinished = logs.FindAll(log => IsUnfinished(log.Path));
+        var unfinished = logs.FindAll(log => TxnLogReader.IsUnfinished(disk, log.Path));
         var (count, last) = ReplayLogs(target, [.. logs.Except(unfinished)], zxid);
         CheckReach(last);
-        if (!IsReadOnly)
-            unfinished.ForEach(log => Remove(log.Path));
+        unfinished.ForEach(log => Remove(log.Path));
         return (target, new RecoveryReport
         {
             Snapshot = snapshot?.Path,
@@ -87,13 +96,17 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         });
     }
 
-    private void Prepare()
+    /// <summary>Removes the traces of a crash that the reading has found.</summary>
+    internal void Repair()
     {
+        if (_growing is not null)
+            throw new StorageException($"{_growing} grew while it was read: stop the server that is writing to it");
         SnapshotFileWriter.RemoveUnfinished(disk, snapshotDirectory);
         SnapshotFileWriter.RemoveUnfinished(disk, logDirectory);
 
         // After a failed sync, or a killed process, a snapshot may have its name only in memory. This server tells others that it has it.
         disk.SyncDirectory(snapshotDirectory);
+        _repairs.ForEach(repair => repair());
     }
 
     private (T Target, UsableSnapshot? Snapshot) LoadSnapshot<T>(Func<T> newTarget, List<(Zxid Zxid, string Path)> logs)
@@ -141,13 +154,11 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
     // Apache's server, and a leader that sends the file, rely on its name.
     private UsableSnapshot Rename(UsableSnapshot snapshot)
     {
-        if (IsReadOnly)
-            return snapshot;
         var path = Path.Combine(snapshotDirectory, DataFiles.SnapshotName(snapshot.Zxid, DataFiles.CompressionOf(snapshot.Path)));
         if (disk.List(snapshotDirectory).Contains(Path.GetFileName(path)))
             throw new StorageException($"{snapshot.Path} ends at {snapshot.Zxid}, but {path} exists and can't be used: move that away");
-        disk.Rename(snapshot.Path, path);
-        disk.SyncDirectory(snapshotDirectory);
+        _repairs.Add(() => disk.Rename(snapshot.Path, path));
+        _repairs.Add(() => disk.SyncDirectory(snapshotDirectory));
         _remarks.Add($"renamed {snapshot.Path} to {path}: it ends at {snapshot.Zxid}");
         return snapshot with { Path = path };
     }
@@ -197,8 +208,8 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
             }
 
             CheckEnd(reader, logs[i].Path, here, from);
-            if (i == logs.Count - 1 && !IsReadOnly)
-                MakeLast(logs[i].Path, reader.Position);
+            if (i == logs.Count - 1)
+                _repairs.Add(() => MakeLast(logs[^1].Path, start, reader.Torn));
         }
 
         return (count, last);
@@ -246,6 +257,8 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
 
     private void CheckEnd(TxnLogReader reader, string path, Zxid lastHere, Zxid snapshot)
     {
+        if (reader.IsGrowing)
+            _growing = path;
         if (!reader.Torn)
             return;
 
@@ -262,27 +275,35 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
             + (reader.IsFollowed ? ", with complete records after this place" : "") + "; nothing of it was confirmed");
     }
 
-    private bool IsUnfinished(string path)
-    {
-        using var file = disk.Open(path);
-        return TxnLogReader.IsUnfinished(file);
-    }
-
     // Apache's server does not start on a log without a header.
     private void Remove(string path)
     {
-        disk.Delete(path);
-        disk.SyncDirectory(logDirectory);
+        _repairs.Add(() => disk.Delete(path));
+        _repairs.Add(() => disk.SyncDirectory(logDirectory));
         _remarks.Add($"{path}: deleted, because it has no header: a crash came before anything was logged there");
     }
 
-    // Truncate an incomplete record: a later start, of this server or Apache's, would find it in the middle of the log. This also releases
-    // the reserved space. The sync is for records that a killed process had written but not synced.
-    private void MakeLast(string path, long end)
+    // An incomplete record is truncated: a later start, of this server or Apache's, would find it in the middle of the
+    // log. The sync is for records that a killed process had written but not synced.
+    private void MakeLast(string path, long end, bool isTorn)
     {
         using var file = disk.Open(path);
-        if (file.Length > end)
+
+        // Quoll reserves whole blocks, which a server with a full disk needs back. Apache's padding takes no space.
+        var hasReservedBlocks = file.Length > end && file.Length % AlignedBuffer.Alignment == 0;
+        if (isTorn)
             file.Truncate(end);
+        else if (hasReservedBlocks)
+            file.ReleaseZeros(end);
         file.Sync();
+    }
+
+    private sealed class NoTarget : IRecoveryTarget
+    {
+        public void Load(Zxid zxid, Action<ISnapshotHandler> source) => source(new SnapshotBody.Nobody());
+
+        public void Replay(ReadOnlySpan<byte> txn)
+        {
+        }
     }
 }

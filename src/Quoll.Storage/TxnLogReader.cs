@@ -52,6 +52,9 @@ public sealed class TxnLogReader : IDisposable
     /// <summary>True if complete records of the same write follow the unfinished one.</summary>
     public bool IsFollowed { get; private set; }
 
+    /// <summary>True if a server has appended to the file since this reader read its end. That is no damage.</summary>
+    internal bool IsGrowing { get; private set; }
+
     /// <summary>The next transaction, valid until the next call; false at the end.</summary>
     public bool TryRead(out ReadOnlySpan<byte> txn)
     {
@@ -60,7 +63,7 @@ public sealed class TxnLogReader : IDisposable
             return End(torn: _length > 0);
         var prefix = Peek(Position, TxnLogFormat.PrefixLength);
         if (prefix.Length < TxnLogFormat.PrefixLength)
-            return EndOrRefuse();
+            return EndOrRefuse(prefix.ToArray());
         var checksum = BinaryPrimitives.ReadInt64BigEndian(prefix);
         var length = BinaryPrimitives.ReadInt32BigEndian(prefix[8..]);
         if (length > _maxLength && IsWhole(Peek(Position, TxnLogFormat.RecordLength(length)), length, checksum))
@@ -69,7 +72,7 @@ public sealed class TxnLogReader : IDisposable
             throw Damaged($"a length of {length} bytes, but at most {_maxLength} are allowed (jute.maxbuffer)");
         var record = Peek(Position, TxnLogFormat.RecordLength(length));
         if (length == 0 || !IsWhole(record, length, checksum))
-            return EndOrRefuse();
+            return EndOrRefuse(record.ToArray());
         var body = record.Slice(TxnLogFormat.PrefixLength, length);
         Position += record.Length;
         if (TxnLogFormat.TryReadZxid(body, out var zxid))
@@ -95,6 +98,13 @@ public sealed class TxnLogReader : IDisposable
         var read = file.Read(TxnLogFormat.HeaderLength, record);
         var isWhole = IsWhole(record.AsSpan(0, read), length, BinaryPrimitives.ReadInt64BigEndian(prefix));
         return isWhole && TxnLogFormat.TryReadZxid(record.AsSpan(TxnLogFormat.PrefixLength), out var zxid) ? zxid : null;
+    }
+
+    /// <inheritdoc cref="IsUnfinished(IDiskFile)"/>
+    internal static bool IsUnfinished(IDisk disk, string path)
+    {
+        using var file = disk.Open(path);
+        return IsUnfinished(file);
     }
 
     /// <summary>True if a crash came just after the file was created. The header is on disk before any record, so there is none.</summary>
@@ -132,9 +142,11 @@ public sealed class TxnLogReader : IDisposable
     private StorageException Damaged(string what) => new(
         $"{_path}: offset {Position}: {what}. The file is damaged, and may contain confirmed changes. "
         + "While a quorum serves, a member of an ensemble can get all data from it (docs/operate/recovery.md). "
-        + "If you need this file, restore it from a copy. "
-        + $"To start without this transaction and all later ones, truncate it (truncate -s {Position} {_path}) "
-        + "and move later logs and snapshots away");
+        + "If you need this file, restore it from a copy")
+    {
+        LastResort = "To start without this transaction and all later ones, make sure that no server uses the file, "
+            + $"truncate it (truncate -s {Position} {_path}) and move later logs and snapshots away",
+    };
 
     private bool End(bool torn)
     {
@@ -143,10 +155,14 @@ public sealed class TxnLogReader : IDisposable
     }
 
     // Zeros are reserved space. The remains of an interrupted write were never confirmed. Anything else was complete once.
-    private bool EndOrRefuse()
+    private bool EndOrRefuse(byte[] seen)
     {
         var end = EndOfWritten();
         if (end <= Position)
+            return End(torn: false);
+        var now = new byte[seen.Length];
+        IsGrowing = !now.AsSpan(0, _file.Read(Position, now)).SequenceEqual(seen);
+        if (IsGrowing)
             return End(torn: false);
         var max = Math.Max(TxnLogFormat.MaxGroup, TxnLogFormat.RecordLength(_maxLength));
         if (end - Position > max)

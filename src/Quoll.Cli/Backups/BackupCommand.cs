@@ -99,7 +99,7 @@ internal static class BackupCommand
 
     private static async Task<BackupSource> OfStoppedAsync(Invocation invocation, BackupSource source)
     {
-        var isRunning = DataDirectory.IsLocked(source.DataDir)
+        var isRunning = DataDirectory.IsLocked(source.DataDir) || DataDirectory.ForeignWriter(source.Logs) is not null
             || (source.Server is { } server && (await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop)).Answers);
         return isRunning
             ? throw new ShellException($"The server of {source.DataDir} runs, and may withdraw its newest changes. Omit --stopped.")

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Backups;
 using Quoll.Cli.Shell;
-using Quoll.Core.Quorum;
 using Quoll.Server.Config;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
@@ -18,40 +17,83 @@ internal static class DoctorCommands
     {
         var file = ShellCommands.Last<string?>("file", "The server's configuration file. Without one, only running servers are checked.");
         var set = ServeCommand.SetOption();
+        var replay = new Option<bool>("--replay")
+        {
+            Description = "Also apply all snapshots and logs, and compare their digests. Needs memory for the tree.",
+        };
+        var offline = new Option<bool>("--offline")
+        {
+            Description = "Check only whether the server would start: skip the ensemble's health and the disk's speed.",
+        };
         var help = "Say what is wrong with a server or an ensemble, and what to do; the exit code is 1 for a fault.\n"
             + "quoll doctor /etc/quoll/zoo.cfg\nquoll doctor --server zk1:2181";
         return shell.Define("doctor", help, async invocation =>
         {
             if (!ServeCommand.TrySplit(invocation.Get(set) ?? [], out var overrides))
                 throw new UsageException("Nothing was checked.");
-            if (overrides.Count > 0 && invocation.Get(file) is null)
+            var (path, isOffline) = (invocation.Get(file), invocation.Get(offline));
+            var depth = invocation.Get(replay) ? DataDepth.Replay : DataDepth.Scan;
+            if (overrides.Count > 0 && path is null)
                 throw new UsageException("--set needs a configuration file.");
-            var findings = new List<Finding>();
-            var servers = StatusCommands.Servers(invocation).ToArray();
-            EnsembleConfig? members = null;
-            if (invocation.Get(file) is { } path)
-            {
-                var report = ServerConfigReader.ReadForTool(path, Environment.GetEnvironmentVariable, overrides);
-                findings.AddRange(MachineChecks.CheckConfiguration(report));
-                if (report.Config is { } config)
-                {
-                    members = config.Quorum.Ensemble;
-                    findings.AddRange(MachineChecks.CheckDirectories(config.Storage));
-                    findings.Add(MachineChecks.CheckBackups(config.Storage));
-                    findings.AddRange(await MachineChecks.CheckWaysAsync(config.Quorum, invocation.Stop));
-                }
-
-                if (!invocation.Shell.Settings.IsServerGiven(invocation.Parsed))
-                    servers = report.Config is { } known ? [Sources.AddressOf(known)] : [];
-            }
-
-            if (servers.Length > 0)
-                findings.AddRange(await ServerChecks.CheckAsync(invocation, servers, members));
+            if (path is null && (isOffline || depth == DataDepth.Replay))
+                throw new UsageException("--replay and --offline need a configuration file.");
+            var source = new ConfigSource(path, overrides, Environment.GetEnvironmentVariable);
+            var findings = path is null
+                ? await ServerChecks.CheckAsync(invocation, [.. StatusCommands.Servers(invocation)], null)
+                : await CheckFileAsync(invocation, source, depth, isOffline);
             foreach (var finding in findings.OrderByDescending(finding => finding.Weight))
                 invocation.Show(finding.ToString, () => ToJson(finding));
-            if (findings.Exists(finding => finding.Weight == Weight.Fault))
+            if (findings.Any(finding => finding.Weight == Weight.Fault))
                 invocation.ExitCode = ExitCode.Refused;
-        }, file, set);
+        }, file, set, replay, offline);
+    }
+
+    private static async Task<List<Finding>> CheckFileAsync(
+        Invocation invocation, ConfigSource source, DataDepth depth, bool isOffline)
+    {
+        var report = source.Read();
+        var findings = MachineChecks.CheckConfiguration(report).ToList();
+        var isNamed = invocation.Shell.Settings.IsServerGiven(invocation.Parsed);
+        string[] named = [.. StatusCommands.Servers(invocation)];
+        if (report.Config is not { } config)
+        {
+            findings.Add(Finding.Fault($"{DryStart.Refusal}. Certificates, ports and data were not checked.", ""));
+            if (isNamed && !isOffline)
+                findings.AddRange(await ServerChecks.CheckAsync(invocation, named, null));
+            return findings;
+        }
+
+        var address = Sources.AddressOf(config);
+        var running = DryStart.IsClientPortTaken(config)
+            ? await AskedServer.AskAsync(address, invocation.Tls, invocation.Stop)
+            : null;
+        var start = new DryStart(config, running).Run(depth, invocation.Stop);
+        if (start.Exists(finding => finding.Weight == Weight.Fault))
+            findings.RemoveAll(finding => finding.Weight == Weight.Good);
+        findings.AddRange([.. start, .. MigrationChecks.Run(config, running)]);
+        if (!isOffline)
+        {
+            var servers = isNamed ? named : [address];
+            findings.AddRange(MachineChecks.CheckDirectories(config.Storage));
+            findings.Add(MachineChecks.CheckBackups(config.Storage));
+            findings.AddRange(await MachineChecks.CheckWaysAsync(config.Quorum, invocation.Stop));
+            findings.AddRange(await ServerChecks.CheckAsync(invocation, servers, config.Quorum.Ensemble));
+        }
+
+        findings.Add(Finding.Ok($"Done. Not checked: {string.Join("; ", Unchecked(config, depth, isOffline))}"));
+        return findings;
+    }
+
+    private static IEnumerable<string> Unchecked(ServerConfig config, DataDepth depth, bool isOffline)
+    {
+        if (depth == DataDepth.Scan)
+            yield return "digests and memory (use --replay)";
+        if (isOffline)
+            yield return "running servers and the disk's speed";
+        if (config.Quorum.HasOthers)
+            yield return "whether the other servers have the same settings";
+        yield return "the user, variables and Java flags that a service file gives the server";
+        yield return "your clients, load and failover";
     }
 
     private static Command Health(ShellContext shell)

@@ -3,6 +3,7 @@ using Quoll.Cli.Shell;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Platform;
 using Quoll.Protocol.Records;
+using Quoll.Server.Files;
 using Quoll.Storage;
 
 namespace Quoll.Cli.Toolkit;
@@ -52,6 +53,9 @@ internal static class LogCut
 
     private static string Copy(FileInfo log, long length, string name)
     {
+        // At its next start, Apache's server would read log.1.fixed as a second log.1.
+        if (DataDirectory.ForeignWriter(log.DirectoryName!) is { } writer)
+            throw new ShellException($"A server runs: {writer}. Stop it, or work on a copy in another directory.");
         using var from = SharedFiles.OpenRead(log.FullName);
         using var to = new FileStream(name, FileMode.CreateNew);
         var block = new byte[1 << 20];

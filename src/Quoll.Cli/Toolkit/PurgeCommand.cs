@@ -29,7 +29,10 @@ internal static class PurgeCommand
                 throw new UsageException($"--keep {few}: expected {Least} or more.");
             var snapshots = VersionIn(invocation.Get(data));
             var logDirectory = invocation.Get(logs) is { } other ? VersionIn(other) : snapshots;
-            foreach (var file in Retention.Purge(new FileDisk(), snapshots, logDirectory, invocation.Get(keep)))
+
+            // A server that starts meanwhile would refuse a log that is open for writing.
+            var disk = new FileDisk { IsReadOnly = true };
+            foreach (var file in Retention.Purge(disk, snapshots, logDirectory, invocation.Get(keep)))
                 invocation.Console.Line(file);
         }, data, logs.AcceptExistingOnly(), keep);
     }

@@ -54,6 +54,8 @@ internal sealed class Database
     /// <summary>The changes that this server has refused as leader, because the tree is at its limit.</summary>
     public long RefusedGrowth { get; set; }
 
+    public long DigestsCompared { get; private set; }
+
     public long DigestMismatches { get; set; }
 
     /// <summary>True if the newest digest in a transaction matched this tree; null if none was compared.</summary>
@@ -84,12 +86,14 @@ internal sealed class Database
         if (DigestThere is { } expected)
         {
             agrees = DigestsComparableFrom != LastProcessed || expected == Tree.Digest;
+            DigestsCompared += DigestsComparableFrom == LastProcessed ? 1 : 0;
             DigestThere = null;
         }
         else if (reader.Rest.Length >= 12)
         {
             var digest = TxnDigest.Read(ref reader);
             agrees = digest.Version != TreeDigest.Version || (ulong)digest.TreeDigest == Tree.Digest;
+            DigestsCompared += digest.Version == TreeDigest.Version ? 1 : 0;
             IsNewestDigestRight = agrees;
         }
 
@@ -104,6 +108,7 @@ internal sealed class Database
         if (!Options.DigestEnabled || DigestThere is not { } expected || DigestsComparableFrom != LastProcessed)
             return;
         DigestThere = null;
+        DigestsCompared++;
         if (expected != Tree.Digest)
             DigestMismatches++;
     }

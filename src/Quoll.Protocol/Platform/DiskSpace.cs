@@ -35,4 +35,12 @@ internal static class DiskSpace
         while (error == Libc.Interrupted);
         return error;
     }
+
+    /// <summary>Makes a range of zeros sparse, if the file system can. The file keeps its length.</summary>
+    public static void Release(SafeFileHandle file, long offset, long length)
+    {
+        const int KeepSize = 1, PunchHole = 2;
+        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess)
+            _ = Libc.ChangeSpace(file, KeepSize | PunchHole, offset, length);
+    }
 }

@@ -16,6 +16,9 @@ internal static unsafe partial class Libc
     public const int InvalidArgument = 22;
     public const int FileTooLarge = 27;
 
+    /// <summary><c>AT_FDCWD</c>: a relative path begins in the current directory.</summary>
+    public const int CurrentDirectory = -100;
+
     public const int Peek = 0x2;
     public const int DontWait = 0x40;
     public const int NoSignal = 0x4000;
@@ -75,6 +78,16 @@ internal static unsafe partial class Libc
     /// <summary>Returns the error number, and does not set errno.</summary>
     [LibraryImport(Library, EntryPoint = "posix_fallocate")]
     public static partial int Fallocate(SafeHandle file, long offset, long length);
+
+    [LibraryImport(Library, EntryPoint = "fallocate")]
+    public static partial int ChangeSpace(SafeHandle file, int mode, long offset, long length);
+
+    [LibraryImport(Library, EntryPoint = "faccessat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int Access(int directory, string path, int mode, int flags);
+
+    /// <summary>Unlike that of <c>stat</c>, the result has the same layout on all processors.</summary>
+    [LibraryImport(Library, EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int Stat(int directory, string path, int flags, uint mask, Span<ulong> result);
 
     [LibraryImport(Library, EntryPoint = "clock_gettime")]
     public static partial int GetTime(int clock, out Time time);

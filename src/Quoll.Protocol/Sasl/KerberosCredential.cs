@@ -15,12 +15,12 @@ internal sealed unsafe class KerberosCredential() : SafeHandle(0, ownsHandle: tr
 
     /// <summary>The keys with which a service checks tickets.</summary>
     /// <param name="service">The service.</param>
-    /// <param name="replayCache">The file in which the library remembers logins; null for its own choice.</param>
+    /// <param name="replayCache">Where the library remembers logins, as TYPE:NAME; null for its own choice.</param>
     /// <exception cref="KerberosException">The file has no such keys, or the library is missing.</exception>
     public static KerberosCredential OfService(KerberosIdentity service, string? replayCache = null)
     {
         string[] keys = service.Keytab is null ? [] : ["keytab", service.Keytab];
-        return Acquire(service.Principal, Accepts, replayCache is null ? keys : [.. keys, "rcache", $"file2:{replayCache}"]);
+        return Acquire(service.Principal, Accepts, replayCache is null ? keys : [.. keys, "rcache", replayCache]);
     }
 
     /// <summary>The ticket of a user who logs in.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Storage;
 
@@ -37,18 +38,33 @@ internal sealed class AuditLog : IDisposable
     public AuditLog(AuditSettings settings, string dataDirectory, ILogger logger, Action onCapacityChanged)
     {
         _settings = settings;
-        _file = new AuditFile(settings.File ?? Path.Combine(dataDirectory, "audit.log"));
+        _file = new AuditFile(PathOf(settings, dataDirectory));
         _format = new AuditFormat(settings.IsJson);
         _logger = logger;
         _queue = new AuditQueue(QueueBytes, settings.WaitsWhenFull) { OnCapacityChanged = onCapacityChanged };
         if (!TryAppend([]))
-            throw new StorageException($"the audit log {_file.Path} (audit.file) can't be written: {_failure}");
+            throw Unwritable(_file.Path, _failure);
         _thread = new Thread(Run) { Name = "quoll audit", IsBackground = true };
         _thread.Start();
     }
 
     /// <summary>False while clients must wait, because the log can't be written.</summary>
     public bool HasCapacity => _queue.HasCapacity;
+
+    /// <summary>Checks, without creating the file, that the server will be able to write it.</summary>
+    /// <exception cref="StorageException">The file can't be written.</exception>
+    public static void CheckFile(AuditSettings settings, StorageSettings storage)
+    {
+        var path = PathOf(settings, storage.DataDir);
+        var folder = Path.GetDirectoryName(Path.GetFullPath(path)) + Path.DirectorySeparatorChar;
+        var isCreatedAtStart = new[] { storage.DataDir, storage.LogDir }
+            .Select(directory => Path.Combine(directory, DataFiles.Version) + Path.DirectorySeparatorChar)
+            .Any(created => created.StartsWith(folder, StringComparison.Ordinal));
+        if (!isCreatedAtStart && !Directory.Exists(folder))
+            throw Unwritable(path, $"the directory {folder} does not exist");
+        if (WriteAccess.ObstacleToFile(path) is { } obstacle)
+            throw Unwritable(path, obstacle);
+    }
 
     /// <summary>Queues what the peer has finished. Never waits for the disk.</summary>
     public void Take(List<AuditRecord> records)
@@ -100,6 +116,12 @@ internal sealed class AuditLog : IDisposable
         if (lost > 0)
             _logger.AuditIncomplete(_file.Path, lost);
     }
+
+    private static string PathOf(AuditSettings settings, string dataDirectory) =>
+        settings.File ?? Path.Combine(dataDirectory, "audit.log");
+
+    private static StorageException Unwritable(string path, string? reason) =>
+        new($"the audit log {path} (audit.file) can't be written: {reason}");
 
     private void Run()
     {

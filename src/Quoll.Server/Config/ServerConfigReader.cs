@@ -26,9 +26,8 @@ internal static class ServerConfigReader
     /// <summary>
     /// Reads the configuration of a server for a tool. The tool serves nobody, so Java properties that the server refuses are warnings.
     /// </summary>
-    public static ConfigReport ReadForTool(
-        string file, Func<string, string?> environment, params IReadOnlyList<KeyValuePair<string, string>> overrides) =>
-        Read(file, overrides, environment, isTool: true);
+    public static ConfigReport ReadForTool(string file, Func<string, string?> environment) =>
+        Read(file, [], environment, isTool: true);
 
     private static ConfigReport Read(
         string? file, IReadOnlyList<KeyValuePair<string, string>> overrides, Func<string, string?> environment, bool isTool)

@@ -1,3 +1,4 @@
+using Quoll.Hosting;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Storage;
@@ -7,15 +8,15 @@ namespace Quoll.Server.Files;
 /// <summary>Creates and locks a server's data directory, so that no second server uses it.</summary>
 internal sealed class DataDirectory : IDisposable
 {
-    private const string LockName = "quoll.lock";
+    public const string LockName = "quoll.lock";
 
+    private const long LeastPreallocated = 64 * 1024;
     private readonly List<FileStream> _locks = [];
 
     public DataDirectory(StorageSettings settings, IDisk disk)
     {
         Disk = disk;
-        Snapshots = Path.Combine(settings.DataDir, DataFiles.Version);
-        Logs = Path.Combine(settings.LogDir, DataFiles.Version);
+        (_, Snapshots, Logs) = FilesOf(settings, disk);
         Usable = ReadSnapshotsAgain();
         try
         {
@@ -42,6 +43,16 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>The snapshots that count, for a caller whose data depends on the answer.</summary>
     public UsableSnapshots ReadSnapshotsAgain() => new(Disk, Snapshots, Logs);
+
+    // The log always reserves some space ahead. This reveals a full disk in time, and distinguishes an interrupted log
+    // from one that was closed.
+    public static ServerFiles FilesOf(StorageSettings storage, IDisk disk) =>
+        new(disk, Path.Combine(storage.DataDir, DataFiles.Version), Path.Combine(storage.LogDir, DataFiles.Version))
+        {
+            Log = storage.Log with { PreAllocSize = Math.Max(storage.Log.PreAllocSize, LeastPreallocated) },
+            Compression = storage.Compression,
+            TrustEmptySnapshot = storage.TrustEmptySnapshot,
+        };
 
     /// <summary>Creates missing directories.</summary>
     public void CreateAgain()
@@ -85,6 +96,20 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>
+    /// Describes a process that writes a log in this folder without holding the lock, as Apache's server does; null if
+    /// none is known.
+    /// </summary>
+    public static string? ForeignWriter(string logs)
+    {
+        var writer = FileWriters.Find(DataFiles.Logs(new FileDisk(), logs).Select(log => log.Path));
+        return writer is null || IsLocked(Path.GetDirectoryName(logs) ?? logs) ? null : writer;
+    }
+
+    /// <summary>The refusal of a directory that another Quoll server has locked.</summary>
+    public static StorageException InUse(string directory) =>
+        new($"{directory} is in use by another server ({Path.Combine(directory, LockName)} is locked)");
+
     /// <summary>The file that marks a server as new.</summary>
     public static string MarkerOfNew(StorageSettings settings) => Path.Combine(settings.LogDir, "initialize");
 
@@ -113,7 +138,7 @@ internal sealed class DataDirectory : IDisposable
         }
         catch (IOException e) when (SharedFiles.IsLocked(e))
         {
-            throw new StorageException($"{directory} is in use by another server ({path} is locked): {e.Message}");
+            throw InUse(directory);
         }
     }
 }

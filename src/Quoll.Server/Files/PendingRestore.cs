@@ -10,7 +10,9 @@ namespace Quoll.Server.Files;
 /// </summary>
 internal sealed class PendingRestore(DataDirectory directory)
 {
-    public string Folder { get; } = Path.Combine(directory.Snapshots, "quoll.restore");
+    public const string Name = "quoll.restore";
+
+    public string Folder { get; } = Path.Combine(directory.Snapshots, Name);
 
     /// <summary>Replaces the history, if a snapshot waits. Returns the folders that have the old one.</summary>
     /// <param name="now">Milliseconds since 1970, for the names of these folders.</param>

@@ -10,12 +10,27 @@ namespace Quoll.Server.Host;
 /// <summary>Decides whether a server whose data directory is empty is new, or has lost its data and so has no vote.</summary>
 internal static class EmptyDirectory
 {
-    /// <returns>True if the other members decide whether the server is new.</returns>
-    /// <exception cref="StorageException">The server stands alone, and must not begin with an empty directory.</exception>
-    public static bool Check(ServerConfig config, DataDirectory directory, RecoveredState state, ILogger logger)
+    /// <summary>A server without other voters has no leader from which it could copy lost data.</summary>
+    /// <exception cref="StorageException">The server must not begin with an empty directory.</exception>
+    public static void RefuseIfLost(ServerConfig config, bool wasMember)
     {
         new OtherVotersFile(config).CheckEmptyServer();
+        var marker = DataDirectory.MarkerOfNew(config.Storage);
+        var mayBeNew = !wasMember && (config.Storage.CreateDatabase || File.Exists(marker));
+        if (!mayBeNew && config.Quorum.Ensemble is not { Voters.Count: > 1 })
+        {
+            throw new StorageException(
+                $"{config.Storage.DataDir} is empty, and db.autocreate=false. "
+                + $"If this is a new server, create the file {marker}");
+        }
+    }
+
+    /// <returns>True if the other members decide whether the server is new.</returns>
+    /// <inheritdoc cref="RefuseIfLost" path="/exception"/>
+    public static bool Check(ServerConfig config, DataDirectory directory, RecoveredState state, ILogger logger)
+    {
         var wasMember = state.Members is not null;
+        RefuseIfLost(config, wasMember);
         var marker = DataDirectory.MarkerOfNew(config.Storage);
         var asks = new AskFirstFile(directory.Disk, config).Exists && !File.Exists(marker);
         if (!wasMember && directory.MayBeNew(config.Storage))
@@ -27,12 +42,6 @@ internal static class EmptyDirectory
             else
                 logger.NewServer(directory.Snapshots);
             return asks;
-        }
-
-        if (config.Quorum.Ensemble is not { Voters.Count: > 1 })
-        {
-            throw new StorageException(
-                $"{config.Storage.DataDir} is empty, and db.autocreate=false. If this is a new server, create the file {marker}");
         }
 
         state.IsLost = true;

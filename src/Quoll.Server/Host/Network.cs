@@ -56,7 +56,7 @@ internal sealed class Network : IDisposable
             _loop.Helper = _epoll.Wake;
         }
 
-        _open = new ServerPorts(Sockets(), context.Loggers);
+        _open = new ServerPorts(ServerOf, Sockets(), context.Loggers);
     }
 
     public ClientListener Clients { get; }
@@ -67,11 +67,11 @@ internal sealed class Network : IDisposable
     public IReadOnlyList<IPEndPoint> EndPoints { get; private set; } = [];
 
     /// <exception cref="IOException">A port can't be opened.</exception>
-    public async Task OpenAsync(CancellationToken stop)
+    public async Task OpenAsync(List<Port> ports)
     {
-        await _open.OpenAsync(AllPorts(), MayRetry, stop);
-        EndPoints = [.. ClientPorts().Select(_open.EndPointOf)];
-        _ensemble?.Ports.Start();
+        await _open.OpenAsync(ports.FindAll(port => port.IsTcp));
+        EndPoints = [.. ports.Where(port => port.IsForClients).Select(_open.EndPointOf)];
+        _ensemble?.Ports.Start(ports);
     }
 
     public void Tick()
@@ -104,36 +104,24 @@ internal sealed class Network : IDisposable
 
     private int Backlog => _context.Config.Listen.Backlog is > 0 and var given ? given : DefaultBacklog;
 
-    private bool MayRetry(Exception e, int attempt)
-    {
-        var quorum = _context.Config.Quorum;
-        var hasRetries = quorum.BindRetries == 0 || attempt <= quorum.BindRetries;
-        if (!quorum.HasOthers || !hasRetries)
-            return false;
-        _context.Logger.AddressMissing(e.Message);
-        return true;
-    }
+    private PortPlan Plan => new(_context.Current(), _context.Logger);
 
     // A change of the ensemble has given this server another line.
     private async Task MoveAsync(Member self)
     {
         _context.OnMoved(self);
-        _ensemble?.Ports.Move(self);
         _certificates.ForPeers?.Stores.HostNames = [.. self.Addresses.Select(address => address.Host)];
-        await _open.ChangeAsync(AllPorts());
-        EndPoints = [.. ClientPorts().Select(_open.EndPointOf)];
+        var ports = Plan.For(self);
+        await _open.ChangeAsync(ports.FindAll(port => port.IsTcp));
+        EndPoints = [.. ports.Where(port => port.IsForClients).Select(_open.EndPointOf)];
     }
 
-    private List<Port> AllPorts() => [.. ClientPorts(), .. _ensemble?.Ports.All ?? []];
-
-    private IEnumerable<Port> ClientPorts()
+    private ConnectionDelegate ServerOf(PortKind kind) => kind switch
     {
-        var config = _context.Config;
-        if (config.Listen.Port is { } plain)
-            yield return new Port("clients", config.Listen.Address, plain, Clients.OnConnectedAsync);
-        if (config.Tls.Port is { } secure)
-            yield return new Port("clients with TLS", config.Tls.Address, secure, Clients.OnSecureConnectedAsync);
-    }
+        PortKind.Clients => Clients.OnConnectedAsync,
+        PortKind.SecureClients => Clients.OnSecureConnectedAsync,
+        _ => _ensemble!.Value.Ports.ServerOf(kind),
+    };
 
     private IConnectionListenerFactory Kestrel(int unsentBytes) => KestrelSockets.Create(_context.Loggers, options =>
     {
@@ -156,7 +144,7 @@ internal sealed class Network : IDisposable
     {
         var sockets = new SocketsByPort(TransportOf);
         var maxFiles = OpenFiles.Count().Max;
-        int[] forClients = [.. ClientPorts().Select(port => port.Number)];
+        int[] forClients = [.. Plan.ForClients().Select(port => port.Number)];
         return maxFiles < 0 ? sockets : new DescriptorReserve(sockets, forClients, maxFiles, () =>
         {
             _context.Counters.ConnectionsRejected++;

@@ -2,6 +2,7 @@ using Quoll.Core;
 using Quoll.Hosting;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
+using Quoll.Server.Kerberos;
 using Quoll.Server.Loop;
 using Quoll.Server.Peers;
 using Quoll.Storage;
@@ -13,7 +14,6 @@ namespace Quoll.Server.Host;
 internal sealed class RunningPeer
 #pragma warning restore CA1001
 {
-    private const long LeastPreallocated = 64 * 1024;
     private readonly TaskCompletionSource<Exception> _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ServerContext _context;
     private readonly QuorumPeer _peer;
@@ -31,7 +31,7 @@ internal sealed class RunningPeer
         _diskWatch = new DiskWatch(context.Logger, context.Counters, directory.Logs);
         _treeWatch = new TreeWatch(context.Logger);
         CheckTreeLimit(options);
-        Files = FilesOf(directory, context.Config.Storage);
+        Files = DataDirectory.FilesOf(context.Config.Storage, directory.Disk);
         var events = new FileEventLog(context.Logger, context.Counters);
         var (state, report) = Recover(events);
 
@@ -106,16 +106,6 @@ internal sealed class RunningPeer
         _context.Logger.Stopped(zxid);
     }
 
-    // The log always reserves some space ahead. This reveals a full disk in time, and distinguishes an interrupted log
-    // from one that was closed.
-    private static ServerFiles FilesOf(DataDirectory directory, StorageSettings storage) =>
-        new(directory.Disk, directory.Snapshots, directory.Logs)
-        {
-            Log = storage.Log with { PreAllocSize = Math.Max(storage.Log.PreAllocSize, LeastPreallocated) },
-            Compression = storage.Compression,
-            TrustEmptySnapshot = storage.TrustEmptySnapshot,
-        };
-
     private (RecoveredState State, RecoveryReport Report) Recover(FileEventLog events)
     {
         if (new AskFirstFile(Directory.Disk, _context.Config).SaveWithMissingId())
@@ -151,7 +141,7 @@ internal sealed class RunningPeer
             OnTooSlow = connection => logger.ClientTooSlow(connection.Client!.SessionId, connection.Address),
             OnTooLong = (connection, length) => refusals.OnTooLong(connection.Address, length, config.Limits.MaxFrame),
             OnAudited = refusals.Take,
-            Tickets = KerberosAcceptor.Open(config.Sasl, config.Storage.DataDir, logger),
+            Tickets = KerberosAcceptor.Open(config.Sasl, ReplayCache.In(config.Storage.DataDir)),
         };
     }
 

@@ -1,11 +1,12 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Quoll.Server.Audit;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
+using Quoll.Server.Ports;
 using Quoll.Server.Status;
-using Quoll.Server.Tls;
 using Quoll.Storage;
 
 namespace Quoll.Server.Host;
@@ -13,10 +14,12 @@ namespace Quoll.Server.Host;
 /// <summary>Builds the parts of a server in order. Owns those with files or ports, also if the start fails.</summary>
 internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) : IDisposable
 {
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
     private readonly ServerContext _context = new(config, loggers);
     private readonly Stack<IDisposable> _owned = [];
+    private volatile PeerLoop? _loop;
 
-    /// <summary>Recovers the data from disk, and opens the ports.</summary>
+    /// <summary>Checks the settings and binds the ports. Only then does it recover the data, which may write.</summary>
     /// <param name="openAdmin">Opens the ports for HTTP. The host closes them first when it stops.</param>
     /// <param name="stop">Cancels the wait for an address.</param>
     /// <exception cref="StorageException">The data directory or the audit log can't be used.</exception>
@@ -28,8 +31,8 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) :
         _context.Counters.Events.AddStart(PeerLoop.WallClock);
         try
         {
-            var parts = Build(Own(new Certificates(config.Tls, _context.Logger, TimeProvider.System)));
-            await parts.Network.OpenAsync(stop);
+            var (parts, ports) = await BuildAsync(stop);
+            await parts.Network.OpenAsync(ports);
             var admin = await openAdmin(parts);
             _context.Logger.Serving(string.Join(" and ", parts.Network.EndPoints), clock.ElapsedMilliseconds);
             var host = new ServerHost(parts, admin);
@@ -49,31 +52,75 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) :
             part.Dispose();
     }
 
-    private ServerParts Build(Certificates certificates)
+    private async Task<(ServerParts Parts, List<Port> Ports)> BuildAsync(CancellationToken stop)
     {
+        var checks = new StartChecks(config, _context.Logger);
+        var certificates = Own(checks.LoadCertificates());
         try
         {
+            var ports = checks.Run();
+            if (checks.Locked is { } locked)
+                throw DataDirectory.InUse(locked);
+
+            // An audit log that the operator has placed also records a start that fails.
+            if (Directory.Exists(Path.GetDirectoryName(config.Audit.File)))
+                OpenAudit();
+            using var reservation = await ReserveAsync(ports, checks, stop);
+            reservation.KeepOthersOut();
+            if (checks.ForeignWriter is { } writer)
+                throw new StorageException($"the data directory is in use by another server: {writer}. Stop it first");
+
             var disk = new FileDisk { DirectoryNotSynced = _context.Logger.DirectoryNotSynced };
             var peer = new RunningPeer(_context, Own(new DataDirectory(config.Storage, disk)), PeerSettings.Of(config));
-            if (config.Audit.Enabled)
-                OpenAudit(peer.Loop);
+            _loop = peer.Loop;
+            OpenAudit();
             var network = Own(new Network(_context, peer, certificates, config.Quorum.Ensemble?.Version ?? 0));
             peer.Start();
-            return new ServerParts(_context, peer, network, certificates);
+            return (new ServerParts(_context, peer, network, certificates), ports);
+        }
+        catch (StorageException e) when (e.LastResort is not null)
+        {
+            throw new StorageException(e.WithLastResort, e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new StorageException($"the data directory {config.Storage.DataDir} can't be used: {e.Message}");
+            throw checks.Unusable(e.Message);
         }
     }
 
-    private void OpenAudit(PeerLoop loop)
+    // A member's address may appear later: by DHCP, as the name of a pod, or as a floating address.
+    private async Task<PortReservation> ReserveAsync(List<Port> ports, StartChecks checks, CancellationToken stop)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return new PortReservation(ports);
+            }
+            catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressNotAvailable && MayRetry(attempt))
+            {
+                _context.Logger.AddressMissing(e.Message);
+                await Task.Delay(RetryPause, stop);
+            }
+            catch (SocketException e) when (checks.ForeignWriter is { } writer)
+            {
+                throw new SocketException((int)e.SocketErrorCode, $"{e.Message}. Another server still runs: {writer}");
+            }
+        }
+    }
+
+    private bool MayRetry(int attempt) =>
+        config.Quorum.HasOthers && (config.Quorum.BindRetries == 0 || attempt <= config.Quorum.BindRetries);
+
+    private void OpenAudit()
     {
         var refusals = _context.Refusals;
-        refusals.Audit = Own(new AuditLog(config.Audit, config.Storage.DataDir, _context.Logger, OnCapacityChanged));
+        if (!config.Audit.Enabled)
+            return;
+        refusals.Audit ??= Own(new AuditLog(config.Audit, config.Storage.DataDir, _context.Logger, OnCapacityChanged));
 
         // The peer reads the newest state, because two changes may reach it in the wrong order.
-        void OnCapacityChanged() => loop.Post(peer => peer.OnAuditCapacity(refusals.Audit!.HasCapacity));
+        void OnCapacityChanged() => _loop?.Post(peer => peer.OnAuditCapacity(refusals.Audit!.HasCapacity));
     }
 
     private T Own<T>(T part)

@@ -7,7 +7,7 @@ namespace Quoll.Server.Host;
 /// <summary>Logs a tree that comes near its limit, the changes that were refused, and the end of that.</summary>
 internal sealed class TreeWatch(ILogger logger)
 {
-    private const double WarnsAt = 0.8;
+    public const double WarnsAt = 0.8;
     private const double CalmsAt = 0.7;
     private const int RepeatsAfterMs = 60_000;
     private const double Megabyte = 1024 * 1024;

@@ -25,33 +25,36 @@ internal sealed class KerberosAcceptor
     private readonly PrincipalNames _names;
     private readonly SemaphoreSlim _permits = new(Environment.ProcessorCount);
 
-    private KerberosAcceptor(KerberosIdentity service, PrincipalNames names, string dataDir)
+    private KerberosAcceptor(KerberosIdentity service, PrincipalNames names, ReplayCache cache)
     {
-        _keys = ReplayCache.KeysOf(service, dataDir);
+        _keys = cache.KeysOf(service);
         _defaultRealm = KerberosLibrary.DefaultRealm();
         _names = names;
     }
 
     /// <summary>Returns null if clients cannot log in by Kerberos.</summary>
     /// <exception cref="KeyStoreException">The server's keys can't be used.</exception>
-    public static KerberosAcceptor? Open(SaslSettings sasl, string dataDir, ILogger logger)
+    public static KerberosAcceptor? Open(SaslSettings sasl, ReplayCache cache)
     {
-        if (sasl.Service is not { } service)
-            return null;
         try
         {
-            var desk = new KerberosAcceptor(service, sasl.Names, dataDir);
-            if (KerberosTrial.Run(service, desk._keys) is not { } failed)
-                return desk;
-            if (failed.Cause != TrialCause.Undecided && sasl.Passwords is not { Count: > 0 })
-                throw new KerberosException($"no client could log in: {failed.Reason}");
-            logger.TrialLoginFailed(sasl.Section, failed.Reason);
-            return desk;
+            return sasl.Service is { } service ? new KerberosAcceptor(service, sasl.Names, cache) : null;
         }
         catch (KerberosException e)
         {
-            throw new KeyStoreException($"{SaslKeys.LoginFile}: {sasl.LoginFile}: section {sasl.Section}: {e.Message}");
+            throw Unusable(sasl, e.Message);
         }
+    }
+
+    /// <summary>Lets the server log in to itself, if clients log in by Kerberos.</summary>
+    /// <exception cref="KeyStoreException">No client could log in.</exception>
+    public static void TryOut(SaslSettings sasl, ReplayCache cache, ILogger logger)
+    {
+        if (Open(sasl, cache) is not { } acceptor || KerberosTrial.Run(sasl.Service!, acceptor._keys) is not { } failed)
+            return;
+        if (failed.Cause != TrialCause.Undecided && sasl.Passwords is not { Count: > 0 })
+            throw Unusable(sasl, $"no client could log in: {failed.Reason}");
+        logger.TrialLoginFailed(sasl.Section, failed.Reason);
     }
 
     /// <summary>Begins the checks, and reports each result to the peer.</summary>
@@ -60,6 +63,9 @@ internal sealed class KerberosAcceptor
         foreach (var check in checks)
             _ = CheckAsync(check, loop);
     }
+
+    private static KeyStoreException Unusable(SaslSettings sasl, string reason) =>
+        new($"{SaslKeys.LoginFile}: {sasl.LoginFile}: section {sasl.Section}: {reason}");
 
     private async Task CheckAsync(TicketCheck check, PeerLoop loop)
     {

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Quoll.Server.Clients;
 using Quoll.Server.Config;
+using Quoll.Server.Kerberos;
 using Quoll.Server.Ports;
 using Quoll.Server.Tls;
 
@@ -22,15 +23,13 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     private const int WithoutTls = 1;
     private readonly TlsSettings _tls = config.Tls;
     private readonly Dialer _dialer = new(config.Quorum.ConnectTimeout, config.Quorum.TcpKeepAlive);
-    private readonly PeerLogin _login = new(config.PeerLogin, members, config.Quorum.ConnectTimeout, config.Storage.DataDir);
+    private readonly PeerLogin _login =
+        new(config.PeerLogin, members, config.Quorum.ConnectTimeout, ReplayCache.In(config.Storage.DataDir));
     private readonly int[] _open = new int[2];
     private int _newcomers;
 
     /// <summary>The connections that other servers have made to this one; null if this server has no TLS.</summary>
     public (int WithTls, int WithoutTls)? Counts => security is null ? null : (_open[WithTls], _open[WithoutTls]);
-
-    /// <inheritdoc cref="PeerLogin.TryOut"/>
-    public void TryOutLogin() => _login.TryOut(Members.HostsOf(config.Quorum.ServerId).FirstOrDefault() ?? "", logger);
 
     /// <inheritdoc cref="PeerLogin.AcceptAsync"/>
     public Task<string?> AcceptLoginAsync(ConnectionContext connection) => _login.AcceptAsync(connection);

@@ -17,9 +17,9 @@ namespace Quoll.Server.Peers;
 /// <param name="settings">The users that may log in, and this server's own user.</param>
 /// <param name="members">The servers that may log in.</param>
 /// <param name="timeout">The longest time that a login may take.</param>
-/// <param name="dataDir">The directory for the replay cache of Kerberos.</param>
+/// <param name="cache">The replay cache of Kerberos.</param>
 /// <exception cref="KeyStoreException">The keys for Kerberos can't be used.</exception>
-internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, TimeSpan timeout, string dataDir)
+internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, TimeSpan timeout, ReplayCache cache)
 {
     private const long Magic = 0x5f24_3501_3501_edcc;
     private const int HeaderLength = 16;
@@ -29,7 +29,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     private const int Failure = -1;
     private static readonly SaslService Service = new("zookeeper-quorum", "zk-quorum-sasl-md5");
     private readonly SaslUsers _users = new(Service, settings.Users, RandomNumberGenerator.GetBytes(32));
-    private readonly (KerberosCredential Keys, string Realm)? _service = OpenKeys(settings, dataDir);
+    private readonly (KerberosCredential Keys, string Realm)? _service = OpenKeys(settings, cache);
     private readonly CanonicalNames _names = new();
     private readonly object _hasLoggedIn = new();
     private long _logins;
@@ -122,13 +122,13 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
             ? host
             : null;
 
-    private static (KerberosCredential Keys, string Realm)? OpenKeys(PeerLoginSettings settings, string dataDir)
+    private static (KerberosCredential Keys, string Realm)? OpenKeys(PeerLoginSettings settings, ReplayCache cache)
     {
         if (settings.Service is not { } service)
             return null;
         try
         {
-            var keys = ReplayCache.KeysOf(service, dataDir);
+            var keys = cache.KeysOf(service);
             return (keys, service.Principal?.Split('@') is [_, var realm] ? realm : KerberosLibrary.DefaultRealm());
         }
         catch (KerberosException e)

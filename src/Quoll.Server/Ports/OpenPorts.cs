@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -14,7 +13,6 @@ namespace Quoll.Server.Ports;
 /// <summary>The open ports of a server.</summary>
 internal sealed class OpenPorts : IDisposable
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
     private readonly KestrelServer _kestrel;
     private readonly Listeners _listeners;
@@ -32,37 +30,28 @@ internal sealed class OpenPorts : IDisposable
         }
     }
 
-    /// <summary>
-    /// Opens all ports. An address of this server may appear later (DHCP, a pod's name, a floating address): then this tries again.
-    /// </summary>
+    /// <summary>Opens all ports.</summary>
     /// <param name="ports">The ports.</param>
+    /// <param name="serverOf">Returns the function that serves a port's connections.</param>
     /// <param name="sockets">Creates the sockets.</param>
     /// <param name="loggers">Kestrel's log.</param>
-    /// <param name="mayRetry">Called with the error and the number of attempts; false to give up.</param>
-    /// <param name="stop">Ends the attempts.</param>
     /// <exception cref="IOException">A port can't be opened.</exception>
     public static async Task<OpenPorts> OpenAsync(
-        IReadOnlyList<Port> ports, IConnectionListenerFactory sockets, ILoggerFactory loggers, Func<Exception, int, bool> mayRetry,
-        CancellationToken stop)
+        IReadOnlyList<Port> ports, Func<PortKind, ConnectionDelegate> serverOf, IConnectionListenerFactory sockets,
+        ILoggerFactory loggers)
     {
-        for (var attempt = 1; ; attempt++)
+        // Kestrel runs without its usual host: the server handles signals and its lifetime itself.
+        var listeners = new Listeners(sockets);
+        var kestrel = new KestrelServer(Options.Create(OptionsFor(ports, serverOf)), listeners, loggers);
+        try
         {
-            // Kestrel runs without its usual host: the server handles signals and its lifetime itself.
-            var listeners = new Listeners(sockets);
-            var kestrel = new KestrelServer(Options.Create(OptionsFor(ports)), listeners, loggers);
-            try
-            {
-                await kestrel.StartAsync(new NoHttp(), CancellationToken.None);
-                return new OpenPorts(kestrel, listeners);
-            }
-            catch (Exception e)
-            {
-                kestrel.Dispose();
-                if (!IsAddressMissing(e) || !mayRetry(e, attempt))
-                    throw;
-            }
-
-            await Task.Delay(RetryPause, stop);
+            await kestrel.StartAsync(new NoHttp(), CancellationToken.None);
+            return new OpenPorts(kestrel, listeners);
+        }
+        catch
+        {
+            kestrel.Dispose();
+            throw;
         }
     }
 
@@ -78,7 +67,7 @@ internal sealed class OpenPorts : IDisposable
 
     public void Dispose() => _kestrel.Dispose();
 
-    private static KestrelServerOptions OptionsFor(IReadOnlyList<Port> ports)
+    private static KestrelServerOptions OptionsFor(IEnumerable<Port> ports, Func<PortKind, ConnectionDelegate> serverOf)
     {
         var kestrel = new KestrelServerOptions();
         foreach (var port in ports)
@@ -88,15 +77,11 @@ internal sealed class OpenPorts : IDisposable
             else
                 kestrel.Listen(port.Address, port.Number, Serve);
 
-            void Serve(ListenOptions listen) => listen.Run(connection => port.ServeAsync(connection));
+            void Serve(ListenOptions listen) => listen.Run(serverOf(port.Kind).Invoke);
         }
 
         return kestrel;
     }
-
-    private static bool IsAddressMissing(Exception e) =>
-        e is SocketException { SocketErrorCode: SocketError.AddressNotAvailable }
-        || (e.InnerException is { } inner && IsAddressMissing(inner));
 
     /// <summary>Keeps the listeners, since Kestrel closes a port only together with its connections.</summary>
     private sealed class Listeners(IConnectionListenerFactory inner) : IConnectionListenerFactory

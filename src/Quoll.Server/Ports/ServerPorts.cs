@@ -6,21 +6,20 @@ using Microsoft.Extensions.Logging;
 namespace Quoll.Server.Ports;
 
 /// <summary>The ports of a server. They can change while it runs, and the connections that were made through an old port stay.</summary>
-internal sealed class ServerPorts(IConnectionListenerFactory sockets, ILoggerFactory loggers) : IDisposable
+internal sealed class ServerPorts(
+    Func<PortKind, ConnectionDelegate> serverOf, IConnectionListenerFactory sockets, ILoggerFactory loggers)
+    : IDisposable
 {
     private readonly List<OpenPorts> _all = [];
     private readonly List<(Port Port, OpenPorts In, int Index)> _open = [];
 
     /// <summary>Opens the first ports.</summary>
-    /// <param name="ports">The ports.</param>
-    /// <param name="mayRetry">Called with the error and the number of attempts; false to give up.</param>
-    /// <param name="stop">Ends the attempts.</param>
     /// <exception cref="IOException">A port can't be opened.</exception>
-    public async Task OpenAsync(IReadOnlyList<Port> ports, Func<Exception, int, bool> mayRetry, CancellationToken stop)
+    public async Task OpenAsync(IReadOnlyList<Port> ports)
     {
         if (ports.Count == 0)
             return;
-        var opened = await OpenPorts.OpenAsync(ports, sockets, loggers, mayRetry, stop);
+        var opened = await OpenPorts.OpenAsync(ports, serverOf, sockets, loggers);
         _all.Add(opened);
         _open.AddRange(ports.Select((port, index) => (port, opened, index)));
     }
@@ -28,7 +27,7 @@ internal sealed class ServerPorts(IConnectionListenerFactory sockets, ILoggerFac
     /// <summary>The address and number at which an open port listens.</summary>
     public IPEndPoint EndPointOf(Port port)
     {
-        var (_, opened, index) = _open.Find(open => IsSame(open.Port, port));
+        var (_, opened, index) = _open.Find(open => open.Port == port);
         return opened[index];
     }
 
@@ -38,19 +37,19 @@ internal sealed class ServerPorts(IConnectionListenerFactory sockets, ILoggerFac
     /// <exception cref="IOException">A port can't be opened.</exception>
     public async Task ChangeAsync(IReadOnlyList<Port> wanted)
     {
-        var gone = _open.FindAll(open => !wanted.Any(port => IsSame(port, open.Port)));
-        Port[] added = [.. wanted.Where(port => !_open.Exists(open => IsSame(open.Port, port)))];
+        var gone = _open.FindAll(open => !wanted.Contains(open.Port));
+        Port[] added = [.. wanted.Where(port => !_open.Exists(open => open.Port == port))];
 
         // One port at one address and at every address exclude each other.
         var inTheWay = gone.FindAll(open => Array.Exists(added, port => port.Number == open.Port.Number));
         await CloseAsync(inTheWay);
         try
         {
-            await OpenAsync(added, (_, _) => false, CancellationToken.None);
+            await OpenAsync(added);
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            await OpenAsync([.. inTheWay.Select(open => open.Port)], (_, _) => false, CancellationToken.None);
+            await OpenAsync([.. inTheWay.Select(open => open.Port)]);
             throw;
         }
 
@@ -70,7 +69,4 @@ internal sealed class ServerPorts(IConnectionListenerFactory sockets, ILoggerFac
             _open.Remove(port);
         }
     }
-
-    private static bool IsSame(Port one, Port other) =>
-        (one.Purpose, one.Number) == (other.Purpose, other.Number) && Equals(one.Address, other.Address);
 }

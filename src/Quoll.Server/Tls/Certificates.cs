@@ -38,7 +38,7 @@ internal sealed class Certificates : IDisposable
 
     /// <summary>Loads the stores of a port for HTTPS, and watches them like the others.</summary>
     /// <exception cref="KeyStoreException">A store can't be used.</exception>
-    public ConnectionSecurity Add(string name, TlsOptions options) => _forHttp[name] = Load(options);
+    public void Add(string name, TlsOptions options) => _forHttp[name] = Load(options);
 
     /// <summary>Lets in handshakes that wait on any port. Returns true if clients wait.</summary>
     public bool LetIn()
@@ -57,7 +57,8 @@ internal sealed class Certificates : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private ConnectionSecurity? Of(string port) => port switch
+    /// <summary>Secures the connections of a port; null without TLS.</summary>
+    public ConnectionSecurity? Of(string port) => port switch
     {
         "client" => ForClients,
         "quorum" => ForPeers,

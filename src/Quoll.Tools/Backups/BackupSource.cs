@@ -48,8 +48,7 @@ internal sealed record BackupSource(string Snapshots, string Logs)
 
     /// <summary>The last transaction that the server would have after a start.</summary>
     /// <exception cref="StorageException">The server would not start: a file is damaged or missing.</exception>
-    public Zxid LastOnDisk() =>
-        new Recovery(Disk, Snapshots, Logs, MaxTxn) { IsReadOnly = true }.Run(() => new NoTarget()).Report.LastZxid;
+    public Zxid LastOnDisk() => new Recovery(Disk, Snapshots, Logs, MaxTxn).Scan().LastZxid;
 
     /// <inheritdoc cref="HistoryFiles.Read(Zxid, Zxid, TxnTaker)"/>
     public bool Read(Zxid after, Zxid upTo, TxnTaker take) => new HistoryFiles(Disk, Snapshots, Logs, MaxTxn).Read(after, upTo, take);
@@ -69,14 +68,5 @@ internal sealed record BackupSource(string Snapshots, string Logs)
         var full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
         var inner = Path.Combine(full, DataFiles.Version);
         return Directory.Exists(inner) ? inner : full;
-    }
-
-    private sealed class NoTarget : IRecoveryTarget
-    {
-        public void Load(Zxid zxid, Action<ISnapshotHandler> source) => source(new SnapshotBody.Nobody());
-
-        public void Replay(ReadOnlySpan<byte> txn)
-        {
-        }
     }
 }

@@ -3,6 +3,14 @@ using Quoll.Storage;
 
 namespace Quoll.Tools.Backups;
 
+/// <summary>The transactions that follow a snapshot without a gap, and the result of applying them.</summary>
+internal sealed record ReplayedSpan(string Snapshot, Zxid Last, int Count, DateTimeOffset Began, DateTimeOffset Ended)
+{
+    public long DigestsCompared { get; init; }
+
+    public long DigestMismatches { get; init; }
+}
+
 /// <summary>Loads an earlier state from the snapshots and logs of a server, or from a single snapshot. It changes no file.</summary>
 internal static class DirectoryPast
 {
@@ -64,6 +72,42 @@ internal static class DirectoryPast
         }
 
         return spans.Count > 0 ? spans : throw new InvalidDataException($"{source.Snapshots} has no whole snapshot.");
+    }
+
+    /// <summary>
+    /// Applies all transactions since the oldest snapshot. After a gap, such as that of a follower which received a
+    /// snapshot from its leader, it continues with the next snapshot.
+    /// </summary>
+    /// <exception cref="InvalidDataException">A transaction can't be applied.</exception>
+    public static List<ReplayedSpan> ReplayAll(BackupSource source, CancellationToken stop)
+    {
+        var spans = new List<ReplayedSpan>();
+        foreach (var snapshot in source.Usable.NewestFirst(_ => true).Reverse())
+        {
+            if (spans is [] || snapshot.Zxid > spans[^1].Last)
+                spans.Add(ReplayFrom(source, snapshot, stop));
+        }
+
+        return spans;
+    }
+
+    private static ReplayedSpan ReplayFrom(BackupSource source, UsableSnapshot snapshot, CancellationToken stop)
+    {
+        var replay = new Replay(source.Disk, (snapshot.Zxid, snapshot.Path), BackupSource.WrittenAt(snapshot), default);
+        var (state, began) = (replay.State, default(DateTimeOffset?));
+        ReadOn(source, snapshot.Zxid, (zxid, txn) =>
+        {
+            stop.ThrowIfCancellationRequested();
+            var isTaken = IsNextKnown(source, state.LastZxid, zxid) && replay.Take(txn);
+            began ??= replay.Result.Time;
+            return isTaken;
+        });
+        var ended = replay.Result.Time;
+        return new ReplayedSpan(snapshot.Path, state.LastZxid, state.Replayed.Count, began ?? ended, ended)
+        {
+            DigestsCompared = state.Database.DigestsCompared,
+            DigestMismatches = state.DigestMismatches,
+        };
     }
 
     // Reads up to the end of the log, or to a gap in it.

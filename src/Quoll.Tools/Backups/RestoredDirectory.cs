@@ -60,9 +60,11 @@ internal static class RestoredDirectory
     public static string Write(RecoveredState state, string directory, DateTimeOffset now, byte[]? record = null)
     {
         var disk = new FileDisk();
+
+        // First without the lock, whose file must not be left in another server's directory.
+        RefuseData(disk, directory);
         using var target = new DataDirectory(new StorageSettings { DataDir = directory, LogDir = directory }, disk);
-        if (disk.List(target.Snapshots) is [var there, ..])
-            throw new StorageException($"{Path.Combine(target.Snapshots, there)} exists: a restore needs an empty directory.");
+        RefuseData(disk, directory);
         var file = WriteSnapshot(state, target.Snapshots, now);
         new MemberNotes(disk, target.Snapshots).Save(MemberNotes.History, record);
         return file;
@@ -88,6 +90,15 @@ internal static class RestoredDirectory
             ?? throw new StorageException($"The snapshot in {folder} is not as it was written: the disk is faulty.");
         PrivateFiles.Close(written.Path);
         return written.Path;
+    }
+
+    private static void RefuseData(FileDisk disk, string directory)
+    {
+        var folder = Path.Combine(directory, DataFiles.Version);
+        if (disk.List(folder) is [var there, ..])
+            throw new StorageException($"{Path.Combine(folder, there)} exists: a restore needs an empty directory.");
+        if (DataDirectory.ForeignWriter(directory) is { } writer)
+            throw new StorageException($"{directory} is in use: {writer}. A restore needs an empty directory.");
     }
 
     // Clients refuse a server that is behind what they have seen, also in an earlier restore that no backup knows. So the epoch is a count

@@ -66,6 +66,7 @@ public sealed class DamagedDirectoryTests
         Assert.Equal(DirectoryRefused, run.ExitCode);
         Assert.Contains($"{log}: offset {offsets[^2]}: ", run.Output, StringComparison.Ordinal);
         Assert.Contains("restore it from a copy", run.Output, StringComparison.Ordinal);
+        Assert.Contains($"truncate -s {offsets[^2]} {log}", run.Output, StringComparison.Ordinal);
     }
 
     [Fact]

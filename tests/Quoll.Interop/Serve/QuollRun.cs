@@ -3,7 +3,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Serve;
 
-/// <summary>One run of <c>quoll serve</c> that is expected to end by itself.</summary>
+/// <summary>One run of <c>quoll serve</c> that is expected to be refused, as <c>quoll doctor</c> predicts.</summary>
 internal sealed record QuollRun(int ExitCode, string Output)
 {
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(30);
@@ -15,6 +15,7 @@ internal sealed record QuollRun(int ExitCode, string Output)
             command.ArgumentList.Add(argument);
         command.RedirectStandardOutput = true;
         command.RedirectStandardError = true;
+        var verdict = DoctorVerdict.For(command);
         using var process = Process.Start(command)!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();
@@ -29,6 +30,7 @@ internal sealed record QuollRun(int ExitCode, string Output)
             throw new TimeoutException($"quoll still runs after {EndsWithin.TotalSeconds} s\n{await output}{await errors}");
         }
 
+        verdict.AssertRefused(await errors);
         return new QuollRun(process.ExitCode, await output + await errors);
     }
 }

@@ -80,6 +80,19 @@ public sealed class StartRefusalTests : IDisposable
         AssertRefused(await QuollRun.OfAsync(config), WrongPort, "192.0.2.1", "can't be opened");
     }
 
+    [Theory]
+    [InlineData(WrongPort, "clientPortAddress=192.0.2.1")]
+    [InlineData(WrongDirectory, "db.autocreate=false")]
+    [InlineData(WrongDirectory, "audit.enable=true", "audit.file=/nowhere/audit.log")]
+    [InlineData(WrongConfiguration, "secureClientPort=0", "ssl.keyStore.location=/dev/null", "ssl.keyStore.type=PEM")]
+    public async Task A_start_that_is_refused_creates_nothing(int exitCode, params string[] settings)
+    {
+        var data = _home.File("data");
+
+        AssertRefused(await QuollRun.OfAsync(Config([$"dataDir={data}", "clientPort=0", .. settings])), exitCode);
+        Assert.False(Directory.Exists(data));
+    }
+
     public void Dispose() => _home.Dispose();
 
     private static void AssertRefused(QuollRun run, int exitCode, params string[] parts)

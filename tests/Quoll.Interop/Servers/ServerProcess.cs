@@ -21,6 +21,8 @@ internal sealed class ServerProcess : IAsyncDisposable
     private readonly HashSet<string> _apacheSnapshots = [];
     private string[] _snapshotsAtStart = [];
     private Process? _process;
+    private DoctorVerdict? _verdict;
+    private string? _examined;   // the configuration that doctor has last seen
     private int[] _furtherPorts = [];
 
     private readonly IReadOnlyDictionary<string, string> _environment;
@@ -172,6 +174,8 @@ internal sealed class ServerProcess : IAsyncDisposable
         foreach (var (name, value) in _environment)
             command.Environment[name] = value;
 
+        var configuration = Kind == ServerKind.Quoll ? File.ReadAllText(ConfigFile) : _examined;
+        (_verdict, _examined) = (configuration == _examined ? null : DoctorVerdict.For(command), configuration);
         _process = Process.Start(command)!;
         _output.Follow(_process);
     }
@@ -288,10 +292,14 @@ internal sealed class ServerProcess : IAsyncDisposable
         {
             // Returns only after the last lines of the output were added, so that the message includes them.
             await ended.WaitForExitAsync();
+            _verdict?.AssertRefused(Output);
             throw new InvalidOperationException($"{Kind} ended with {ended.ExitCode} instead of serving\n{Output}");
         }
 
-        return await Handshake.IsAnsweredAsync(EndPoint);
+        if (!await Handshake.IsAnsweredAsync(EndPoint))
+            return false;
+        _verdict?.AssertStarts();
+        return true;
     }
 
     // If Apache's server is killed after it has created a log and before it has written to it, it does not start until the file is deleted.

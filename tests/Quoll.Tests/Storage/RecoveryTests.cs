@@ -263,7 +263,7 @@ public class RecoveryTests
         {
             _disk.Put($"{Directory}/log.6", bytes);
             Assert.Equal(new Zxid(5), RecoveredDirectory.From(_disk).Report.LastZxid);
-            Assert.Equal(header, _disk.Get($"{Directory}/log.6"));
+            Assert.Equal(bytes, _disk.Get($"{Directory}/log.6"));
         }
     }
 

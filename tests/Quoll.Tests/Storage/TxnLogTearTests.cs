@@ -192,7 +192,9 @@ public class TxnLogTearTests
         var path = LogFiles.Write(_disk, LogFiles.Padded, LogFiles.Body(random, 100), LogFiles.Body(random, 100));
         _disk.FlipBit(path, (16 + 40) * 8);
 
-        var refusal = Assert.Throws<StorageException>(() => LogFiles.Read(_disk, path)).Message;
+        var error = Assert.Throws<StorageException>(() => LogFiles.Read(_disk, path));
+        var refusal = error.WithLastResort;
+        Assert.DoesNotContain("truncate", error.Message, StringComparison.Ordinal);
         Assert.Contains("restore it from a copy", refusal, StringComparison.Ordinal);
         Assert.Contains("a member of an ensemble", refusal, StringComparison.Ordinal);
         Assert.Contains($"truncate -s 16 {path}", refusal, StringComparison.Ordinal);

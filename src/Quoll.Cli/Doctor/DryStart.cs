@@ -1,0 +1,126 @@
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Quoll.Protocol.Platform;
+using Quoll.Server.Config;
+using Quoll.Server.Host;
+using Quoll.Server.Ports;
+using Quoll.Server.Tls;
+using Quoll.Storage;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
+
+namespace Quoll.Cli.Doctor;
+
+/// <summary>Runs a server's start up to its first write. Its refusals and warnings become findings.</summary>
+/// <param name="config">The configuration.</param>
+/// <param name="running">The answer at the configuration's client port; null if that port is free.</param>
+internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILogger
+{
+    public const string Refusal = "quoll serve would not start";
+
+    private readonly List<Finding> _findings = [];
+
+    /// <summary>The evidence that a server runs on this configuration; null without any.</summary>
+    private string? _occupant;
+
+    /// <summary>True if a program on this machine listens on a client port of the configuration.</summary>
+    public static bool IsClientPortTaken(ServerConfig config)
+    {
+        try
+        {
+            new PortReservation(new PortPlan(config, NullLogger.Instance).ForClients()).Dispose();
+            return false;
+        }
+        catch (SocketException e)
+        {
+            return e.SocketErrorCode == SocketError.AddressAlreadyInUse;
+        }
+    }
+
+    public List<Finding> Run(DataDepth depth, CancellationToken stop)
+    {
+        KerberosConfiguration.Use(config.Sasl.KerberosFile);
+        var checks = new StartChecks(config, this);
+        bool[] passed =
+        [
+            Passes(checks, () => CheckCertificates(checks)),
+            Passes(checks, () => _occupant = FindOccupant(checks)),
+            Passes(checks, () => checks.Run().ForEach(CheckPort)),
+            Passes(checks, () => _findings.AddRange(
+                new DataChecks(config, checks, isInUse: _occupant is not null).Run(depth, stop))),
+        ];
+        var condition = _occupant is null ? "" : $", once the running server has stopped ({_occupant})";
+        _findings.Add(passed.Contains(false)
+            ? Finding.Fault($"{Refusal} with {config.File}.", "")
+            : Finding.Ok($"quoll serve would start with {config.File}{condition}"));
+        return [.. _findings.Distinct()];
+    }
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+        Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn(formatter(state, exception), ""));
+
+    private bool Passes(StartChecks checks, Action check)
+    {
+        try
+        {
+            check();
+            return true;
+        }
+        catch (Exception e) when (Explain(checks, e) is { } refusal)
+        {
+            _findings.Add(Finding.Fault(refusal, ""));
+            return false;
+        }
+    }
+
+    private string? Explain(StartChecks checks, Exception e) => e switch
+    {
+        KeyStoreException or StorageException => e.Message,
+        SocketException => StartChecks.WhyNoPort(config, e),
+        IOException or UnauthorizedAccessException => checks.Unusable(e.Message).Message,
+        _ => null,
+    };
+
+    private string? FindOccupant(StartChecks checks)
+    {
+        if (checks.Locked is { } locked)
+            return $"Quoll has locked {locked}";
+        var answers = running is { Serves: true } or { IsMute: true }
+            || running?.Mode.Contains("ZooKeeper", StringComparison.Ordinal) == true;
+        return checks.ForeignWriter ?? (answers ? $"it listens at {running!.Server}" : null);
+    }
+
+    private void CheckCertificates(StartChecks checks)
+    {
+        using var certificates = checks.LoadCertificates();
+        foreach (var port in (string[])["client", "quorum", "admin", "metrics"])
+        {
+            if (certificates.DaysLeftOf(port) is >= 0 and var days)
+                _findings.Add(Finding.Ok($"The certificates of the {port} port load, and expire in {days} days"));
+        }
+    }
+
+    private void CheckPort(Port port)
+    {
+        try
+        {
+            new PortReservation([port]).Dispose();
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressAlreadyInUse && _occupant is not null)
+        {
+            // The verdict says that the running server must stop first.
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressNotAvailable
+            && config.Quorum is { HasOthers: true, BindRetries: 0 })
+        {
+            _findings.Add(Finding.Warn(StartChecks.WhyNoPort(config, e), "The server would wait for the address."));
+        }
+    }
+}

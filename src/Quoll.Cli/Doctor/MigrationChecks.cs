@@ -1,0 +1,87 @@
+using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Storage;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
+
+namespace Quoll.Cli.Doctor;
+
+/// <summary>Checks what docs/start/migration.md requires of an Apache server, and what may remain of one.</summary>
+internal static class MigrationChecks
+{
+    private const string Page = "docs/start/migration.md";
+    private const string DebianPackage = "/var/lib/dpkg/info/zookeeper.list";
+
+    private static readonly string[] OfDebianPackage = ["/var/lib/zookeeper/", "/etc/zookeeper/"];
+
+    private static readonly (string Key, string Default, string Wanted, string Reason)[] ForMixedEnsembles =
+    [
+        ("snapshotSizeFactor", "0.33", "-1", "an Apache leader may send uncommitted changes from old logs"),
+        ("forceSnapshotSync", "false", "false", "Apache's followers keep stale files after each synchronization"),
+        ("readonlymode.enabled", "false", "false", "sessions of read-only mode can get into the ensemble's history"),
+        ("leaderServes", "yes", "yes", "only Apache's leaders refuse clients: a Quoll leader always serves them"),
+    ];
+
+    public static IEnumerable<Finding> Run(ServerConfig config, AskedServer? running) =>
+        CheckPackage(config).Concat(IsOfApache(config.Storage, running) ? Check(config, running) : []);
+
+    // Quoll leaves its lock file in every directory that it has served.
+    private static bool IsOfApache(StorageSettings storage, AskedServer? running) => running is { Serves: true }
+        ? !running.IsQuoll
+        : Directory.Exists(Path.Combine(storage.DataDir, DataFiles.Version))
+            && !File.Exists(Path.Combine(storage.DataDir, DataDirectory.LockName));
+
+    private static IEnumerable<Finding> Check(ServerConfig config, AskedServer? running)
+    {
+        if (config.Given.All(setting => setting.Key != "autopurge.purgeInterval"))
+        {
+            yield return Finding.Warn(
+                "Unlike Apache's server, Quoll deletes old snapshots and logs by default.",
+                "To keep them all, set autopurge.purgeInterval=0 before its first start.");
+        }
+
+        if (!config.Quorum.HasOthers)
+            yield break;
+        yield return CheckVersion(running?.Version);
+        var ofApache = config.Given.Where(setting => setting.Standing > Standing.IgnoredByApache).ToList();
+        foreach (var (key, usual, wanted, reason) in ForMixedEnsembles)
+        {
+            var value = ofApache.Find(setting => setting.Key == key)?.Value ?? usual;
+            if (!value.Equals(wanted, StringComparison.OrdinalIgnoreCase))
+                yield return Finding.Warn($"With {key}={value}, {reason}.", $"Before a migration, set it to {wanted}.");
+        }
+    }
+
+    private static Finding CheckVersion(string? text) => Version.TryParse(text, out var version) switch
+    {
+        false => Finding.Warn("The version of Apache's server was not checked.", $"Compare it with {Page}."),
+        true when version < new Version(3, 5) =>
+            Finding.Warn($"Apache {text} cannot follow a Quoll leader.", "Upgrade it before a migration."),
+        true when version < new Version(3, 9, 4) => Finding.Warn(
+            $"Apache {text} has bugs that matter when servers restart, as they do in a migration.", $"See {Page}."),
+        true => Finding.Ok($"Apache {text} is recent enough for a migration"),
+    };
+
+    private static Finding[] CheckPackage(ServerConfig config)
+    {
+        var id = new FileInfo(Path.Combine(config.Storage.DataDir, MyIdFile.Name));
+        string?[] paths =
+        [
+            config.File, config.Storage.DataDir, config.Storage.LogDir,
+            id.Exists ? id.LinkTarget : null,
+            .. config.Given.Select(setting => setting.Value),
+        ];
+        var owned = string.Join(", ", paths.Where(IsOfPackage).Distinct());
+        if (owned.Length == 0 || !File.Exists(DebianPackage))
+            return [];
+        return
+        [
+            Finding.Warn(
+                $"apt purge zookeeper deletes files that this configuration needs: {owned}.",
+                "Before you remove that package, copy them to Quoll's own folders; see docs/start/install.md."),
+        ];
+
+        static bool IsOfPackage(string? path) =>
+            OfDebianPackage.Any(folder => $"{path}/".StartsWith(folder, StringComparison.Ordinal));
+    }
+}

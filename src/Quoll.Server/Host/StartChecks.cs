@@ -1,0 +1,127 @@
+using System.Net.Sockets;
+using Microsoft.Extensions.Logging;
+using Quoll.Core.Quorum;
+using Quoll.Hosting;
+using Quoll.Protocol.Platform;
+using Quoll.Server.Audit;
+using Quoll.Server.Config;
+using Quoll.Server.Files;
+using Quoll.Server.Kerberos;
+using Quoll.Server.Loop;
+using Quoll.Server.Peers;
+using Quoll.Server.Ports;
+using Quoll.Server.Tls;
+using Quoll.Storage;
+
+namespace Quoll.Server.Host;
+
+/// <summary>
+/// The checks that come before a server's first write. They change no file, so <c>quoll doctor</c> runs them, too.
+/// </summary>
+internal sealed class StartChecks(ServerConfig config, ILogger logger)
+{
+    private readonly string[] _directories = [.. new[] { config.Storage.DataDir, config.Storage.LogDir }.Distinct()];
+
+    /// <summary>The server's files, for reading.</summary>
+    public ServerFiles Files { get; } = DataDirectory.FilesOf(config.Storage, new FileDisk { IsReadOnly = true });
+
+    /// <summary>The directory that a running Quoll server has locked; null if there is none.</summary>
+    public string? Locked => Array.Find(_directories, DataDirectory.IsLocked);
+
+    /// <inheritdoc cref="DataDirectory.ForeignWriter"/>
+    public string? ForeignWriter => DataDirectory.ForeignWriter(Files.Logs);
+
+    /// <summary>True if the start sets the history aside unread, for a rejoin or a restore.</summary>
+    public bool ReplacesHistory => (config.Quorum.HasOthers && Files.Notes.Read(MemberNotes.Rejoin) is not null)
+        || DataFiles.Snapshots(Files.Disk, Path.Combine(Files.Snapshots, PendingRestore.Name)).Count > 0;
+
+    private EnsembleConfig? SavedMembers => config.Quorum.HasOthers ? DirectoryReader.SavedMembers(Files) : null;
+
+    /// <summary>Loads the key stores and trust stores of all ports.</summary>
+    /// <exception cref="KeyStoreException">A store can't be used.</exception>
+    public Certificates LoadCertificates()
+    {
+        var certificates = new Certificates(config.Tls, logger, TimeProvider.System);
+        try
+        {
+            if (config.Admin.Http is { IsOn: true, Tls: { } admin })
+                certificates.Add("admin", admin);
+            foreach (var metrics in config.Admin.MetricsPorts.Select(port => port.Tls).OfType<TlsOptions>())
+                certificates.Add("metrics", metrics);
+            return certificates;
+        }
+        catch
+        {
+            certificates.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Checks the directories, the logins and the audit log.</summary>
+    /// <returns>The ports that the server needs. It can run without those for HTTP.</returns>
+    /// <exception cref="StorageException">A directory or the audit log can't be used.</exception>
+    /// <exception cref="KeyStoreException">Nobody could log in.</exception>
+    /// <exception cref="SocketException">Two ports are the same.</exception>
+    public List<Port> Run()
+    {
+        CheckDirectories();
+        var current = config.Quorum.ReconfigEnabled && SavedMembers is { } saved
+            ? EnsembleLines.WithSaved(config, saved)
+            : config;
+        var cache = ReplayCache.ForTrial(config.Storage.DataDir);
+        KerberosAcceptor.TryOut(config.Sasl, cache, logger);
+        if (config.Audit.Enabled)
+            AuditLog.CheckFile(config.Audit, config.Storage);
+        if (!current.Quorum.HasOthers)
+            return new PortPlan(current, logger).For(null);
+        CheckMember(current.Quorum, cache);
+        return new PortPlan(current, logger).For(current.Quorum.Self);
+    }
+
+    /// <summary>The refusal of a data directory, for an error of the operating system.</summary>
+    public StorageException Unusable(string reason) =>
+        new($"the data directory {config.Storage.DataDir} can't be used: {reason}");
+
+    /// <summary>Explains a port that can't be opened.</summary>
+    public static string WhyNoPort(ServerConfig config, Exception e)
+    {
+        var isElsewhere = e is SocketException { SocketErrorCode: SocketError.AddressNotAvailable };
+        var hint = isElsewhere && config.Quorum.HasOthers
+            ? $". This machine does not have that address. Check server.{config.Quorum.ServerId} in the configuration, "
+                + "and myid. If the address is translated (NAT), set quorumListenOnAllIPs=true"
+            : "";
+        return $"a port can't be opened: {e.Message}{hint}";
+    }
+
+    private void CheckDirectories()
+    {
+        var history = DataFiles.Logs(Files.Disk, Files.Logs)
+            .Concat(DataFiles.Snapshots(Files.Disk, Files.Snapshots).TakeLast(1)).Select(file => file.Path).ToList();
+        var locks = _directories.Select(directory => Path.Combine(directory, DataDirectory.LockName));
+        var obstacles = new[] { Files.Snapshots, Files.Logs }.Select(WriteAccess.ObstacleToDirectory)
+            .Concat(locks.Concat(ReplacesHistory ? [] : history).Select(WriteAccess.ObstacleToFile));
+        if (obstacles.OfType<string>().FirstOrDefault() is { } obstacle)
+            throw Unusable(obstacle);
+        foreach (var directory in _directories)
+        {
+            if (NearbyData.Find(directory, Files.Snapshots, Files.Logs) is { } folder)
+                logger.DataIsNearby(folder, Path.Combine(directory, DataFiles.Version));
+        }
+
+        if (history is [] && !ReplacesHistory)
+            EmptyDirectory.RefuseIfLost(config, wasMember: SavedMembers is not null);
+    }
+
+    private void CheckMember(QuorumSettings quorum, ReplayCache cache)
+    {
+        if (MyIdFile.LineOfThisMachine(quorum) is { } other)
+        {
+            logger.MyIdOfAnotherMachine(
+                quorum.ServerId, other.Id, other.Addresses[0].Host, quorum.Self.Addresses[0].Host);
+        }
+
+        var members = new MemberList(quorum);
+        new PeerLogin(config.PeerLogin, members, quorum.ConnectTimeout, cache)
+            .TryOut(members.HostsOf(quorum.ServerId).FirstOrDefault() ?? "", logger);
+    }
+}

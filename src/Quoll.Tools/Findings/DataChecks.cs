@@ -1,0 +1,146 @@
+using Quoll.Core;
+using Quoll.Hosting;
+using Quoll.Protocol.Platform;
+using Quoll.Server.Config;
+using Quoll.Server.Host;
+using Quoll.Storage;
+using Quoll.Tools.Backups;
+
+namespace Quoll.Tools.Findings;
+
+/// <summary>How thoroughly the snapshots and logs are read.</summary>
+internal enum DataDepth
+{
+    /// <summary>Checksums and gaps, which needs little memory.</summary>
+    Scan,
+
+    /// <summary>Builds the tree, and compares its digests.</summary>
+    Replay,
+}
+
+/// <summary>Reads the snapshots and logs as a start would, and changes none of them.</summary>
+/// <param name="config">The configuration.</param>
+/// <param name="checks">The checks of its start.</param>
+/// <param name="isInUse">A server may be writing the files.</param>
+internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool isInUse)
+{
+    private const int ReadsOfChangingFiles = 3;
+    private const long Megabyte = 1 << 20;
+    private const string Recover = "See docs/operate/recovery.md.";
+
+    private readonly ServerFiles _files = checks.Files;
+
+    /// <exception cref="StorageException">The server would refuse the files.</exception>
+    public List<Finding> Run(DataDepth depth, CancellationToken stop)
+    {
+        if (checks.ReplacesHistory)
+            return [Finding.Warn("The data was not checked: a rejoin or restore replaces it at the next start.", "")];
+        try
+        {
+            var findings = CheckNewest(depth);
+            return depth == DataDepth.Replay ? [.. findings, .. CheckHistory(stop)] : findings;
+        }
+        catch (Exception e) when (e.GetBaseException() is OutOfMemoryException)
+        {
+            throw new InvalidDataException(
+                $"The tree does not fit into the {PeerSettings.Heap / Megabyte} MB that this process may use. "
+                + "Omit --replay, or check a copy of the files on a machine with more memory.");
+        }
+    }
+
+    private List<Finding> CheckNewest(DataDepth depth)
+    {
+        var (state, report) = Read(depth);
+        var caveat = isInUse ? "The running server may still be writing this file. Run the check again." : "";
+        List<Finding> findings = [.. report.Remarks.Select(text => Finding.Warn($"A start would log: {text}", caveat))];
+        if (state.MissingLog is { } missing)
+            findings.Add(Finding.Warn(missing, "The server would copy all data from a leader before it votes."));
+        if (report.Empty)
+            return [.. findings, CheckEmpty()];
+        var source = $"{report.Snapshot ?? "The log"} and {report.Transactions} later transactions";
+        findings.Add(Finding.Ok($"{source} can be read, up to {report.LastZxid}"));
+        return depth == DataDepth.Replay ? [.. findings, CheckDigest(state), CheckMemory(state)] : findings;
+    }
+
+    // A running server takes snapshots and purges files during the reading. Real damage is there each time.
+    private (RecoveredState State, RecoveryReport Report) Read(DataDepth depth, int attempt = 1)
+    {
+        var options = PeerSettings.Of(config);
+        var mayRepeat = isInUse && attempt < ReadsOfChangingFiles;
+        try
+        {
+            return depth == DataDepth.Scan
+                ? DirectoryReader.Scan(_files, options)
+                : DirectoryReader.Load(_files, options);
+        }
+        catch (Exception e) when (mayRepeat && e is StorageException { InnerException: null } or FileNotFoundException)
+        {
+            return Read(depth, attempt + 1);
+        }
+    }
+
+    private Finding CheckEmpty() =>
+        Directory.Exists(config.Storage.DataDir) && DiskSpace.Of(config.Storage.DataDir) is (Free: 0, Size: > 0)
+            ? throw checks.Unusable("No space left for the first snapshot")
+            : Finding.Ok($"{_files.Snapshots} has no data yet");
+
+    private static Finding CheckDigest(RecoveredState state)
+    {
+        if (!state.EndsWithRightDigest)
+        {
+            return Finding.Fault(
+                $"The digest at {state.LastZxid} does not match the znodes: changes are missing or wrong.",
+                $"Check the other servers, too, and do not migrate from these files. {Recover}");
+        }
+
+        return state.Database.DigestsCompared == 0
+            ? Finding.Warn("The newest state was not checked against a digest.", "That needs digest.enabled=true.")
+            : Finding.Ok($"The digest at {state.LastZxid} matches the znodes");
+    }
+
+    private Finding CheckMemory(RecoveredState state)
+    {
+        var (size, limit) = (state.Database.Tree.Size, PeerSettings.Of(config).Memory.TreeSize);
+        var what = $"The {state.ZnodeCount} znodes need {(double)size / Megabyte:0.0} MB of memory; "
+            + $"the limit for the tree here is {limit / Megabyte} MB";
+        return size < limit * TreeWatch.WarnsAt
+            ? Finding.Ok(what)
+            : Finding.Warn($"{what}.", "Give the server more memory; see docs/operate/memory.md.");
+    }
+
+    private List<Finding> CheckHistory(CancellationToken stop)
+    {
+        // Frees the first tree, so that a server on this machine does not compete with two.
+        GC.Collect();
+        try
+        {
+            var spans = DirectoryPast.ReplayAll(new BackupSource(_files.Snapshots, _files.Logs), stop);
+            return [.. spans.Select(Describe), .. spans.Zip(spans.Skip(1), DescribeGap)];
+        }
+        catch (FileNotFoundException e)
+        {
+            return [Finding.Warn($"The older history was not checked: {e.FileName} was purged.", "Run this again.")];
+        }
+        catch (Exception e) when (e is StorageException or InvalidDataException)
+        {
+            const string Effect = "A start does not need these files, but history and restore do.";
+            return [Finding.Fault($"The older history cannot be replayed: {e.Message}", Effect)];
+        }
+    }
+
+    private static Finding Describe(ReplayedSpan span)
+    {
+        var digests = span.DigestsCompared == 0
+            ? "digests not checked, because the files have none"
+            : $"{span.DigestsCompared} digests compared, {span.DigestMismatches} differ";
+        var what = $"Replayed {span.Count} transactions after {Path.GetFileName(span.Snapshot)}, "
+            + $"from {BackupPoint.TextOf(span.Began)} to {BackupPoint.TextOf(span.Ended)}: {digests}";
+        return span.DigestMismatches == 0
+            ? Finding.Ok(what)
+            : Finding.Warn($"{what}.", "Apache's leader can log a single wrong digest. Many mean that trees differ.");
+    }
+
+    private static Finding DescribeGap(ReplayedSpan before, ReplayedSpan after) => Finding.Warn(
+        $"The log does not lead from {before.Last} to {Path.GetFileName(after.Snapshot)}.",
+        "That is normal if a leader sent this snapshot. Otherwise a log is missing, but a start does not need it.");
+}
