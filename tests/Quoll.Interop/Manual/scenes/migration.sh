@@ -27,7 +27,7 @@ scene_migration() {
     org.apache.zookeeper.server.quorum.QuorumPeerMain /etc/zookeeper/conf/zoo.cfg)
   machines 1 2 3
   printf '%s\n' dataDir=/var/lib/zookeeper tickTime=2000 initLimit=10 syncLimit=5 admin.enableServer=false \
-    "$(lines_of 1 2 3)" > /etc/zookeeper/conf/zoo.cfg
+    snapshotSizeFactor=-1 "$(lines_of 1 2 3)" > /etc/zookeeper/conf/zoo.cfg
   cd /
   for id in 1 2 3; do
     ssh "zk$id" sh -ec "echo $id > /var/lib/zookeeper/myid; chown zookeeper /var/lib/zookeeper"
@@ -35,6 +35,7 @@ scene_migration() {
   done
   serves zk1 zk2 zk3
   quoll create /kept yes
+  run 'quoll doctor'
   exchange 'replace --server' bash -ec "trap : TERM; . $(take 'quoll serve')"
   exchange '--to apache' "${apache[@]}"
 }
