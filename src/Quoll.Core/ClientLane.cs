@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -6,6 +7,7 @@ using Quoll.Protocol.Records;
 
 namespace Quoll.Core;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ClientEffectKind
 {
     /// <summary>Send bytes: whole frames, each with its length.</summary>
@@ -16,6 +18,7 @@ public enum ClientEffectKind
 }
 
 /// <summary>An effect for one connection; its bytes are a range of the lane's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientEffect(ClientEffectKind Kind, Client Client, int Offset, int Length)
 {
     /// <summary>If set, the host sends these bytes in place of the range.</summary>
@@ -23,6 +26,7 @@ public readonly record struct ClientEffect(ClientEffectKind Kind, Client Client,
 }
 
 /// <summary>Replies, events and closes, in the order in which each connection must see them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientLane
 {
     /// <summary>The bytes of an encoded stat.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quoll.Core.Access;
 using Quoll.Core.Requests;
 using Quoll.Core.Sessions;
@@ -16,6 +17,7 @@ namespace Quoll.Core;
 /// <param name="ProposalSizes">Bytes of its proposals.</param>
 /// <param name="LastProposalSize">Bytes of the newest; -1 without any.</param>
 /// <param name="LeadsFor">Milliseconds since it began to serve.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaderReport(
     IReadOnlyList<long> Followers, IReadOnlyList<long> Observers, int Learners, int PendingSyncs, Summary ProposalSizes,
     int LastProposalSize, long LeadsFor)
@@ -31,6 +33,7 @@ public sealed record LeaderReport(
 }
 
 /// <summary>The state of the peer, for reports to operators. Read it only on the peer's turn, between two steps.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Introspection
 {
     private readonly QuorumPeer _peer;

@@ -1,9 +1,11 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 
 namespace Quoll.Core;
 
 /// <summary>Outgoing bytes, in one array that grows and is reused.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LaneBuffer : IBufferWriter<byte>
 {
     private const int KeptCapacity = 4 * 1024 * 1024;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quoll.Core.Clients;
 using Quoll.Core.Requests;
 using Quoll.Core.Tree;
@@ -9,6 +10,7 @@ namespace Quoll.Core;
 /// The effects that the peer requests. Each lane keeps its order, and no lane waits for another. The host takes all effects after a step
 /// and then clears the outbox.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Outbox
 {
     public ClientLane Clients { get; } = new();
@@ -38,6 +40,7 @@ public sealed class Outbox
     }
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum DiskEffectKind
 {
     /// <summary>Append a transaction to the log; call <see cref="QuorumPeer.OnSynced"/> once it is on disk.</summary>
@@ -112,8 +115,10 @@ public enum DiskEffectKind
 }
 
 /// <summary>An effect for the disk. Its bytes do not change until the host has reported it as done.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskEffect(DiskEffectKind Kind, Zxid Zxid, ReadOnlyMemory<byte> Bytes);
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DiskLane
 {
     public List<DiskEffect> Effects { get; } = [];
@@ -122,6 +127,7 @@ public sealed class DiskLane
         Effects.Add(new DiskEffect(kind, zxid, bytes));
 }
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum NoticeKind
 {
     SessionCreated,
@@ -240,6 +246,7 @@ public enum NoticeKind
 }
 
 /// <summary>A state change for the host to log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Notice(NoticeKind Kind, long Id, long Value, string? Text = null)
 {
     /// <summary>The details of <see cref="NoticeKind.QuotaExceeded"/>.</summary>

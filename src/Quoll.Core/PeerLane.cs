@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.ComponentModel;
 using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Core.Roles;
@@ -10,6 +11,7 @@ using Quoll.Protocol.Records;
 
 namespace Quoll.Core;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PeerEffectKind
 {
     /// <summary>
@@ -51,6 +53,7 @@ public enum PeerEffectKind
 }
 
 /// <summary>An effect for another server; its bytes are a range of the lane's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PeerEffect(
     PeerEffectKind Kind, Link? Link, long Server = 0, int Offset = 0, int Length = 0, Zxid From = default, Zxid To = default,
     object? Asker = null)
@@ -63,6 +66,7 @@ public readonly record struct PeerEffect(
 }
 
 /// <summary>The packets that the host writes itself, from the history on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LearnerPackets
 {
     /// <summary>Writes a transaction for <see cref="PeerEffectKind.SendLog"/>.</summary>
@@ -95,6 +99,7 @@ public static class LearnerPackets
 internal readonly record struct PacketBytes(int Offset, int Length);
 
 /// <summary>Messages to other servers, in the order in which each must receive them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerLane
 {
     private byte[] _config = [];

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quoll.Core.Access;
 using Quoll.Core.Connections;
 using Quoll.Core.Election;
@@ -9,6 +10,7 @@ using Quoll.Core.Tree;
 namespace Quoll.Core;
 
 /// <summary>The configuration of a peer. Durations are in milliseconds. The defaults are Apache's.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PeerOptions
 {
     // A reload changes these, so no part of a server may keep a copy of one.

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quoll.Core.Clients;
 using Quoll.Core.Election;
 using Quoll.Core.Requests;
@@ -11,6 +12,7 @@ namespace Quoll.Core;
 /// A server without its sockets, disk, clock and threads. The host reports events by calls, and carries out the effects in the
 /// <see cref="Outbox"/>. It is not thread-safe and never waits. A standalone server leads a quorum of one.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class QuorumPeer
 {
     private readonly Replica _replica;

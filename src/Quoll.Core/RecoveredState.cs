@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quoll.Core.Quorum;
 using Quoll.Core.Requests;
 using Quoll.Core.Tree;
@@ -10,6 +11,7 @@ namespace Quoll.Core;
 /// The state of a server at its start: loaded from a snapshot, and then from the log, transaction by transaction. If a snapshot is damaged,
 /// begin again with a new object.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RecoveredState
 {
     private readonly TxnApplier _applier;

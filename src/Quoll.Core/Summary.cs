@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Quoll.Core;
 
 /// <summary>Minimum, maximum, sum and count of measured values since the last reset.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Summary
 {
     /// <summary>Null if only the other values are wanted.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Globalization;
 using Quoll.Protocol;
 
 namespace Quoll.Storage;
 
 /// <summary>The names in a data directory: <c>log.</c> and <c>snapshot.</c> with a zxid in lower-case hexadecimal.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class DataFiles
 {
     /// <summary>The directory below dataDir and dataLogDir that contains the files.</summary>
@@ -73,6 +75,7 @@ public static class DataFiles
 }
 
 /// <summary>The compression of new snapshots (<c>snapshot.compression.method</c>). Readers look at the file's name instead.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SnapshotCompression
 {
     None,

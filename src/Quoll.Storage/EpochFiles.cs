@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using Quoll.Protocol;
@@ -8,6 +9,7 @@ namespace Quoll.Storage;
 /// The files <c>acceptedEpoch</c> and <c>currentEpoch</c> beside the snapshots, each a decimal number: the epoch that a server of an
 /// ensemble has promised, and the epoch of the leader whose history it has.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EpochFiles(IDisk disk, string directory)
 {
     private const string AcceptedName = "acceptedEpoch";

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Microsoft.Win32.SafeHandles;
 using Quoll.Protocol.Platform;
 
 namespace Quoll.Storage;
 
 /// <summary>The disk under a directory tree of the operating system.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FileDisk : IDisk
 {
     private int _unsyncedTold;

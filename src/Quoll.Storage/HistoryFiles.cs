@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using Quoll.Protocol;
 
 namespace Quoll.Storage;
@@ -11,6 +12,7 @@ namespace Quoll.Storage;
 /// <param name="snapshotDirectory">The directory of the snapshots.</param>
 /// <param name="logDirectory">The directory of the logs.</param>
 /// <param name="maxTxn">Longest valid transaction, in bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string logDirectory, int maxTxn)
 {
     private const int ZxidOffset = 12;
@@ -198,4 +200,5 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
 }
 
 /// <summary>Receives a transaction from the log; false ends the reading.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public delegate bool TxnTaker(Zxid zxid, ReadOnlySpan<byte> txn);

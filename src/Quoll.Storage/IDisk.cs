@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace Quoll.Storage;
 
 /// <summary>
 /// The operations that a server needs of a disk. <see cref="FileDisk"/> is the real one; another, in memory, is for tests and loses
 /// unsynced data. Paths are the disk's own; failures are <see cref="IOException"/>s.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDisk
 {
     /// <summary>Names of the files in a directory; none if it does not exist.</summary>
@@ -32,6 +35,7 @@ public interface IDisk
 }
 
 /// <summary>A file that is read and written by offset.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDiskFile : IDisposable
 {
     /// <summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using Quoll.Protocol;
 
 namespace Quoll.Storage;
 
 /// <summary>Receives the contents of a data directory. Each snapshot that is tried gets a new instance.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IRecoveryTarget
 {
     void Load(Zxid zxid, Action<ISnapshotHandler> source);
@@ -12,6 +14,7 @@ public interface IRecoveryTarget
 }
 
 /// <summary>The result of a recovery, for the server's log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecoveryReport
 {
     /// <summary>The snapshot that was loaded; null if there was none.</summary>
@@ -46,6 +49,7 @@ public sealed record RecoveryReport
 /// <param name="logDirectory">The directory of the logs.</param>
 /// <param name="maxTxn">Longest valid transaction, in bytes.</param>
 /// <param name="trustEmpty">Accept a log without any snapshot (<c>snapshot.trust.empty</c>).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDirectory, int maxTxn, bool trustEmpty = false)
 {
     private readonly RecoveryRemarks _remarks = new();

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Quoll.Protocol;
 
 namespace Quoll.Storage;
 
 /// <summary>Deletes snapshots and logs that are no longer needed (<c>PurgeTxnLog</c>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Retention
 {
     /// <summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -8,6 +9,7 @@ namespace Quoll.Storage;
 /// The body of a snapshot on disk, which a leader sends to a learner: sessions, access control lists and znodes, without the header and the
 /// seals.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SnapshotBody
 {
     private const int BlockSize = 256 * 1024;

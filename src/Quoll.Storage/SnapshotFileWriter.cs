@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.IO.Compression;
 using Quoll.Protocol;
 using Quoll.Protocol.Checksums;
@@ -10,6 +11,7 @@ namespace Quoll.Storage;
 /// Writes one snapshot: a header, the bytes from the peer, and a seal (an Adler-32 of everything before it) where the peer wants one. The
 /// file has a temporary name until it is complete and on disk, so that an incomplete file is never read as a snapshot.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotFileWriter : IDisposable
 {
     internal const int Magic = 0x5A4B534E;   // "ZKSN"

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using Quoll.Protocol;
 using Quoll.Protocol.Checksums;
 
@@ -8,6 +9,7 @@ namespace Quoll.Storage;
 /// Reads a snapshot part by part, and never holds more than a part in memory. If anything is wrong, it throws an
 /// <see cref="InvalidDataException"/> that names the file and the offset (in the uncompressed bytes).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotReader : IDisposable
 {
     private const int LastZxidWithSeal = 8 + 13;

@@ -1,10 +1,12 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using Quoll.Protocol;
 using Quoll.Protocol.Checksums;
 
 namespace Quoll.Storage;
 
 /// <summary>Reads the transactions of one log file, from the first on.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TxnLogReader : IDisposable
 {
     private const int BlockSize = 1024 * 1024;

@@ -6,7 +6,7 @@ trap 'rm -rf "$logs"' EXIT
 touch "$logs/failed" "$logs/left-out"
 
 # With these, tests would rewrite the files that they are to compare.
-unset QUOLL_ACCEPT_PUBLIC_API QUOLL_ACCEPT_EXCHANGES QUOLL_ACCEPT_DOCS QUOLL_ACCEPT_CONSOLE_TYPES
+unset QUOLL_ACCEPT_EXCHANGES QUOLL_ACCEPT_DOCS QUOLL_ACCEPT_CONSOLE_TYPES
 
 # Compilers and tests live only for a minute or two: these settings save them a tenth of their time.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0

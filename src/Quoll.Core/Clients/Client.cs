@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quoll.Core.Access;
 using Quoll.Core.Clients;
 
@@ -17,6 +18,7 @@ internal enum ClientState
 }
 
 /// <summary>One connection of a client. Sessions outlive it; watches and identities do not.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Client
 {
     internal Client(int index, string address, object? host, long established)
@@ -101,6 +103,7 @@ public sealed class Client
 }
 
 /// <summary>Statistics on a connection, for operators. Times are in milliseconds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientStats(long established)
 {
     /// <summary>The time at which the connection was made, by the wall clock.</summary>

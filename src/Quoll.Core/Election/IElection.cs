@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 
 namespace Quoll.Core.Election;
 
 /// <summary>The election algorithms, with their numbers in <c>electionAlg</c>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ElectionAlgorithm
 {
     /// <summary>Servers ask each other for votes by datagrams; only for ensembles of Quoll servers.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 
 namespace Quoll.Core.Quorum;
 
 /// <summary>The members of an ensemble, and which of them are a quorum.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EnsembleConfig
 {
     /// <summary>More voters than any ensemble has; it bounds the work of a step.</summary>

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 
 namespace Quoll.Core.Quorum;
 
 /// <summary>The host and ports at which other servers reach a server.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MemberAddress(string Host, int QuorumPort, int ElectionPort)
 {
     /// <summary>The host and election port that a server sends to others as its own.</summary>
@@ -18,6 +20,7 @@ public sealed record MemberAddress(string Host, int QuorumPort, int ElectionPort
 /// <param name="IsObserver">It does not vote.</param>
 /// <param name="ClientHost">The host at which it serves clients; null if the line names none.</param>
 /// <param name="ClientPort">Null if the line has none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Member(
     long Id, IReadOnlyList<MemberAddress> Addresses, bool IsObserver, string? ClientHost = null, int? ClientPort = null)
 {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Quoll.Core.Clients;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
@@ -5,6 +6,7 @@ using Quoll.Protocol;
 namespace Quoll.Core.Requests;
 
 /// <summary>The numbers of frames received and sent, and the latencies of requests in milliseconds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RequestStats
 {
     /// <summary>The counted operations have numbers from -11 to 107, which differ in these bits.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Quoll.Core.Zab;
 
 /// <summary>One connection of the quorum port. A server that reconnects gets a new link, so that late packets are not mixed up.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Link
 {
     internal Link(object? host) => Host = host;

@@ -24,7 +24,10 @@ public sealed class PackageVersionTests(NewUser user)
                         select FileVersionInfo.GetVersionInfo(file).ProductVersion!.Split('+')[0];
 
         var version = Assert.Single(packages.Distinct());
-        Assert.Equal([version], references.Distinct());
         Assert.Equal([version], libraries.Distinct());
+
+        // Without the brackets, NuGet would also accept a later version, whose internal members may differ.
+        Assert.Equal([$"[{version}]"], references.Distinct());
+        Assert.DoesNotContain(facts.Attributes("id"), id => id.Value.EndsWith("Analyzers", StringComparison.Ordinal));
     }
 }
