@@ -44,17 +44,10 @@ internal sealed class Acquisition(
 
     private sealed class Acquired(LockHandle held) : IDistributedSynchronizationHandle
     {
-        private bool _isReleased;
+        public CancellationToken HandleLostToken => held.Lost;
 
-        public CancellationToken HandleLostToken =>
-            _isReleased ? throw new ObjectDisposedException(held.Path, "The lock was released.") : held.Lost;
+        public void Dispose() => held.DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-        public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
-
-        public ValueTask DisposeAsync()
-        {
-            _isReleased = true;
-            return held.DisposeAsync();
-        }
+        public ValueTask DisposeAsync() => held.DisposeAsync();
     }
 }

@@ -50,13 +50,21 @@ public sealed class LockProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Wrong_uses_throw_at_once()
+    public async Task A_released_handle_still_has_its_token()
     {
         var report = _locks.CreateLock("report");
         var handle = await report.AcquireAsync(cancellationToken: Token);
+        var lost = handle.HandleLostToken;
         await handle.DisposeAsync();
 
-        Assert.Throws<ObjectDisposedException>(() => handle.HandleLostToken);
+        Assert.Equal(lost, handle.HandleLostToken);
+        Assert.False(lost.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void A_negative_timeout_throws_at_once()
+    {
+        var report = _locks.CreateLock("report");
         Assert.Throws<ArgumentOutOfRangeException>(() => report.AcquireAsync(-TimeSpan.FromDays(1), Token).AsTask().Id);
     }
 
