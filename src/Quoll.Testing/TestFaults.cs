@@ -25,8 +25,10 @@ public sealed class TestFaults
 
     /// <summary>Executes the next request of this kind from any client, but loses its reply and everything after it, and breaks the
     /// connection. Each call loses one more reply.</summary>
-    /// <param name="operation">The kind of request, as the client sends it: a create that returns a stat is <see cref="OpCode.Create2"/>,
-    /// one inside a multi is <see cref="OpCode.Multi"/>, and the request for a session is <see cref="OpCode.CreateSession"/>.</param>
+    /// <param name="operation">The kind of request. A basic operation also matches its variants:
+    /// <see cref="OpCode.Create"/> matches every kind of create, and <see cref="OpCode.GetChildren"/> every listing.
+    /// A transaction is <see cref="OpCode.Multi"/>, whatever it contains, and the request for a session is
+    /// <see cref="OpCode.CreateSession"/>.</param>
     public void DropNextReply(OpCode operation) => _ensemble.Do(() => Replies.Add(operation));
 
     /// <summary>Disconnects a server from all others and from all clients. Its connections break on both sides, and new ones

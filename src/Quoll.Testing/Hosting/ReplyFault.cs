@@ -40,12 +40,23 @@ internal sealed class ReplyFault
             return false;
         if (!isFirst)
             xid = BinaryPrimitives.ReadInt32BigEndian(frame);
-        return _next.Remove(isFirst ? OpCode.CreateSession : (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame[4..]));
+        var sent = isFirst ? OpCode.CreateSession : (OpCode)BinaryPrimitives.ReadInt32BigEndian(frame[4..]);
+        return _next.Remove(sent) || _next.Remove(BasicFormOf(sent));
     }
 
     /// <summary>Returns the offset of the reply with this xid, or -1.</summary>
     public static int Find(ReadOnlySpan<byte> frames, int xid) =>
         Find(frames, frame => frame.Length >= 4 && BinaryPrimitives.ReadInt32BigEndian(frame) == xid);
+
+    // The author of a test cannot be expected to know which variant of an operation a client sends.
+    private static OpCode BasicFormOf(OpCode sent) => sent switch
+    {
+        OpCode.Create2 or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.CreateIfNotExists => OpCode.Create,
+        OpCode.GetChildren2 or OpCode.FilteredList => OpCode.GetChildren,
+        OpCode.RemoveRecursive => OpCode.Delete,
+        OpCode.SetWatches2 => OpCode.SetWatches,
+        _ => sent,
+    };
 
     private static int Find(ReadOnlySpan<byte> frames, FrameTest isMeant)
     {
