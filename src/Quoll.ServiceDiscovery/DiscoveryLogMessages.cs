@@ -20,4 +20,9 @@ internal static partial class DiscoveryLogMessages
     [LoggerMessage(5, LogLevel.Warning, "This host is not registered: it has no valid address or no TCP port. "
         + "Set Address and Port by the argument 'adjust' of AddZooKeeperServiceInstance")]
     public static partial void NoAddress(this ILogger logger);
+
+    [LoggerMessage(612, LogLevel.Warning,
+        "Requests for {Service}:{Port} go to the registered port {RegisteredPort}. "
+        + "To use the port of the URI, set ZooKeeperDiscoveryOptions.UsesPortOfUri.")]
+    public static partial void PortIgnored(this ILogger logger, string service, int port, int registeredPort);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Microsoft.Extensions.Logging;
@@ -17,6 +18,10 @@ internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, S
     private readonly ServiceRegistry _registry = new(client, path);
     private readonly Dictionary<string, ServiceWatch> _watches = [];
     private readonly CancellationTokenSource _stop = new();
+    private readonly ConcurrentDictionary<string, int> _ignoredPorts = new();
+
+    /// <inheritdoc cref="ZooKeeperDiscoveryOptions.UsesPortOfUri"/>
+    public bool UsesPortOfUri { get; init; }
 
     /// <summary>False for the names of machines: requests to these must not depend on ZooKeeper.</summary>
     public static bool IsServiceName(string name) =>
@@ -36,6 +41,15 @@ internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, S
     // Only the query's text has the port.
     private static int? PortOf(ServiceEndpointQuery query) =>
         Uri.TryCreate(query.ToString(), UriKind.Absolute, out var uri) && !uri.IsDefaultPort ? uri.Port : null;
+
+    private int ChoosePort(string name, int named, int registered)
+    {
+        if (UsesPortOfUri)
+            return named;
+        if (named != registered && _ignoredPorts.TryAdd(name, named))
+            logger.PortIgnored(name, named, registered);
+        return registered;
+    }
 
     private ServiceWatch WatchOf(string name)
     {
@@ -83,7 +97,7 @@ internal sealed class RegisteredEndpoints(ZooKeeperClient client, string path, S
         private Uri? AddressOf(ServiceInstance instance, string scheme) =>
             (scheme is "https" or "wss" ? instance.SslPort : instance.Port) is int port and > 0 and <= IPEndPoint.MaxPort
             && Uri.CheckHostName(instance.Address) != UriHostNameType.Unknown
-                ? new UriBuilder(scheme, instance.Address, namedPort ?? port).Uri
+                ? new UriBuilder(scheme, instance.Address, owner.ChoosePort(name, namedPort ?? port, port)).Uri
                 : null;
     }
 }

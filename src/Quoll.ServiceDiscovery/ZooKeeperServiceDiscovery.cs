@@ -25,7 +25,10 @@ public static class ZooKeeperServiceDiscovery
         services.AddServiceDiscovery().AddSingleton<IServiceEndpointProviderFactory>(provider => new RegisteredEndpoints(
             provider.GetRequiredKeyedService<ZooKeeperClient>(key), path,
             provider.GetRequiredService<IOptions<ServiceDiscoveryOptions>>().Value,
-            provider.GetRequiredService<ILogger<RegisteredEndpoints>>()));
+            provider.GetRequiredService<ILogger<RegisteredEndpoints>>())
+        {
+            UsesPortOfUri = provider.GetRequiredService<IOptions<ZooKeeperDiscoveryOptions>>().Value.UsesPortOfUri,
+        });
 
     /// <summary>Registers this web host as an instance of a service, from when it listens until it begins to stop.</summary>
     /// <param name="services">The program's services.</param>

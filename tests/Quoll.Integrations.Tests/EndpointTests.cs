@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Microsoft.Extensions.ServiceDiscovery;
 using Quoll.Client;
 using Quoll.Recipes;
@@ -42,8 +43,9 @@ public sealed class EndpointTests : IAsyncLifetime
     [InlineData("http://orders", "http://[::1]:81/ http://b:82/")]
     [InlineData("https+http://orders", "https://b:444/")]
     [InlineData("https+http://plain", "http://c:83/")]
-    [InlineData("http://orders:9090", "http://[::1]:9090/ http://b:9090/")]
-    [InlineData("https+http://orders:9090", "https://b:9090/")]
+    [InlineData("http://orders:9090", "http://[::1]:81/ http://b:82/")]
+    [InlineData("https+http://orders:9090", "https://b:444/")]
+    [InlineData("http://absent:9090", "absent:9090")]
     [InlineData("http://OrderService", "http://c:83/")]
     [InlineData("https://plain", "plain:443")]
     [InlineData("http://pinned", "http://chosen:1/")]
@@ -57,6 +59,17 @@ public sealed class EndpointTests : IAsyncLifetime
         foreach (var other in new[] { "plain", "pinned", "shop.example", "OrderService", "Orders" })
             await RegisterAsync(other, "c", 83);
         Assert.Equal(expected, Describe(await ResolveAsync(name)));
+    }
+
+    [Fact]
+    public async Task An_option_selects_the_port_of_the_uri()
+    {
+        _app.Services.GetRequiredService<IOptions<ZooKeeperDiscoveryOptions>>().Value.UsesPortOfUri = true;
+        await RegisterAsync("orders", "b", 82, 444);
+
+        Assert.Equal("http://b:9090/", Describe(await ResolveAsync("http://orders:9090")));
+        Assert.Equal("https://b:9090/", Describe(await ResolveAsync("https+http://orders:9090")));
+        Assert.Equal("http://b:82/", Describe(await ResolveAsync("http://orders")));
     }
 
     [Fact]
