@@ -37,11 +37,7 @@ public static class AspireZooKeeper
 
     private static void Read(IConfiguration configuration, string name, ZooKeeperSettings settings, Action<ZooKeeperSettings>? configure)
     {
-        SettingsSection.Read(configuration.GetSection(Section), settings, key => IsFlag(key) || key.Value is null);
-
-        // A section such as "Ssl": { "Enabled": true } must not pass for the settings of another connection.
-        foreach (var connection in configuration.GetSection(Section).GetChildren().Where(key => key.Value is null))
-            SettingsSection.Read(connection, new ZooKeeperSettings(), IsFlag);
+        SettingsSection.Read(configuration.GetSection(Section), settings, key => IsFlag(key) || IsConnection(key));
         SettingsSection.Read(configuration.GetSection($"{Section}:{name}"), settings, IsFlag);
         settings.ConnectionString = configuration.GetConnectionString(name) ?? settings.ConnectionString;
         configure?.Invoke(settings);
@@ -50,6 +46,12 @@ public static class AspireZooKeeper
             throw new InvalidOperationException(
                 $"The connection string '{name}' is missing. Call WithReference in the app host, or set ConnectionStrings:{name}.");
         }
+
+        // A section such as "Ssl": { "Enabled": true } must not pass for the settings of another connection.
+        bool IsConnection(IConfigurationSection entry) =>
+            entry.Key.Equals(name, StringComparison.OrdinalIgnoreCase)
+            || configuration.GetConnectionString(entry.Key) is not null
+            || entry.GetChildren().Any(key => IsFlag(key) || SettingsSection.IsSetting(key));
     }
 
     private static bool IsFlag(IConfigurationSection entry) =>

@@ -28,4 +28,12 @@ internal static partial class ExtensionLogMessages
 
     [LoggerMessage(8, LogLevel.Error, "A listener for changes of the configuration below {Path} threw an exception")]
     public static partial void ListenerFailed(this ILogger logger, Exception error, string path);
+
+    [LoggerMessage(610, LogLevel.Warning, "The ZooKeeper client ignores {Key}, which is not one of its settings")]
+    public static partial void KeyIgnored(this ILogger logger, string key);
+
+    [LoggerMessage(611, LogLevel.Warning,
+        "The configuration lacks {Path} and the settings below it, because its client may not read that znode. "
+        + "Check the znode's ACL and the client's login.")]
+    public static partial void SettingNotReadable(this ILogger logger, string path);
 }

@@ -4,7 +4,7 @@ using Quoll.Protocol.Platform;
 
 namespace Quoll.Extensions;
 
-/// <summary>A file with the settings that were read last.</summary>
+/// <summary>A file with the settings that were read last. It is private, because they may include passwords.</summary>
 internal static class LastGoodCopy
 {
     /// <summary>Returns null if the file does not exist or is not readable.</summary>
@@ -26,7 +26,7 @@ internal static class LastGoodCopy
     public static void Write(string file, Dictionary<string, string?> settings)
     {
         var unfinished = file + ".tmp";
-        using (var stream = File.Create(unfinished))
+        using (var stream = PrivateFiles.Create(unfinished))
             JsonSerializer.Serialize(stream, settings, SettingsJson.Default.DictionaryStringString);
         SharedFiles.Replace(unfinished, file);
     }

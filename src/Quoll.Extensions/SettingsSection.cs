@@ -2,7 +2,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Quoll.Extensions;
 
-/// <summary>Reads a client's settings from a section. A misspelt key must not turn TLS or a login off.</summary>
+/// <summary>Reads a client's settings from a section.</summary>
 internal static class SettingsSection
 {
     public static IReadOnlyList<string> Keys { get; } =
@@ -11,21 +11,19 @@ internal static class SettingsSection
     ];
 
     /// <param name="section">The section.</param>
-    /// <param name="settings">Receives its values.</param>
+    /// <param name="settings">Receives its values, and the unknown keys.</param>
     /// <param name="isForeign">True for the unknown keys that belong to the caller.</param>
-    /// <exception cref="InvalidOperationException">A key is unknown, or its value is invalid.</exception>
+    /// <exception cref="InvalidOperationException">A value is invalid.</exception>
     public static void Read(
         IConfiguration section, ZooKeeperSettings settings, Func<IConfigurationSection, bool>? isForeign = null)
     {
+        // The root is not a section: its other keys are those of the whole program.
         foreach (var entry in section.GetChildren())
         {
-            var isKnown = Keys.Contains(entry.Key, StringComparer.OrdinalIgnoreCase);
-            if (isKnown && entry.GetChildren().FirstOrDefault() is { } nested)
-                throw Unknown(nested);
-
-            // The root has the keys of the whole program.
-            if (!isKnown && section is IConfigurationSection && isForeign?.Invoke(entry) != true)
-                throw Unknown(entry);
+            if (IsSetting(entry))
+                settings.UnknownKeys.AddRange(KeysBelow(entry, entry.Key));
+            else if (section is IConfigurationSection && isForeign?.Invoke(entry) != true)
+                settings.UnknownKeys.AddRange(KeysOf(entry, entry.Key));
         }
 
         // The binder ignores an empty value, which a template leaves for a variable that is not set.
@@ -34,6 +32,18 @@ internal static class SettingsSection
         section.Bind(settings);
     }
 
-    private static InvalidOperationException Unknown(IConfigurationSection entry) =>
-        new($"{entry.Path} is not a setting of the ZooKeeper client. It has {string.Join(", ", Keys)}.");
+    public static bool IsSetting(IConfigurationSection entry) =>
+        Keys.Contains(entry.Key, StringComparer.OrdinalIgnoreCase);
+
+    private static IEnumerable<UnknownKey> KeysOf(IConfigurationSection entry, string name)
+    {
+        // A subsection with its own servers belongs to another client.
+        if (entry[nameof(ZooKeeperSettings.ConnectionString)] is not null)
+            return [];
+        var isFalse = string.Equals(entry.Value, "false", StringComparison.OrdinalIgnoreCase);
+        return entry.GetChildren().Any() ? KeysBelow(entry, name) : [new UnknownKey(entry.Path, name, isFalse)];
+    }
+
+    private static IEnumerable<UnknownKey> KeysBelow(IConfigurationSection entry, string name) =>
+        entry.GetChildren().SelectMany(child => KeysOf(child, $"{name}:{child.Key}"));
 }

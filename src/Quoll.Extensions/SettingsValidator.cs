@@ -9,7 +9,7 @@ internal sealed class SettingsValidator : IValidateOptions<ZooKeeperSettings>
     {
         try
         {
-            options.ToOptions().Validate();
+            options.Validate();
             return ValidateOptionsResult.Success;
         }
         catch (ArgumentException e)

@@ -26,9 +26,10 @@ public sealed class ZooKeeperConfigurationOptions
     /// <summary>Checks new settings. If it throws, they are not applied, and the previous ones stay in use. Null for no check.</summary>
     public Action<IConfiguration>? Check { get; set; }
 
-    /// <summary>A file that keeps the last settings, for a start while no server can be reached; null for none.</summary>
+    /// <summary>A file that keeps the last settings, for a start while no server can be reached; null for none.
+    /// Only its owner may read it.</summary>
     public string? LastGoodCopy { get; set; }
 
-    /// <summary>Creates the log; null for none.</summary>
+    /// <summary>Creates the log; null to print warnings and errors on standard error.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 }

@@ -1,7 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Client;
 using Quoll.Recipes;
 
@@ -23,9 +22,11 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
     public ZooKeeperConfigurationProvider(string path, ZooKeeperConfigurationOptions options)
     {
         (_path, _options) = (path, options);
-        _logger = (ILogger?)options.LoggerFactory?.CreateLogger<ZooKeeperConfigurationProvider>() ?? NullLogger.Instance;
         var client = options.Client.ToOptions();
         _clientOptions = client with { LoggerFactory = client.LoggerFactory ?? options.LoggerFactory };
+        var loggers = options.LoggerFactory ?? client.LoggerFactory;
+        _logger = (ILogger?)loggers?.CreateLogger<ZooKeeperConfigurationProvider>() ?? new StandardErrorLogger();
+        options.Client.UnknownKeys.ForEach(key => _logger.KeyIgnored(key.Path));
     }
 
     private TimeProvider Time => _clientOptions.TimeProvider;
@@ -39,7 +40,7 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
     private async Task LoadAsync()
     {
         var client = new ZooKeeperClient(_clientOptions);
-        var cache = new TreeCache(client, _path);
+        var cache = NewCache(client);
         try
         {
             if (await ReadAsync(cache).ConfigureAwait(false) is { } why)
@@ -56,6 +57,10 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         else
             await CloseAsync(client, cache).ConfigureAwait(false);
     }
+
+    // A recursive watch does not report a new znode that the client may not read, but a watch on its parent does.
+    private TreeCache NewCache(ZooKeeperClient client) =>
+        new(client, _path, new TreeCacheOptions { WatchesEachToo = true, OnUnreadable = _logger.SettingNotReadable });
 
     // Returns null if the settings are valid, and otherwise the reason why they were not read.
     private async Task<string?> ReadAsync(TreeCache cache)
@@ -78,10 +83,11 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
     // Settings that were loaded before stay in place.
     private void StartWithout(string why)
     {
-        if (Data.Count > 0)
-            _logger.ConfigurationNotRead(_path, why);
-        else if (!TryTakeLastGoodCopy(why) && !_options.Optional)
+        if (Data.Count == 0 && TryTakeLastGoodCopy(why))
+            return;
+        if (Data.Count == 0 && !_options.Optional)
             throw new InvalidOperationException($"The configuration below {_path} was not read: {why}");
+        _logger.ConfigurationNotRead(_path, why);
     }
 
     // The cache ends if the server refuses the first read. The ACL may change, so this loop tries again.
@@ -114,7 +120,7 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
             await Task.Delay(pause, Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
             await cache.DisposeAsync().ConfigureAwait(false);
-            cache = new TreeCache(client, _path);
+            cache = NewCache(client);
         }
 
         await CloseAsync(client, cache).ConfigureAwait(false);

@@ -87,8 +87,12 @@ public static class ZooKeeperServices
 
     private static ZooKeeperClient Create(IServiceProvider provider, string name)
     {
-        var options = provider.GetRequiredService<IOptionsMonitor<ZooKeeperSettings>>().Get(name).ToOptions();
-        return new ZooKeeperClient(options with { LoggerFactory = options.LoggerFactory ?? provider.GetService<ILoggerFactory>() });
+        var settings = provider.GetRequiredService<IOptionsMonitor<ZooKeeperSettings>>().Get(name);
+        var options = settings.ToOptions();
+        var loggers = options.LoggerFactory ?? provider.GetService<ILoggerFactory>();
+        foreach (var key in settings.UnknownKeys)
+            loggers?.CreateLogger<ZooKeeperSettings>().KeyIgnored(key.Path);
+        return new ZooKeeperClient(options with { LoggerFactory = loggers });
     }
 
     private static ZooKeeperClient ClientOf(IServiceProvider provider, string? key) =>

@@ -53,6 +53,23 @@ public sealed class ZooKeeperSettings
     /// <summary>Sets options that a configuration section cannot: receives the options and returns the ones to use.</summary>
     public Func<ZooKeeperClientOptions, ZooKeeperClientOptions>? Adjust { get; set; }
 
+    internal List<UnknownKey> UnknownKeys { get; } = [];
+
+    /// <exception cref="ArgumentException">A setting is invalid.</exception>
+    /// <exception cref="InvalidOperationException">A misspelt key would turn a protection off.</exception>
+    internal void Validate()
+    {
+        var options = ToOptions();
+        if (UnknownKeys.Find(key => key.AsksForMissingProtection(this, options)) is { } unknown)
+        {
+            throw new InvalidOperationException(
+                $"{unknown.Path} is not a setting of the ZooKeeper client, but looks like one for TLS, a login or "
+                + $"an ACL. Move it to another section, or use one of {string.Join(", ", SettingsSection.Keys)}.");
+        }
+
+        options.Validate();
+    }
+
     internal ZooKeeperClientOptions ToOptions()
     {
         var options = new ZooKeeperClientOptions

@@ -52,6 +52,18 @@ public sealed class AspireClientTests
         Assert.NotEqual(0, zk.Faults.Messages);
     }
 
+    [Theory]
+    [InlineData("LockPath")]
+    [InlineData("Locks:Orders")]
+    [InlineData("east:LockPath")]
+    public async Task A_key_of_the_program_does_not_stop_the_start(string key)
+    {
+        _builder.Configuration[$"Aspire:Quoll:Client:{key}"] = "/locks";
+        _builder.AddZooKeeperClient("east");
+        using var host = _builder.Build();
+        Assert.Null(await Record.ExceptionAsync(() => host.StartAsync()));
+    }
+
     [Fact]
     public void An_unknown_section_does_not_pass_for_a_connection()
     {

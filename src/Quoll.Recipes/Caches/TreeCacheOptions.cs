@@ -33,6 +33,9 @@ public sealed record TreeCacheOptions
     /// </summary>
     internal bool WatchesEachToo { get; init; }
 
+    /// <summary>Receives the path of a znode each time that the cache omits it because of its ACL.</summary>
+    internal Action<string>? OnUnreadable { get; init; }
+
     internal void Validate()
     {
         ArgumentOutOfRangeException.ThrowIfNegative(MaxDepth);

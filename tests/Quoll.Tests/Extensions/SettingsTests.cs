@@ -14,6 +14,15 @@ public sealed class SettingsTests
     [InlineData("UseTls=true", "ZooKeeper:UseTls is not a setting")]
     [InlineData("Tls:Enabled=true", "ZooKeeper:Tls:Enabled is not a setting")]
     [InlineData("DefaultAcl:0=auth::cdrwa", "ZooKeeper:DefaultAcl:0 is not a setting")]
+    [InlineData("USESSL=true", "USESSL is not a setting")]
+    [InlineData("Tsl=true", "Tsl is not a setting")]
+    [InlineData("Digets=bob:secret", "Digets is not a setting")]
+    [InlineData("DefaltAcl=auth::cdrwa", "DefaltAcl is not a setting")]
+    [InlineData("Password=secret", "Password is not a setting")]
+    [InlineData("Auth:Name=bob", "Auth:Name is not a setting")]
+    [InlineData("Security:Tls=true", "Security:Tls is not a setting")]
+    [InlineData("Tls=true SslCaFile=ca.pem", "SslCaFile is not a setting")]
+    [InlineData("Digest=bob:secret Sasl:User=bob", "Sasl:User is not a setting")]
     [InlineData("Tls=yes", "ZooKeeper:Tls")]
     [InlineData("Tls=", "ZooKeeper:Tls is empty")]
     [InlineData("DefaultAcl=auth::cdrwa;world:anyone:r", "expected commas")]
@@ -26,6 +35,23 @@ public sealed class SettingsTests
     [InlineData("DefaultAcl=auth:cdrwa", "DefaultAcl: expected")]
     public void A_setting_that_would_not_protect_stops_the_start(string settings, string message) =>
         Assert.Contains(message, Record.Exception(() => Read(settings))?.Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("LockPath=/locks Paths:Orders=/orders Ttl=5")]
+    [InlineData("OraclePath=/a AccessLog=b Author=c UsersPath=/d LoginLockPath=/e")]
+    [InlineData("UseTls=false")]
+    [InlineData("West:ConnectionString=west West:Digest=bob:secret")]
+    public void The_section_may_have_keys_of_the_program(string settings) =>
+        Assert.Equal("zk", Read(settings).ConnectionString);
+
+    [Fact]
+    public void A_program_may_set_a_protection_from_keys_of_its_own()
+    {
+        Assert.Single(Read("User=bob Password=secret", settings => settings.Digest = "bob:secret").Credentials);
+        Assert.NotNull(Read("Tls:Enabled=true", settings => settings.Adjust = WithTls).Tls);
+
+        static ZooKeeperClientOptions WithTls(ZooKeeperClientOptions options) => options with { Tls = () => new() };
+    }
 
     [Fact]
     public void Keys_may_have_any_case_and_ids_may_have_colons()
@@ -46,11 +72,12 @@ public sealed class SettingsTests
         Assert.Equal(SettingsSection.Keys, section.GetProperty("properties").EnumerateObject().Select(key => key.Name));
     }
 
-    private static ZooKeeperClientOptions Read(string settings)
+    private static ZooKeeperClientOptions Read(string settings, Action<ZooKeeperSettings>? configure = null)
     {
         string[] arguments = [.. $"ConnectionString=zk {settings}".Split(' ').Select(each => $"ZooKeeper:{each}")];
         var section = new ConfigurationBuilder().AddCommandLine(arguments).Build().GetSection("ZooKeeper");
-        using var provider = new ServiceCollection().AddZooKeeper(section).BuildServiceProvider();
+        var services = new ServiceCollection().AddZooKeeper(section).Configure(configure ?? (_ => { }));
+        using var provider = services.BuildServiceProvider();
         return provider.GetRequiredService<IOptions<ZooKeeperSettings>>().Value.ToOptions();
     }
 }

@@ -1,0 +1,20 @@
+using Microsoft.Extensions.Logging;
+
+namespace Quoll.Extensions;
+
+/// <summary>Prints warnings and errors. A program reads its configuration before it has set up logging.</summary>
+internal sealed class StandardErrorLogger : ILogger
+{
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+        Func<TState, Exception?, string> formatter)
+    {
+        if (IsEnabled(logLevel))
+            Console.Error.WriteLine($"{logLevel}: ZooKeeper: {formatter(state, exception)} {exception}".TrimEnd());
+    }
+}

@@ -1,0 +1,58 @@
+using System.Text.RegularExpressions;
+using Quoll.Client;
+
+namespace Quoll.Extensions;
+
+/// <summary>A key in a client's section that is not a setting: either the program's own, or a mistake.</summary>
+/// <param name="Path">The key's full path.</param>
+/// <param name="Name">Its path within the section.</param>
+/// <param name="IsFalse">True if its value is <c>false</c>.</param>
+internal sealed record UnknownKey(string Path, string Name, bool IsFalse)
+{
+    private const string TlsWords =
+        @"\b(use|enable|require|m)?(tls|ssl)|\b(cert|certificate|secure$|(key|trust) ?store|(ca|key) ?file)\b";
+
+    private const string SaslWords = @"\b(use|enable|require)?(sasl|kerberos|keytab|jaas)";
+    private const string AclWords = @"\b(default)?acls?\b";
+
+    private const string LoginWords = @"^(user|secret)$|"
+        + @"\b(auth|authentication|credentials?|digest|login|password|pwd|user ?name)"
+        + @"($| ?(:|data|enabled|file|info|password|scheme|user))";
+
+    private static readonly string[] Protecting =
+        ["Digest", "Sasl", "DefaultAcl", "Tls", "TlsCaFile", "TlsCertificateFile", "TlsKeyFile", "TlsKeyPassword"];
+
+    /// <summary>True if the key seems to ask for TLS, a login or an ACL that the client would not have.</summary>
+    /// <remarks>A program may read a key such as <c>Password</c> itself, and set the login in its code.</remarks>
+    public bool AsksForMissingProtection(ZooKeeperSettings settings, ZooKeeperClientOptions options)
+    {
+        if (Protecting.Any(key => IsTypoOf(key.ToUpperInvariant(), Name.ToUpperInvariant())))
+            return true;
+        if (IsFalse && Has("^(use|enable|ssl$)|enabled$"))
+            return false;
+
+        // With "Tls": true, a key such as SslCaFile still matters: the client would trust other authorities.
+        (string Words, bool IsProvided)[] protections =
+        [
+            (TlsWords, options.Tls is not null && !settings.Tls),
+            (SaslWords, options.Credentials.Any(credential => credential.Scheme == "sasl")),
+            (LoginWords, options.Credentials.Count > 0),
+            (AclWords, options.DefaultAcl is not null),
+        ];
+        return protections.Any(protection => !protection.IsProvided && Has(protection.Words));
+    }
+
+    // Splits the name into words, so that "acl" matches NodeAcl, but not OraclePath.
+    private bool Has(string words) =>
+        Regex.IsMatch(Regex.Replace(Name, "(?<=[a-z])(?=[A-Z])|[-_.]", " ").ToLowerInvariant(), words);
+
+    // One letter is added, missing or wrong, or two are swapped.
+    private static bool IsTypoOf(string key, string typed)
+    {
+        var same = key.AsSpan().CommonPrefixLength(typed);
+        (key, typed) = (key[same..], typed[same..]);
+        while (key.Length > 0 && typed.EndsWith(key[^1]))
+            (key, typed) = (key[..^1], typed[..^1]);
+        return key is [var first, var second] ? typed == $"{second}{first}" : Math.Max(key.Length, typed.Length) == 1;
+    }
+}

@@ -1,0 +1,178 @@
+using System.Threading.Channels;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Quoll.Client;
+using Quoll.Extensions;
+using Quoll.Testing;
+
+namespace Quoll.Tests.Extensions;
+
+/// <summary>Configuration with secrets, and the warnings about what was not applied.</summary>
+/// <remarks>These tests run alone, because one replaces the standard error of the process.</remarks>
+[CollectionDefinition(nameof(ProtectedSettingsTests), DisableParallelization = true)]
+[Collection(nameof(ProtectedSettingsTests))]
+public sealed class ProtectedSettingsTests : IAsyncLifetime
+{
+    private static readonly CreateOptions Private = new() { Acl = AclEntry.Creator };
+    private readonly ConfigurationManager _settings = new();
+    private readonly Warnings _log = new();
+    private readonly string _copy = Path.GetTempFileName();
+    private TestEnsemble _zk = null!;
+    private ZooKeeperClient _owner = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _zk = await TestEnsemble.StartAsync();
+        _owner = _zk.CreateClient(options => options with { Credentials = [Credential.Digest("bob", "secret")] });
+        await _owner.CreateAsync("/config");
+        await _owner.CreateAsync("/config/Mail", "on");
+        await _owner.CreateAsync("/config/Database", "production", Private);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _settings.Dispose();
+        _log.Dispose();
+        File.Delete(_copy);
+        await _owner.DisposeAsync();
+        await _zk.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_warning_names_an_unreadable_znode_at_the_start_and_when_it_is_created_later()
+    {
+        Add();
+        Assert.Equal("on", _settings["Mail"]);
+        await _log.WaitForAsync("/config/Database");
+
+        await _owner.CreateAsync("/config/Mail/Password", "example", Private);
+        await _log.WaitForAsync("/config/Mail/Password");
+    }
+
+    [Fact]
+    public void A_check_can_require_a_protected_setting() =>
+        Assert.Throws<InvalidOperationException>(
+            () => Add(options => options.Check = settings => settings.GetRequiredSection("Database")));
+
+    [Theory]
+    [InlineData(true, null, "production")]
+    [InlineData(true, "eve:other", null)]
+    [InlineData(false, null, null)]
+    public void The_login_of_the_application_is_the_default_for_its_servers(bool same, string? own, string? expected)
+    {
+        _settings["ZooKeeper:ConnectionString"] = same ? $"{_zk.ConnectionString}/app" : "elsewhere:2181";
+        _settings["ZooKeeper:Digest"] = "bob:secret";
+
+        Add(options => options.Client.Digest = own);
+
+        Assert.Equal(expected, _settings["Database"]);
+    }
+
+    [Theory]
+    [InlineData("Tls", true)]
+    [InlineData("UseTls", false)]
+    public void The_login_of_the_application_is_not_used_without_its_tls(string key, bool isUsed)
+    {
+        _settings.AddCommandLine(["zk:ConnectionString=zk", "zk:Digest=bob:secret", $"zk:{key}=true"]);
+        var client = new ZooKeeperSettings { ConnectionString = "zk" };
+
+        ApplicationLogin.CopyTo(client, _settings.GetSection("zk"));
+
+        Assert.Equal((isUsed, isUsed), (client.Digest is not null, client.Tls));
+    }
+
+    [Fact]
+    public void A_section_with_any_name_can_give_the_login()
+    {
+        _settings["West:Digest"] = "bob:secret";
+
+        _settings.AddZooKeeper("/config", _settings.GetSection("West"), options => Connect(options.Client));
+
+        Assert.Equal("production", _settings["Database"]);
+    }
+
+    [Fact]
+    public void Only_its_owner_may_read_the_last_good_copy()
+    {
+        File.WriteAllText($"{_copy}.tmp", "left by a crash");
+
+        Add(options => (options.Client.Digest, options.LastGoodCopy) = ("bob:secret", _copy));
+
+        Assert.Contains("production", File.ReadAllText(_copy), StringComparison.Ordinal);
+        if (!OperatingSystem.IsWindows())
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_copy));
+    }
+
+    [Fact]
+    public void Without_a_logger_a_rejected_check_is_reported_on_standard_error()
+    {
+        var original = Console.Error;
+        using var errors = new StringWriter();
+        Console.SetError(errors);
+        try
+        {
+            Add(options =>
+            {
+                (options.LoggerFactory, options.Optional, options.ReloadOnChange) = (null, true, false);
+                options.Check = _ => throw new FormatException("Mail is not a host");
+            });
+        }
+        finally
+        {
+            Console.SetError(original);
+        }
+
+        Assert.Contains("/config was not updated: Mail is not a host", errors.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_warning_names_a_key_that_the_client_ignores()
+    {
+        _settings["ZooKeeper:LockPath"] = "/locks";
+        await using var services = new ServiceCollection().AddSingleton<ILoggerFactory>(_log)
+            .AddZooKeeper(_settings.GetSection("ZooKeeper")).AddZooKeeper(Connect).BuildServiceProvider();
+
+        await services.GetRequiredService<ZooKeeperClient>().GetSessionAsync();
+
+        await _log.WaitForAsync("ZooKeeper:LockPath");
+    }
+
+    private void Connect(ZooKeeperSettings client)
+    {
+        client.ConnectionString = _zk.ConnectionString;
+        client.Adjust = options => options with { Connect = _zk.ConnectAsync };
+    }
+
+    private void Add(Action<ZooKeeperConfigurationOptions>? configure = null) =>
+        _settings.AddZooKeeper("/config", options =>
+        {
+            Connect(options.Client);
+            options.LoggerFactory = _log;
+            configure?.Invoke(options);
+        });
+
+    private sealed class Warnings : ILoggerFactory, ILogger
+    {
+        private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
+
+        public async Task WaitForAsync(string text) => await _lines.Reader.ReadAllAsync()
+            .FirstAsync(line => line.Contains(text, StringComparison.Ordinal))
+            .AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public void Dispose() => _lines.Writer.TryComplete();
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter) => _lines.Writer.TryWrite(formatter(state, exception));
+    }
+}
