@@ -79,8 +79,11 @@ public sealed class Introspection
 
     internal DataTree Tree => _replica.Database.Tree;
 
-    /// <inheritdoc cref="TreeSize.LimitOf"/>
-    internal long TreeLimit => TreeSize.LimitOf(Tree, _replica.Database.Options.Memory);
+    /// <inheritdoc cref="Database.TreeLimit"/>
+    internal long TreeLimit => _replica.Database.TreeLimit;
+
+    /// <inheritdoc cref="Database.IsOversized"/>
+    internal bool IsTreeOversized => _replica.Database.IsOversized;
 
     /// <inheritdoc cref="Database.RefusedGrowth"/>
     internal long RefusedGrowth => _replica.Database.RefusedGrowth;

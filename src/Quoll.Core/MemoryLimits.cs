@@ -11,6 +11,12 @@ internal sealed record MemoryLimits
     /// <summary>The largest <see cref="Tree.DataTree.Size"/> up to which the leader lets the tree grow.</summary>
     public long TreeSize { get; init; } = long.MaxValue;
 
+    /// <summary>
+    /// The memory for a tree that has outgrown <see cref="TreeSize"/> elsewhere, for example under Apache's server. It
+    /// depends on the heap alone, so restarts cannot raise it. 0 if the operator has set the limit.
+    /// </summary>
+    public long OversizedTree { get; init; }
+
     /// <summary>The tree may take this much together with the gaps in its pages, or with the watches.</summary>
     public long Tables { get; init; } = long.MaxValue;
 
@@ -32,6 +38,7 @@ internal sealed record MemoryLimits
         return new MemoryLimits
         {
             TreeSize = treeSize > 0 ? treeSize : usable / 2,
+            OversizedTree = treeSize > 0 ? 0 : Math.Min(usable, heap / 100 * 85),
             Tables = Math.Clamp(treeSize, usable / 2, long.MaxValue / 2) / 2 * 3,
             Replies = Math.Min(usable / 4, 1024 * Megabyte),
             RecentChanges = Math.Min(usable / 64, 4 * Megabyte),

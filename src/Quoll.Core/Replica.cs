@@ -123,6 +123,7 @@ internal sealed class Replica
         _reaper = new ContainerReaper(Database, route);
         Serves = true;
         Leading = route;
+        Database.OnServing();
         Database.Features = leader.IsAlone ? MemberFeatures.Of(_options, null) : leader.Term.Features;
         Service!.Hold.OnServing(leader.Term);
     }
@@ -137,6 +138,7 @@ internal sealed class Replica
         if (Service is { Hold.State: HoldState.Ended, Pipeline: var ended })
             Learn(ended.Proposals, ended.Route!);
         Serves = true;
+        Database.OnServing();
         Database.Features = term.Features;
         Service!.Hold.OnServing(term);
     }

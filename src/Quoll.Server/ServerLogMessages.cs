@@ -90,6 +90,11 @@ internal static partial class ServerLogMessages
     [LoggerMessage(463, LogLevel.Information, "the tree has shrunk to {Size:0.00} of {Limit:0.00} MB")]
     public static partial void TreeHasShrunk(this ILogger logger, double size, double limit);
 
+    [LoggerMessage(641, LogLevel.Warning,
+        "the tree is larger than the default limit, so it may use most of the heap, and heavy load can exhaust the "
+        + "rest. Give the server more memory: {State}")]
+    public static partial void TreeIsOversized(this ILogger logger, string state);
+
     [LoggerMessage(464, LogLevel.Warning,
         "treeSizeLimitInKb is above the {Safe} that a heap of {Heap} MB allows for: the server may run out of memory")]
     public static partial void TreeLimitIsUnsafe(this ILogger logger, long safe, long heap);

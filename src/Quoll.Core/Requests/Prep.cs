@@ -130,8 +130,8 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     private double LimitFor(OpCode op) => op switch
     {
         OpCode.Reconfig => double.MaxValue,
-        OpCode.SetAcl => 1.1 * TreeSize.LimitOf(database.Tree, _options.Memory),
-        _ => TreeSize.LimitOf(database.Tree, _options.Memory),
+        OpCode.SetAcl => TreeSize.AclAllowance * database.TreeLimit,
+        _ => database.TreeLimit,
     };
 
     private void Begin(OpCode op, in WriteContext context)

@@ -59,6 +59,9 @@ internal sealed class DataTree : IHashChains
     /// <summary>The sum of <see cref="TreeSize.Of"/> for all znodes.</summary>
     public long ZnodeBytes { get; private set; }
 
+    /// <summary>The total length of all paths.</summary>
+    public long PathBytes { get; private set; }
+
     /// <summary>The bytes that count against the limit of the tree.</summary>
     public long Size => ZnodeBytes + Acls.Size;
 
@@ -225,6 +228,7 @@ internal sealed class DataTree : IHashChains
         _index.Add(node);
         Count++;
         DataSize += path.Length + data.Length;
+        PathBytes += path.Length;
         ZnodeBytes += TreeSize.Of(path, data.Length, stat.EphemeralOwner);
         SetStat(node, stat);
         if (_digests)
@@ -259,6 +263,7 @@ internal sealed class DataTree : IHashChains
             Lengths.OnChild(z.Parent, NameOf(node), -1);
         if (z.Parent == Root)
             Namespaces.Close(z.Namespace);
+        PathBytes -= path.Length;
         ZnodeBytes -= SizeOf(node, path);
         if (z.Branch != 0)
         {

@@ -14,6 +14,7 @@ internal sealed class Database
     private const int DigestHistoryInterval = 128;
     private const int DigestHistoryLength = 1024;
     private static readonly AclRow[] ReadOnlyToAll = [new(Permissions.Read, "world", "anyone")];
+    private bool _beganOversized;
 
     public Database(PeerOptions options)
     {
@@ -30,6 +31,15 @@ internal sealed class Database
     public MemberFeatures? Features { get; set; }
 
     public DataTree Tree { get; }
+
+    /// <summary>The tree has the higher limit of <see cref="MemoryLimits.OversizedTree"/>.</summary>
+    public bool IsOversized =>
+        Options.Memory.OversizedTree > 0 && (_beganOversized || TreeSize.HasOutgrown(Tree, Options.Memory.TreeSize));
+
+    /// <summary>The size up to which this server, as the leader, lets the tree grow.</summary>
+    public long TreeLimit => Math.Max(
+        TreeSize.LimitOf(Tree, Options.Memory),
+        IsOversized ? TreeSize.SizeThatFills(Tree, Options.Memory.OversizedTree) : 0);
 
     public Quotas Quotas { get; }
 
@@ -63,6 +73,9 @@ internal sealed class Database
 
     /// <summary>Past digests, one for every 128th zxid. Operators compare servers with them.</summary>
     public Queue<(Zxid Zxid, ulong Digest)> DigestHistory { get; } = new();
+
+    /// <summary>An oversized tree keeps its limit from now on, so that it can shrink and grow again.</summary>
+    public void OnServing() => _beganOversized = IsOversized;
 
     /// <summary>
     /// Writes the ensemble's configuration to <c>/zookeeper/config</c>. This is not a transaction: each server writes its own, and the

@@ -9,8 +9,17 @@ namespace Quoll.Core.Tree;
 /// </summary>
 internal static class TreeSize
 {
+    /// <summary>The factor by which <c>setAcl</c> may exceed the limit.</summary>
+    public const double AclAllowance = 1.1;
+
     /// <summary>A znode's row, its share of the index and of the branches, and the rounding of its bytes.</summary>
     private const int OfZnode = 128;
+
+    /// <summary>The part of <see cref="OfZnode"/> that a znode without children does not need.</summary>
+    private const int SpareOfZnode = 16;
+
+    /// <summary>The ensemble configuration and the statistics of quotas may grow in a full tree.</summary>
+    private const int UncheckedGrowth = 16 * 1024;
 
     private const int MaxSamples = 20_000;
 
@@ -27,6 +36,17 @@ internal static class TreeSize
     /// <summary>The limit falls if the tree's pages have more gaps than the memory allows for.</summary>
     public static long LimitOf(DataTree tree, MemoryLimits limits) =>
         Math.Clamp(limits.Tables - Math.Max(tree.Reserved - tree.Size, 0), 0, limits.TreeSize);
+
+    /// <summary>True if the tree cannot have reached its size under this limit. A tree that is only full can.</summary>
+    public static bool HasOutgrown(DataTree tree, long limit) =>
+        tree.ZnodeBytes - UncheckedGrowth > limit || tree.Size - UncheckedGrowth > AclAllowance * limit;
+
+    /// <summary>The size at which a tree takes this memory. Paths count in the size, but are not stored.</summary>
+    public static long SizeThatFills(DataTree tree, long memory)
+    {
+        var needed = tree.Size - tree.PathBytes - ((long)SpareOfZnode * tree.Count);
+        return tree.Size + memory - Math.Max(needed, tree.Reserved);
+    }
 
     /// <summary>
     /// The largest subtree below the root, narrowed for as long as one child has most of it. In a large tree, the size

@@ -14,6 +14,7 @@ internal sealed class TreeWatch(ILogger logger)
 
     private readonly CounterWatch _counters = new(logger);
     private bool _hasWarned;
+    private bool _wasOversized;
     private long _refused;
     private Instant _quietUntil;
 
@@ -24,6 +25,9 @@ internal sealed class TreeWatch(ILogger logger)
         if (!about.Serves)
             return;
         _counters.Look(about.Tree.Counters);
+        if (about.IsTreeOversized && !_wasOversized)
+            logger.TreeIsOversized(Describe(about));
+        _wasOversized = about.IsTreeOversized;
         var (size, limit) = (about.Tree.Size, about.TreeLimit);
         if (!_hasWarned && size >= WarnsAt * limit)
         {

@@ -98,12 +98,12 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             : Finding.Ok($"The digest at {state.LastZxid} matches the znodes");
     }
 
-    private Finding CheckMemory(RecoveredState state)
+    private static Finding CheckMemory(RecoveredState state)
     {
-        var (size, limit) = (state.Database.Tree.Size, PeerSettings.Of(config).Memory.TreeSize);
+        var (size, limit) = (state.Database.Tree.Size, state.Database.TreeLimit);
         var what = $"The {state.ZnodeCount} znodes need {(double)size / Megabyte:0.0} MB of memory; "
             + $"the limit for the tree here is {limit / Megabyte} MB";
-        return size < limit * TreeWatch.WarnsAt
+        return size < limit * TreeWatch.WarnsAt && !state.Database.IsOversized
             ? Finding.Ok(what)
             : Finding.Warn($"{what}.", "Give the server more memory; see docs/operate/memory.md.");
     }

@@ -73,6 +73,27 @@ public sealed class MemoryTests
         deaf.ForEach(client => client.Dispose());
     }
 
+    [Fact]
+    public async Task An_oversized_tree_takes_creates_and_survives_being_filled_after_each_restart()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, SmallHeap, "treeSizeLimitInKb=45000");
+        var created = new int[3];
+        for (var start = 0; start < created.Length; start++)
+        {
+            using var client = await WireClient.OpenAsync(server.Port);
+            while ((await client.CreateAsync($"/{start}-{created[start]}", new byte[500_000])).Error == 0)
+                created[start]++;
+            if (start > 0)
+                await server.UntilSaidAsync("the tree is larger than the default limit");
+            Assert.Equal(0, await server.StopAsync());
+            server.Configure([]);
+            await server.StartAsync();
+        }
+
+        Assert.InRange(created[1], 35, 45);
+        Assert.Equal(0, created[2]);
+    }
+
     [Theory]
     [InlineData(ServerKind.Quoll, SystemError)]
     [InlineData(ServerKind.Apache, 0)]

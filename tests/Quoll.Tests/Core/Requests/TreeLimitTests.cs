@@ -55,6 +55,21 @@ public sealed class TreeLimitTests
         client.Do(Ask.Close);
     }
 
+    [Theory]
+    [InlineData(Limit / 2, ErrorCode.Ok)]
+    [InlineData(Limit, ErrorCode.SystemError)]
+    public void A_start_raises_the_limit_for_an_oversized_tree_but_not_for_a_full_one(int limit, ErrorCode expected)
+    {
+        Fill().Do(Ask.SetAcl("/q", -1, LongAcl[..5]));
+        var options = _server.Options with { Memory = new MemoryLimits { TreeSize = limit, OversizedTree = 8 << 20 } };
+        var client = new PeerDriver(options, _server.Replay(new RecoveredState(options))).Connect();
+
+        for (var item = 10; item < 40; item++)
+            client.Do(Ask.Delete($"/q/{item}"));
+
+        Assert.Equal(expected, client.ErrorOf(Ask.Create("/a", new string('x', Limit))));
+    }
+
     [Fact]
     public void The_size_returns_to_what_it_was()
     {
