@@ -13,7 +13,7 @@ internal static class RootOwner
     /// <exception cref="ApiException">The caller is not the superuser, and the root's ACL does not name it.</exception>
     public static async Task CheckAsync(AdminSubject subject, HttpRequest request, string action, string refusal)
     {
-        if (request.Headers.Authorization.ToString().Split(' ')[0] is not { Length: > 0 } scheme)
+        if (Gate.LoginOf(request) is not [var scheme, ..])
         {
             throw new ApiException(
                 StatusCodes.Status401Unauthorized, "no-auth", "Auth info is missing for the command");

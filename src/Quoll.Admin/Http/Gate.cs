@@ -20,14 +20,23 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
 
     public SignIns SignIns { get; } = new();
 
+    /// <summary>
+    /// The scheme and the secret in <c>Authorization</c>. Empty for another scheme, such as a proxy's <c>Basic</c>.
+    /// </summary>
+    public static string[] LoginOf(HttpRequest request)
+    {
+        var words = request.Headers.Authorization.ToString().Split(' ', 2);
+        return words[0] is "digest" or "sasl" or "token" or "x509" or "ip" ? words : [];
+    }
+
     /// <summary>The sender, by its address, its certificate and the header <c>Authorization</c>.</summary>
     /// <exception cref="ApiException">The header is malformed, proves nothing, or has crossed the network in plain text.</exception>
     public Caller Identify(HttpRequest request)
     {
         var caller = OfConnection(request.HttpContext);
-        switch (request.Headers.Authorization.ToString().Split(' ', 2))
+        switch (LoginOf(request))
         {
-            case [""] or ["ip"] or ["ip", _]:
+            case [] or ["ip"] or ["ip", _]:
                 return caller;
             case ["x509"] or ["x509", _]:
                 return caller.HasCertificate ? caller : throw Failed(caller, "x509", null, "No certificate for clients was shown.");

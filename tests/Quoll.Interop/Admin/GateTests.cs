@@ -50,6 +50,20 @@ public sealed partial class GateTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task The_login_of_a_proxy_counts_as_no_login()
+    {
+        await StartAsync();
+        await _client.CreateAsync("/vault", default, new CreateOptions { Acl = AclEntry.Creator });
+
+        foreach (var header in (string[])["Basic YW5uOnNlY3JldA==", "Bearer abc", "Negotiate"])
+        {
+            Assert.Equal(200, await _web.StatusAsync("/commands/dump", header));
+            Assert.Equal(403, await _web.StatusAsync("/api/v1/export/vault", header));
+            Assert.Equal(401, await _web.StatusAsync("/commands/snapshot", header));
+        }
+    }
+
+    [Fact]
     public async Task No_route_names_open_znodes_below_a_parent_that_the_caller_may_not_list()
     {
         await StartAsync();
