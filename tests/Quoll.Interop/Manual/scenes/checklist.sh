@@ -17,6 +17,9 @@ scene_checklist() {
   run quoll-backup.timer
   run 'backup verify'
 
+  # On zk1, its own name resolves to all of its addresses.
+  for _ in 1 2 3 4 5; do quoll sessions --server zk1:2281; done
+
   quoll create /app/own --client-configuration app.cfg
   fails quoll create /other --client-configuration app.cfg
   fails quoll ls / --client-configuration stranger.cfg --timeout 2s
