@@ -25,6 +25,10 @@ internal static class DoctorCommands
         {
             Description = "Check only whether the server would start: skip the ensemble's health and the disk's speed.",
         };
+        var all = new Option<bool>("--all")
+        {
+            Description = "Also fail for a fault of a member that --server does not name.",
+        };
         var help = "Say what is wrong with a server or an ensemble, and what to do; the exit code is 1 for a fault.\n"
             + "quoll doctor /etc/quoll/zoo.cfg\nquoll doctor --server zk1:2181";
         return shell.Define("doctor", help, async invocation =>
@@ -38,18 +42,19 @@ internal static class DoctorCommands
             if (path is null && (isOffline || depth == DataDepth.Replay))
                 throw new UsageException("--replay and --offline need a configuration file.");
             var source = new ConfigSource(path, overrides, Environment.GetEnvironmentVariable);
+            var needsAll = invocation.Get(all);
             var findings = path is null
-                ? await ServerChecks.CheckAsync(invocation, [.. StatusCommands.Servers(invocation)], null)
-                : await CheckFileAsync(invocation, source, depth, isOffline);
+                ? await ServerChecks.CheckAsync(invocation, [.. StatusCommands.Servers(invocation)], null, needsAll)
+                : await CheckFileAsync(invocation, source, depth, isOffline, needsAll);
             foreach (var finding in findings.OrderByDescending(finding => finding.Weight))
                 invocation.Show(finding.ToString, () => ToJson(finding));
             if (findings.Any(finding => finding.Weight == Weight.Fault))
                 invocation.ExitCode = ExitCode.Refused;
-        }, file, set, replay, offline);
+        }, file, set, replay, offline, all);
     }
 
     private static async Task<List<Finding>> CheckFileAsync(
-        Invocation invocation, ConfigSource source, DataDepth depth, bool isOffline)
+        Invocation invocation, ConfigSource source, DataDepth depth, bool isOffline, bool needsAll)
     {
         var report = source.Read();
         var findings = MachineChecks.CheckConfiguration(report).ToList();
@@ -59,7 +64,7 @@ internal static class DoctorCommands
         {
             findings.Add(Finding.Fault($"{DryStart.Refusal}. Certificates, ports and data were not checked.", ""));
             if (isNamed && !isOffline)
-                findings.AddRange(await ServerChecks.CheckAsync(invocation, named, null));
+                findings.AddRange(await ServerChecks.CheckAsync(invocation, named, null, needsAll));
             return findings;
         }
 
@@ -77,7 +82,8 @@ internal static class DoctorCommands
             findings.AddRange(MachineChecks.CheckDirectories(config.Storage));
             findings.Add(MachineChecks.CheckBackups(config.Storage));
             findings.AddRange(await MachineChecks.CheckWaysAsync(config.Quorum, invocation.Stop));
-            findings.AddRange(await ServerChecks.CheckAsync(invocation, servers, config.Quorum.Ensemble));
+            findings.AddRange(
+                await ServerChecks.CheckAsync(invocation, servers, config.Quorum.Ensemble, needsAll || !isNamed));
         }
 
         findings.Add(Finding.Ok($"Done. Not checked: {string.Join("; ", Unchecked(config, depth, isOffline))}"));
@@ -103,6 +109,8 @@ internal static class DoctorCommands
         return shell.Define("health", help, async invocation =>
         {
             var server = await AskedServer.AskAsync(StatusCommands.Servers(invocation).First(), invocation.Tls, invocation.Stop);
+            if (server.IsMute && await FourLetterWord.SpeaksTlsAsync(server.Server, invocation.Stop))
+                server = server with { Mode = "answers by TLS; reading its role needs --client-configuration" };
             var isRight = invocation.Get(ready) ? server.Serves : server is { Answers: true, IsMute: false };
             invocation.Show(
                 () => server.Answers ? server.Conflict ?? server.Mode : $"{server.Server} does not answer: {server.Why}",

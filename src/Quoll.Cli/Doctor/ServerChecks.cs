@@ -16,14 +16,19 @@ internal static class ServerChecks
     /// <param name="invocation">The command.</param>
     /// <param name="named">Some servers.</param>
     /// <param name="configured">The members of the configuration file, in case no server reports them.</param>
+    /// <param name="needsAll">A fault of a member that was not named is a fault even while there is a quorum.</param>
     public static async Task<IReadOnlyList<Finding>> CheckAsync(
-        Invocation invocation, IReadOnlyList<string> named, EnsembleConfig? configured)
+        Invocation invocation, IReadOnlyList<string> named, EnsembleConfig? configured, bool needsAll)
     {
         await using var survey = new ShellSurvey(invocation) { Ensemble = configured };
         var state = await survey.RunAsync(named);
+        var others = needsAll || state.HasQuorum != true
+            ? []
+            : state.Servers.Where(server => !server.IsNamed).Select(server => server.Answer.Name).ToHashSet();
         List<Finding> findings =
         [
-            .. OfHeadline(state), .. state.Findings.Select(each => each.Finding),
+            .. OfHeadline(state).Select(each => Weigh(each, others.Count > 0 && each.What == Headline.Unconfirmed)),
+            .. state.Findings.Select(each => Weigh(each.Finding, others.Contains(each.Server))),
             .. state.Servers.Select(WhyUnchecked).OfType<Finding>(),
             .. survey.Failures.Values.Select(failure => Finding.Warn(failure, "Check --auth.")),
         ];
@@ -38,6 +43,9 @@ internal static class ServerChecks
             findings.Add(Finding.Ok($"{string.Join(", ", names)}: all is well"));
         return findings;
     }
+
+    private static Finding Weigh(Finding finding, bool isAboutOthers) =>
+        isAboutOthers && finding.Weight == Weight.Fault ? finding with { Weight = Weight.Warning } : finding;
 
     private static Finding[] OfHeadline(EnsembleState state) => (state.Headline, state.HasQuorum) switch
     {

@@ -8,6 +8,8 @@ namespace Quoll.Tools.Findings;
 /// <summary>The state of an ensemble in one sentence.</summary>
 internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")] string Weight, string Text)
 {
+    public const string Unconfirmed = "A server reports a quorum, but too few voters answer here to confirm it.";
+
     private const int MaxCounted = 12;
 
     /// <summary>Says in a sentence whether the ensemble works, and how many more voters may fail.</summary>
@@ -29,7 +31,7 @@ internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")]
             return new("ok", "Serving with a quorum. Not all members can be asked, so this view is partial.");
         return CountSpare(ensemble, voters) switch
         {
-            < 0 => Fault("A server reports a quorum, but too few voters answer here to confirm it."),
+            < 0 => Fault(Unconfirmed),
             _ when servers.All(server => server.Role != "leader") =>
                 new("warn", "The leader does not answer here. Other servers still follow it."),
             0 => new("warn", "Serving. If one more voter fails, the quorum is lost."),

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace Quoll.Tools.StatusClient;
@@ -48,6 +49,35 @@ internal static class FourLetterWord
         {
             return (null, e is OperationCanceledException ? $"timed out after {Timeout.TotalSeconds} s" : e.Message);
         }
+    }
+
+    /// <summary>True if the port answers a TLS handshake with a certificate. The handshake is then aborted.</summary>
+    public static async Task<bool> SpeaksTlsAsync(string server, CancellationToken stop)
+    {
+        var hasCertificate = false;
+        var options = new SslClientAuthenticationOptions
+        {
+            CertificateChainPolicy = new()
+            {
+                DisableCertificateDownloads = true,
+                RevocationMode = X509RevocationMode.NoCheck,
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+            },
+            RemoteCertificateValidationCallback = (_, certificate, _, _) =>
+            {
+                hasCertificate |= certificate is not null;
+                return false;
+            },
+
+            // With TLS 1.2, a server that demands a certificate ends the handshake before its own is validated.
+            LocalCertificateSelectionCallback = (_, _, _, certificate, _) =>
+            {
+                hasCertificate |= certificate is not null;
+                return null!;
+            },
+        };
+        await AskAsync(server, "srvr", () => options, stop);
+        return hasCertificate;
     }
 
     /// <summary>Connects to a server, given as host:port.</summary>

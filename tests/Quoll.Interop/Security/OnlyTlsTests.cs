@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Packages;
@@ -43,7 +45,8 @@ public sealed class OnlyTlsTests : IDisposable
                 .Select(line => JsonElement.Parse(line).GetProperty("what").GetString()!).ToList();
             Assert.DoesNotContain(findings, what => what.Contains($"127.0.0.1:{_port}", StringComparison.Ordinal));
             Assert.Contains("--client-configuration", string.Concat((await plain.RunAsync("status")).Printed), StringComparison.Ordinal);
-            Assert.Equal(1, (await plain.RunAsync("health")).Code);
+            await plain.DoAsync("health");
+            Assert.Equal(1, (await plain.RunAsync("health", "--ready")).Code);
             (await RunAsync(["health", "--server", plain.Address, .. WithTls])).Success();
 
             (await RunAsync(["backup", _home.File("backup"), "--data", Configuration, .. WithTls])).Success();
@@ -55,6 +58,22 @@ public sealed class OnlyTlsTests : IDisposable
         {
             (await ScriptAsync("stop")).Success();
         }
+    }
+
+    [Fact]
+    public async Task A_proxy_that_only_hangs_up_is_not_healthy()
+    {
+        using var proxy = new TcpListener(IPAddress.Loopback, 0);
+        proxy.Start();
+
+        var health = new QuollShell($"{proxy.LocalEndpoint}").RunAsync("health");
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            using var connection = await proxy.AcceptSocketAsync().WaitAsync(TimeSpan.FromMinutes(1));
+            await connection.ReceiveAsync(new byte[4096]);
+        }
+
+        Assert.Equal(1, (await health).Code);
     }
 
     [Fact]

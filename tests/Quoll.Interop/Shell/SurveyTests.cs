@@ -28,6 +28,9 @@ public sealed class SurveyTests
         apache.Kill();
         foreach (var tool in Tools)
             await UntilAsync(first.Address, tool, "the quorum is lost", $"{apache.Address} does not answer");
+        await new QuollShell(first.Address).DoAsync("doctor");
+        Assert.Equal(1, (await new QuollShell(first.Address).RunAsync("doctor", "--all")).Code);
+        Assert.Equal(1, (await new QuollShell(ensemble.Addresses).RunAsync("doctor")).Code);
 
         second.Kill();
         foreach (var tool in Tools)
