@@ -66,11 +66,14 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
     private async Task WriteAsync(string root, ProvedIdentity[] identities, Stream target, CancellationToken stop)
     {
         await using var lines = new StreamWriter(target, leaveOpen: true) { NewLine = "\n" };
+        var archive = new ArchiveWriter();
         await foreach (var znode in WalkAsync(root, hasData: true, identities, stop))
         {
             var below = znode.Path == root ? "" : znode.Path[(root == "/" ? 0 : root.Length)..];
-            if (znode.Owner is null)
-                await lines.WriteLineAsync(ArchiveLine.Write(below, znode.Data, znode.Acl).AsMemory(), stop);
+            if (znode.Owner is not null)
+                continue;
+            var line = archive.LineOf(below, znode.Data, znode.Acl, (uint)znode.Stat.Cversion);
+            await lines.WriteLineAsync(line.AsMemory(), stop);
         }
     }
 

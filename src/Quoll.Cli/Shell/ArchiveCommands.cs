@@ -62,6 +62,7 @@ internal static class ArchiveCommands
         ZooKeeperClient client, string root, TextWriter? lines, bool withEphemerals, Invocation invocation)
     {
         var (count, left, hidden) = (0, 0, 0);
+        var archive = new ArchiveWriter();
         await foreach (var visited in Subtree.WalkAsync(client, root, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop))
         {
             if (Subtree.IsOfServer(visited.Path))
@@ -73,8 +74,9 @@ internal static class ArchiveCommands
             }
 
             hidden += visited.Acl.Any(ZnodeCopy.IsHidden) ? 1 : 0;
-            var line = ArchiveLine.Write(
-                Subtree.Below(root, visited.Path), visited.IsDataNull ? null : visited.Data, visited.Acl);
+            var line = archive.LineOf(
+                Subtree.Below(root, visited.Path), visited.IsDataNull ? null : visited.Data, visited.Acl,
+                ZnodeCopy.CounterOf(visited.Stat));
             if (lines is null)
                 invocation.Console.Line(line);
             else

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Quoll.Client;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
@@ -7,75 +6,41 @@ namespace Quoll.Cli.Shell;
 /// <summary><c>quoll import</c>: creates the znodes of an export, unless a line is wrong or a znode is in the way.</summary>
 internal static class ImportCommand
 {
-    private const int MaxAsked = 256;
-
     public static Command Create(ShellContext shell)
     {
         var path = ShellCommands.Path(shell);
         var file = new Option<FileInfo?>("--file", "-f") { Description = "Input file; by default standard input." };
-        var overwrite = new Option<bool>("--overwrite") { Description = "Set the data of znodes that exist, and the ACLs in the file." };
+        var overwrite = new Option<bool>("--overwrite")
+        {
+            Description = "Set the data of existing znodes, and those ACLs that grant nothing new.",
+        };
+        var acls = ShellCommands.Value<string?>(
+            "--acls", "With --overwrite: keep all ACLs, or replace them even by wider ones.", "keep|replace");
+        acls.AcceptOnlyFromAmong("keep", "replace");
         var skip = new Option<bool>("--skip") { Description = "Leave znodes unchanged that exist already." };
+        var maxGap = ShellCommands.Value<int?>(
+            "--max-gap", "The largest gap in sequence numbers to fill, so that they continue.", "number");
         return shell.Define("import", "Create the znodes of an exported file.\nquoll import /copy -f app.jsonl", async invocation =>
         {
+            var existing = (invocation.Get(overwrite), invocation.Get(acls)) switch
+            {
+                (true, "keep") => ExistingZnodes.SetData,
+                (true, "replace") => ExistingZnodes.SetDataAndAcl,
+                (true, _) => ExistingZnodes.SetDataAndNarrowAcl,
+                (false, null) => invocation.Get(skip) ? ExistingZnodes.Skip : ExistingZnodes.Refuse,
+                _ => throw new UsageException("--acls needs --overwrite."),
+            };
+            if (invocation.Get(maxGap) is < 0 or > SubtreeWriter.MaxAdvance)
+                throw new UsageException($"--max-gap must be between 0 and {SubtreeWriter.MaxAdvance}.");
             var (client, root) = (await invocation.ConnectAsync(), invocation.Get(path));
-            using var source = invocation.Get(file) is { } from ? StrictText.Open(from.OpenRead()) : null;
-            var archive = await ArchiveLine.ReadAllAsync(source ?? invocation.Console.Input, root, invocation.Stop);
-            var existing = await FindExistingAsync(client, root, archive, invocation.Stop);
-            if (existing.Count > 0 && !invocation.Get(overwrite) && !invocation.Get(skip))
-            {
-                var first = archive.Find(line => existing.Contains(line.Znode.Path))!.Znode.Path;
-                throw new ShellException($"Node already exists: {first}\nUse --overwrite to set its data, or --skip to leave it.");
-            }
-
-            await Copying.RunAsync(invocation, root, async writer =>
-            {
-                var count = 0;
-                foreach (var line in archive)
-                {
-                    if (!existing.Contains(line.Znode.Path))
-                        await writer.CreateAsync(line.Znode);
-                    else if (invocation.Get(overwrite))
-                        await OverwriteAsync(client, writer, line, invocation.Stop);
-                    invocation.Console.Progress(++count, "znodes read");
-                }
-            });
-            invocation.Show(() => $"{archive.Count} znodes were read", () => archive.Count);
-        }, path, file, overwrite, skip);
-    }
-
-    // A line without an ACL must not open a protected znode.
-    private static async Task OverwriteAsync(ZooKeeperClient client, SubtreeWriter writer, ArchivedZnode line, CancellationToken stop)
-    {
-        var (path, data, acl) = line.Znode;
-        await writer.SetAsync(path, data ?? []);
-        if (line.HasAcl && !acl.SequenceEqual((await client.GetAclAsync(path, stop)).Entries))
-            writer.SetAcl(path, acl);
-    }
-
-    private static async Task<HashSet<string>> FindExistingAsync(
-        ZooKeeperClient client, string root, List<ArchivedZnode> archive, CancellationToken stop)
-    {
-        var existing = new HashSet<string>();
-        if (!await ExistsAsync(root))
-            return existing;
-        foreach (var paths in archive.Select(line => line.Znode.Path).Chunk(MaxAsked))
-        {
-            var answers = await Task.WhenAll(paths.Select(ExistsAsync));
-            existing.UnionWith(paths.Where((_, index) => answers[index]));
-        }
-
-        return existing;
-
-        async Task<bool> ExistsAsync(string path)
-        {
-            try
-            {
-                return await client.ExistsAsync(path, stop) is not null;
-            }
-            catch (NoAuthException)
-            {
-                return true;   // only a znode that exists has an ACL
-            }
-        }
+            using var archive = new SortedArchive(root, invocation.Console.Note);
+            if (invocation.Get(file) is { } source)
+                await archive.LoadAsync(source, invocation.Stop);
+            else
+                await archive.LoadAsync(invocation.Console.Input, invocation.Stop);
+            var import = new ArchiveImport(invocation, client, existing) { MaxGap = invocation.Get(maxGap) };
+            var count = await import.RunAsync(archive, root);
+            invocation.Show(() => $"{count} znodes were read", () => count);
+        }, path, file, overwrite, acls, skip, maxGap);
     }
 }

@@ -84,11 +84,12 @@ internal sealed class Prompt : IAsyncDisposable
     public async Task<int> RunScriptAsync(bool keepGoing)
     {
         var (first, last, number) = (ExitCode.Clean, ExitCode.Clean, 0);
-        while (!_isOver && await StrictText.ReadLineAsync(_shell.Console.Input, _stop).AsTask().WaitAsync(_stop) is { } line)
+        while (!_isOver && await _shell.Console.Input.ReadLineAsync(_stop).AsTask().WaitAsync(_stop) is { } line)
         {
             number++;
             if (line.Trim() is "" or ['#', ..])
                 continue;
+            StrictText.Check(line, number);
             _history.Remember(line);
             var code = await RunAsync(line);
             last = _isOver ? last : code;

@@ -44,7 +44,15 @@ internal sealed record Visited(string Path, int Depth, Stat Stat, string[] Child
     /// <summary>The mode and the time to live. Servers do not tell these to clients, so what a client has read is persistent.</summary>
     public CreateOptions Kind { get; init; }
 
-    public ZnodeCopy CopyAt(string path) => new(path, IsDataNull ? null : Data, Acl) { Kind = Kind, Counter = ZnodeCopy.CounterOf(Stat) };
+    public ZnodeCopy CopyAt(string path)
+    {
+        var copy = new ZnodeCopy(path, IsDataNull ? null : Data, Acl)
+        {
+            Kind = Kind,
+            Counter = ZnodeCopy.CounterOf(Stat),
+        };
+        return copy.Sequence == ZnodeCopy.SequenceOf(Path) ? copy : copy.WithGuessedSequence();
+    }
 }
 
 /// <summary>Reads a znode and all below it: parents before their children, and siblings in the order of their names.</summary>

@@ -105,9 +105,13 @@ internal static class WriteCommands
         {
             var format = invocation.Get(base64) ? ByteFormat.Base64 : invocation.Bytes;
             var (text, from) = (invocation.Parsed.GetValue(data), invocation.Get(file));
-            var isPiped = text is null && from is null && Console.IsInputRedirected && shell.IsSingleCommand;
-            var bytes = await ReadAsync(invocation, text, isPiped ? "-" : from, format)
-                ?? throw new UsageException("The data is missing: a word, --file or standard input.");
+            var isPiped = text is null && from is null && Console.IsInputRedirected && !shell.IsInteractive;
+            var bytes = await ReadAsync(invocation, text, isPiped ? "-" : from, format);
+
+            // Apache's shell refuses "set /a $EMPTY". In a job without input, that must not erase the data.
+            var isEmptyInput = isPiped && bytes is [];
+            if (bytes is null || (isEmptyInput && shell.IsZkCli))
+                throw new UsageException("The data is missing: a word, --file or standard input.");
             var client = await invocation.ConnectAsync();
             var set = await client.SetAsync(invocation.Get(path), bytes, invocation.Get(version), invocation.Stop);
             invocation.Show(() => invocation.Get(stat) ? StatText.Write(set) : "", () => new JsonObject { JsonAnswer.Stat(set) });

@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -16,7 +19,7 @@ internal sealed record ArchivedZnode(ZnodeCopy Znode, bool HasAcl);
 
 /// <summary>
 /// A znode as a line of JSON: its path below the root, its data as text or else in base64 (null if it has none), and its ACL unless it is
-/// open to everybody. The ACL is there twice: as entries, and as the text that scripts read.
+/// open to everybody. The ACL is there twice: as entries, and as text. A checksum shows which one a script has edited.
 /// </summary>
 internal static partial class ArchiveLine
 {
@@ -25,7 +28,7 @@ internal static partial class ArchiveLine
     // Text in all languages remains readable. This is safe because the lines are never embedded in HTML.
     private static readonly JsonSerializerOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static string Write(string below, byte[]? data, IReadOnlyList<AclEntry> acl)
+    public static string Write(string below, byte[]? data, IReadOnlyList<AclEntry> acl, bool? isSequential = null)
     {
         var line = new JsonObject { ["path"] = below };
         if (data is null || Utf8.IsValid(data))
@@ -33,7 +36,13 @@ internal static partial class ArchiveLine
         else
             line["base64"] = Convert.ToBase64String(data);
         if (!acl.SequenceEqual(AclEntry.Open))
-            (line["acl"], line["entries"]) = (AclText.Join(acl), AclText.ToJson(acl));
+        {
+            var text = AclText.Join(acl);
+            (line["acl"], line["entries"], line["aclChecksum"]) = (text, AclText.ToJson(acl), ChecksumOf(text));
+        }
+
+        if (isSequential is not null)
+            line["sequential"] = isSequential;
         return line.ToJsonString(Options);
     }
 
@@ -45,19 +54,28 @@ internal static partial class ArchiveLine
     /// <exception cref="CopyException">A line was not written by export.</exception>
     public static async Task<List<ArchivedZnode>> ReadAllAsync(TextReader lines, string root, CancellationToken stop)
     {
-        var (znodes, number) = (new List<ArchivedZnode>(), 0);
-        while (await StrictText.ReadLineAsync(lines, stop) is { } line)
-        {
-            number++;
-            if (!string.IsNullOrWhiteSpace(line))
-                znodes.Add(Read(line, number, root));
-        }
-
-        znodes.RemoveAll(each => each.Znode.Path == "/" || ZnodeCopy.IsWithin(each.Znode.Path, "/zookeeper"));
-        znodes.ForEach(each => ZnodeCopy.RefuseHidden(each.Znode.Path, each.Znode.Acl));
+        var znodes = await ReadAsync(lines, root, stop).Select(each => each.Line).ToListAsync(stop);
 
         // Of two lines for one path, the last one counts.
         return [.. Enumerable.Reverse(znodes).DistinctBy(each => each.Znode.Path).OrderBy(each => each.Znode.Path, ZnodeCopy.WalkOrder)];
+    }
+
+    /// <summary>Reads the lines of an export in their own order. The servers' znodes are omitted.</summary>
+    /// <exception cref="CopyException">A line is invalid.</exception>
+    public static async IAsyncEnumerable<(ArchivedZnode Line, string Text)> ReadAsync(
+        TextReader lines, string root, [EnumeratorCancellation] CancellationToken stop)
+    {
+        for (var number = 1; await lines.ReadLineAsync(stop) is { } text; number++)
+        {
+            if (string.IsNullOrWhiteSpace(text))
+                continue;
+            StrictText.Check(text, number);
+            var line = Read(text, number, root);
+            if (line.Znode.Path == "/" || ZnodeCopy.IsOfServer(line.Znode.Path))
+                continue;
+            ZnodeCopy.RefuseHidden(line.Znode.Path, line.Znode.Acl);
+            yield return (line, text);
+        }
     }
 
     private static ArchivedZnode Read(string line, int number, string root)
@@ -69,7 +87,15 @@ internal static partial class ArchiveLine
             if (members.EnumerateObject().Select(member => member.Name).FirstOrDefault(IsMisspelled) is { } key)
                 throw new FormatException($"\"{key}\" must be in small letters.");
             var acl = ReadAcl(members);
-            return new ArchivedZnode(new ZnodeCopy(ReadPath(members, root), ReadData(members), acl ?? AclEntry.Open), acl is not null);
+            var znode = new ZnodeCopy(ReadPath(members, root), ReadData(members), acl ?? AclEntry.Open);
+            members.TryGetProperty("sequential", out var sequential);
+            znode = sequential.ValueKind switch
+            {
+                JsonValueKind.True => znode,
+                JsonValueKind.False => znode with { HasPlainName = true },
+                _ => znode.WithGuessedSequence(),
+            };
+            return new ArchivedZnode(znode, acl is not null);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or FormatException)
         {
@@ -105,15 +131,29 @@ internal static partial class ArchiveLine
     {
         var text = members.TryGetProperty("acl", out _) ? Text(members, "acl") : null;
         if (!members.TryGetProperty("entries", out var entries))
-            return text is null ? null : [.. EndOfEntry().Split(text).Select(AclText.ParseStoredEntry)];
+            return text is null ? null : ParseAcl(text);
         List<AclEntry> acl = [.. entries.EnumerateArray().Select(entry =>
             new AclEntry(AclText.ParsePermissions(Text(entry, "permissions")), Text(entry, "scheme"), Text(entry, "id")))];
         if (acl.Count == 0)
             throw new FormatException("\"entries\" is empty.");
-        return text is null || text == AclText.Join(acl)
-            ? acl
+        if (text is null || text == AclText.Join(acl))
+            return acl;
+
+        // The form that still has the exported checksum is not the edited one.
+        var exported = members.TryGetProperty("aclChecksum", out var checksum) ? checksum.GetString() : null;
+        if (exported == ChecksumOf(text))
+            return acl;
+        return exported == ChecksumOf(AclText.Join(acl))
+            ? ParseAcl(text)
             : throw new FormatException("\"acl\" and \"entries\" differ. To change an ACL, remove one of them.");
     }
+
+    private static List<AclEntry> ParseAcl(string text) =>
+        [.. EndOfEntry().Split(text).Select(AclText.ParseStoredEntry)];
+
+    private static string ChecksumOf(string acl) =>
+        Encoding.UTF8.GetBytes(acl).Aggregate(uint.MaxValue, BitOperations.Crc32C)
+            .ToString("x8", CultureInfo.InvariantCulture);
 
     // The subject of a certificate has commas, too.
     [GeneratedRegex("(?<=:[cdrwa]*),(?=[^,:=]+:)")]

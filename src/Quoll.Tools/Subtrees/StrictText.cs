@@ -2,27 +2,27 @@ using System.Text;
 
 namespace Quoll.Tools.Subtrees;
 
-/// <summary>Reads text that becomes the data of znodes. Bytes that are not UTF-8 are refused, and never replaced.</summary>
+/// <summary>Reads text that becomes the data of znodes. Bytes that are not UTF-8 are refused.</summary>
 internal static class StrictText
 {
-    // With a mark of its own, a reader keeps this encoding if the text begins with the mark of UTF-8.
-    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: true, throwOnInvalidBytes: true);
+    // Marks invalid bytes, so that a script can still skip a comment that has some. U+FFFD may occur in valid text.
+    private const string Invalid = "\uFFFF\uFFFE";
 
-    /// <summary>Also reads UTF-16 that begins with its mark.</summary>
-    public static StreamReader Open(Stream bytes) => new(bytes, Strict, detectEncodingFromByteOrderMarks: true);
+    private static readonly Encoding Marking =
+        Encoding.GetEncoding("utf-8", EncoderFallback.ExceptionFallback, new DecoderReplacementFallback(Invalid));
 
-    /// <exception cref="CopyException">This line or one soon after it is not UTF-8.</exception>
-    public static async ValueTask<string?> ReadLineAsync(TextReader lines, CancellationToken stop)
+    /// <summary>Also reads UTF-16 with a byte order mark. Pass each line to <see cref="Check"/> before use.</summary>
+    public static StreamReader Open(Stream bytes, bool leaveOpen = false) =>
+        new(bytes, Marking, detectEncodingFromByteOrderMarks: true, bufferSize: 16 * 1024, leaveOpen);
+
+    /// <exception cref="CopyException">The line was not UTF-8.</exception>
+    public static void Check(string line, int number)
     {
-        try
-        {
-            return await lines.ReadLineAsync(stop);
-        }
-        catch (DecoderFallbackException e)
+        if (line.Contains(Invalid, StringComparison.Ordinal))
         {
             throw new CopyException(
-                $"The input is not UTF-8: it has the bytes {Convert.ToHexString(e.BytesUnknown ?? [])}. Save it as UTF-8. An editor on "
-                + "Windows may have saved it as ANSI (Windows-1252).");
+                $"The input is not UTF-8 in line {number}. Save it as UTF-8. "
+                + "An editor on Windows may have saved it as ANSI (Windows-1252).");
         }
     }
 }

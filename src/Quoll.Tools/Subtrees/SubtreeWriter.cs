@@ -42,6 +42,9 @@ internal sealed class SubtreeWriter
     /// <summary>The parents whose counter is behind their children's numbers, and whether these are known to be sequential.</summary>
     public Dictionary<string, bool> Behind { get; } = [];
 
+    /// <summary>If set, an ACL that this client may not change is reported here, and is not an error.</summary>
+    public Action<string>? OnAclRefused { get; set; }
+
     /// <summary>Lets a function write, and returns when the server has confirmed everything.</summary>
     /// <param name="client">The client.</param>
     /// <param name="write">The function.</param>
@@ -88,7 +91,9 @@ internal sealed class SubtreeWriter
     public void SetAcl(string path, IReadOnlyList<AclEntry> acl)
     {
         ZnodeCopy.RefuseHidden(path, acl);
-        _acls.Add((path, acl));
+
+        // Neighbors usually have the same ACL, and can share its memory.
+        _acls.Add((path, _acls is [.., var last] && last.Acl.SequenceEqual(acl) ? last.Acl : acl));
     }
 
     public async ValueTask DeleteAsync(string path, int version = -1)
@@ -108,8 +113,15 @@ internal sealed class SubtreeWriter
         await _opened.CloseAsync();
         foreach (var (path, acl) in _acls)
         {
-            await _client.SetAclAsync(path, acl, cancellationToken: _stop);
-            _aclsSet++;
+            try
+            {
+                await _client.SetAclAsync(path, acl, cancellationToken: _stop);
+                _aclsSet++;
+            }
+            catch (NoAuthException) when (OnAclRefused is not null)
+            {
+                OnAclRefused(path);
+            }
         }
     }
 
@@ -145,9 +157,10 @@ internal sealed class SubtreeWriter
         if (child.Sequence is { } number && !(number >= parent?.OfOriginal))
         {
             parent ??= await ReadParentAsync(child.Parent);
-            if (number - parent.Counter > MaxAdvance)
+            var isTooFar = number - parent.Counter > child.MaxGap;
+            if (isTooFar)
                 Behind[parent.Path] = parent.OfOriginal is not null;
-            for (; parent.Counter < number && !Behind.ContainsKey(parent.Path); parent.Counter++)
+            for (; parent.Counter < number && !isTooFar; parent.Counter++)
                 await AdvanceAsync(parent.Path);
         }
 

@@ -13,6 +13,7 @@ namespace Quoll.Tools.Subtrees;
 internal sealed record ZnodeCopy(string Path, byte[]? Data, IReadOnlyList<AclEntry> Acl)
 {
     private const int Digits = 10;
+    private const int MaxGapOfId = 1000;
 
     /// <summary>Orders paths as a walk does: each znode directly before those below it, and siblings by name.</summary>
     public static Comparer<string> WalkOrder { get; } = Comparer<string>.Create((left, right) =>
@@ -29,11 +30,24 @@ internal sealed record ZnodeCopy(string Path, byte[]? Data, IReadOnlyList<AclEnt
     /// <summary>The number of the original's next sequential child; null if it is not known.</summary>
     public long? Counter { get; init; }
 
+    /// <summary>The name is known not to come from a sequential create, even if it ends in ten digits.</summary>
+    public bool HasPlainName { get; init; }
+
+    /// <summary>How far the parent's counter may be advanced to reach <see cref="Sequence"/>.</summary>
+    public int MaxGap { get; init; } = SubtreeWriter.MaxAdvance;
+
     public string Parent => Path[..Math.Max(Path.LastIndexOf('/'), 1)];
 
     /// <summary>The number at the end of the name; null unless a sequential create could have made that name.</summary>
-    public int? Sequence =>
-        Path.Length > Digits && int.TryParse(Path.AsSpan(^Digits), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+    public int? Sequence => HasPlainName ? null : SequenceOf(Path);
+
+    /// <summary>For a name of unknown origin: a large number without a prefix is most likely an id.</summary>
+    public ZnodeCopy WithGuessedSequence() =>
+        Sequence is not null && Path[^(Digits + 1)] == '/' ? this with { MaxGap = MaxGapOfId } : this;
+
+    /// <inheritdoc cref="Sequence"/>
+    public static int? SequenceOf(string path) => path.Length > Digits
+        && int.TryParse(path.AsSpan(^Digits), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
 

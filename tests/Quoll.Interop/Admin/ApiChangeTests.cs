@@ -85,11 +85,12 @@ public sealed class ApiChangeTests : IAsyncLifetime
         await _client.CreateAsync("/app/bytes", new byte[] { 0xff, 0 }, new CreateOptions { Acl = OfAnn });
         var lines = await _api.SendTextAsync(HttpMethod.Get, "export/app", content: null);
         var id = OfAnn[0].Id;
+        var sum = JsonElement.Parse(lines.Split('\n')[1]).GetProperty("aclChecksum");
         var entry = $$"""{"scheme":"digest","id":"{{id}}","permissions":"cdrwa"}""";
         Assert.Equal(
             $$"""
             {"path":"","data":"text"}
-            {"path":"/bytes","base64":"/wA=","acl":"digest:{{id}}:cdrwa","entries":[{{entry}}]}
+            {"path":"/bytes","base64":"/wA=","acl":"digest:{{id}}:cdrwa","entries":[{{entry}}],"aclChecksum":"{{sum}}"}
 
             """, lines);
 

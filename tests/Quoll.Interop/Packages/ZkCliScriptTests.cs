@@ -46,6 +46,17 @@ public sealed partial class ZkCliScriptTests
     }
 
     [Fact]
+    public async Task Set_without_data_stores_the_input_unless_that_is_empty()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+
+        var run = await RunAsync(
+            Quolls, server.Address, "zk create /a; printf new | zk set /a; zk set /a < /dev/null; zk get /a");
+
+        Assert.Equal("code 0\ncode 0\ncode 1\nnew\ncode 0\n", run.Output);
+    }
+
+    [Fact]
     public async Task Without_a_server_a_script_gets_the_code_and_the_words_of_Apaches_shell()
     {
         var run = await RunAsync(Quolls, $"127.0.0.1:{LoopbackPorts.Free()}", """

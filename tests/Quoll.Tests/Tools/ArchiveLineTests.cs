@@ -35,6 +35,34 @@ public class ArchiveLineTests
     }
 
     [Theory]
+    [InlineData(":r\"", ":rw\"")]
+    [InlineData("\"r\"", "\"rw\"")]
+    public async Task The_edited_form_of_an_ACL_counts(string before, string after)
+    {
+        var line = ArchiveLine.Write("", [], [Acl[1]]).Replace(before, after, StringComparison.Ordinal);
+
+        Assert.Equal("ip:::1/128:rw", AclText.Join(Assert.Single(await ReadAsync(line)).Znode.Acl));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(700)]
+    [InlineData(100_000)]
+    public async Task Sorting_in_files_gives_the_same_znodes_as_sorting_in_memory(int chunkLength)
+    {
+        var (random, stop) = (new Random(1), TestContext.Current.CancellationToken);
+        var text = string.Join('\n', Enumerable.Range(0, 200).Select(number =>
+            ArchiveLine.Write($"/{random.Next(12)}/ü{random.Next(9)}", [(byte)number], AclEntry.Open)));
+        using var archive = new SortedArchive("/r", Assert.Fail, chunkLength);
+
+        await archive.LoadAsync(new StringReader(text), stop);
+
+        Assert.Equal(
+            (await ReadAsync(text)).Select(line => (line.Znode.Path, line.Znode.Data![0])),
+            await archive.ReadAsync(stop).Select(line => (line.Znode.Path, line.Znode.Data![0])).ToListAsync(stop));
+    }
+
+    [Theory]
     [InlineData("""{"path":"x","data":""}""", "begins with a slash")]
     [InlineData("""{"path":""}""", "\"data\" is missing")]
     [InlineData("""{"path":"","data":"","ACL":"world:anyone:r"}""", "small letters")]

@@ -1,0 +1,24 @@
+using Quoll.Client;
+
+namespace Quoll.Tools.Subtrees;
+
+/// <summary>Formats the znodes of one walk as an export, and tells sequence numbers from other numbers.</summary>
+internal sealed class ArchiveWriter
+{
+    private readonly Stack<(string Below, long Counter)> _ancestors = [];
+
+    /// <param name="below">The path below the root of the export.</param>
+    /// <param name="data">Null if the znode has none.</param>
+    /// <param name="acl">Its ACL.</param>
+    /// <param name="counter">The number of its next sequential child.</param>
+    public string LineOf(string below, byte[]? data, IReadOnlyList<AclEntry> acl, long counter)
+    {
+        while (_ancestors.TryPeek(out var last) && !ZnodeCopy.IsWithin(below, last.Below))
+            _ancestors.Pop();
+        bool? isSequential = ZnodeCopy.SequenceOf(below) is { } number && _ancestors.TryPeek(out var parent)
+            ? number < parent.Counter
+            : null;
+        _ancestors.Push((below, counter));
+        return ArchiveLine.Write(below, data, acl, isSequential);
+    }
+}

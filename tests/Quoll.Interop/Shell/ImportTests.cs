@@ -1,0 +1,91 @@
+using Quoll.Interop.Packages;
+using Quoll.Interop.Recipes;
+using Quoll.Interop.Servers;
+
+namespace Quoll.Interop.Shell;
+
+/// <summary>Scripts that import. In them, <c>q</c> is the program, with a chroot of its own.</summary>
+[Trait("server", "Quoll")]
+public sealed class ImportTests(RecipeServers servers)
+{
+    [Theory]
+    [InlineData("ip:127.0.0.1:rwa", "world:anyone:r", "", false, "grants more")]
+    [InlineData("world:anyone:rwa", "world:anyone:cr", "", false, "grants more")]
+    [InlineData("world:anyone:rwa", "world:anyone:cdrwa", "--acls replace", false, "has none")]
+    [InlineData("world:anyone:rw", "world:anyone:r", "", false, "may not change")]
+    [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "", true, null)]
+    [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "--acls keep", false, null)]
+    [InlineData("ip:127.0.0.1:rwa", "world:anyone:r", "--acls replace", true, null)]
+    public async Task Overwriting_widens_an_ACL_only_on_request_and_names_those_that_it_leaves(
+        string present, string exported, string options, bool isSet, string? why)
+    {
+        var run = await RunAsync($"""
+            q create /to old {present}
+            q create /from new {exported}
+            q create /expected new {(isSet ? exported : present)}
+            q export /from | q import /to --overwrite {options}
+            q diff /to /expected
+            """);
+
+        Assert.Matches(why is null ? "^$" : $"^The ACL of /to was left unchanged: .*{why}", run.Errors);
+    }
+
+    [Theory]
+    [InlineData("id-0000002000", "q export /a | q import /b", 1)]
+    [InlineData("id-0000002000", "q create /b; q export /a | q import /b --skip", 1)]
+    [InlineData("0000002000", "unmarked | q import /b", 1)]
+    [InlineData("0000002000", "unmarked | q import /b --max-gap 2000", 2001)]
+    [InlineData("item-0000002000", "unmarked | q import /b", 2001)]
+    [InlineData("template", "q create /b; q cp /a/template /b/0000002000", 1)]
+    public async Task Only_sequence_numbers_advance_the_counter(string name, string copy, int next)
+    {
+        var run = await RunAsync($$"""
+            unmarked() { q export /a | sed 's/,"sequential":false//'; }
+            q create -p /a/{{name}}
+            {{copy}}
+            q create -s /b/
+            """);
+
+        Assert.EndsWith($"/b/{next:D10}\n", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_input_that_is_larger_than_the_heap_is_read_from_a_pipe_and_from_a_file()
+    {
+        var run = await RunAsync("""
+            q create /a
+            printf '{"path":"","data":"%050000d"}\n' {1..1000} > "$TMPDIR/export"
+            export DOTNET_GCHeapHardLimit=2800000
+            q import /a --skip -f "$TMPDIR/export"
+            cat "$TMPDIR/export" | q import /b
+            q get /b | tail -c 4
+            """);
+
+        Assert.EndsWith("1000", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_script_may_have_Latin_1_in_comments_but_not_in_data()
+    {
+        var run = await RunAsync("""
+            printf '# Z\xfcrich\ncreate /a\ncreate /b Z\xfcrich\n' | q shell || q ls -R /
+            """);
+
+        Assert.Equal("Created /a\n/\n/a\n", run.Output);
+        Assert.Contains("not UTF-8 in line 3", run.Errors, StringComparison.Ordinal);
+    }
+
+    private async Task<PackagingScript> RunAsync(string script)
+    {
+        using var home = new TempDirectory();
+        var root = await servers.CreateRootAsync(ServerKind.Quoll, "import");
+        var address = (await servers.ServerAsync(ServerKind.Quoll)).Address;
+        var run = await PackagingScript.RunAsync(
+            new("bash", ["-ec", $$"""q() { "$0" "$@"; }; {{script}}""", ServerCommand.QuollProgram])
+            {
+                Environment = { ["QUOLL_SERVER"] = address + root, ["TMPDIR"] = home.Path },
+            });
+        run.Success();
+        return run;
+    }
+}
