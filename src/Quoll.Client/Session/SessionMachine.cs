@@ -220,6 +220,8 @@ internal sealed class SessionMachine
     {
         request.Session ??= Session;
         request.Deadline = Now + _options.RequestTimeout;
+        if (request is AddAuthRequest)
+            _watches.OnNewIdentity();
         if (request is AddAuthRequest credential)
             _credentials.Add(credential, _phase == ConnectionPhase.Open ? Effects.Output : null);
         else

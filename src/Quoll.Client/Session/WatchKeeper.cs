@@ -22,6 +22,15 @@ internal sealed class WatchKeeper(ClientWatches watches, RequestQueue requests, 
     /// <summary>Null if the streams cannot resume, but must report a resync on the next connection.</summary>
     private ResumePoint? _point;
 
+    /// <summary>
+    /// The streams' readers have accounted for all changes of ACLs up to this zxid. Such a change has no event, so this
+    /// advances only when a server has checked for them, or the streams have reported a resync.
+    /// </summary>
+    private long? _aclZxid;
+
+    /// <summary>A login since the streams' last resync may have revealed znodes, also without an event.</summary>
+    private bool _hasNewIdentity;
+
     /// <summary>Until the server has set all watches again, streams take no events: they would pass others.</summary>
     private bool AreStreamsLive => _unconfirmed == 0;
 
@@ -46,10 +55,16 @@ internal sealed class WatchKeeper(ClientWatches watches, RequestQueue requests, 
         var hasEvents = !body.AtEnd;
         var missed = hasEvents ? ResumeResponse.Read(ref body).Events : default;
         if (hasEvents && !body.Malformed && _point is { } from)
+        {
             watches.Resume(missed, from, zxid);
+        }
         else
+        {
+            _hasNewIdentity = false;
             watches.Resync(reason);
-        _point = null;
+        }
+
+        (_point, _aclZxid) = (null, null);
         OnReply(zxid);
     }
 
@@ -57,13 +72,19 @@ internal sealed class WatchKeeper(ClientWatches watches, RequestQueue requests, 
     public void OnReply(long zxid)
     {
         if (AreStreamsLive && zxid > 0 && !(_point?.Zxid > zxid))
+        {
             _point = new ResumePoint(zxid, IsWhole: true);
+            _aclZxid ??= zxid;
+        }
     }
+
+    /// <summary>A caller has added credentials.</summary>
+    public void OnNewIdentity() => _hasNewIdentity |= watches.Streams.Any();
 
     /// <summary>The next session may belong to another history.</summary>
     public void OnSessionEnded()
     {
-        _point = null;
+        (_point, _aclZxid) = (null, null);
         watches.EndSingles(ResyncReason.NewSession);
     }
 
@@ -105,6 +126,8 @@ internal sealed class WatchKeeper(ClientWatches watches, RequestQueue requests, 
     // Each server changes the znodes in /zookeeper by itself, without events.
     private ReadOnlySpan<byte> EncodeResume(int maxBytes)
     {
+        if (_hasNewIdentity)
+            return [];
         var paths = watches.Streams.Select(stream => stream.FullPath).ToList();
         if (_point is not { } from || paths is [] || paths.Exists(path => Paths.IsBelow("/zookeeper", path)))
             return [];
@@ -113,7 +136,8 @@ internal sealed class WatchKeeper(ClientWatches watches, RequestQueue requests, 
         var prefix = new JuteBytes(first.AsSpan(0, Math.Min(common, MaxPrefix)));
         var bytes = new ArrayBufferWriter<byte>();
         var writer = new JuteWriter(bytes);
-        writer.Write(new ResumeRequest(ResumeRequest.Expected, from.Zxid, from.IsWhole, prefix, maxBytes));
+        writer.Write(new ResumeRequest(ResumeRequest.WithAclZxid, from.Zxid, from.IsWhole, prefix, maxBytes));
+        writer.WriteLong(_aclZxid.GetValueOrDefault());
         writer.Commit();
         return bytes.WrittenSpan;
     }

@@ -327,6 +327,7 @@ internal sealed class TxnApplier(Database database)
 
     private ErrorCode SetAcl(SetAclTxn txn)
     {
+        database.AclChanges.Add(new Zxid(_header.Zxid), txn.Path.Span);
         var node = _tree.Find(txn.Path.Span);
         if (node == 0)
             return ErrorCode.NoNode;

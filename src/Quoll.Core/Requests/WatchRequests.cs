@@ -45,8 +45,11 @@ internal sealed class WatchRequests(Database database, WatchManager watches)
         if (read.Op != OpCode.SetWatches2 || reader.AtEnd)
             return false;
         var request = ResumeRequest.Read(ref reader);
+        if (request.Magic is not (ResumeRequest.WithAclZxid or ResumeRequest.WithoutAclZxid))
+            return false;
+        var aclZxid = new Zxid(request.Magic == ResumeRequest.WithAclZxid ? reader.ReadLong() : 0);
         var replay = new WatchReplay(watches, read.Client);
-        if (reader.Malformed || !replay.TryCollect(request, database, lane))
+        if (reader.Malformed || !replay.TryCollect(request, aclZxid, database, lane))
             return false;
         var writer = lane.BeginReply(read.Xid, database.LastProcessed.Value, ErrorCode.Ok);
         writer.Write(new ResumeResponse(replay.Events));

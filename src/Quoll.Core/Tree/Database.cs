@@ -45,6 +45,8 @@ internal sealed class Database
 
     public RecentChanges Recent { get; }
 
+    public AclChanges AclChanges { get; } = new();
+
     /// <summary>Timeouts of the sessions, in milliseconds.</summary>
     public Dictionary<long, int> Sessions { get; } = [];
 

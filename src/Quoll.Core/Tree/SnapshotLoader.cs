@@ -45,6 +45,8 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
         // The server's own znodes have zxids that need not be those of a transaction.
         if (!path.Span.StartsWith("/zookeeper/"u8))
             OnWrite(new Zxid(stat.Mzxid));
+        if (stat.Aversion > 0)
+            database.AclChanges.AddFromSnapshot(path.Span);
         if (path.Length == 0)
         {
             if (stat.EphemeralOwner != 0)
@@ -94,6 +96,7 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
         }
 
         database.LastProcessed = zxid;
+        database.AclChanges.SnapshotZxid = zxid;
         database.CheckLoadedDigest();
         database.Quotas.Rebuild();
     }

@@ -17,11 +17,16 @@ internal sealed class WatchReplay(WatchManager watches, Client client)
 
     public JuteVector<MissedEvent> Events => new(_count, _bytes.WrittenSpan);
 
-    /// <summary>False if the server does not have all events, or no room for them.</summary>
-    public bool TryCollect(scoped in ResumeRequest request, Database database, ClientLane lane)
+    /// <summary>
+    /// False if the server does not have all events or no room for them, or if the ACL of a watched znode may have
+    /// changed after <paramref name="aclZxid"/>.
+    /// </summary>
+    public bool TryCollect(scoped in ResumeRequest request, Zxid aclZxid, Database database, ClientLane lane)
     {
         // Nothing records when a local session began.
-        if (request.Magic != ResumeRequest.Expected || client.Session!.IsLocal)
+        if (client.Session!.IsLocal)
+            return false;
+        if (database.AclChanges.MayHaveChanged(aclZxid, path => IsWatched(EventType.NodeDataChanged, path)))
             return false;
         var room = Math.Max(lane.Budget.SmallAnswer, lane.Budget.RoomBeside(lane));
         var (prefix, max) = (request.Prefix.Span.ToArray(), Math.Min(room, Math.Min(request.MaxBytes, MaxBytes)));

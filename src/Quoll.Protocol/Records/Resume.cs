@@ -9,8 +9,14 @@ namespace Quoll.Protocol.Records;
 [JuteRecord]
 internal readonly partial struct ResumeRequest(int magic, long zxid, bool isWhole, JuteBytes prefix, int maxBytes)
 {
-    /// <summary>The letters QRSM, which tell the record from stray bytes.</summary>
-    public const int Expected = 0x5152534d;
+    /// <summary>
+    /// The letters QRS2, which tell the record from stray bytes. A zxid follows the record: the client has accounted
+    /// for all changes of ACLs up to it. Servers that do not check ACLs do not know these letters, and do not resume.
+    /// </summary>
+    public const int WithAclZxid = 0x51525332;
+
+    /// <summary>The letters QRSM, from clients of version 0.2.1000. No zxid follows.</summary>
+    public const int WithoutAclZxid = 0x5152534d;
 }
 
 /// <summary>The reply has no body if the server cannot provide all events.</summary>

@@ -72,9 +72,39 @@ public sealed class ResumeTests : IAsyncDisposable
         Assert.Matches(@"Received: \d\d\n", await _server.AskAsync("srvr"));
     }
 
-    private async Task StartAsync(ServerKind kind)
+    [Theory]
+    [InlineData(ServerKind.Quoll)]
+    [InlineData(ServerKind.Apache)]
+    public async Task A_restart_repairs_a_cache_after_changes_of_acls_that_are_only_in_the_snapshot(ServerKind kind)
     {
-        _server = await ServerProcess.StartAsync(kind, "maxSessionTimeout=120000");
+        await StartAsync(kind, "snapCount=100");
+        await _writer.CreateAsync("/app/revealed", default, new CreateOptions { Acl = AclEntry.Creator });
+        await _writer.CreateAsync("/app/hidden");
+        await using var cache = new TreeCache(_reader, "/");
+        await cache.Ready;
+        await _writer.SetAclAsync("/app/revealed", AclEntry.Open);
+        await _writer.SetAclAsync("/app/hidden", AclEntry.Creator);
+        await CreateAsync(100, "n");
+        await _server.UntilAsync(
+            "there is a new snapshot",
+            () => Directory.GetFiles(_server.VersionDirectory, "snapshot.*")
+                .Any(file => Path.GetExtension(file) is not (".0" or ".tmp")));
+        await _reader.CreateAsync("/last");
+
+        await WithoutConnectionAsync(async () =>
+        {
+            _server.Kill();
+            await _server.StartAsync();
+        });
+        await _server.UntilAsync("the cache is fresh", () => cache.IsFresh);
+
+        Assert.NotNull(cache.Snapshot.Find("/revealed"));
+        Assert.Null(cache.Snapshot.Find("/hidden"));
+    }
+
+    private async Task StartAsync(ServerKind kind, params string[] settings)
+    {
+        _server = await ServerProcess.StartAsync(kind, ["maxSessionTimeout=120000", .. settings]);
         var options = new ZooKeeperClientOptions
         {
             ConnectionString = _server.Address,

@@ -1,0 +1,99 @@
+using Quoll.Client;
+using Quoll.Protocol;
+using Quoll.Recipes;
+using Quoll.Testing;
+using Quoll.Tests.Core;
+using Quoll.Tests.Testing;
+
+namespace Quoll.Tests.Recipes;
+
+/// <summary>No event reports that a client may read more or less than before, so a reconnect has to.</summary>
+public sealed class CacheAclTests : IAsyncLifetime
+{
+    private readonly TestClock _clock = new();
+    private TestEnsemble _zk = null!;
+    private ZooKeeperClient _client = null!;
+    private ZooKeeperClient _other = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        (_client, _other) = (_zk.CreateClient(), _zk.CreateClient());
+        await _other.CreateAsync("/a");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _client.DisposeAsync();
+        await _other.DisposeAsync();
+        await _zk.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_reconnect_adds_a_znode_that_has_become_readable(bool byLogin)
+    {
+        var bob = Credential.Digest("bob", "secret");
+        await using var cache = new TreeCache(_client, "/a");
+        await cache.Ready;
+        await _other.AddAuthAsync(bob);
+        await _other.CreateAsync("/a/b", "5", new CreateOptions { Acl = AclEntry.Creator });
+        if (byLogin)
+            await _client.AddAuthAsync(bob);
+        else
+            await _other.SetAclAsync("/a/b", AclEntry.Open);
+        await _client.GetAsync("/a/b");
+
+        Reconnect();
+
+        Assert.True(cache.IsFresh);
+        Assert.NotNull(cache.Snapshot.Find("/a/b"));
+    }
+
+    [Theory]
+    [InlineData("/a", 0, WatchEventKind.Resync)]
+    [InlineData("/", 0, WatchEventKind.Resumed)]
+    [InlineData("/a", 20, WatchEventKind.Resync)]
+    public async Task A_watched_acl_causes_one_resync_even_if_the_server_has_forgotten_it(
+        string path, int laterChanges, WatchEventKind expected)
+    {
+        var elsewhere = await _other.CreateAsync("/" + new string('x', 10_000));
+        await using var stream = await _client.WatchAsync("/a", WatchMode.PersistentRecursive);
+        stream.ReportsResumes = true;
+        await using var events = stream.GetAsyncEnumerator();
+        await events.MoveNextAsync();
+        await _other.SetAclAsync(path, AclEntry.ReadOnly);
+        for (var i = 0; i < laterChanges; i++)
+            await _other.SetAclAsync(elsewhere.Path, AclEntry.Open);
+
+        foreach (var kind in (WatchEventKind[])[expected, WatchEventKind.Resumed])
+        {
+            Reconnect();
+            await events.MoveNextAsync();
+            Assert.Equal(kind, events.Current.Kind);
+        }
+    }
+
+    [Theory]
+    [InlineData("/a", false)]
+    [InlineData("/", true)]
+    public async Task A_client_that_sends_no_zxid_for_acls_resumes_unless_one_has_changed(string path, bool resumes)
+    {
+        using var old = await RawClient.ConnectAsync(_zk.Servers[0]);
+        await _other.SetAclAsync(path, AclEntry.ReadOnly);
+        var zxid = _zk.Servers[0].LastZxid;
+        var body = new Bytes().Long(zxid).Strings().Strings().Strings().Strings().Strings("/a")
+            .Raw("QRSM"u8).Long(zxid).Bool(true).String("/a").Int(1000);
+
+        var reply = await old.DoAsync(new Ask(OpCode.SetWatches2, body.ToArray()));
+
+        Assert.Equal(resumes, reply.Read().Left > 0);
+    }
+
+    private void Reconnect()
+    {
+        _zk.Faults.BreakClients(_zk.Servers[0]);
+        _clock.Advance(TimeSpan.FromSeconds(5));
+    }
+}
