@@ -1,7 +1,6 @@
 namespace Quoll.Tests.Docs;
 
 #pragma warning disable IDE0065 // docs/program/leader.md shows the rest of this file, including its imports.
-using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -13,14 +12,14 @@ public sealed class Reporter(ZooKeeperClient client, IConfiguration configuratio
 {
     public async Task ExecuteAsync(LockHandle leadership, CancellationToken cancellationToken)
     {
-        var name = Encoding.UTF8.GetBytes(configuration["Name"] ?? Environment.MachineName);
+        var name = configuration["Name"] ?? Environment.MachineName;
         await client.TryCreateAsync("/report", cancellationToken: cancellationToken);
 
         using var timer = new PeriodicTimer(TimeSpan.FromMinutes(1));
         do
         {
             // The server rejects this write if another instance has become the leader.
-            await leadership.Fenced.SetAsync("/report", name, cancellationToken: cancellationToken);
+            await leadership.Fenced.SetConfirmedAsync("/report", name, cancellationToken: cancellationToken);
         }
         while (await timer.WaitForNextTickAsync(cancellationToken));
     }
