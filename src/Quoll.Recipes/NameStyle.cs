@@ -10,4 +10,10 @@ public enum NameStyle
 
     /// <summary>The names of kazoo: an id, <c>__lock__</c> and the number.</summary>
     Kazoo,
+
+    /// <summary>
+    /// For an election, the names of Curator's <c>LeaderSelector</c>, which ignores those of its <c>LeaderLatch</c>.
+    /// For other recipes, the same as <see cref="Curator"/>.
+    /// </summary>
+    CuratorSelector,
 }

@@ -64,7 +64,7 @@ internal sealed class GatheringMember
             }
             catch (NoNodeException)
             {
-                await Client.CreateParentsAsync(parent).ConfigureAwait(false);
+                await Client.CreatePathAsync(parent, CreateMode.Container).ConfigureAwait(false);
             }
 
             await attempts.PauseAsync(CancellationToken.None).ConfigureAwait(false);

@@ -13,7 +13,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
     internal ServiceRegistration(ZooKeeperClient client, string service, ServiceInstance instance)
     {
         _instance = instance;
-        _registration = new EphemeralRegistration(client, ZnodePaths.Join(service, instance.Id), InstanceJson.Write(instance));
+        _registration = EphemeralRegistration.InContainer(
+            client, ZnodePaths.Join(service, instance.Id), InstanceJson.Write(instance));
     }
 
     /// <summary>The instance that is registered, or will be.</summary>

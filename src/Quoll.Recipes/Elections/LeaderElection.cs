@@ -14,7 +14,10 @@ public sealed record ElectionOptions
     /// </summary>
     public string Identity { get; init; } = $"{Environment.MachineName}:{Environment.ProcessId}";
 
-    /// <summary>The style of the znode's name: that of Curator's <c>LeaderLatch</c>, or of kazoo's <c>Election</c>.</summary>
+    /// <summary>
+    /// The style of the znode's name. It must match the other library on the path, which would otherwise lead beside
+    /// this candidate: Curator's <c>LeaderLatch</c> (the default), its <c>LeaderSelector</c>, or kazoo.
+    /// </summary>
     public NameStyle NameStyle { get; init; }
 }
 
@@ -25,7 +28,8 @@ public sealed record ElectionOptions
 /// partition, an old leader may not know that there is a new one. <see cref="LockHandle.Lost"/> fires before that, as far as clocks are
 /// accurate. If two leaders must never both make a change, use <see cref="LockHandle.Fenced"/> or the fencing token.</para>
 /// <para>A candidate keeps its place if its connection is lost. If its session ends, it joins again, at the end. Curator's
-/// <c>LeaderLatch</c> and kazoo's <c>Election</c> can take part on the same path.</para>
+/// <c>LeaderLatch</c>, its <c>LeaderSelector</c> or kazoo's <c>Election</c> can take part on the same path, if you set
+/// <see cref="ElectionOptions.NameStyle"/> to match.</para>
 /// </remarks>
 public sealed class LeaderElection
 {
@@ -33,7 +37,9 @@ public sealed class LeaderElection
     private readonly QueuePlan _plan;
 
     /// <param name="client">The client whose session the candidate uses.</param>
-    /// <param name="path">The election's znode; the same for all.</param>
+    /// <param name="path">The election's znode; the same for all.
+    /// The recipe owns this znode: if the recipe creates it, the server deletes it after
+    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes.</param>
     /// <param name="options">The candidate's identity, and the style of its znode's name.</param>
     public LeaderElection(ZooKeeperClient client, string path, ElectionOptions? options = null)
     {
@@ -46,8 +52,6 @@ public sealed class LeaderElection
 
     /// <summary>The election's znode.</summary>
     public string Path => _plan.Path;
-
-    private QueueKind[] Kinds => _plan.Style == NameStyle.Kazoo ? [QueueKind.Exclusive] : [QueueKind.Latch];
 
     /// <summary>
     /// Joins the election, and waits until this candidate leads. It leads until the handle is disposed of, or <see cref="LockHandle.Lost"/>
@@ -93,7 +97,7 @@ public sealed class LeaderElection
 
     /// <summary>Returns the candidates in the order in which they will lead. The first one leads.</summary>
     public ValueTask<IReadOnlyList<LockContender>> GetCandidatesAsync(CancellationToken cancellationToken = default) =>
-        Contenders.ListAsync(_client, Path, cancellationToken, Kinds);
+        Contenders.ListAsync(_client, Path, cancellationToken);
 
     /// <summary>Returns the leader; null if there is none.</summary>
     public async ValueTask<LockContender?> GetLeaderAsync(CancellationToken cancellationToken = default)
@@ -150,12 +154,28 @@ public sealed class LeaderElection
         {
             var queue = await Sessions.ReadAndWatchAsync(_client, Path, Retry.TryGetChildrenAndWatchAsync, cancellation)
                 .ConfigureAwait(false);
-            if (QueueOrder.Sorted(queue.Value?.Names ?? [], Kinds) is not [var first, ..])
+            if (await CandidatesAsync(queue, cancellation).ConfigureAwait(false) is not [var first, ..])
                 return (null, queue.Watch);
             queue.Watch.Dispose();
             var node = $"{Path}/{first.Name}";
             if (await _client.TryGetAndWatchAsync(node, cancellation).ConfigureAwait(false) is { } leader)
                 return (Contenders.Of(leader.Value, node, isHolder: true), leader.Watch);
+        }
+    }
+
+    private async ValueTask<List<QueueEntry>> CandidatesAsync(
+        Watched<ZnodeChildren?> queue, CancellationToken cancellation)
+    {
+        try
+        {
+            var filter = new ContenderFilter(_client, Path);
+            var names = await filter.ApplyAsync(queue.Value?.Names ?? [], cancellation).ConfigureAwait(false);
+            return QueueOrder.Sorted(names);
+        }
+        catch
+        {
+            queue.Watch.Dispose();
+            throw;
         }
     }
 }

@@ -22,7 +22,9 @@ public sealed class DistributedLock
     private readonly QueuePlan _plan;
 
     /// <param name="client">The client whose session holds the lock.</param>
-    /// <param name="path">The znode below which contenders queue; the same for all.</param>
+    /// <param name="path">The znode below which contenders queue; the same for all.
+    /// The recipe owns this znode: if the recipe creates it, the server deletes it after
+    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes.</param>
     /// <param name="options">The contender's identity, and the style of its znode's name.</param>
     public DistributedLock(ZooKeeperClient client, string path, LockOptions? options = null)
     {
@@ -52,5 +54,5 @@ public sealed class DistributedLock
 
     /// <summary>Returns the contender that holds the lock and those that wait for it, in their order.</summary>
     public ValueTask<IReadOnlyList<LockContender>> GetContendersAsync(CancellationToken cancellationToken = default) =>
-        Contenders.ListAsync(_client, _plan.Path, cancellationToken, QueueKind.Exclusive);
+        Contenders.ListAsync(_client, _plan.Path, cancellationToken);
 }

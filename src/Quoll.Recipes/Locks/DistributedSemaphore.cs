@@ -22,7 +22,9 @@ public sealed class DistributedSemaphore
     private readonly LeaseCount _count;
 
     /// <param name="client">The client whose session holds the leases.</param>
-    /// <param name="path">The semaphore's znode; the same for all.</param>
+    /// <param name="path">The semaphore's znode; the same for all.
+    /// The recipe owns this znode: if the recipe creates it, the server deletes it after
+    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes.</param>
     /// <param name="leases">The number of leases, at least one; the same for all.</param>
     /// <param name="options">The contender's identity.</param>
     public DistributedSemaphore(ZooKeeperClient client, string path, int leases, LockOptions? options = null)
@@ -86,7 +88,7 @@ public sealed class DistributedSemaphore
     /// </summary>
     public async ValueTask<IReadOnlyList<LockContender>> GetContendersAsync(CancellationToken cancellationToken = default)
     {
-        var leases = await Contenders.ListAsync(_client, _plan.Path, cancellationToken, QueueKind.Lease).ConfigureAwait(false);
+        var leases = await Contenders.ListAsync(_client, _plan.Path, cancellationToken).ConfigureAwait(false);
         return [.. leases.Select((lease, place) => lease with { IsHolder = place < Leases })];
     }
 

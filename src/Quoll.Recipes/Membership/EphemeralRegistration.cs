@@ -15,7 +15,7 @@ namespace Quoll.Recipes;
 /// <para>The registration watches the znode and restores it: creates it in each new session, creates it again if another client deletes it,
 /// and sets its data again if another client changes that. <see cref="UpdateAsync"/> replaces the wanted data, in whatever session. The
 /// registration deletes a znode of its own earlier session, but waits until another client's znode is gone. Missing parents are created as
-/// containers.</para>
+/// persistent znodes.</para>
 /// <para>Each change of the znode costs one read with a watch, and one change to restore it.</para>
 /// </remarks>
 public sealed class EphemeralRegistration : IAsyncDisposable
@@ -36,6 +36,13 @@ public sealed class EphemeralRegistration : IAsyncDisposable
     /// <param name="acl">The znode's ACL; by default <see cref="AclEntry.Open"/>.</param>
     public EphemeralRegistration(
         ZooKeeperClient client, string path, ReadOnlyMemory<byte> data = default, IReadOnlyList<AclEntry>? acl = null)
+        : this(client, path, data, acl, CreateMode.Persistent)
+    {
+    }
+
+    private EphemeralRegistration(
+        ZooKeeperClient client, string path, ReadOnlyMemory<byte> data, IReadOnlyList<AclEntry>? acl,
+        CreateMode parentMode)
     {
         ArgumentNullException.ThrowIfNull(client);
         ZnodePaths.Validate(path);
@@ -44,9 +51,14 @@ public sealed class EphemeralRegistration : IAsyncDisposable
         _standing = new Latest<Standing>(new Standing(RegistrationState.Pending, 0), client.NewPromise<bool>);
         _pulse = new Pulse(client.NewPromise<bool>);
         _wish = new Wish(data.ToArray(), _pulse);
-        _registrar = new Registrar(client, path, new CreateOptions { Mode = CreateMode.Ephemeral, Acl = acl });
+        _registrar = new Registrar(
+            client, path, new CreateOptions { Mode = CreateMode.Ephemeral, Acl = acl }, parentMode);
         _running = Background.Begin(RunAsync);
     }
+
+    /// <summary>Registers a member of a group or service, whose parent is deleted after its last member.</summary>
+    internal static EphemeralRegistration InContainer(ZooKeeperClient client, string path, ReadOnlyMemory<byte> data) =>
+        new(client, path, data, null, CreateMode.Container);
 
     /// <summary>The znode's path.</summary>
     public string Path { get; }

@@ -20,7 +20,9 @@ public sealed class GroupMembership
     private readonly NameStyle _style;
 
     /// <param name="client">The client whose sessions own the members that join here.</param>
-    /// <param name="path">The group's path; the same for all.</param>
+    /// <param name="path">The group's path; the same for all.
+    /// The recipe owns this znode: if the recipe creates it, the server deletes it after
+    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes.</param>
     /// <param name="style">The style of the znodes' names, for other clients in the same group.</param>
     public GroupMembership(ZooKeeperClient client, string path, NameStyle style = default)
     {
@@ -47,7 +49,8 @@ public sealed class GroupMembership
         if (isKazoo && payload.Length > 0)
             throw new ArgumentException("A member with a name in kazoo's style has no payload.", nameof(payload));
         var path = ZnodePaths.Join(Path, MemberNames.NewName(_style, id));
-        var membership = new EphemeralRegistration(_client, path, isKazoo ? Encoding.UTF8.GetBytes(id) : payload);
+        var membership = EphemeralRegistration.InContainer(
+            _client, path, isKazoo ? Encoding.UTF8.GetBytes(id) : payload);
         return await Background.WhenReadyAsync(membership, membership.WhenRegisteredAsync(cancellationToken)).ConfigureAwait(false);
     }
 

@@ -9,7 +9,7 @@ namespace Quoll.Recipes.Membership;
 /// Compares one ephemeral znode with what is wanted, and makes the next change. The registrar remembers none of its changes: the znode
 /// itself shows its owner and its data.
 /// </summary>
-internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptions options)
+internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptions options, CreateMode parentMode)
 {
     private readonly RetryPauses _attempts = new(client);
     private readonly HashSet<long> _formerSessions = [];
@@ -123,7 +123,7 @@ internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptio
         catch (NoNodeException)
         {
             var parent = ZnodePaths.ParentOf(path);
-            await bound.CreateParentsAsync(parent, cancellation).ConfigureAwait(false);
+            await bound.CreatePathAsync(parent, parentMode, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -58,7 +58,7 @@ internal sealed class PartitionStay : IAsyncDisposable
         using var onLoss = _hold.Lost.UnsafeRegister(static stay => ((PartitionStay)stay!).Lose(), this);
         try
         {
-            await _client.CreateParentsAsync(_paths.Members, cancellation).ConfigureAwait(false);
+            await _client.CreatePathAsync(_paths.Members, CreateMode.Container, cancellation).ConfigureAwait(false);
             await _client.RepeatAsync(token => _client.TryCreateAsync(_node, default, CreateMode.Ephemeral, token), CancellationToken.None)
                 .ConfigureAwait(false);
             await FollowAsync(onJoined, cancellation).ConfigureAwait(false);

@@ -7,12 +7,13 @@ namespace Quoll.Recipes.Queueing;
 internal static class Contenders
 {
     public static async ValueTask<IReadOnlyList<LockContender>> ListAsync(
-        ZooKeeperClient client, string path, CancellationToken cancellation, params QueueKind[] kinds)
+        ZooKeeperClient client, string path, CancellationToken cancellation)
     {
         var children = await client.RepeatAsync(token => client.TryGetChildrenAsync(path, token), cancellation).ConfigureAwait(false);
-        var names = children?.Names ?? [];
+        var names = await new ContenderFilter(client, path).ApplyAsync(children?.Names ?? [], cancellation)
+            .ConfigureAwait(false);
         var contenders = new List<LockContender>();
-        foreach (var entry in QueueOrder.Sorted(names, kinds))
+        foreach (var entry in QueueOrder.Sorted(names))
         {
             var node = $"{path}/{entry.Name}";
             var read = await client.RepeatAsync(token => client.TryGetAsync(node, token), cancellation).ConfigureAwait(false);

@@ -185,12 +185,22 @@ internal sealed class Place
         {
             var leases = await Client.RepeatAsync(token => Client.GetChildrenAndWatchAsync(_plan.Path, token), cancellation)
                 .ConfigureAwait(false);
-            _children = leases.Value.Names;
-            if (!QueueOrder.Of(_children, Name, _plan.Leases).IsTurn)
-                _children = null;
-            else
-                leases.Watch.Dispose();
-            return _children is null ? leases.Watch : null;
+            Watch? needed = null;
+            try
+            {
+                var filter = new ContenderFilter(Client, _plan.Path);
+                var names = await filter.ApplyAsync(leases.Value.Names, cancellation).ConfigureAwait(false);
+                if (QueueOrder.Of(names, Name, _plan.Leases).IsTurn)
+                    _children = names;
+                else
+                    needed = leases.Watch;
+                return needed;
+            }
+            finally
+            {
+                if (needed is null)
+                    leases.Watch.Dispose();
+            }
         }
 
         // Reading a deleted znode sets no watch, unlike an exists request.
@@ -226,7 +236,7 @@ internal sealed class Place
                 if (_plan.Count is { } count)
                     await count.CreateQueueAsync(Client, _plan.Path).ConfigureAwait(false);
                 else
-                    await Client.CreateParentsAsync(_plan.Path).ConfigureAwait(false);
+                    await Client.CreatePathAsync(_plan.Path, CreateMode.Container).ConfigureAwait(false);
             }
             catch (ZooKeeperException e) when (Retry.Passes(e))
             {

@@ -16,7 +16,7 @@ internal readonly record struct QueueEntry(string Name, QueueKind Kind, int Numb
     /// </summary>
     public bool IsBefore(QueueEntry other) => unchecked(Number - other.Number) < 0;
 
-    /// <summary>Parses a name. A znode with another kind of name, or with a number that no server writes, is not an entry.</summary>
+    /// <summary>Parses a name. A znode whose name does not end in a sequence number is not an entry.</summary>
     public static bool TryParse(string name, out QueueEntry entry)
     {
         entry = default;
@@ -29,7 +29,12 @@ internal readonly record struct QueueEntry(string Name, QueueKind Kind, int Numb
             return true;
         }
 
-        return false;
+        // Without a marker, a dash may belong to the name, so only numbers without a sign count.
+        var end = name.AsSpan(Math.Max(0, name.Length - SequenceNumber.Characters));
+        if (end is ['-', ..] || !SequenceNumber.TryParse(end, out var last))
+            return false;
+        entry = new QueueEntry(name, QueueKind.Unknown, last);
+        return true;
     }
 
     /// <summary>The start of the name, before the number that the server appends.</summary>
@@ -42,7 +47,7 @@ internal readonly record struct QueueEntry(string Name, QueueKind Kind, int Numb
         (NameStyle.Kazoo, QueueKind.Exclusive or QueueKind.Latch) => $"{id:N}__lock__",
         (NameStyle.Kazoo, QueueKind.Shared) => $"{id:N}__rlock__",
         (_, QueueKind.Shared) => $"_c_{id:D}-__READ__",
-        (_, QueueKind.Latch) => $"_c_{id:D}-latch-",
+        (not NameStyle.CuratorSelector, QueueKind.Latch) => $"_c_{id:D}-latch-",
         (_, QueueKind.Lease) => $"_c_{id:D}-lease-",
         (_, QueueKind.Exclusive) when isAmongReaders => $"_c_{id:D}-__WRIT__",
         _ => $"_c_{id:D}-lock-",

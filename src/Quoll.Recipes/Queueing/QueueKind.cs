@@ -14,4 +14,7 @@ internal enum QueueKind
 
     /// <summary>One of a number of leases.</summary>
     Lease,
+
+    /// <summary>The name is from another library. Its owner is assumed to exclude all others.</summary>
+    Unknown,
 }

@@ -12,6 +12,7 @@ internal readonly record struct QueuePosition(bool IsThere, string? Blocker, int
 /// <summary>
 /// Decides whose turn it is, from the names of a queue's znodes alone. Each contender waits only for the nearest znode ahead that blocks
 /// it, so that a release wakes one contender and not all.
+/// Pass the names through a <see cref="ContenderFilter"/> first.
 /// </summary>
 internal static class QueueOrder
 {
@@ -41,12 +42,12 @@ internal static class QueueOrder
     }
 
     /// <summary>The entries of a queue, in order.</summary>
-    public static List<QueueEntry> Sorted(IEnumerable<string> children, params QueueKind[] kinds)
+    public static List<QueueEntry> Sorted(IEnumerable<string> children)
     {
         var entries = new List<QueueEntry>();
         foreach (var child in children)
         {
-            if (QueueEntry.TryParse(child, out var entry) && Array.IndexOf(kinds, entry.Kind) >= 0)
+            if (QueueEntry.TryParse(child, out var entry))
                 entries.Add(entry);
         }
 
@@ -59,10 +60,6 @@ internal static class QueueOrder
     // Readers wait for earlier writers only. If they waited for later ones too, both would be deadlocked (kazoo 649). Two entries with the
     // same number block each other, since neither is first (SpentNumbers).
     private static bool StandsInTheWay(QueueEntry entry, QueueEntry own) =>
-        (entry.IsBefore(own) || entry.Number == own.Number) && own.Kind switch
-        {
-            QueueKind.Exclusive => entry.Kind is QueueKind.Exclusive or QueueKind.Shared,
-            QueueKind.Shared => entry.Kind == QueueKind.Exclusive,
-            _ => entry.Kind == own.Kind,
-        };
+        (entry.IsBefore(own) || entry.Number == own.Number)
+        && (entry.Kind, own.Kind) is not (QueueKind.Shared, QueueKind.Shared);
 }

@@ -136,10 +136,19 @@ internal static class Retry
     }
 
     /// <summary>
-    /// Creates a znode and its parents if they do not exist, and also the client's root. Uses containers if the server supports them: the
-    /// server deletes a container that was used and is empty.
+    /// Creates a persistent znode and its ancestors if they do not exist, and also the client's root. A program may
+    /// store data or an ACL above a recipe's path, so these znodes are never containers.
     /// </summary>
-    public static async ValueTask CreateParentsAsync(this ZooKeeperClient client, string path, CancellationToken cancellation = default)
+    public static ValueTask CreateParentsAsync(
+        this ZooKeeperClient client, string path, CancellationToken cancellation = default) =>
+        client.CreatePathAsync(path, CreateMode.Persistent, cancellation);
+
+    /// <summary>
+    /// Creates a znode in the given mode if it does not exist, with persistent ancestors. Only a znode that belongs to
+    /// the recipe may be a container, because the server deletes an empty container together with its data and ACL.
+    /// </summary>
+    public static async ValueTask CreatePathAsync(
+        this ZooKeeperClient client, string path, CreateMode mode, CancellationToken cancellation = default)
     {
         const int Enough = 10;
         var attempts = new RetryPauses(client);
@@ -147,7 +156,7 @@ internal static class Retry
         {
             try
             {
-                await CreateMissingAsync(client, path, cancellation).ConfigureAwait(false);
+                await CreateMissingAsync(client, path, mode, cancellation).ConfigureAwait(false);
                 return;
             }
             catch (NoNodeException) when (attempts.Count < Enough)
@@ -187,7 +196,8 @@ internal static class Retry
         }
     }
 
-    private static async ValueTask CreateMissingAsync(ZooKeeperClient client, string path, CancellationToken cancellation)
+    private static async ValueTask CreateMissingAsync(
+        ZooKeeperClient client, string path, CreateMode mode, CancellationToken cancellation)
     {
         var missing = new Stack<string>();
         var next = path;
@@ -202,7 +212,8 @@ internal static class Retry
             await client.RepeatAsync(client.CreateRootAsync, cancellation).ConfigureAwait(false);
         while (missing.TryPop(out var absent))
         {
-            await client.RepeatAsync(token => client.TryCreateAsync(absent, default, CreateMode.Container, token), cancellation)
+            var kind = absent == path ? mode : CreateMode.Persistent;
+            await client.RepeatAsync(token => client.TryCreateAsync(absent, default, kind, token), cancellation)
                 .ConfigureAwait(false);
         }
     }

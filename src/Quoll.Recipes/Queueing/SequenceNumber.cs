@@ -8,7 +8,7 @@ namespace Quoll.Recipes.Queueing;
 /// </summary>
 internal static class SequenceNumber
 {
-    private const int Characters = 10;
+    public const int Characters = 10;
 
     public static bool TryParse(ReadOnlySpan<char> text, out int number)
     {

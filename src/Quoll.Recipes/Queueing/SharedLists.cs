@@ -6,7 +6,7 @@ namespace Quoll.Recipes.Queueing;
 /// <summary>
 /// Shares lists of a queue's znodes among the callers of one session. One request is under way at a time, and all callers that arrive
 /// meanwhile share the next one, which is sent after they called. So ten thousand contenders in one process do not read ten thousand lists
-/// of ten thousand names.
+/// of ten thousand names. Each list passes the <see cref="ContenderFilter"/> once.
 /// </summary>
 internal sealed class SharedLists
 {
@@ -43,7 +43,9 @@ internal sealed class SharedLists
     {
         try
         {
-            return (await bound.TryGetChildrenAsync(path).ConfigureAwait(false))?.Names ?? [];
+            var names = (await bound.TryGetChildrenAsync(path).ConfigureAwait(false))?.Names ?? [];
+            var filter = new ContenderFilter(bound, path);
+            return await filter.ApplyAsync(names, CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {

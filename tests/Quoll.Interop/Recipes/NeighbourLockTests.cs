@@ -30,6 +30,7 @@ public sealed class NeighbourLockTests(RecipeServers servers)
         await TakeTurnsAsync(client, kazoo, "curators-lock", curators.AcquireAsync, curators.GetContendersAsync);
         var election = new LeaderElection(client, "/election", new ElectionOptions { NameStyle = NameStyle.Kazoo });
         await TakeTurnsAsync(client, kazoo, "election", election.CampaignAsync, election.GetCandidatesAsync);
+        await WaitBehindAsync(client, kazoo, "election", new LeaderElection(client, "/election"));
         await ReadAndWriteAsync(client, kazoo, new ReadWriteLock(client, "/book", names));
         await kazoo.FinishAsync();
     }
@@ -49,6 +50,11 @@ public sealed class NeighbourLockTests(RecipeServers servers)
         await TakeTurnsAsync(client, curator, "latch", election.CampaignAsync, election.GetCandidatesAsync);
         var selection = new DistributedLock(client, "/selection");
         await TakeTurnsAsync(client, curator, "selector", selection.AcquireAsync, selection.GetContendersAsync);
+        var asSelector = new ElectionOptions { NameStyle = NameStyle.CuratorSelector };
+        var selector = new LeaderElection(client, "/selection", asSelector);
+        await TakeTurnsAsync(client, curator, "selector", selector.CampaignAsync, selector.GetCandidatesAsync);
+        await WaitBehindAsync(client, curator, "selector", new LeaderElection(client, "/selection"));
+        await WaitBehindAsync(client, curator, "latch", new LeaderElection(client, "/election", asSelector));
         await ReadAndWriteAsync(client, curator, new ReadWriteLock(client, "/book"));
         await ShareLeasesAsync(client, curator, new DistributedSemaphore(client, "/semaphore", 2));
         await curator.FinishAsync();
@@ -71,6 +77,21 @@ public sealed class NeighbourLockTests(RecipeServers servers)
         Assert.False(second.IsCompleted);
         them.Send($"give {kind} alone");
         await using (await HeldMark.ShowAsync(client, await Within(second), "alone"))
+            await them.ExpectAsync($"ok gave {kind}");
+    }
+
+    /// <summary>The other client leads, and Quoll waits although its names have another style.</summary>
+    private static async Task WaitBehindAsync(
+        ZooKeeperClient client, ClientProgram them, string kind, LeaderElection election)
+    {
+        them.Send($"take {kind} alone");
+        await them.ExpectAsync($"ok has {kind}");
+        var campaign = election.CampaignAsync().AsTask();
+        await UntilAsync($"we queue behind {kind}", election.GetCandidatesAsync, 2);
+        Assert.False((await election.GetCandidatesAsync())[1].IsHolder);
+        Assert.False(campaign.IsCompleted);
+        them.Send($"give {kind} alone");
+        await using (await HeldMark.ShowAsync(client, await Within(campaign), "alone"))
             await them.ExpectAsync($"ok gave {kind}");
     }
 

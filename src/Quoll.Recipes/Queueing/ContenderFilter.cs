@@ -1,0 +1,39 @@
+using Quoll.Client;
+using Quoll.Recipes.Watching;
+
+namespace Quoll.Recipes.Queueing;
+
+/// <summary>
+/// Tells the contenders of unknown libraries from a program's other znodes. Both can have names that end in a sequence
+/// number, but only a contender is ephemeral. Names of known libraries cost no request.
+/// </summary>
+internal sealed class ContenderFilter(ZooKeeperClient client, string path)
+{
+    /// <summary>Removes the children that have an unknown, numbered name and are not ephemeral.</summary>
+    /// <exception cref="NoAuthException">The client may not read such a child, which could hold the lock.</exception>
+    public async ValueTask<string[]> ApplyAsync(string[] children, CancellationToken cancellation)
+    {
+        var unknown = Array.FindAll(children, IsUnknown);
+        if (unknown is [])
+            return children;
+        var others = new List<string>();
+        var reads = ParallelReads.InOrderAsync(unknown, name => IsEphemeralAsync(name, cancellation));
+        await foreach (var (name, isEphemeral) in reads.ConfigureAwait(false))
+        {
+            if (!isEphemeral)
+                others.Add(name);
+        }
+
+        return [.. children.Except(others)];
+    }
+
+    private static bool IsUnknown(string name) =>
+        QueueEntry.TryParse(name, out var entry) && entry.Kind == QueueKind.Unknown;
+
+    private async Task<bool> IsEphemeralAsync(string name, CancellationToken cancellation)
+    {
+        var stat = await client.RepeatAsync(token => client.ExistsAsync($"{path}/{name}", token), cancellation)
+            .ConfigureAwait(false);
+        return stat is { EphemeralOwner: not 0 };
+    }
+}
