@@ -106,9 +106,9 @@ public sealed class ClientSnippets : SnippetHost
     public async Task A_read_can_set_a_watch()
     {
         var (client, stop, used) = (Connect(), Token, new List<byte[]>());
-        await client.CreateAsync("/config", "a"u8.ToArray(), cancellationToken: Token);
         var changing = ChangeAsync();
 
+        await client.TryCreateAsync("/config");
         Watched<Znode> config = await client.GetAndWatchAsync("/config", stop);
         Use(config.Value.Data);
         WatchEvent change = await config.Watch.Changed.WaitAsync(stop);
@@ -131,7 +131,6 @@ public sealed class ClientSnippets : SnippetHost
     public async Task A_subscription_reports_changes_and_when_to_read_everything_again()
     {
         var client = Connect();
-        await client.CreateAsync("/config", cancellationToken: Token);
         await UntilCalledAsync(async (called, stop) =>
         {
             await using WatchSubscription changes = await client.WatchAsync("/config", WatchMode.PersistentRecursive, stop);
@@ -143,7 +142,7 @@ public sealed class ClientSnippets : SnippetHost
                     await ReadAsync(change.Path);
             }
 
-            Task ReadAllAsync() => client.SetAsync("/config", "b"u8.ToArray(), cancellationToken: stop).AsTask();
+            Task ReadAllAsync() => client.CreateAsync("/config", "b"u8.ToArray(), cancellationToken: stop).AsTask();
 
             Task ReadAsync(string path)
             {

@@ -8,8 +8,8 @@ public sealed class LockSnippets : SnippetHost
     public async Task A_lock_is_held_and_what_it_protects_is_fenced()
     {
         var (client, stop, data, archive) = (Connect(), Token, "text"u8.ToArray(), new Archive());
-        await client.CreateAsync("/report", cancellationToken: Token);
 
+        await client.TryCreateAsync("/report");
         var theLock = new DistributedLock(client, "/locks/report");
         await using LockHandle held = await theLock.AcquireAsync(stop);
         await WorkAsync(held.Lost);                                // fires when the lock is lost or may be lost
@@ -18,6 +18,22 @@ public sealed class LockSnippets : SnippetHost
 
         Assert.Equal(data, (await client.GetAsync("/report", Token)).Data);
         await Assert.ThrowsAsync<InvalidOperationException>(() => archive.SaveAsync(data, held.FencingToken - 1));
+    }
+
+    [Fact]
+    public async Task A_handle_is_passed_to_the_methods_that_need_the_lock()
+    {
+        var (client, stop) = (Connect(), Token);
+
+        await using LockHandle held = await new DistributedLock(client, "/locks/invoices").AcquireAsync(stop);
+        await SaveInvoiceAsync(held, 7);
+        await SaveInvoiceAsync(held, 8);
+
+        // The parameter shows that the caller must hold the lock. Only the caller disposes of the handle.
+        static async Task SaveInvoiceAsync(LockHandle held, int number) =>
+            await held.Fenced.CreateConfirmedAsync($"/invoice-{number}", "open", cancellationToken: held.Lost);
+
+        Assert.Equal("open", (await client.GetAsync("/invoice-8", Token)).Text);
     }
 
     [Fact]
@@ -34,7 +50,7 @@ public sealed class LockSnippets : SnippetHost
         var slots = new DistributedSemaphore(client, "/locks/slots", leases: 3);
         await using LockHandle? slot = await slots.TryAcquireAsync(TimeSpan.FromSeconds(2), stop);
 
-        var both = new MultiLock(client, ["/accounts/1", "/accounts/2"]);
+        var both = new MultiLock(client, ["/locks/accounts/1", "/locks/accounts/2"]);
         await using MultiLockHandle pair = await both.AcquireAsync(stop);
 
         Assert.Equal(["read", "written"], done);
@@ -58,14 +74,13 @@ public sealed class LockSnippets : SnippetHost
     public async Task A_leader_leads_until_it_has_done_its_work()
     {
         var (client, stop, data) = (Connect(), Token, "half"u8.ToArray());
-        await client.CreateAsync("/master", cancellationToken: Token);
-        await client.CreateAsync("/master/progress", cancellationToken: Token);
 
+        await client.TryCreateAsync("/progress");
         var election = new LeaderElection(client, "/master", new ElectionOptions { Identity = "host-7" });
         await election.RunAsync(async (leadership, lost) =>
         {
             await WorkAsync(lost);                                 // return to stop leading
-            await leadership.Fenced.SetAsync("/master/progress", data, cancellationToken: lost);
+            await leadership.Fenced.SetConfirmedAsync("/progress", data, cancellationToken: lost);
         }, stop);
 
         await using var latch = new LeaderLatch(client, "/master");
@@ -75,7 +90,7 @@ public sealed class LockSnippets : SnippetHost
 
         LockContender? leader = await election.GetLeaderAsync(stop);
 
-        Assert.Equal(data, (await client.GetAsync("/master/progress", Token)).Data);
+        Assert.Equal(data, (await client.GetAsync("/progress", Token)).Data);
         Assert.True(leader?.IsHolder);
     }
 

@@ -8,7 +8,6 @@ public sealed class MembershipSnippets : SnippetHost
     public async Task A_znode_is_cached()
     {
         var client = Connect();
-        await client.CreateAsync("/config", cancellationToken: Token);
         await UntilCalledAsync(async (called, stop) =>
         {
             void Use(byte[]? data)

@@ -20,16 +20,32 @@ public sealed class OtherClientSnippets
     });
 
     [Fact]
+    public Task A_login_protects_znodes() => WithServerAsync(async servers =>
+    {
+        await using var client = await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions
+        {
+            ConnectionString = servers,
+            Credentials = [Credential.Digest("bob", "secret")],
+            DefaultAcl = AclEntry.Creator,
+        });
+        await client.CreateAsync("/private", "only for bob");
+        await client.CreateAsync("/notice", "for all", new() { Acl = [.. AclEntry.Creator, .. AclEntry.ReadOnly] });
+
+        await using var stranger = await ZooKeeperClient.ConnectAsync(servers);
+        Assert.Equal("for all", (await stranger.GetAsync("/notice")).Text);
+        await Assert.ThrowsAsync<NoAuthException>(async () => await stranger.GetAsync("/private"));
+    });
+
+    [Fact]
     public Task A_report_is_written_under_a_lock() => WithServerAsync(async servers =>
     {
         byte[] data = [1];
-        await using var reader = await ZooKeeperClient.ConnectAsync(servers);
-        await reader.CreateAsync("/report");
 
         await using var client = await ZooKeeperClient.ConnectAsync(servers);
         await using var held = await new DistributedLock(client, "/locks/report").AcquireAsync();
+        await client.TryCreateAsync("/report");
         await held.Fenced.SetAsync("/report", data);
-        Assert.Equal(data, (await reader.GetAsync("/report")).Data);
+        Assert.Equal(data, (await client.GetAsync("/report")).Data);
     });
 
     [Fact]
