@@ -23,7 +23,7 @@ internal static class UndeleteCommand
             if (Subtree.IsOfServer(real))
                 throw new UsageException($"{real} belongs to the servers. To restore a quota, use setquota.");
             var source = invocation.Get(data) ?? await TrialData.RequireAsync(invocation, "in --data");
-            var point = BeforeDelete(Sources.OpenWholeServer(source, invocation.Get(logs)), real, invocation.Stop);
+            var point = BeforeDelete(Sources.OpenWholeServer(source, invocation.Get(logs)), real, invocation);
             var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);
             invocation.Console.Note($"The state of {Sources.MomentOf(then)}");
             var into = invocation.Get(path).TrimEnd('/').PadLeft(1, '/');
@@ -31,14 +31,20 @@ internal static class UndeleteCommand
         }, path, data, logs);
     }
 
-    private static BackupPoint BeforeDelete(BackupSource source, string path, CancellationToken stop)
+    private static BackupPoint BeforeDelete(BackupSource source, string path, Invocation invocation)
     {
         var deletion = new LastDelete(path);
-        DirectoryPast.ReadAll(source, txn =>
+        var spans = DirectoryPast.ReadAll(source, txn =>
         {
-            stop.ThrowIfCancellationRequested();
+            invocation.Stop.ThrowIfCancellationRequested();
             LoggedChange.In(txn).ForEach(deletion.Add);
         });
+        if (deletion is { First: not null, IsAtStartOfLog: true } && spans[0].After.Counter > 0)
+        {
+            invocation.Console.Error(
+                "The deletion may have begun before the oldest snapshot. Znodes deleted before that need a backup.");
+        }
+
         return deletion.First is { } first
             ? new BackupPoint(null, new Zxid(first.Value - 1))
             : throw new ShellException(

@@ -78,7 +78,7 @@ internal sealed class TrialEnsemble(TrialPlan plan)
             }
 
             if (ReadConfig(1).Config?.Peer is { SuperDigest: null, DigestAuthenticationEnabled: true } peer)
-                plan.Set(ReloadableKeys.SuperDigest, TrialSuperuser.Prepare(plan.Directory, peer.DigestAlgorithm));
+                plan.Set(ReloadableKeys.SuperDigest, TrialSuperuser.Prepare(plan.Directory, peer));
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

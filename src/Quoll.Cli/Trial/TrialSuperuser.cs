@@ -2,6 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using Quoll.Cli.Shell;
 using Quoll.Client;
+using Quoll.Core;
+using Quoll.Core.Access;
 using Quoll.Protocol.Platform;
 
 namespace Quoll.Cli.Trial;
@@ -17,7 +19,7 @@ internal static class TrialSuperuser
     private const int PasswordLength = 32;
 
     /// <summary>Creates the password unless the ensemble has one, and returns the value for superDigest.</summary>
-    public static string Prepare(string ensemble, string algorithm)
+    public static string Prepare(string ensemble, PeerOptions options)
     {
         // An existing password stays valid: the ensemble may already be running on other ports.
         if (PasswordIn(ensemble) is not { Length: PasswordLength } password)
@@ -27,9 +29,7 @@ internal static class TrialSuperuser
             file.Write(Encoding.UTF8.GetBytes(password));
         }
 
-        var name = new HashAlgorithmName(algorithm.Replace("-", "", StringComparison.Ordinal).ToUpperInvariant());
-        var hash = CryptographicOperations.HashData(name, Credential.Digest(User, password).Secret.Span);
-        return $"{User}:{Convert.ToBase64String(hash)}";
+        return new AccessControl(options).DigestOf($"{User}:{password}");
     }
 
     /// <summary>Returns the login if the client is connected to the ensemble in <c>./quoll-data</c>.</summary>

@@ -233,7 +233,8 @@ internal sealed class AccessControl(PeerOptions options)
     // As Java's String.split(":").length == 2: trailing empty parts do not count.
     private static bool IsDigest(string name) => name.TrimEnd(':').Split(':').Length == 2;
 
-    private string DigestOf(string userAndPassword)
+    /// <summary>The name of a digest identity, as in ACLs and in <c>superDigest</c>.</summary>
+    public string DigestOf(string userAndPassword)
     {
         var bytes = Encoding.UTF8.GetBytes(userAndPassword);
         var hash = CryptographicOperations.HashData(AlgorithmNamed(options.DigestAlgorithm), bytes);
