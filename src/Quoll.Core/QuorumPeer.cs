@@ -75,9 +75,10 @@ public sealed class QuorumPeer
     public bool Serves => _replica.Serves;
 
     /// <summary>
-    /// More replies are ready than fit into the client lane: the host sends the first ones and calls <see cref="Advance"/> at once.
+    /// More replies are ready than fit into the client lane, or more sessions have expired than one step closes.
+    /// The host carries out the effects, and calls <see cref="Advance"/> at once.
     /// </summary>
-    public bool HasMore => _replica.Service is { HasMore: true };
+    public bool HasMore => _replica.HasMore;
 
     /// <summary>Reads wait for the <see cref="ReplyBudget"/>: the host makes a step when it holds less.</summary>
     internal bool AwaitsBudget => _replica.Service is { Pipeline.Admission.IsAwaited: true, Hold.IsHolding: false };

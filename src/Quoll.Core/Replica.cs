@@ -27,6 +27,8 @@ internal sealed class Replica
     private Zxid? _purge;   // requested, but not possible yet
     private Instant _lastAdvance;
     private Instant? _aloneSince;
+    private Instant _earlierLeasesEnd;
+    private int _leaseOfLastTerm;
     private EnsembleConfig? _members;
 
     public Replica(PeerOptions options, RecoveredState recovered, Outbox outbox, Instant now, long wallClock)
@@ -78,7 +80,7 @@ internal sealed class Replica
     /// <summary>True while clients are served.</summary>
     public bool Serves { get; private set; }
 
-    /// <summary>The clock of sessions. It stops while this process is stopped.</summary>
+    /// <summary>The clock of sessions. It stops while this process is stopped, or has a role but no lease.</summary>
     public Instant Now { get; private set; }
 
     /// <summary>Milliseconds since 1970, for timestamps and for the age of znodes.</summary>
@@ -96,6 +98,9 @@ internal sealed class Replica
     /// <summary>True if a request that the server has read can still be answered.</summary>
     public bool HasUnanswered => (Serves || IsHolding) && Service!.HasUnanswered;
 
+    /// <inheritdoc cref="QuorumPeer.HasMore"/>
+    public bool HasMore => Service is { } service && (service.HasMore || (Serves && service.IsNextExpiryBatchDue));
+
     /// <summary>True while connections wait for the end of an election.</summary>
     public bool IsHolding => Service is { Hold.IsHolding: true };
 
@@ -106,7 +111,12 @@ internal sealed class Replica
     /// <summary>Serves clients as the leader. Every session gets its full timeout after the last leader's lease.</summary>
     public void Lead(Leader leader)
     {
-        var sessions = new ExpiringSessions(_options.TickTime) { EarliestStart = Now + (leader.Lease?.Duration ?? 0) };
+        OnTermBegins(leader.Term);
+        var sessions = new ExpiringSessions(_options.TickTime)
+        {
+            EarliestStart = _earlierLeasesEnd,
+            KeepsPromises = leader.Lease is not null,
+        };
         var route = new LeaderRoute(Database, leader, new AccessControl(_options), Outbox.Notices)
         {
             OnSynced = (after, client) => Service!.Pipeline.OnSync(after, client),
@@ -114,8 +124,12 @@ internal sealed class Replica
         };
         GiveUpHoldUnlessSafe(leader.Term);
         Begin(leader.Proposals, route, sessions);
-        foreach (var (id, timeout) in Database.Sessions.Where(session => sessions.Find(session.Key) is null))
-            sessions.Add(id, timeout, Now);
+        foreach (var (id, timeout) in Database.Sessions)
+        {
+            var session = sessions.Find(id) ?? sessions.Add(id, timeout, Now);
+            session.LongestTimeout = Math.Max(timeout, session.Timeout);
+            sessions.TouchWithLongestTimeout(session, Now);
+        }
 
         // An Apache snapshot may have ephemerals without their session. They are removed after the shortest timeout.
         foreach (var id in Database.Tree.Owned.Sessions.Where(id => sessions.Find(id) is null && id >> 56 != -1).ToList())
@@ -134,6 +148,7 @@ internal sealed class Replica
     /// <summary>Serves clients as a learner.</summary>
     public void Serve(Term term)
     {
+        OnTermBegins(term);
         GiveUpHoldUnlessSafe(term);
         if (Service is { Hold.State: HoldState.Ended, Pipeline: var ended })
             Learn(ended.Proposals, ended.Route!);
@@ -258,7 +273,9 @@ internal sealed class Replica
             passed = 0;
         }
 
-        Now += passed;
+        // Nor does the time without a lease, in which this server refuses to read what clients send.
+        if (!Serves || Service!.Hold.HasLease(now))
+            Now += passed;
         Limiter.Advance(now);
         WallClock = Outbox.Peers.Stats.WallClock = wallClock;
         if (_options.ServesReadOnly && _aloneSince is { } since && Now - since >= Math.Max(LeastTimeAlone, _options.TickTime))
@@ -335,6 +352,14 @@ internal sealed class Replica
 
         Outbox.Clients.Withheld?.Remove(client);
         Clients.Remove(client);
+    }
+
+    // The last leader's lease began before this term. It is longer than the new one while leaderTimeout is lowered.
+    private void OnTermBegins(Term term)
+    {
+        var lease = term.Lease?.Duration ?? 0;
+        var end = Now + Math.Max(lease, _leaseOfLastTerm);
+        (_earlierLeasesEnd, _leaseOfLastTerm) = (end < _earlierLeasesEnd ? _earlierLeasesEnd : end, lease);
     }
 
     private void ServeReadOnly()

@@ -27,13 +27,15 @@ public sealed class SessionRun
         _leaderTimeout = AnyOf(300, 900, 900, 2000);
         foreach (var server in Servers)
         {
+            // In half of the runs the servers grant different timeouts, as during a rolling change of the settings.
+            var maxTicks = seed / 4 % 2 == 0 ? 20 : AnyOf(2, 4, 20);
             server.Configure(options => options with
             {
                 TickTime = _tickTime,
                 SyncLimit = _syncLimit,
                 LeaderTimeout = _leaderTimeout,
                 MinSessionTimeout = 2 * _tickTime,
-                MaxSessionTimeout = 20 * _tickTime,
+                MaxSessionTimeout = maxTicks * _tickTime,
             });
         }
 

@@ -11,6 +11,9 @@ internal sealed class Session(long id, int timeout)
     /// <summary>The time in milliseconds after which the session of a silent client expires.</summary>
     public int Timeout { get; set; } = timeout;
 
+    /// <summary>On a leader with leases: the longest timeout that any server may have granted to the session.</summary>
+    public int LongestTimeout { get; set; } = timeout;
+
     /// <summary>The connection that the session uses at this server, if any.</summary>
     public Client? Client { get; set; }
 

@@ -32,6 +32,15 @@ internal sealed class ClientService : ISessionEvents
     /// <summary>The time (ms) for which sessions still do not expire when no client waits here: some may wait at other servers.</summary>
     private const int AfterCrowd = 3_000;
 
+    /// <summary>
+    /// A leader closes expired sessions in batches, and begins the next when the last is applied. A step that closed
+    /// thousands would keep it silent for so long that its followers elect another leader.
+    /// </summary>
+    private const int SessionsInBatch = 256;
+
+    /// <summary>A batch also ends with the session that brings it to this number of ephemeral znodes.</summary>
+    private const int EphemeralsInBatch = 4096;
+
     private readonly PeerOptions _options;
     private readonly Database _database;
     private readonly Outbox _outbox;
@@ -43,6 +52,7 @@ internal sealed class ClientService : ISessionEvents
     private readonly Maintenance _maintenance;
     private Instant? _began;
     private Instant _crowdEnds;
+    private Zxid? _endOfFullBatch;
 
     /// <param name="database">The database to serve.</param>
     /// <param name="proposals">The transactions under way.</param>
@@ -102,7 +112,7 @@ internal sealed class ClientService : ISessionEvents
         Invariant.Holds(Hold.State == HoldState.Waiting);
         Pipeline.ContinueWith(proposals, route);
         Sessions.ContinueWith(sessions, Pipeline.Now);
-        _began = null;
+        (_began, _endOfFullBatch) = (null, null);
     }
 
     /// <summary>Releases the clients that are held for too long.</summary>
@@ -114,7 +124,7 @@ internal sealed class ClientService : ISessionEvents
         while (Lease?.TakeEnded(RealTime) is { } ended)
         {
             foreach (var session in ended.Sessions.Select(Sessions.Shared.Find).OfType<Session>())
-                Touch(session);
+                Sessions.Shared.TouchWithLongestTimeout(session, Pipeline.Now);
         }
     }
 
@@ -135,6 +145,8 @@ internal sealed class ClientService : ISessionEvents
 
     /// <summary>More can be answered as soon as the client lane has room.</summary>
     public bool HasMore => Pipeline.HasMore || _throttle.HasMore;
+
+    public bool IsNextExpiryBatchDue => _endOfFullBatch <= _database.LastProcessed;
 
     /// <summary>Applies what is committed, answers it, and begins the next requests.</summary>
     public void ApplyCommitted()
@@ -238,8 +250,11 @@ internal sealed class ClientService : ISessionEvents
     /// <summary>A learner has heard from the session, and may answer its client for another timeout.</summary>
     public void TouchAt(LearnerHandler learner, Session session)
     {
-        Touch(session);
-        learner.Lease?.OnServing(session.Id, RealTime + session.Timeout);
+        if (session.Owner == learner)
+            Touch(session);
+        else
+            Sessions.Shared.TouchWithLongestTimeout(session, Pipeline.Now);
+        learner.Lease?.OnServing(session.Id, RealTime + Math.Max(session.Timeout, session.LongestTimeout));
     }
 
     /// <summary>
@@ -286,13 +301,26 @@ internal sealed class ClientService : ISessionEvents
             return;
         }
 
+        if (IsNextExpiryBatchDue)
+            _endOfFullBatch = null;
+
         // Without a lease, this server may have a successor that hears from the sessions.
-        var mayExpire = Hold.HasLease(RealTime) && Pipeline.DiskHasFreeSpace && Pipeline.Now >= _crowdEnds;
+        if (Hold.HasLease(RealTime) && Pipeline.DiskHasFreeSpace && Pipeline.Now >= _crowdEnds)
+            ExpireBatch();
+    }
+
+    private void ExpireBatch()
+    {
         var reported = Pipeline.Now + -(Lease?.UnreportedTime(RealTime) ?? 0);
-        while (mayExpire && Sessions.Shared.TakeExpired(reported) is { } session)
+        var (sessions, ephemerals) = (0, 0);
+        while (_endOfFullBatch is null && Sessions.Shared.TakeExpired(reported) is { } session)
         {
-            if (IsExpired(session))
-                Pipeline.SubmitCloseSession(null, session, 0);
+            if (!IsExpired(session))
+                continue;
+            ephemerals += _database.Tree.Owned.CountOf(session.Id);
+            Pipeline.SubmitCloseSession(null, session, 0);
+            if (++sessions == SessionsInBatch || ephemerals >= EphemeralsInBatch)
+                _endOfFullBatch = Pipeline.Proposals.Last;
         }
     }
 

@@ -53,6 +53,10 @@ internal sealed class LeaderRoute : IChangeRoute
     public long CreateSession(Session session, long wallClock) =>
         Propose(_prep.PrepareCreateSession(session.Timeout, Context(session.Id, 0, [], wallClock)));
 
+    /// <summary>Records a session's longest timeout. A second createSession does that on all kinds of server.</summary>
+    public void LogTimeout(Session session, long wallClock) => Propose(
+        _prep.PrepareCreateSession(session.LongestTimeout, Context(session.Id, ReservedXid.Move, [], wallClock)));
+
     public long CloseSession(Session session, int xid, long wallClock)
     {
         session.Closing = true;

@@ -9,10 +9,13 @@ namespace Quoll.Core.Forwarding;
 /// <summary>
 /// On a leader: resumes sessions. If connections outlive elections, the leader logs each resumption as a move, and
 /// answers directly after its commit. So a server that still has an older connection of the session learns of the move
-/// from any later leader, and does not send that connection's changes again.
+/// from any later leader, and does not send that connection's changes again. A leader with leases also logs a longer
+/// timeout before it grants it, so that its successors honour that.
 /// </summary>
 internal sealed class SessionMoves(Replica replica, Leader leader)
 {
+    private int _waitingAnswers;
+
     private ClientService Service => replica.Service!;
 
     private LeaderRoute Route => replica.Leading!;
@@ -20,12 +23,12 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
     /// <summary>Resumes a session for a client of this server. False if the caller can answer at once.</summary>
     public bool TryResume(Client client, long id, int timeout)
     {
-        if (!leader.LogsMoves || Move(id, timeout, Session.Here) is not { } session)
+        if (!AwaitsCommit(id, timeout) || Move(id, timeout, Session.Here) is not { } session)
             return false;
         var move = session.MovedAt;
         Route.Syncs!.AddAfterCommit(_ =>
         {
-            if (session.MovedAt != move)
+            if (session.MovedAt != move || session.Owner != Session.Here)
                 Service.Disconnect(client);
             else
                 Service.OnRevalidated(client, id, timeout, session.Closing ? null : move);
@@ -40,20 +43,31 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
     /// <param name="answer">Sends the learner whether the session lives.</param>
     public void Resume(LearnerHandler learner, long id, int timeout, Action<bool> answer)
     {
+        var waits = AwaitsCommit(id, timeout) || _waitingAnswers > 0;
         var session = Move(id, timeout, learner);
-        if (leader.LogsMoves)
+        _waitingAnswers++;
+        if (waits)
             Route.Syncs!.AddOfLearnerAfterCommit(_ => Answer());
         else
             Answer();
 
         void Answer()
         {
+            _waitingAnswers--;
             var lives = session is { Closing: false };
             if (lives)
                 Service.TouchAt(learner, session!);
             answer(lives);
         }
     }
+
+    private bool AwaitsCommit(long id, int timeout) => leader.LogsMoves
+        || (leader.Lease is not null && Service.Sessions.Shared.Find(id) is { } session && IsNew(session, timeout));
+
+    private bool IsNew(Session session, int timeout) => timeout != session.Timeout || timeout > LoggedTimeout(session);
+
+    private int LoggedTimeout(Session session) =>
+        replica.Database.Sessions.GetValueOrDefault(session.Id, session.Timeout);
 
     // Returns null if the session has ended.
     private Session? Move(long id, int timeout, object owner)
@@ -64,8 +78,11 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
         // The client will not use its old connection again. Closing it proposes the changes that it still holds.
         if (session.Client is { } old)
             Service.Disconnect(old);
+        session.LongestTimeout = Math.Max(session.LongestTimeout, timeout);
+        if (leader.Lease is not null && timeout > LoggedTimeout(session))
+            Route.LogTimeout(session, replica.WallClock);
         (session.Owner, session.Timeout) = (owner, timeout);
-        Service.Touch(session);
+        Service.Sessions.Shared.TouchWithLongestTimeout(session, replica.Now);
         if (leader.LogsMoves)
         {
             Route.Refuse(ErrorCode.SessionMoved, id, ReservedXid.Move, replica.WallClock);

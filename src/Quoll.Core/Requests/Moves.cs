@@ -10,4 +10,8 @@ namespace Quoll.Core.Requests;
 internal static class Moves
 {
     public static bool IsOne(in TxnHeader txn) => txn is { Type: (int)OpCode.Error, Cxid: ReservedXid.Move };
+
+    /// <summary>False also for a second createSession, by which a leader records a session's longer timeout.</summary>
+    public static bool IsNewSession(in TxnHeader txn) =>
+        txn is { Type: (int)OpCode.CreateSession, Cxid: not ReservedXid.Move };
 }

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
@@ -40,6 +41,7 @@ internal sealed class PendingChanges : IHashChains
     private readonly Queue<(int Entry, long Zxid)> _order = new();
     private readonly List<Undo> _undo = [];
     private readonly HashSet<long> _closing = [];   // sessions whose ephemerals in the tree count as deleted
+    private readonly Dictionary<long, int> _entriesByOwner = [];
     private readonly Queue<(long Session, long Zxid)> _closes = new();
     private (ulong Digest, long Bytes) _totals;
     private (ulong Digest, long Bytes) _totalsBefore;
@@ -126,7 +128,7 @@ internal sealed class PendingChanges : IHashChains
         }
 
         var entry = _entries[found];
-        entry.View = view;
+        SetView(entry, view);
         entry.View.DigestBefore = digest;
         entry.View.SizeBefore = size;
         if (entry.Zxid != zxid)
@@ -170,7 +172,7 @@ internal sealed class PendingChanges : IHashChains
             var entry = _entries[index];
             if (entry.View.Exists)
                 _tree.Acls.Release(entry.View.Acl);
-            entry.View = view;
+            SetView(entry, view);
             entry.Zxid = zxid;
             if (zxid == 0)
                 Free(index);
@@ -224,6 +226,9 @@ internal sealed class PendingChanges : IHashChains
                 DeleteUnlessChanged(node, zxid, onDeleted);
         }
 
+        // An expired session hardly ever has a change under way, so a mass expiry does not search the entries.
+        if (!_entriesByOwner.ContainsKey(session))
+            return;
         for (var index = 1; index < _entries.Count; index++)
         {
             var entry = _entries[index];
@@ -246,6 +251,23 @@ internal sealed class PendingChanges : IHashChains
     int IHashChains.NextOf(int entry) => _entries[entry].HashNext;
 
     void IHashChains.SetNext(int entry, int next) => _entries[entry].HashNext = next;
+
+    private void SetView(Entry entry, in ZnodeView view)
+    {
+        CountOwner(entry.View, -1);
+        CountOwner(view, 1);
+        entry.View = view;
+    }
+
+    private void CountOwner(in ZnodeView view, int change)
+    {
+        if (view is not { Exists: true, Stat.EphemeralOwner: not 0 and var owner })
+            return;
+        ref var count = ref CollectionsMarshal.GetValueRefOrAddDefault(_entriesByOwner, owner, out _);
+        count += change;
+        if (count == 0)
+            _entriesByOwner.Remove(owner);
+    }
 
     private bool IsClosing(int node) =>
         _closing.Count > 0 && _tree[node].Branch != 0 && _closing.Contains(_tree.BranchOf(node).EphemeralOwner);
@@ -302,7 +324,7 @@ internal sealed class PendingChanges : IHashChains
     {
         _index.Remove(index);
         _entries[index].Zxid = 0;
-        _entries[index].View = default;
+        SetView(_entries[index], default);
         _free.Push(index);
     }
 

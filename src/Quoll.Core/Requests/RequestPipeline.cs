@@ -322,7 +322,7 @@ internal sealed class RequestPipeline
                 _audit!.OnApplied(audited, write.HiddenOps, Applier, txn);
         }
 
-        if (header.Type == (int)OpCode.CreateSession)
+        if (Moves.IsNewSession(header))
             _events.OnSessionCreated(header.ClientId);
         else if (Moves.IsOne(header))
             _events.OnSessionMoved(header.ClientId, new Zxid(zxid));

@@ -76,7 +76,7 @@ internal sealed class TxnApplier(Database database)
             return;
         database.Recent.ContinueAt(database.LastProcessed);
         database.Recent.Add(zxid, Changes);
-        if (_header.Type == (int)OpCode.CreateSession)
+        if (Moves.IsNewSession(_header))
             database.Recent.AddSession(_header.ClientId);
     }
 

@@ -34,6 +34,9 @@ internal abstract class SessionTracker
     /// <summary>The client was active.</summary>
     public abstract void Touch(Session session, Instant now);
 
+    /// <summary>The client may have been active on an earlier connection, which may have a longer timeout.</summary>
+    public abstract void TouchWithLongestTimeout(Session session, Instant now);
+
     /// <summary>Returns a session that has expired, or null. The session stays in the table.</summary>
     public virtual Session? TakeExpired(Instant now) => null;
 
@@ -53,17 +56,29 @@ internal class ExpiringSessions(int tickTime) : SessionTracker
     /// <summary>No timeout begins before this time, until which another server may still answer the session's client.</summary>
     public Instant EarliestStart { get; init; }
 
+    /// <summary>A shorter timeout never moves a deadline earlier, because the client may not know it yet.</summary>
+    public bool KeepsPromises { get; init; }
+
     public override void Remove(Session session)
     {
         base.Remove(session);
         Unlink(session);
     }
 
-    public override void Touch(Session session, Instant now)
+    public override void Touch(Session session, Instant now) => Schedule(session, session.Timeout, now);
+
+    public override void TouchWithLongestTimeout(Session session, Instant now)
+    {
+        Touch(session, now);
+        if (KeepsPromises)
+            Schedule(session, session.LongestTimeout, now);
+    }
+
+    private void Schedule(Session session, int timeout, Instant now)
     {
         var start = Math.Max(now.Milliseconds, EarliestStart.Milliseconds);
-        var expiry = (((start + session.Timeout) / tickTime) + 1) * tickTime;
-        if (expiry == session.Expiry || session.Closing)
+        var expiry = (((start + timeout) / tickTime) + 1) * tickTime;
+        if (expiry == session.Expiry || session.Closing || (KeepsPromises && expiry < session.Expiry))
             return;
         Unlink(session);
         session.Expiry = expiry;

@@ -53,7 +53,8 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
             OpCode.Delete or OpCode.DeleteContainer => [OfZnode("delete", "")],
             OpCode.SetData or OpCode.Reconfig => [OfZnode("set", $"version {op.Version}, {op.DataLength} bytes")],
             OpCode.SetAcl => [OfZnode("acl", $"ACL version {op.Version}")],
-            OpCode.CreateSession => [new(header, "session begins", null, $"timeout {op.SessionTimeoutMs} ms")],
+            OpCode.CreateSession when header.Cxid != ReservedXid.Move =>
+                [new(header, "session begins", null, $"timeout {op.SessionTimeoutMs} ms")],
 
             // The ephemerals of a session have no transactions of their own.
             OpCode.CloseSession =>

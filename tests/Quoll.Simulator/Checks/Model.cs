@@ -33,6 +33,8 @@ internal sealed class ModelZnode(long zxid, string value, long owner)
 /// </summary>
 internal sealed class Model
 {
+    private const int XidOfMove = -64;
+
     private readonly Dictionary<string, ModelZnode> _znodes = new() { [""] = new ModelZnode(0, "", 0) };
     private readonly HashSet<long> _sessions = [];
     private readonly HashSet<long> _ended = [];
@@ -98,8 +100,10 @@ internal sealed class Model
             Report($"0x{zxid:x} belongs to session 0x{header.ClientId:x}, which is not alive");
         if (header.Type == (int)OpCode.Multi)
             ApplyMulti(header, MultiTxn.Read(ref reader).Txns);
-        else
+        else if (header is not { Type: (int)OpCode.CreateSession, Cxid: XidOfMove })
             ApplyOne(header.ClientId, (OpCode)header.Type, ref reader);
+        else if (!_sessions.Contains(header.ClientId))
+            Report($"0x{zxid:x} raises the timeout of session 0x{header.ClientId:x}, which is not alive");
         return header;
     }
 

@@ -68,6 +68,80 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void The_time_in_which_a_leader_refuses_its_clients_does_not_count_against_their_sessions()
+    {
+        using var ensemble = Serves();
+        ensemble.Crash(1);
+        var client = Connect(ensemble, 3);
+        var epoch = ensemble[3].Peer.LeadsInEpoch;
+
+        ensemble.Freeze(2);
+        ensemble.Run(8_500);
+        ensemble.Heal();
+        ensemble.Run(1_000);
+
+        Assert.Equal(epoch, ensemble[3].Peer.LeadsInEpoch);
+        Assert.True(ensemble[3].Peer.HasSession(client.SessionId));
+        ensemble.Run(SessionTimeout);
+        Assert.False(ensemble[3].Peer.HasSession(client.SessionId));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(3, true)]
+    [InlineData(1, false)]
+    [InlineData(3, false)]
+    public void A_new_leader_honours_a_longer_timeout_of_a_resumed_session(long server, bool keepsConnections)
+    {
+        using var ensemble = KeepingEnsemble.Serves(options => options with { KeepsConnections = keepsConnections });
+        var client = Resume(ensemble, server, Connect(ensemble, 2), timeout: 20_000);
+
+        ensemble.Crash(3);
+        ensemble.Run(19_000);
+
+        Assert.True(ensemble[2].Peer.HasSession(client.SessionId));
+        ensemble.Run(8_000);
+        Assert.False(ensemble[2].Peer.HasSession(client.SessionId));
+    }
+
+    // The client may never receive the answer with the shorter timeout.
+    [Fact]
+    public void A_shorter_timeout_applies_only_after_the_longer_one_has_passed()
+    {
+        using var ensemble = KeepingEnsemble.Serves();
+        var first = ensemble[1].Client(20_000);
+        ensemble.Run(300);
+        Resume(ensemble, 2, first, SessionTimeout);
+
+        ensemble.Run(15_000);
+        var client = Resume(ensemble, 2, first, SessionTimeout);
+        for (var second = 0; second < 25; second++)
+        {
+            Assert.True(TryPing(ensemble[2], client));
+            ensemble.Run(900);
+        }
+
+        ensemble.Run(2 * SessionTimeout);
+        Assert.False(ensemble[2].Peer.HasSession(client.SessionId));
+    }
+
+    [Fact]
+    public void A_new_leader_waits_for_the_longer_lease_of_its_predecessor()
+    {
+        using var ensemble = KeepingEnsemble.Serves(
+            options => options with { SyncLimit = 15, LeaderTimeout = options.ServerId == 3 ? 10_000 : 900 });
+        var client = Connect(ensemble, 3);
+
+        ensemble.CutOff(3);
+        while (TryPing(ensemble[3], client))
+            ensemble.Run(100);
+        ensemble.Run(SessionTimeout - 400);
+
+        Assert.True(ensemble[2].Peer.Serves);
+        Assert.True(ensemble[2].Peer.HasSession(client.SessionId));
+    }
+
+    [Fact]
     public void A_follower_that_stood_still_answers_no_read_before_its_lease_is_renewed_and_keeps_its_client()
     {
         using var ensemble = Serves();
@@ -126,6 +200,15 @@ public sealed class LeaseTests
         var client = ensemble[server].Client(SessionTimeout);
         ensemble.Run(300);
         Assert.Equal(SessionTimeout, client.Timeout);
+        return client;
+    }
+
+    private static TestClient Resume(SteppedEnsemble ensemble, long server, TestClient earlier, int timeout)
+    {
+        var client = ensemble[server].Open();
+        client.SendConnect(timeout, earlier.SessionId, earlier.Password);
+        ensemble.Run(300);
+        Assert.Equal(timeout, client.Timeout);
         return client;
     }
 
