@@ -170,6 +170,11 @@ internal static class ServeCommand
         {
             return ExitCode.Clean;
         }
+        catch (Exception e) when (e.GetBaseException() is OutOfMemoryException)
+        {
+            await Console.Error.WriteLineAsync("quoll: the data does not fit into memory; see docs/operate/memory.md");
+            return ExitCode.Failed;
+        }
         catch (Exception e) when (e is KeyStoreException or StorageException)
         {
             await Console.Error.WriteLineAsync($"quoll: {e.Message}");

@@ -24,9 +24,11 @@ internal static class DirectoryReader
     public static (RecoveredState State, RecoveryReport Report) Load(ServerFiles files, PeerOptions options) =>
         Load(RecoveryOf(files, options), files, options);
 
-    /// <summary>Makes the checks that need no tree in memory, and changes no file. The state has no znodes.</summary>
+    /// <summary>The same without a tree in memory, unless a snapshot lacks its log.</summary>
     public static (RecoveredState State, RecoveryReport Report) Scan(ServerFiles files, PeerOptions options) =>
-        Complete(new RecoveredState(options), RecoveryOf(files, options).Scan(), files, options);
+        RecoveryOf(files, options).Scan() is { RenamedFrom: null } report
+            ? Complete(new RecoveredState(options), report, files, options)
+            : Load(files, options);
 
     /// <summary>The ensemble configuration that the server last used; null if none was saved.</summary>
     public static EnsembleConfig? SavedMembers(ServerFiles files) =>
@@ -38,7 +40,21 @@ internal static class DirectoryReader
     private static (RecoveredState, RecoveryReport) Load(Recovery recovery, ServerFiles files, PeerOptions options)
     {
         var (target, report) = recovery.Read(() => new Target(new RecoveredState(options)));
+        RefuseFuzzySnapshot(target.State, report, files);
         return Complete(target.State, report, files, options);
+    }
+
+    // Apache's server applies changes while it writes a snapshot, and only the log completes that. Under its later name
+    // the snapshot would hide these changes for good, also if the log returns. A single file is a restore by hand.
+    private static void RefuseFuzzySnapshot(RecoveredState state, RecoveryReport report, ServerFiles files)
+    {
+        var isProven = state.Database is { DigestsCompared: > 0, DigestMismatches: 0 };
+        if (report.RenamedFrom is { } path && !isProven && DataFiles.Snapshots(files.Disk, files.Snapshots).Count > 1)
+        {
+            throw new StorageException(
+                $"{path} is incomplete without its log, and {files.Logs} has none: check dataLogDir. To start with "
+                + "that snapshot alone and lose the changes that it lacks, move all other snapshots away");
+        }
     }
 
     // Adds the small files to the state, and checks that they agree with the snapshot and the log.

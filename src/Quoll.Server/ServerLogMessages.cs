@@ -25,6 +25,11 @@ internal static partial class ServerLogMessages
         + "server's data, stop it, and correct dataDir and dataLogDir or move the files")]
     public static partial void DataIsNearby(this ILogger logger, string folder, string used);
 
+    [LoggerMessage(601, LogLevel.Warning,
+        "{Snapshots} has several snapshots, but {Logs} has no log. If dataLogDir is wrong or not mounted, "
+        + "the newest changes are missing")]
+    public static partial void NoLogs(this ILogger logger, string snapshots, string logs);
+
     [LoggerMessage(5, LogLevel.Warning, "{Remark}")]
     public static partial void RecoveryRemark(this ILogger logger, string remark);
 

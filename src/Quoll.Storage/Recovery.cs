@@ -25,6 +25,9 @@ public sealed record RecoveryReport
     /// <summary>The last transaction that the snapshot may contain.</summary>
     internal Zxid SnapshotEnd { get; init; }
 
+    /// <summary>The snapshot's present file, if the repair renames it because no log continues it.</summary>
+    internal string? RenamedFrom { get; init; }
+
     public TimeSpan SnapshotTime { get; init; }
 
     public long Transactions { get; init; }
@@ -55,6 +58,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
     private readonly RecoveryRemarks _remarks = new();
     private readonly List<Action> _repairs = [];
     private string? _growing;
+    private string? _renamed;
     private (Zxid Zxid, string Path)? _newestUnusable;
 
     // The missing changes may be in a snapshot that a setting makes unusable.
@@ -91,6 +95,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
             Snapshot = snapshot?.Path,
             SnapshotZxid = zxid,
             SnapshotEnd = snapshot?.End ?? default,
+            RenamedFrom = _renamed,
             SnapshotTime = snapshotTime,
             Transactions = count,
             LogTime = clock.Elapsed,
@@ -161,6 +166,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         var path = Path.Combine(snapshotDirectory, DataFiles.SnapshotName(snapshot.Zxid, DataFiles.CompressionOf(snapshot.Path)));
         if (disk.List(snapshotDirectory).Contains(Path.GetFileName(path)))
             throw new StorageException($"{snapshot.Path} ends at {snapshot.Zxid}, but {path} exists and can't be used: move that away");
+        _renamed = snapshot.Path;
         _repairs.Add(() => disk.Rename(snapshot.Path, path));
         _repairs.Add(() => disk.SyncDirectory(snapshotDirectory));
         _remarks.Add($"renamed {snapshot.Path} to {path}: it ends at {snapshot.Zxid}");

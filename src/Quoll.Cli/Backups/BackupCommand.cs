@@ -123,7 +123,8 @@ internal static class BackupCommand
         {
             throw new ShellException(
                 $"{server} does not serve clients ({(answer.Answers ? answer.Mode : answer.Why)}), and only it knows which changes are "
-                + "confirmed. Name the server of this data directory in --server; if it is stopped, use --stopped.");
+                + "confirmed. Name the server of this data directory in --server, and for a TLS port add "
+                + "--client-configuration; if it is stopped, use --stopped.");
         }
 
         // The start of an epoch is in no log, so only this file shows that the directory has all changes before it.

@@ -92,7 +92,9 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
     {
         if (checks.Locked is { } locked)
             return $"Quoll has locked {locked}";
-        var answers = running is { Serves: true } or { IsMute: true }
+
+        // Without a client certificate, a TLS port tells nothing about its server.
+        var answers = running is { Serves: true } || (running is not null && config.Listen.Port is null)
             || running?.Mode.Contains("ZooKeeper", StringComparison.Ordinal) == true;
         return checks.ForeignWriter ?? (answers ? $"it listens at {running!.Server}" : null);
     }

@@ -51,7 +51,7 @@ internal static class ServerChecks
     {
         ({ Weight: "ok" } good, _) => [Finding.Ok(good.Text)],
         ({ Weight: "warn" } weak, _) => [Finding.Warn(weak.Text, "Start the missing voters, or add more.")],
-        (var lost, false) => [Finding.Fault(lost.Text, "Start the missing voters: more than half must run.")],
+        (var lost, false) => [Finding.Fault(lost.Text, "More than half of the voters must run, and reach each other.")],
 
         // Each server has a fault of its own.
         (_, null) when state.Servers.Any(server => server.Answer.IsAsked) => [],

@@ -17,7 +17,8 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
         for (var left = Left(await guide.States.AskAsync(servers)); left.Count > 0; left = Left(await guide.States.AskAsync(servers)))
         {
             var next = left[0];
-            guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Server} ({next.Mode}, {next.Version}). "
+            var program = next.IsQuoll ? "Quoll" : next.Version;
+            guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Server} ({next.Mode}, {program}). "
                 + (next.IsQuoll ? "Use SIGTERM, so that it answers its clients and hands over. " : "")
                 + $"Then start {Name} on the same files, as the same user:\n"
                 + (toQuoll ? "  quoll serve /etc/zookeeper/conf/zoo.cfg" : "  zkServer.sh start /etc/zookeeper/conf/zoo.cfg"));

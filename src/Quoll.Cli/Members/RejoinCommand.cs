@@ -1,11 +1,10 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Quoll.Cli.Backups;
+using Quoll.Cli.Doctor;
 using Quoll.Cli.Shell;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Storage;
-using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
 
@@ -33,7 +32,7 @@ internal static class RejoinCommand
             + "quoll rejoin /etc/quoll/zoo.cfg --from 2";
         return shell.Define("rejoin", help, async invocation =>
         {
-            var rejoining = await OpenAsync(invocation, invocation.Get(file), invocation.Get(from));
+            var rejoining = Open(invocation.Get(file), invocation.Get(from));
             if (rejoining.Progress == RejoinProgress.Emptied)
                 invocation.Console.Line($"The server is empty since an earlier rejoin. That history stays in {rejoining.Directory}.");
             var folder = rejoining.Request(invocation.Get(from));
@@ -44,7 +43,7 @@ internal static class RejoinCommand
         }, file, from, wait);
     }
 
-    private static async Task<Rejoining> OpenAsync(Invocation invocation, string file, long from)
+    private static Rejoining Open(string file, long from)
     {
         if (!File.Exists(file))
             throw new UsageException($"{file} does not exist.");
@@ -58,18 +57,17 @@ internal static class RejoinCommand
             throw new UsageException($"--from {from}: expected another server in {file}, which has: {string.Join(", ", others)}.");
         var rejoining = new Rejoining(config.Storage);
         if (!rejoining.IsServerRunning)
-            await RefuseApacheAsync(invocation, config);
+            RefuseApache(config);
         return Directory.Exists(rejoining.Directory)
             ? rejoining
             : throw new ShellException($"{rejoining.Directory} does not exist, so this server has no history to give up.");
     }
 
     // Apache's server ignores the request. It would stay, and set the history aside at some later start of Quoll.
-    private static async Task RefuseApacheAsync(Invocation invocation, ServerConfig config)
+    private static void RefuseApache(ServerConfig config)
     {
-        var server = await AskedServer.AskAsync(Sources.AddressOf(config), tls: null, invocation.Stop);
         var sign = DataDirectory.ForeignWriter(Path.Combine(config.Storage.LogDir, DataFiles.Version))
-            ?? (server is { Serves: true, IsQuoll: false } ? $"Apache's server answers at {server.Server}" : null);
+            ?? (DryStart.IsClientPortTaken(config) ? "another server has the client port" : null);
         if (sign is not null)
             throw new ShellException($"Nothing was changed: {sign}. Only Quoll can rejoin, so stop that server first.");
     }

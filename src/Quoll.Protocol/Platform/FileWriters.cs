@@ -36,7 +36,7 @@ internal static class FileWriters
         }
 
         return uses[Use.Written].Except(visible.Select(writer => writer.File)).FirstOrDefault() is { } hidden
-            ? $"a process of another user or container has {hidden} open for writing"
+            ? $"another process, perhaps of another user or container, has {hidden} open for writing"
             : null;
     }
 

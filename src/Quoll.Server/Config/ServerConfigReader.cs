@@ -35,6 +35,9 @@ internal static class ServerConfigReader
         var report = new ConfigReport();
         var path = file is null ? null : Path.GetFullPath(Directory.Exists(file) ? Path.Combine(file, "zoo.cfg") : file);
         var settings = new JvmFlags(path, environment, report).Settings;
+
+        // A script that exists but cannot be read may be the one that demands a login.
+        report.Errors.AddRange(report.Warnings.Where(said => !isTool && said.Line is null && File.Exists(said.File)));
         var lines = path is null ? [] : ReadFile(path, report);
         settings.AddRange([.. lines, .. MissingLines(environment("ZOO_CFG_EXTRA") ?? "", lines)]);
         foreach (var (key, value) in overrides)

@@ -88,7 +88,7 @@ internal sealed partial class ShellVariables(
     }
 
     public void Warn(ShellText at, string why) => warnings.Add(new ConfigProblem(
-        $"{why}. If that hides a setting, write it out, or start with zkServer.sh", null, at.Source, at.Line));
+        $"{why}. If it sets ZooKeeper flags, copy them here, or start with zkServer.sh", null, at.Source, at.Line));
 
     [GeneratedRegex(@"\A(?<name>[A-Za-z_]\w*)(?<appends>\+)?=")]
     private static partial Regex Assignment();

@@ -95,8 +95,9 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
 
     private void CheckDirectories()
     {
-        var history = DataFiles.Logs(Files.Disk, Files.Logs)
-            .Concat(DataFiles.Snapshots(Files.Disk, Files.Snapshots).TakeLast(1)).Select(file => file.Path).ToList();
+        var logs = DataFiles.Logs(Files.Disk, Files.Logs);
+        var snapshots = DataFiles.Snapshots(Files.Disk, Files.Snapshots);
+        var history = logs.Concat(snapshots.TakeLast(1)).Select(file => file.Path).ToList();
         var locks = _directories.Select(directory => Path.Combine(directory, DataDirectory.LockName));
         var obstacles = new[] { Files.Snapshots, Files.Logs }.Select(WriteAccess.ObstacleToDirectory)
             .Concat(locks.Concat(ReplacesHistory ? [] : history).Select(WriteAccess.ObstacleToFile));
@@ -108,6 +109,8 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
                 logger.DataIsNearby(folder, Path.Combine(directory, DataFiles.Version));
         }
 
+        if (logs is [] && snapshots is [_, .., { Zxid.Counter: > 0 }])
+            logger.NoLogs(Files.Snapshots, Files.Logs);
         if (history is [] && !ReplacesHistory)
             EmptyDirectory.RefuseIfLost(config, wasMember: SavedMembers is not null);
     }

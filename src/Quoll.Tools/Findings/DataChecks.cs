@@ -44,7 +44,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         {
             throw new InvalidDataException(
                 $"The tree does not fit into the {PeerSettings.Heap / Megabyte} MB that this process may use. "
-                + "Omit --replay, or check a copy of the files on a machine with more memory.");
+                + "A server would not start with so little memory, either.");
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
 
         return state.Database.DigestsCompared == 0
-            ? Finding.Warn("The newest state was not checked against a digest.", "That needs digest.enabled=true.")
+            ? Finding.Warn("The newest state was not checked against a digest: there is none, or they are off.", "")
             : Finding.Ok($"The digest at {state.LastZxid} matches the znodes");
     }
 

@@ -28,6 +28,8 @@ public sealed class RunningApacheTests
         var apache = ensemble.Servers[0];
         var shell = new QuollShell(apache.Address);
 
+        // Until its first write, the server has no log open.
+        await AssertRefusedAsync(shell, "Only Quoll can rejoin", "rejoin", apache.ConfigFile, "--from", "2");
         await AssertUnharmedAsync(apache, ensemble.Servers, async () =>
         {
             var moved = $"server.1=127.0.0.1:{LoopbackPorts.Free()}:{LoopbackPorts.Free()}";
@@ -52,7 +54,7 @@ public sealed class RunningApacheTests
         {
             var run = await PackagingScript.RunAsync(new("unshare", [.. container, .. serve]), TimeSpan.FromMinutes(1));
 
-            Assert.Contains("a process of another user or container", run.Errors, StringComparison.Ordinal);
+            Assert.Contains("of another user or container", run.Errors, StringComparison.Ordinal);
             Assert.Equal(3, run.ExitCode);
         });
     }

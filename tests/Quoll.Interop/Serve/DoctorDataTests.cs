@@ -79,6 +79,23 @@ public sealed class DoctorDataTests
         Assert.StartsWith("1\t", usage.Success(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Data_that_does_not_fit_into_memory_ends_a_start_and_a_replay_with_that_reason()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        using var session = await RawSession.OpenAsync(server.Port);
+        for (var index = 0; index < 48; index++)
+            Assert.Equal(0, (await session.CreateAsync($"/{index}", new string('x', 1_000_000))).Error);
+        await server.StopAsync();
+        string[] quoll = ["DOTNET_GCHeapHardLimit=0x2000000", ServerCommand.QuollProgram];
+
+        var start = await PackagingScript.RunAsync(new("env", [.. quoll, "serve", server.ConfigFile]));
+        var replay = await PackagingScript.RunAsync(new("env", [.. quoll, "doctor", server.ConfigFile, "--replay"]));
+
+        Assert.All([start, replay], run => Assert.Contains("does not fit into", run.Errors, StringComparison.Ordinal));
+        Assert.Equal((5, 1), (start.ExitCode, replay.ExitCode));
+    }
+
     private static async Task AssertReportAsync(ServerProcess server, int exitCode, string line, params string[] more)
     {
         var shell = new QuollShell(server.Address);

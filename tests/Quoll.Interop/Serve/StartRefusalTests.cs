@@ -93,6 +93,16 @@ public sealed class StartRefusalTests : IDisposable
         Assert.False(Directory.Exists(data));
     }
 
+    // Root can read any file, but the server reads none of this size.
+    [Fact]
+    public async Task A_script_with_flags_that_cannot_be_read_is_refused()
+    {
+        File.WriteAllText(_home.File("java.env"), new string('#', 2 << 20));
+        var config = Config($"dataDir={_home.File("data")}", "clientPort=0");
+
+        AssertRefused(await QuollRun.OfAsync(config), WrongConfiguration, "java.env");
+    }
+
     public void Dispose() => _home.Dispose();
 
     private static void AssertRefused(QuollRun run, int exitCode, params string[] parts)

@@ -70,6 +70,21 @@ public class SnapshotChoiceTests
         Assert.Equal([$"snapshot.{zxid:x}"], _disk.List(Directory));
     }
 
+    // Renamed to snapshot.3, it would hide that transaction after the operator has corrected dataLogDir.
+    [Fact]
+    public void A_fuzzy_snapshot_whose_logs_are_elsewhere_is_refused_and_keeps_its_name()
+    {
+        new SnapshotBuilder(0).Write(_disk);
+        new SnapshotBuilder(2).Digest(at: 3, digest: 12345).Write(_disk);
+        var files = new ServerFiles(_disk, Directory, Directory);
+
+        Assert.Contains("check dataLogDir", Refusal(), StringComparison.Ordinal);
+        Assert.Throws<StorageException>(() => DirectoryReader.Scan(files, RecoveredDirectory.Options));
+
+        Log(1, 4);
+        Assert.Equal(2, RecoveredDirectory.From(_disk).Report.Transactions);
+    }
+
     [Fact]
     public void A_snapshot_that_ends_after_the_log_of_a_standalone_server_is_refused()
     {
