@@ -1,4 +1,3 @@
-using System.Text;
 using Quoll.Client;
 using Quoll.Extensions;
 using Quoll.Recipes;
@@ -49,7 +48,7 @@ internal sealed class Reporter(ZooKeeperClient client) : ILeaderService
         await client.TryCreateAsync("/report", cancellationToken: cancellationToken);
         using var timer = new PeriodicTimer(TimeSpan.FromMinutes(1));
         do
-            await leadership.Fenced.SetAsync("/report", Encoding.UTF8.GetBytes($"{DateTime.UtcNow:O}"), -1, cancellationToken);
+            await leadership.Fenced.SetConfirmedAsync("/report", $"{DateTime.UtcNow:O}", -1, cancellationToken);
         while (await timer.WaitForNextTickAsync(cancellationToken));
     }
 }

@@ -97,7 +97,7 @@ public sealed class LeaderElection
 
     /// <summary>Returns the candidates in the order in which they will lead. The first one leads.</summary>
     public ValueTask<IReadOnlyList<LockContender>> GetCandidatesAsync(CancellationToken cancellationToken = default) =>
-        Contenders.ListAsync(_client, Path, cancellationToken);
+        Contenders.ListAsync(_client, Path, _plan.Kind, cancellationToken);
 
     /// <summary>Returns the leader; null if there is none.</summary>
     public async ValueTask<LockContender?> GetLeaderAsync(CancellationToken cancellationToken = default)

@@ -54,5 +54,5 @@ public sealed class DistributedLock
 
     /// <summary>Returns the contender that holds the lock and those that wait for it, in their order.</summary>
     public ValueTask<IReadOnlyList<LockContender>> GetContendersAsync(CancellationToken cancellationToken = default) =>
-        Contenders.ListAsync(_client, _plan.Path, cancellationToken);
+        Contenders.ListAsync(_client, _plan.Path, _plan.Kind, cancellationToken);
 }

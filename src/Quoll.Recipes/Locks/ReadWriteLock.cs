@@ -58,5 +58,5 @@ public sealed class ReadWriteLock
 
     /// <summary>Returns the contenders that hold the lock and those that wait for it, readers and writers, in their order.</summary>
     public ValueTask<IReadOnlyList<LockContender>> GetContendersAsync(CancellationToken cancellationToken = default) =>
-        Contenders.ListAsync(_client, Path, cancellationToken);
+        Contenders.ListAsync(_client, Path, QueueKind.Exclusive, cancellationToken);
 }

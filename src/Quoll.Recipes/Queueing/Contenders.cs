@@ -7,11 +7,11 @@ namespace Quoll.Recipes.Queueing;
 internal static class Contenders
 {
     public static async ValueTask<IReadOnlyList<LockContender>> ListAsync(
-        ZooKeeperClient client, string path, CancellationToken cancellation)
+        ZooKeeperClient client, string path, QueueKind recipe, CancellationToken cancellation)
     {
         var children = await client.RepeatAsync(token => client.TryGetChildrenAsync(path, token), cancellation).ConfigureAwait(false);
-        var names = await new ContenderFilter(client, path).ApplyAsync(children?.Names ?? [], cancellation)
-            .ConfigureAwait(false);
+        string[] seen = [.. QueueOrder.SeenBy(recipe, children?.Names ?? [])];
+        var names = await new ContenderFilter(client, path).ApplyAsync(seen, cancellation).ConfigureAwait(false);
         var contenders = new List<LockContender>();
         foreach (var entry in QueueOrder.Sorted(names))
         {

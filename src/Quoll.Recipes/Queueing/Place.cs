@@ -137,7 +137,7 @@ internal sealed class Place
                 children = await ListAsync(either).ConfigureAwait(false);
             }
 
-            var standing = QueueOrder.Of(children, Name, _plan.Leases);
+            var standing = PositionAmong(children);
             if (!standing.IsThere)
                 return null;
             if (standing.Blocker is null || !_plan.WaitsForTurn)
@@ -190,7 +190,7 @@ internal sealed class Place
             {
                 var filter = new ContenderFilter(Client, _plan.Path);
                 var names = await filter.ApplyAsync(leases.Value.Names, cancellation).ConfigureAwait(false);
-                if (QueueOrder.Of(names, Name, _plan.Leases).IsTurn)
+                if (PositionAmong(names).IsTurn)
                     _children = names;
                 else
                     needed = leases.Watch;
@@ -292,4 +292,7 @@ internal sealed class Place
 
         return null;
     }
+
+    private QueuePosition PositionAmong(string[] children) =>
+        QueueOrder.Of(QueueOrder.SeenBy(_plan.Kind, children), Name, _plan.Leases);
 }

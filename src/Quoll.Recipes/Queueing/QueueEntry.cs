@@ -16,6 +16,10 @@ internal readonly record struct QueueEntry(string Name, QueueKind Kind, int Numb
     /// </summary>
     public bool IsBefore(QueueEntry other) => unchecked(Number - other.Number) < 0;
 
+    /// <summary>The search comes first, because a long queue would otherwise be parsed twice.</summary>
+    public static bool IsLatch(string name) => name.Contains("-latch-", StringComparison.Ordinal)
+        && TryParse(name, out var entry) && entry.Kind == QueueKind.Latch;
+
     /// <summary>Parses a name. A znode whose name does not end in a sequence number is not an entry.</summary>
     public static bool TryParse(string name, out QueueEntry entry)
     {

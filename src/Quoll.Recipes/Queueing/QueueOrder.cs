@@ -41,6 +41,10 @@ internal static class QueueOrder
         return new QueuePosition(isThere, own.Kind == QueueKind.Lease && position < leases ? null : nearest?.Name, position);
     }
 
+    /// <summary>The children that concern a kind of recipe. A leader may take a lock on its election's path.</summary>
+    public static IEnumerable<string> SeenBy(QueueKind recipe, IEnumerable<string> children) =>
+        recipe == QueueKind.Latch ? children : children.Where(name => !QueueEntry.IsLatch(name));
+
     /// <summary>The entries of a queue, in order.</summary>
     public static List<QueueEntry> Sorted(IEnumerable<string> children)
     {

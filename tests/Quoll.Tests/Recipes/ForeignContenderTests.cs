@@ -32,7 +32,6 @@ public sealed class ForeignContenderTests : IAsyncLifetime
     [InlineData("n_")]
     [InlineData("")]
     [InlineData("_c_5f0c-lock-")]
-    [InlineData("_c_5f0c-latch-")]
     [InlineData("5f0c__lock__")]
     public async Task Each_recipe_waits_for_an_earlier_contender(string prefix)
     {
@@ -54,6 +53,18 @@ public sealed class ForeignContenderTests : IAsyncLifetime
             await (await waiting.WaitAsync(TimeSpan.FromSeconds(30))).DisposeAsync();
             await _other.DeleteRecursiveAsync(queue);
         }
+    }
+
+    [Fact]
+    public async Task A_leader_can_take_a_lock_on_its_elections_path()
+    {
+        var (election, theLock) = (new LeaderElection(_client, "/a"), new DistributedLock(_client, "/a"));
+        await using var leadership = await election.CampaignAsync();
+
+        await using var held = await theLock.AcquireAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(held.Path, Assert.Single(await theLock.GetContendersAsync()).Path);
+        Assert.Equal(leadership.Path, (await election.GetLeaderAsync())?.Path);
     }
 
     [Fact]
