@@ -30,7 +30,7 @@ internal sealed class ZnodeReader(PeerLoop loop)
         var acl = tree.Acls[tree[node].Acl].Entries;
         if (!about.MayUse(node, Permissions.Admin, identities))
             acl = AccessControl.Redact(acl);
-        var data = length < 0 || (length > MaxData && !isWhole) ? null : tree.DataOf(node).ToArray();
+        var data = length > MaxData && !isWhole ? null : tree.DataOf(node).ToArray();
         return new ZnodeAnswer(path, data, Math.Max(length, 0), KindOf(tree, node))
         {
             Version = stat.Version,
