@@ -11,8 +11,8 @@ Usage:
   ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
   ./test.sh apache39  mixed ensembles, data directories and replies beside Apache 3.9.4; also needs micromamba
   ./test.sh nightly [--minutes N] [--seed N]
-                      systems, apache39, the manual's builds and ClickHouse's client; then all mutants, new seeds
-                      of the simulator, and the fuzzers, for 60 minutes
+                      systems, apache39, the manual's builds, a rolling upgrade and ClickHouse's client; then all
+                      mutants, new seeds of the simulator, and the fuzzers, for 60 minutes
 
 The last lines list what was left out. With CI=true, leaving anything out is a failure.
 END

@@ -14,21 +14,60 @@ export TZ=UTC
 start() { # data directory, then further lines
   printf '%s\n' "dataDir=$1" clientPort=2181 tickTime=2000 initLimit=10 syncLimit=5 preAllocSize=64 snapCount=70 \
     admin.enableServer=false extendedTypesEnabled=true \
-    DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4= "${@:2}" > zoo.cfg
-  "$quoll" serve zoo.cfg >> log 2>&1 &
+    DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4= "${@:2}" > "${file:-zoo.cfg}"
+  "$quoll" serve "${file:-zoo.cfg}" >> log 2>&1 &
 }
 
 start_member() { start member standaloneEnabled=false reconfigEnabled=true server.1=127.0.0.1:2888:3888; }
 
+start_voters() { # ids
+  for id; do
+    file=zoo.cfg.$id start "voter$id" "clientPort=218$id" leaderTimeout=0 \
+      server.1=127.0.0.1:2881:3881 server.2=127.0.0.1:2882:3882 server.3=127.0.0.1:2883:3883
+  done
+}
+
 crash() {
-  kill -9 $!
-  wait $! 2> /dev/null || [ $? -eq 137 ]
+  for server in $(jobs -pr); do
+    kill -9 "$server"
+    wait "$server" 2> /dev/null || [ $? -eq 137 ]
+  done
 }
 
 ask() { "$quoll" "$@" --auth digest:super:secret --timeout 40; }
 
 # Prints the data, stat and ACL of each znode.
 describe() { ask ls -R /app | LC_ALL=C sort | sed 's/.*/get -s -b &\ngetAcl &/' | ask shell; }
+
+# Server 1 misses the second epoch, and then runs alone. The others take a snapshot in that epoch, after which only
+# quoll.history tells them of the first.
+write_histories() {
+  for id in 1 2 3; do mkdir "voter$id" && echo "$id" > "voter$id/myid"; done
+  start_voters 1 2
+  ask create /first
+  crash
+  start_voters 2 3
+  seq --format 'create /second-%g' 100 | ask shell --server 127.0.0.1:2182
+  crash
+  start voter1
+  ask stat /first
+  crash
+  ls voter1/version-2/quoll.alone voter2/version-2/quoll.history
+}
+
+# If server 1 ignored quoll.alone, its higher epoch would win the election, although it lacks confirmed writes.
+check_histories() {
+  local history=voter2/version-2/quoll.history first
+  first=$(grep --max-count=1 ^epoch= $history)
+  cp $history released.history
+  start_voters 1 2
+  ask set /second-100 later
+  kill $!
+  wait $!
+  crash
+  if cmp --silent $history released.history; then echo "$history was not saved" >> log; return 1; fi
+  grep --line-regexp --fixed-strings "$first" $history
+}
 
 write() {
   start data
@@ -52,6 +91,7 @@ write() {
     ask config > members.txt
     crash
   fi
+  if "$quoll" --help | grep '^ *rejoin '; then write_histories; fi
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -72,6 +112,7 @@ check() {
   start_member
   ask config | diff members.txt -
   crash
+  [ ! -d voter1 ] || check_histories
 }
 
 case $1 in

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
-# The nightly tier: the tiers systems and apache39, the manual's commands that build, and ClickHouse's client. Then all
-# mutants, new seeds of the simulator, and the fuzzers run within a budget of time. These three need only the SDK.
+# The nightly tier: the tiers systems and apache39, the manual's commands that build, an upgrade from the last release,
+# and ClickHouse's client. Then all mutants, new seeds of the simulator, and the fuzzers run within a budget of time.
+# These three need only the SDK.
 minutes=60
 
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
@@ -77,9 +78,41 @@ test_manual() {
     QUOLL_MANUAL_SCENE=nightly test_project Quoll.Interop --filter-class '*.ManualTests'
 }
 
+# The last row of the table of releases names the commit.
+last_release=$(sed -nE 's/^\| [0-9.]+ \| ([0-9a-f]{7,}) \|.*/\1/p' RELEASING.md | tail -n 1)
+
+# Usage: publish_program CHECKOUT FOLDER
+publish_program() {
+  (cd "$1" && dotnet publish src/Quoll.Cli --output "$2" --verbosity quiet -p:Native=false -p:RunAnalyzers=false)
+}
+
+build_last_release() {
+  git clone --quiet --no-checkout . "$logs/release" &&
+    git -C "$logs/release" checkout --quiet --detach "$last_release" &&
+    publish_program "$logs/release" "$logs/old"
+}
+
+test_upgrade() {
+  { [ -n "${QUOLL_RELEASED_PROGRAM:-}" ] || build_last_release; } &&
+    publish_program . "$logs/new" &&
+    unshare --net tests/released/rolling.py "${QUOLL_RELEASED_PROGRAM:-$logs/old/quoll}" "$logs/new/quoll"
+}
+
+run_upgrade() {
+  local name="the upgrade from the last release"
+  if ! unshare --net /usr/bin/python3 -c 'import kazoo' 2> /dev/null; then
+    leave_out "$name" "  because it needs root and python3-kazoo"
+  elif [ -z "${QUOLL_RELEASED_PROGRAM:-}" ] && ! git cat-file -e "$last_release^{commit}"; then
+    leave_out "$name" "  because this checkout lacks the commit $last_release"
+  else
+    run_part upgrade test_upgrade
+  fi
+}
+
 . tests/tiers/systems.sh
 . tests/tiers/apache39.sh
 run_part manual test_manual
+run_upgrade
 if command -v npm > /dev/null; then
   run_part clickhouse bench/clickhouse.sh --quick
 else

@@ -5,13 +5,20 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Docs;
 
-/// <summary>Compares the libraries with each release's, by Microsoft's ApiCompat, and opens its files.</summary>
+/// <summary>Compares the libraries with each release's, opens its files, and replays its transcripts.</summary>
 public sealed class CompatibilityTests
 {
     private static readonly string Releases = Path.Combine(NewUser.Root, "tests/released");
 
     public static TheoryData<string> Commits =>
         [.. new DirectoryInfo(Releases).GetDirectories().Select(folder => folder.Name)];
+
+    public static TheoryData<string> RecordedCommits =>
+    [
+        .. new DirectoryInfo(Releases).GetDirectories()
+            .Where(folder => folder.GetFiles("*.transcript").Length > 0)
+            .Select(folder => folder.Name),
+    ];
 
     [Theory]
     [MemberData(nameof(Commits))]
@@ -26,9 +33,17 @@ public sealed class CompatibilityTests
 
         using var upgrade = Compare(released, current);
         await upgrade.FinishAsync();
+    }
 
-        // The release lacks today's additions. If the tool misses that, it has compared nothing.
-        using var downgrade = Compare(current, released);
+    [Fact]
+    public async Task The_comparison_of_libraries_reports_a_removed_member()
+    {
+        using var restore = DotNet("tool", "restore");
+        await restore.FinishAsync();
+
+        using var downgrade =
+            Compare([$"{Releases}/83a564a/Quoll.Client.dll"], [$"{Releases}/3fb8923/Quoll.Client.dll"]);
+
         Assert.NotEqual(0, await downgrade.EndAsync());
         Assert.Contains("CP0002", $"{downgrade}", StringComparison.Ordinal);
     }
@@ -42,6 +57,20 @@ public sealed class CompatibilityTests
         string[] check = ["check", ServerCommand.QuollProgram, $"{Releases}/{commit}/stored.tar.gz"];
 
         var run = await PackagingScript.RunAsync(new("unshare", ["--net", $"{Releases}/stored.sh", .. check]));
+
+        Assert.True(run.ExitCode == 0, run.Errors + run.Output);
+    }
+
+    [Theory]
+    [MemberData(nameof(RecordedCommits))]
+    public async Task The_commands_and_configurations_of_a_release_give_the_recorded_results(string commit)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "a network namespace needs root");
+        Prerequisites.Require("ip", "curl", "openssl", "python3");
+        string[] build = [ServerCommand.QuollProgram, AppContext.BaseDirectory, $"{NewUser.Root}/packaging/bin"];
+
+        var run = await PackagingScript.RunAsync(
+            new($"{Releases}/replay.py", ["check", $"{Releases}/{commit}", .. build]));
 
         Assert.True(run.ExitCode == 0, run.Errors + run.Output);
     }

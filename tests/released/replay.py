@@ -1,0 +1,132 @@
+#!/usr/bin/env -S python3 -B
+"""Records the results of a release's transcripts, or checks that a later build still gives them. Needs root."""
+
+import argparse
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+
+import transcript
+
+HERE = Path(__file__).resolve().parent
+REASONS = ("corrected: ", "security: ", "conflict: ")
+
+# Each transcript has its own ports and file system, and its servers end with it.
+ISOLATED = ["unshare", "--net", "--uts", "--pid", "--mount-proc", "--kill-child"]
+
+
+@dataclass(frozen=True)
+class Exemption:
+    line: str
+    command: str
+    fact: str
+
+    def covers(self, command: str, fact: str) -> bool:
+        return command == self.command and re.fullmatch(self.fact, fact) is not None
+
+
+@dataclass(frozen=True)
+class Run:
+    step: transcript.Step
+    result: list[str]
+    printed: str
+
+
+def read_exemptions(file: Path) -> list[Exemption]:
+    exemptions = []
+    for line in file.read_text("utf-8").splitlines():
+        if line[:1] in ("", "#"):
+            continue
+        parts = line.split(" :: ")
+        if len(parts) != 3 or not parts[2].startswith(REASONS):
+            sys.exit(f"{file}: expected COMMAND :: FACT :: REASON, where REASON begins with one of {REASONS}: {line}")
+        exemptions.append(Exemption(line, parts[0], parts[1]))
+    return exemptions
+
+
+def play(file: Path, environment: dict[str, str]) -> list[Run]:
+    """Runs all commands of a transcript in one shell."""
+    steps = transcript.read(file)
+    with tempfile.TemporaryDirectory(prefix="quoll-replay-") as folder:
+        script = [f". {shlex.quote(str(HERE / 'stage.sh'))}"]
+        script += [f"step {number} {shlex.quote(step.command)}" for number, step in enumerate(steps)]
+        Path(folder, "script").write_text("\n".join(script), "utf-8")
+        subprocess.run([*ISOLATED, "bash", "script"], cwd=folder, env=environment, check=True, timeout=900)
+
+        def text(name: str) -> str:
+            return Path(folder, name).read_bytes().decode("utf-8", "backslashreplace").replace(folder, "")
+
+        runs = []
+        for number, step in enumerate(steps):
+            output = text(f"{number}.out")
+            result = transcript.result_of(step.mode, int(text(f"{number}.code")), output)
+            runs.append(Run(step, result, output[:600] + text(f"{number}.err")[-600:]))
+        return runs
+
+
+def record(file: Path, runs: list[Run]) -> None:
+    for run in runs:
+        run.step.result = run.result
+        if run.result and run.result[-1].startswith("[exit "):
+            print(f"{file.name}: {run.step.command} {run.result[-1]}\n  {run.printed.strip()}")
+    transcript.write(file, [run.step for run in runs])
+
+
+def check(played: dict[Path, list[Run]], exemptions: list[Exemption]) -> list[str]:
+    failures = []
+    used: set[Exemption] = set()
+    for file, runs in played.items():
+        for run in runs:
+            broken = ""
+            for fact in transcript.lost(run.step.mode, run.step.result, run.result):
+                covering = {each for each in exemptions if each.covers(run.step.command, fact)}
+                used |= covering
+                if not covering:
+                    broken += f"  lost: {fact}\n"
+            if broken:
+                failures.append(f"{file.name}: {run.step.command}\n{broken}  printed: {run.printed}")
+    return failures + [f"unused exception: {each.line}" for each in exemptions if each not in used]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("action", choices=["record", "check"])
+    parser.add_argument("release", type=Path, help="the folder with the transcripts")
+    parser.add_argument("program", type=Path, help="the program quoll")
+    parser.add_argument("libraries", type=Path, help="a folder with Quoll.Extensions.dll and what it depends on")
+    parser.add_argument("scripts", type=Path, help="the folder with zkCli.sh")
+    arguments = parser.parse_args()
+    files = sorted(arguments.release.glob("*.transcript"))
+    if not files:
+        parser.error(f"{arguments.release} has no transcripts")
+    if (dotnet := shutil.which("dotnet")) is None:
+        parser.error("dotnet is not on the PATH")
+
+    # Variables of the caller, such as QUOLL_SERVER or a proxy, must not change the results.
+    environment = {
+        "PATH": f"{arguments.scripts.resolve()}:{os.environ['PATH']}",
+        "DOTNET_ROOT": str(Path(dotnet).resolve().parent),
+        "QUOLL": str(arguments.program.resolve()),
+        "LIBRARIES": str(arguments.libraries.resolve()),
+        "RELEASE": str(arguments.release.resolve()),
+    }
+    with ThreadPoolExecutor() as pool:
+        played = dict(zip(files, pool.map(lambda file: play(file, environment), files)))
+    if arguments.action == "record":
+        for file, runs in played.items():
+            record(file, runs)
+        return 0
+    failures = check(played, read_exemptions(arguments.release / "exceptions.txt"))
+    print(*failures, f"{sum(map(len, played.values()))} commands, {len(failures)} failures", sep="\n")
+    return 1 if failures else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
