@@ -168,7 +168,7 @@ public sealed class TxnLogReader : IDisposable
             return End(torn: false);
         var max = Math.Max(TxnLogFormat.MaxGroup, TxnLogFormat.RecordLength(_maxLength));
         if (end - Position > max)
-            throw Damaged($"an incomplete record, and {end - Position} bytes from there on, which is more than one write");
+            throw Damaged($"an invalid record, and {end - Position} bytes from there on, which is more than one write");
         var tear = new TxnLogTear(Peek(Position, end - Position), Position, endsFile: end == _length, _maxLength, _last);
         var damage = tear.FindDamage(out var isFollowed);
         IsFollowed = isFollowed;

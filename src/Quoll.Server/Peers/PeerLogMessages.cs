@@ -44,7 +44,8 @@ internal static partial class PeerLogMessages
     [LoggerMessage(84, LogLevel.Warning,
         "the data directory {Directory} has an ensemble configuration and no data: its disk was lost. "
         + "This server does not vote until a leader "
-        + "has sent it all data. If it is to be new, stop it and delete {File}")]
+        + "has sent it all data. If it is to be new, stop it and delete {File}. With db.autocreate=false, also "
+        + "create the file initialize in dataLogDir")]
     public static partial void LostMember(this ILogger logger, string directory, string file);
 
     [LoggerMessage(75, LogLevel.Warning,
