@@ -34,6 +34,9 @@ internal static class ApplicationLogin
         {
             var settings = new ZooKeeperSettings();
             SettingsSection.Read(section, settings);
+
+            // The provider creates no znodes.
+            settings.UnknownKeys.RemoveAll(key => key.ConcernsAcl);
             settings.Validate();
             return settings;
         }

@@ -13,7 +13,7 @@ internal sealed record UnknownKey(string Path, string Name, bool IsFalse)
         @"\b(use|enable|require|m)?(tls|ssl)|\b(cert|certificate|secure$|(key|trust) ?store|(ca|key) ?file)\b";
 
     private const string SaslWords = @"\b(use|enable|require)?(sasl|kerberos|keytab|jaas)";
-    private const string AclWords = @"\b(default)?acls?\b";
+    private const string AclWords = @"\b(default)?acls?($| ?(:|enabled|entries|list|scheme))";
 
     private const string LoginWords = @"^(user|secret)$|"
         + @"\b(auth|authentication|credentials?|digest|login|password|pwd|user ?name)"
@@ -21,6 +21,8 @@ internal sealed record UnknownKey(string Path, string Name, bool IsFalse)
 
     private static readonly string[] Protecting =
         ["Digest", "Sasl", "DefaultAcl", "Tls", "TlsCaFile", "TlsCertificateFile", "TlsKeyFile", "TlsKeyPassword"];
+
+    public bool ConcernsAcl => Has(AclWords);
 
     /// <summary>True if the key seems to ask for TLS, a login or an ACL that the client would not have.</summary>
     /// <remarks>A program may read a key such as <c>Password</c> itself, and set the login in its code.</remarks>

@@ -122,7 +122,7 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
         FormatException or ArgumentException => Cli.ExitCode.Usage,
         ZooKeeperException refusal => Errors.ToExitCode(refusal),
         ShellException or CopyException or IOException or UnauthorizedAccessException => Cli.ExitCode.Refused,
-        StorageException or InvalidDataException => Cli.ExitCode.Refused,
+        StorageException or InvalidDataException or OutOfMemoryException => Cli.ExitCode.Refused,
         OperationCanceledException when stop.IsCancellationRequested => Cli.ExitCode.Interrupted,
         _ => null,
     };
@@ -134,6 +134,7 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
         var message = e switch
         {
             OperationCanceledException => null,
+            OutOfMemoryException => "The command has run out of memory.",
             ZooKeeperException refusal when IsZkCli => Errors.AsZkCli(refusal),
             ZooKeeperException refusal => Errors.Explain(refusal, _client),
 

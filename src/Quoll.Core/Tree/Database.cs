@@ -11,10 +11,12 @@ namespace Quoll.Core.Tree;
 internal sealed class Database
 {
     public static ReadOnlySpan<byte> ConfigPath => "/zookeeper/config"u8;
+    private const int RoomForLocks = 1 << 20;
     private const int DigestHistoryInterval = 128;
     private const int DigestHistoryLength = 1024;
     private static readonly AclRow[] ReadOnlyToAll = [new(Permissions.Read, "world", "anyone")];
     private bool _beganOversized;
+    private long? _leastLimit;
 
     public Database(PeerOptions options)
     {
@@ -39,7 +41,7 @@ internal sealed class Database
     /// <summary>The size up to which this server, as the leader, lets the tree grow.</summary>
     public long TreeLimit => Math.Max(
         TreeSize.LimitOf(Tree, Options.Memory),
-        IsOversized ? TreeSize.SizeThatFills(Tree, Options.Memory.OversizedTree) : 0);
+        IsOversized ? Math.Max(TreeSize.SizeThatFills(Tree, Options.Memory.OversizedTree), _leastLimit ?? 0) : 0);
 
     public Quotas Quotas { get; }
 
@@ -77,7 +79,13 @@ internal sealed class Database
     public Queue<(Zxid Zxid, ulong Digest)> DigestHistory { get; } = new();
 
     /// <summary>An oversized tree keeps its limit from now on, so that it can shrink and grow again.</summary>
-    public void OnServing() => _beganOversized = IsOversized;
+    public void OnServing()
+    {
+        _beganOversized = IsOversized;
+
+        // A tree that was loaded even above that limit has been served elsewhere, and must still take locks.
+        _leastLimit ??= IsOversized && Tree.Size > TreeLimit ? Tree.Size + RoomForLocks : 0;
+    }
 
     /// <summary>
     /// Writes the ensemble's configuration to <c>/zookeeper/config</c>. This is not a transaction: each server writes its own, and the

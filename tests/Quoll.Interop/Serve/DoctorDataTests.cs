@@ -87,7 +87,7 @@ public sealed class DoctorDataTests
         for (var index = 0; index < 48; index++)
             Assert.Equal(0, (await session.CreateAsync($"/{index}", new string('x', 1_000_000))).Error);
         await server.StopAsync();
-        string[] quoll = ["DOTNET_GCHeapHardLimit=0x2000000", ServerCommand.QuollProgram];
+        string[] quoll = ["DOTNET_GCHeapHardLimit=2000000", ServerCommand.QuollProgram];
 
         var start = await PackagingScript.RunAsync(new("env", [.. quoll, "serve", server.ConfigFile]));
         var replay = await PackagingScript.RunAsync(new("env", [.. quoll, "doctor", server.ConfigFile, "--replay"]));

@@ -63,6 +63,7 @@ public sealed class ProtectedSettingsTests : IAsyncLifetime
     {
         _settings["ZooKeeper:ConnectionString"] = same ? $"{_zk.ConnectionString}/app" : "elsewhere:2181";
         _settings["ZooKeeper:Digest"] = "bob:secret";
+        _settings["ZooKeeper:NodeAcl"] = "read by the program itself";
 
         Add(options => options.Client.Digest = own);
 

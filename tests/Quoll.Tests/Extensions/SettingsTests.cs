@@ -37,7 +37,7 @@ public sealed class SettingsTests
         Assert.Contains(message, Record.Exception(() => Read(settings))?.Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("LockPath=/locks Paths:Orders=/orders Ttl=5")]
+    [InlineData("LockPath=/locks Paths:Orders=/orders Ttl=5 AclCacheSeconds=5")]
     [InlineData("OraclePath=/a AccessLog=b Author=c UsersPath=/d LoginLockPath=/e")]
     [InlineData("UseTls=false")]
     [InlineData("West:ConnectionString=west West:Digest=bob:secret")]

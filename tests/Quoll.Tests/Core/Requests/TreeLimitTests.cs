@@ -71,6 +71,20 @@ public sealed class TreeLimitTests
     }
 
     [Fact]
+    public void A_tree_that_is_loaded_above_both_limits_still_takes_locks_but_hardly_grows()
+    {
+        Fill();
+        var limits = new MemoryLimits { TreeSize = Limit / 4, OversizedTree = Limit / 2 };
+        var options = _server.Options with { Memory = limits };
+        var client = new PeerDriver(options, _server.Replay(new RecoveredState(options))).Connect();
+
+        client.Do(Ask.Create("/lock-", mode: CreateMode.EphemeralSequential));
+        client.Do(Ask.Create("/a", new string('x', 600_000)));
+
+        Assert.Equal(ErrorCode.SystemError, client.ErrorOf(Ask.Create("/b", new string('x', 600_000))));
+    }
+
+    [Fact]
     public void The_size_returns_to_what_it_was()
     {
         var (client, empty) = (_server.Connect(), Tree.Size);
