@@ -18,8 +18,8 @@ import transcript
 HERE = Path(__file__).resolve().parent
 REASONS = ("corrected: ", "security: ", "conflict: ")
 
-# Each transcript has its own ports and file system, and its servers end with it.
-ISOLATED = ["unshare", "--net", "--uts", "--pid", "--mount-proc", "--kill-child"]
+# Each transcript has its own ports and file system, and its servers end with it, or with this program.
+ISOLATED = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--uts", "--pid", "--mount-proc", "--kill-child"]
 
 
 @dataclass(frozen=True)
