@@ -79,7 +79,7 @@ public sealed class ForeignContenderTests : IAsyncLifetime
             await using var held = await acquire(default).AsTask().WaitAsync(TimeSpan.FromSeconds(30));
 
             Assert.Equal(held.Path, (await new LeaderElection(_client, queue).GetLeaderAsync())?.Path);
-            Assert.Single(await new DistributedLock(_client, queue).GetContendersAsync());
+            Assert.Single(await new LeaderElection(_client, queue).GetCandidatesAsync());
         }
     }
 
