@@ -88,7 +88,8 @@ public sealed class DistributedSemaphore
     /// </summary>
     public async ValueTask<IReadOnlyList<LockContender>> GetContendersAsync(CancellationToken cancellationToken = default)
     {
-        var leases = await Contenders.ListAsync(_client, _plan.Path, _plan.Kind, cancellationToken).ConfigureAwait(false);
+        var leases = await Contenders.ListAsync(_client, _plan.Path, _plan.Kind, cancellationToken)
+            .ConfigureAwait(false);
         return [.. leases.Select((lease, place) => lease with { IsHolder = place < Leases })];
     }
 

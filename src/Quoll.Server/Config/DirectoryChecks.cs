@@ -31,7 +31,7 @@ internal static class DirectoryChecks
     private static void CheckDirectory(Place place, bool mayCreate, ConfigReport report)
     {
         if (File.Exists(place.Path))
-            report.Error(place.Setting, $"{place.Setting.Key}={place.Path}: expected a directory, but it is a file or a broken link");
+            report.Error(place.Setting, $"{place.Setting.Key}={place.Path}: it is a file or a broken link");
         else if (!mayCreate && !Directory.Exists(Path.Combine(place.Path, Version)))
             report.Error(place.Setting, $"{place.Setting.Key}={place.Path}: {Version} in it does not exist, and datadir.autocreate=false");
     }

@@ -16,11 +16,12 @@ public sealed class RecipeServers : IAsyncDisposable
     private const string KeepContainers = "znode.container.checkIntervalMs=86400000";
 
     // Apache's server reads that setting only from a system property.
-    private readonly Lazy<Task<ServerProcess>> _apache = new(() => ServerProcess.StartAsync(
-        ServerKind.Apache, new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = $"-D{KeepContainers}" }));
+    private static readonly Dictionary<string, string> Flags = new() { ["JAVA_TOOL_OPTIONS"] = $"-D{KeepContainers}" };
+
+    private readonly Lazy<Task<ServerProcess>> _apache = new(() => ServerProcess.StartAsync(ServerKind.Apache, Flags));
 
     private readonly Lazy<Task<EnsembleRun>> _quoll = new(() => EnsembleRun.StartAsync(
-        new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll) { Settings = [KeepContainers] }));
+        new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll) { Environment = _ => Flags }));
 
     private int _roots;
 
