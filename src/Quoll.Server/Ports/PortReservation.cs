@@ -28,9 +28,14 @@ internal sealed class PortReservation : IDisposable
         }
     }
 
-    /// <summary>.NET binds with SO_REUSEADDR, with which another server could still listen on these ports.</summary>
-    public void KeepOthersOut() =>
-        _sockets.ForEach(socket => socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, 0));
+    /// <summary>On Linux, .NET binds with SO_REUSEADDR, so another server could still listen on these ports.</summary>
+    public void KeepOthersOut()
+    {
+        if (!OperatingSystem.IsLinux())
+            return;
+        foreach (var socket in _sockets)
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, 0);
+    }
 
     public void Dispose() => _sockets.ForEach(socket => socket.Dispose());
 
