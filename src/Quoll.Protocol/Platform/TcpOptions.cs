@@ -22,6 +22,13 @@ internal static class TcpOptions
             socket.SetRawSocketOption(Tcp, MaxRetransmissionOfWindows, BitConverter.GetBytes(seconds));
     }
 
+    /// <summary>On Linux, .NET binds with SO_REUSEADDR, so another process could still listen on the port.</summary>
+    public static void MakeExclusive(this Socket bound)
+    {
+        if (OperatingSystem.IsLinux())
+            bound.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, 0);
+    }
+
     /// <summary>The bytes that the other side has acknowledged; always 0 on other systems than Linux.</summary>
     public static long AcknowledgedBytes(this Socket socket)
     {

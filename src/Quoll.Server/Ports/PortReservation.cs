@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Ports;
 
@@ -28,14 +29,8 @@ internal sealed class PortReservation : IDisposable
         }
     }
 
-    /// <summary>On Linux, .NET binds with SO_REUSEADDR, so another server could still listen on these ports.</summary>
-    public void KeepOthersOut()
-    {
-        if (!OperatingSystem.IsLinux())
-            return;
-        foreach (var socket in _sockets)
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, 0);
-    }
+    /// <summary>Keeps other servers from listening on these ports.</summary>
+    public void KeepOthersOut() => _sockets.ForEach(socket => socket.MakeExclusive());
 
     public void Dispose() => _sockets.ForEach(socket => socket.Dispose());
 
