@@ -1,6 +1,3 @@
-using Quoll.Protocol;
-using Quoll.Protocol.Jute;
-using Quoll.Protocol.Records;
 using Quoll.Simulator.Checks;
 using Quoll.Simulator.Clients;
 
@@ -59,7 +56,7 @@ public sealed class ElectionRun
         _writers.ForEach(writer => writer.Stop());
         _simulation.Run(2_000);
         if (_simulation.Violations.Count == 0)
-            CheckChanges();
+            WriterChecker.Check(_simulation, _writers, _hasLocalSessions);
         return _simulation.Violations;
     }
 
@@ -174,44 +171,5 @@ public sealed class ElectionRun
 
         leader.Kill();
         _simulation.After(_simulation.Between(1_000, 100_000), leader.Start);
-    }
-
-    private void CheckChanges()
-    {
-        var runs = _simulation.Ledger.Committed.ToLookup(ValueIn);
-        foreach (var session in _writers.SelectMany(writer => writer.Changes).GroupBy(change => change.Session))
-        {
-            var last = 0L;
-            foreach (var change in session)
-            {
-                long[] zxids = [.. runs[change.Value]];
-                var isConfirmed = change is { Returned: not null, Error: ErrorCode.Ok };
-                if (isConfirmed ? !zxids.SequenceEqual([change.Zxid]) : zxids.Length > 1)
-                {
-                    _simulation.Report(
-                        $"{change}, answered with 0x{change.Zxid:x}, runs as [{string.Join(", ", zxids.Select(Hex))}]");
-                }
-
-                if (zxids is not [var zxid])
-                    continue;
-                if (zxid < last)
-                    _simulation.Report($"{change} runs as {Hex(zxid)}, before an earlier change of its session");
-                last = zxid;
-                LateChanges.Check(_simulation, change, zxid, _hasLocalSessions);
-            }
-        }
-    }
-
-    private static string Hex(long zxid) => $"0x{zxid:x}";
-
-    private string? ValueIn(long zxid)
-    {
-        var reader = new JuteReader(_simulation.Ledger.Entries[zxid].Txn);
-        return (OpCode)TxnHeader.Read(ref reader).Type switch
-        {
-            OpCode.SetData => SetDataTxn.Read(ref reader).Data.ToString(),
-            OpCode.Create or OpCode.Create2 => CreateTxn.Read(ref reader).Data.ToString(),
-            _ => null,
-        };
     }
 }

@@ -4,6 +4,7 @@ using Quoll.Simulator;
 using Quoll.Simulator.Mutants;
 using Quoll.Simulator.Operators;
 using Quoll.Simulator.Programs;
+using Quoll.Simulator.Slow;
 
 var seconds = new Option<int>("--seconds") { Description = "simulated seconds of each run", DefaultValueFactory = _ => 60 };
 var servers = new Option<int>("--servers") { Description = "voting servers", DefaultValueFactory = _ => 3 };
@@ -64,7 +65,16 @@ SeedLoop.Define(elections, (_, seed) =>
     return new SeedResult($"{run.Kept} connections kept", violations, run.Trace);
 });
 
-foreach (var command in (Command[])[programs, operators, silence, sessions, elections, MutantCommand.Create()])
+var hardship = new Option<Hardship?>("--only") { Description = "the hardship of all rounds" };
+var slow = new Command("slow", "Slows down lines, disks and processors, and changes timeouts.") { seconds, hardship };
+SeedLoop.Define(slow, (parsed, seed) =>
+{
+    var run = new SlowRun(seed, parsed.GetValue(hardship));
+    var violations = run.Run();
+    return new SeedResult(string.Join(' ', run.Met), violations, run.Trace);
+});
+
+foreach (var command in (Command[])[programs, operators, silence, sessions, elections, slow, MutantCommand.Create()])
     root.Subcommands.Add(command);
 return await root.Parse(args).InvokeAsync();
 

@@ -28,6 +28,9 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
     /// <summary>The factor by which the disk is slower than usual.</summary>
     public int Slowness { get; set; } = 1;
 
+    /// <summary>A further time (µs) for each fsync of the log. What arrives meanwhile waits for the next one.</summary>
+    public int SyncTime { get; set; }
+
     /// <summary>The disk hangs: it neither writes nor syncs.</summary>
     public bool IsHung
     {
@@ -76,7 +79,8 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
         {
             _logBusy = true;
             var time = simulation.Between(100, simulation.Chance(0.02) ? 50_000 : 2_000);
-            After(time * Slowness, RunLog);
+            var batch = SyncTime > 0 ? _queue.ForLog.Count : int.MaxValue;
+            After((time * Slowness) + SyncTime, () => RunLog(batch));
         }
 
         if (_queue.ForSnapshots.Count > 0 && !_snapshotBusy)
@@ -139,10 +143,10 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
         });
     }
 
-    private void RunLog()
+    private void RunLog(int batch)
     {
         _logBusy = false;
-        for (var count = _queue.ForLog.Count; count > 0; count--)
+        for (var count = Math.Min(batch, _queue.ForLog.Count); count > 0; count--)
         {
             var effect = _queue.ForLog.First();
             if (effect.Kind != DiskEffectKind.Append)
@@ -184,7 +188,7 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
     private void WaitForRoom()
     {
         _logBusy = true;
-        After(LookAgain, RunLog);
+        After(LookAgain, () => RunLog(int.MaxValue));
     }
 
     private void RunSnapshots()

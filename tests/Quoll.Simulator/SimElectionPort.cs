@@ -123,7 +123,7 @@ internal sealed class SimElectionPort(
     private void Dial(SimServer server, long number, IReadOnlyList<(string Host, int Port)> addresses)
     {
         var life = server.Life;
-        simulation.After(simulation.Between(200, 5_000), () =>
+        simulation.After(simulation.Between(200, 5_000) + (2 * simulation.Network.DelayOf(server.Id, number)), () =>
         {
             if (server.Life != life)
                 return;
@@ -163,7 +163,7 @@ internal sealed class SimElectionPort(
             return;
         }
 
-        end.LastArrival = Math.Max(end.LastArrival + 1, simulation.Now + simulation.Between(50, 1_500));
+        end.LastArrival = Math.Max(end.LastArrival + 1, simulation.Now + DelayOf(end) + simulation.Between(50, 1_500));
         simulation.After(end.LastArrival - simulation.Now, () =>
         {
             if (end.Far.IsClosed)
@@ -204,8 +204,10 @@ internal sealed class SimElectionPort(
                 contacts.OnDialEnded(other, Now);
         });
         if (!IsStuck(end))
-            simulation.After(simulation.Between(10, 500), () => Close(end.Far));
+            simulation.After(DelayOf(end) + simulation.Between(10, 500), () => Close(end.Far));
     }
+
+    private int DelayOf(End end) => simulation.Network.DelayOf(end.Server.Id, end.Far.Server.Id);
 
     private bool IsStuck(End end) => end.IsForgotten || isMute(end.Server.Id, end.Far.Server.Id);
 

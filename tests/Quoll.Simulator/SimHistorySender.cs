@@ -60,11 +60,14 @@ internal sealed class SimHistorySender(
         while (end.Life == end.Server.Life && chunks.TryDequeue(out var chunk))
         {
             transmit(end, chunk);
-            if (!simulation.Traits.HistoryIsSlow || chunks.Count == 0)
+            if (!(simulation.Traits.HistoryIsSlow || simulation.IsSlow) || chunks.Count == 0)
                 continue;
             if (!end.Closed)
                 end.Server.Do(peer => peer.OnSending(end.Link!));
-            simulation.After(SlowChunkTime, () => Stream(end, chunks));
+            if (simulation.IsSlow)
+                simulation.Network.WhenSent(end, () => Stream(end, chunks));
+            else
+                simulation.After(SlowChunkTime, () => Stream(end, chunks));
             return;
         }
 

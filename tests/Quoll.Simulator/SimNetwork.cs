@@ -2,6 +2,7 @@ using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Core.Quorum;
 using Quoll.Core.Zab;
+using Quoll.Simulator.Slow;
 
 namespace Quoll.Simulator;
 
@@ -27,12 +28,21 @@ internal sealed class SimLinkEnd(SimServer server)
 
     /// <summary>The arrival time of the last message that is under way to this side.</summary>
     public long LastArrival { get; set; }
+
+    /// <summary>The bytes that have arrived, and wait for a step of the server.</summary>
+    public int Arrived { get; set; }
+
+    public int Unread => Arrived + Inbox.Count;
+
+    /// <summary>In the slow world, this side sends nothing before this time, as after lost segments.</summary>
+    public long StalledUntil { get; set; }
 }
 
 /// <summary>
 /// The network between servers. It delays messages, and it fails in two ways. Either connections break, and both sides are notified, as
 /// when a machine refuses them. Or messages are blocked silently, in one direction or both, as when a cable is cut. Then they wait, as in
-/// TCP, until the network is repaired or the connection is closed.
+/// TCP, until the network is repaired or the connection is closed. In the slow world, bytes first pass a
+/// <see cref="SimLine"/>.
 /// </summary>
 internal sealed class SimNetwork
 {
@@ -49,6 +59,7 @@ internal sealed class SimNetwork
     private readonly HashSet<(long, long)> _mute = [];
     private readonly HashSet<long> _closedPorts = [];
     private readonly List<(SimLinkEnd To, Action What)> _held = [];
+    private readonly Dictionary<(long, long), SimLine> _lines = [];
 
     public SimNetwork(Simulation simulation)
     {
@@ -71,6 +82,34 @@ internal sealed class SimNetwork
     /// <inheritdoc cref="SimElectionPort.OnMembers"/>
     public void OnMembers(SimServer server, IEnumerable<Member> members) => _election.OnMembers(server, members);
 
+    public SimLine LineOf(SimServer from, SimServer to) => LineOf(from.Id, to.Id);
+
+    /// <summary>The time (µs) that the distance between two servers adds to each message.</summary>
+    public int DelayOf(long from, long to) => _simulation.IsSlow ? LineOf(from, to).Delay : 0;
+
+    /// <summary>Runs an action when all bytes that were transmitted so far have left this side.</summary>
+    public void WhenSent(SimLinkEnd end, Action then)
+    {
+        if (_simulation.IsSlow)
+            LineOf(end.Server, end.Other.Server).Send(end, [], then);
+        else
+            then();
+    }
+
+    /// <summary>Breaks one connection, or stalls one of its directions for up to so many microseconds.</summary>
+    public void HarmOneLink(int maxStall)
+    {
+        if (_ends.Count == 0)
+            return;
+        var end = _simulation.AnyOf(_ends);
+        var stall = _simulation.Chance(0.7) ? _simulation.Between(1, maxStall) : 0;
+        var harm = stall > 0 ? $"stalls for {stall / 1000} ms" : "breaks";
+        _simulation.Say($"a connection from {end.Server.Id} to {end.Other.Server.Id} {harm}");
+        end.StalledUntil = _simulation.Now + stall;
+        if (stall == 0)
+            Break(end);
+    }
+
     public void OnStarted(SimServer server)
     {
         if (_simulation.Election == ElectionAlgorithm.Fast)
@@ -82,7 +121,13 @@ internal sealed class SimNetwork
     public void OnStopped(SimServer server)
     {
         foreach (var end in _ends.Where(end => end.Server == server).ToList())
-            Break(end);
+        {
+            if (_simulation.IsSlow)
+                HangUp(end);
+            else
+                Break(end);
+        }
+
         _election.OnStopped(server);
     }
 
@@ -133,6 +178,7 @@ internal sealed class SimNetwork
         _closedPorts.Clear();
         _blocked.Clear();
         _mute.Clear();
+        _ends.ForEach(end => end.StalledUntil = 0);
         _election.Heal();
         var held = _held.ToList();
         _held.Clear();
@@ -164,11 +210,27 @@ internal sealed class SimNetwork
                 break;
             case PeerEffectKind.Close when effect.Link!.Host is SimLinkEnd end:
                 end.Closed = true;
-                InOrder(end, () => Arrive(end.Other, () => Break(end)));
+                InOrder(end, () => WhenSent(end, () => HangUp(end)));
                 _simulation.After(CloseTimeout, () => Break(end));
                 break;
         }
     }
+
+    private SimLine LineOf(long from, long to)
+    {
+        if (!_lines.TryGetValue((from, to), out var line))
+            _lines[(from, to)] = line = new SimLine(_simulation, Propagate);
+        return line;
+    }
+
+    // The end of a connection follows its bytes, also while those wait for a busy server.
+    private void HangUp(SimLinkEnd end) => Arrive(end.Other, () =>
+    {
+        if (_simulation.IsSlow && end.Other.Life == end.Other.Server.Life)
+            end.Other.Server.Do(_ => Break(end));
+        else
+            Break(end);
+    });
 
     private bool CanReach(SimServer from, SimServer to) =>
         from.Peer?.State is not null && to.Peer?.State is not null && Open(from.Id, to.Id) && Open(to.Id, from.Id);
@@ -180,7 +242,7 @@ internal sealed class SimNetwork
     private void Connect(SimServer from, Link link, long to, Func<QuorumPeer, SimLinkEnd, Link> tell)
     {
         var life = from.Life;
-        _simulation.After(_simulation.Between(100, 2_000), () =>
+        _simulation.After(_simulation.Between(100, 2_000) + (2 * DelayOf(from.Id, to)), () =>
         {
             if (life != from.Life)
                 return;
@@ -216,6 +278,14 @@ internal sealed class SimNetwork
 
     private void Transmit(SimLinkEnd end, byte[] bytes)
     {
+        if (_simulation.IsSlow)
+            LineOf(end.Server, end.Other.Server).Send(end, bytes);
+        else
+            Propagate(end, bytes);
+    }
+
+    private void Propagate(SimLinkEnd end, byte[] bytes)
+    {
         var cut = _simulation.Traits.SplitsPackets ? _simulation.Random.Next(bytes.Length) : 0;
         if (cut > 0)
         {
@@ -245,6 +315,7 @@ internal sealed class SimNetwork
         }
 
         var delay = _simulation.Between(50, _simulation.Chance(0.05) ? 20_000 : 1_000);
+        delay += DelayOf(to.Other.Server.Id, to.Server.Id);
         to.LastArrival = Math.Max(to.LastArrival + 1, _simulation.Now + delay);
         _simulation.After(to.LastArrival - _simulation.Now, what);
     }
@@ -253,8 +324,10 @@ internal sealed class SimNetwork
     {
         if (to.Closed || to.Life != to.Server.Life)
             return;
+        to.Arrived += bytes.Length;
         to.Server.Do(_ =>
         {
+            to.Arrived -= bytes.Length;
             if (to.Closed)
                 return;
             to.Inbox.AddRange(bytes);

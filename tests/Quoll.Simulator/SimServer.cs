@@ -5,6 +5,7 @@ using Quoll.Core.Requests;
 using Quoll.Hosting;
 using Quoll.Simulator.Checks;
 using Quoll.Simulator.Clients;
+using Quoll.Simulator.Slow;
 using Quoll.Storage;
 
 namespace Quoll.Simulator;
@@ -108,6 +109,11 @@ internal sealed class SimServer
 
     /// <summary>The end of the current or the last pause.</summary>
     public long PausedUntil { get; private set; }
+
+    /// <summary>In the slow world: the end of the last step. Its messages leave then, and inputs wait for it.</summary>
+    public long BusyUntil { get; private set; }
+
+    public StepCost Cost { get; } = new();
 
     public PeerOptions Options { get; private set; }
 
@@ -294,7 +300,7 @@ internal sealed class SimServer
     {
         var (state, report) = DirectoryOpener.Open(Files, Options, Lanes);
         OnRead(state);
-        PausedUntil = 0;
+        PausedUntil = BusyUntil = 0;
         Rules.OnStarted();
         _simulation.Network.Names.OnStarted(this);
 
@@ -350,11 +356,22 @@ internal sealed class SimServer
     {
         while (Peer is { } peer)
         {
+            if (_simulation.IsSlow)
+                Spend(Cost.Measure(peer));
             Dispatch(peer.Outbox);
             if (Peer is null || !peer.HasMore)
                 break;
             peer.Advance(Clock, WallClock);
         }
+    }
+
+    private void Spend(long microseconds)
+    {
+        if (microseconds == 0)
+            return;
+        BusyUntil = Math.Max(BusyUntil, _simulation.Now) + microseconds;
+        PausedUntil = Math.Max(PausedUntil, BusyUntil);
+        _simulation.After(BusyUntil - _simulation.Now, Resume);
     }
 
     private void Dispatch(Outbox outbox)

@@ -25,15 +25,17 @@ internal sealed class Simulation
     /// <param name="election">The algorithm of elections.</param>
     /// <param name="withOptions">True if servers may use options that are off by default.</param>
     /// <param name="changesMembers">Change the members whatever the seed says, unless other traits exclude that.</param>
+    /// <param name="isSlow">See <see cref="IsSlow"/>.</param>
     public Simulation(
         int seed, int servers, int observers = 0, ElectionAlgorithm election = ElectionAlgorithm.Fast, bool withOptions = false,
-        bool changesMembers = false)
+        bool changesMembers = false, bool isSlow = false)
     {
         Random = new Random(seed);
         Election = election;
+        IsSlow = isSlow;
         var members = Enumerable.Range(1, servers + observers)
             .Select(id => new Member(id, [new MemberAddress($"host{id}", 2888, 3888)], id > servers, null, 2181));
-        Traits = new Traits(seed, observers > 0, withOptions, changesMembers);
+        Traits = new Traits(seed, observers > 0, withOptions, changesMembers, isSlow);
 
         // With five, both groups must agree: the first three servers, and the others.
         var hasWeights = Traits.HasWeights && servers >= 3;
@@ -51,6 +53,9 @@ internal sealed class Simulation
 
     /// <summary>An operator may let histories diverge (<see cref="Operators.OperatorRun"/>).</summary>
     public bool HasOperator { get; init; }
+
+    /// <summary>Lines have a bandwidth and a length, and steps take time (<see cref="Slow.SlowRun"/>).</summary>
+    public bool IsSlow { get; }
 
     /// <summary>From now on, no server acts as Apache's do.</summary>
     public bool AreAllQuoll { get; set; }
@@ -140,6 +145,8 @@ internal sealed class Simulation
     }
 
     public long Between(int least, int max) => Random.Next(least, max + 1);
+
+    public T AnyOf<T>(IReadOnlyList<T> values) => values[Random.Next(values.Count)];
 
     public bool Chance(double chance) => Random.NextDouble() < chance;
 

@@ -10,15 +10,16 @@ internal sealed class Traits
     /// <param name="hasObservers">True if there are observers.</param>
     /// <param name="withOptions">True if servers may use options that are off by default, and clients may stop making changes.</param>
     /// <param name="changesMembers">See <see cref="MembersChange"/>.</param>
-    public Traits(int seed, bool hasObservers, bool withOptions, bool changesMembers = false)
+    /// <param name="isSlow">Leave out the traits under which leases promise less, or which imitate slow lines.</param>
+    public Traits(int seed, bool hasObservers, bool withOptions, bool changesMembers, bool isSlow)
     {
         var random = new Random(~seed);
         FollowersServeObservers = hasObservers && seed % 2 == 0;
-        OtherMakes = random.Next(3) == 0;
+        OtherMakes = random.Next(3) == 0 && !isSlow;
         SnapCount = random.Next(3) == 0 ? 30 : 120;
         ClientsTellEachOther = random.Next(4) == 0;
-        ClocksDiffer = random.Next(3) == 0;
-        HistoryIsSlow = random.Next(5) == 0;
+        ClocksDiffer = random.Next(3) == 0 && !isSlow;
+        HistoryIsSlow = random.Next(5) == 0 && !isSlow;
         if (!withOptions)
         {
             EventsLackZxids = random.Next(2) == 0;

@@ -82,11 +82,7 @@ internal sealed class Scribe(Simulation simulation, SimServer server, string nam
             return;
         _open = false;
         _connection = new SimConnection(simulation, server, this);
-        _connection.Connect(Wire.Encode((ref writer) =>
-        {
-            writer.Write(new ConnectRequest(0, 0, 4000, 0, new byte[16]));
-            writer.WriteBool(false);
-        }));
+        _connection.Connect(Wire.Connect(0, 4000, 0, new byte[16]));
     }
 
     private void Create(string path) => _connection?.Send(

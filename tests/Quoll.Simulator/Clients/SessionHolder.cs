@@ -10,7 +10,8 @@ namespace Quoll.Simulator.Clients;
 /// </summary>
 /// <param name="simulation">The simulation.</param>
 /// <param name="timeout">The session's timeout, in milliseconds.</param>
-internal sealed class SessionHolder(Simulation simulation, int timeout) : ISimClient
+/// <param name="moves">Sometimes it resumes its session elsewhere, without telling its server.</param>
+internal sealed class SessionHolder(Simulation simulation, int timeout, bool moves = false) : ISimClient
 {
     private SimConnection? _connection;
     private SimServer? _server;
@@ -35,7 +36,7 @@ internal sealed class SessionHolder(Simulation simulation, int timeout) : ISimCl
             return;
         if (simulation.Chance(0.02))
             Die();
-        if (_connection is not { IsAlive: true })
+        if (_connection is not { IsAlive: true } || (moves && simulation.Chance(_open ? 0.15 : 0.01)))
             Connect();
         else if (_open)
             Ping();
@@ -87,15 +88,13 @@ internal sealed class SessionHolder(Simulation simulation, int timeout) : ISimCl
 
     private void Connect()
     {
+        if (moves)
+            _connection?.Abandon();
         (_connection, _open, _waitsSince) = (null, false, simulation.Now);
         _server = simulation.Servers[simulation.Random.Next(simulation.Servers.Count)];
         if (_server.Peer is null)
             return;
         _connection = new SimConnection(simulation, _server, this);
-        _connection.Connect(Wire.Encode((ref writer) =>
-        {
-            writer.Write(new ConnectRequest(0, 0, timeout, _session, _password));
-            writer.WriteBool(false);
-        }));
+        _connection.Connect(Wire.Connect(0, timeout, _session, _password));
     }
 }

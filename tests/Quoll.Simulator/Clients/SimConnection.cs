@@ -238,7 +238,8 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     private void Down(Action what)
     {
-        _lastDown = Math.Max(_lastDown + 1, Math.Max(_lineIsFree, simulation.Now) + simulation.Between(20, 500));
+        var leavesAt = Math.Max(Math.Max(_lineIsFree, server.BusyUntil), simulation.Now);
+        _lastDown = Math.Max(_lastDown + 1, leavesAt + simulation.Between(20, 500));
         simulation.After(_lastDown - simulation.Now, () =>
         {
             if (!_closed)

@@ -27,6 +27,12 @@ internal static class Wire
         return buffer.WrittenSpan.ToArray();
     }
 
+    public static byte[] Connect(long lastZxid, int timeout, long session, byte[] password) => Encode((ref writer) =>
+    {
+        writer.Write(new ConnectRequest(0, lastZxid, timeout, session, password));
+        writer.WriteBool(false);
+    });
+
     public static byte[] Request(Operation operation) => Encode((ref writer) =>
     {
         writer.Write(new RequestHeader(operation.Xid, (int)operation.Op));

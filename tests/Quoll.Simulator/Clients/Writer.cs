@@ -8,7 +8,7 @@ namespace Quoll.Simulator.Clients;
 /// A client that keeps a few changes under way, each with a value of its own. As kazoo does, it counts its requests
 /// from one on each connection, and waits for as long as the connection is open.
 /// </summary>
-internal sealed class Writer(Simulation simulation, int number) : ISimClient
+internal sealed class Writer(Simulation simulation, int number, int maxPause = 40_000) : ISimClient
 {
     private const int Timeout = 6_000;
     private const int MaxOutstanding = 4;
@@ -40,11 +40,18 @@ internal sealed class Writer(Simulation simulation, int number) : ISimClient
         if (_connection is not { IsAlive: true })
             MoveTo(simulation.Servers[simulation.Random.Next(simulation.Servers.Count)]);
         else if (Open is not null && _outstanding.Count < MaxOutstanding)
-            Send();
-        simulation.After(simulation.Between(200, 40_000), Begin);
+            Send(AnyOperation());
+        simulation.After(simulation.Between(200, maxPause), Begin);
     }
 
     public void Stop() => _stopped = true;
+
+    /// <summary>Sends many large changes at once, if the client is connected.</summary>
+    public void SendBulk(int count, int size)
+    {
+        for (var i = 0; i < count && Open is not null; i++)
+            Send(new Operation(OpCode.SetData, "/"), size);
+    }
 
     /// <summary>Resumes the session at a server. The one before is not told.</summary>
     public void MoveTo(SimServer server)
@@ -54,11 +61,7 @@ internal sealed class Writer(Simulation simulation, int number) : ISimClient
         if (server.Peer is null)
             return;
         _connection = new SimConnection(simulation, server, this);
-        _connection.Connect(Wire.Encode((ref writer) =>
-        {
-            writer.Write(new ConnectRequest(0, _lastZxid, Timeout, _session, _password));
-            writer.WriteBool(false);
-        }));
+        _connection.Connect(Wire.Connect(_lastZxid, Timeout, _session, _password));
     }
 
     public void OnLost(SimConnection connection)
@@ -114,16 +117,17 @@ internal sealed class Writer(Simulation simulation, int number) : ISimClient
         }
     }
 
-    private void Send()
+    private Operation AnyOperation() => simulation.Random.Next(200) switch
     {
-        var operation = simulation.Random.Next(200) switch
-        {
-            0 => new Operation(OpCode.Create, "/e-") { Ephemeral = true, Sequential = true },
-            < 20 => new Operation(OpCode.Sync, "/"),
-            _ => new Operation(OpCode.SetData, "/"),
-        };
+        0 => new Operation(OpCode.Create, "/e-") { Ephemeral = true, Sequential = true },
+        < 20 => new Operation(OpCode.Sync, "/"),
+        _ => new Operation(OpCode.SetData, "/"),
+    };
+
+    private void Send(Operation operation, int size = 0)
+    {
         (operation.Client, operation.Session, operation.Xid) = (number, _session, ++_xid);
-        (operation.Invoked, operation.Value) = (simulation.Now, $"c{number}-{Changes.Count}");
+        (operation.Invoked, operation.Value) = (simulation.Now, $"c{number}-{Changes.Count}".PadRight(size));
         if (operation.IsChange)
             Changes.Add(operation);
         _outstanding.Enqueue(operation);

@@ -1,4 +1,5 @@
 using Quoll.Core.Quorum;
+using Quoll.Simulator.Clients;
 
 namespace Quoll.Simulator.Operators;
 
@@ -14,11 +15,13 @@ public sealed class OperatorRun
     private readonly Simulation _simulation;
     private readonly Site _site;
     private readonly bool _isCareful;
+    private readonly bool _losesLockAlone;
 
     public OperatorRun(int seed)
     {
         _simulation = new Simulation(seed, Machines) { HasOperator = true };
         _isCareful = seed % 3 == 0;
+        _losesLockAlone = seed % 6 == 1 && seed > 30 && !_simulation.Traits.OtherMakes;
         _site = new Site(_simulation) { HasFaults = !_isCareful && seed % 2 == 0 };
     }
 
@@ -35,6 +38,8 @@ public sealed class OperatorRun
     public IReadOnlyList<string> Run()
     {
         _site.Begin(AnyList(keeps: null));
+        if (_losesLockAlone)
+            LoseLockAlone();
         Action[] steps = _isCareful ? [EditCarefully] : [Edit, Edit, StartAlone, EmptyDisks, PutBackCopies, ForceShrink];
         for (var left = _simulation.Random.Next(1, 4); left > 0 && _simulation.Violations.Count == 0; left--)
         {
@@ -137,6 +142,40 @@ public sealed class OperatorRun
         RestartAll(servers);
         if (_simulation.Ledger.Leader() is { } leader && _simulation.Chance(0.7))
             RestartAll([leader]);
+    }
+
+    // A session expires on a member that runs alone, and a client sees its lock deleted, without any write. That
+    // server must never serve the session again, unless the operator gives its history up by a command (I14).
+    private void LoseLockAlone()
+    {
+        var survivor = Some()[0];
+        var holder = new DyingClient(_simulation, survivor);
+        _simulation.RunUntil(() => holder.IsDead, DyingClient.Timeout);
+        _site.StopAll();
+        _site.Say($"starts {survivor.Id} alone, until {holder.Path} is deleted");
+        _site.Restart(survivor, _simulation.Chance(0.5) ? null : ConfigOf([survivor.Id], []), ClientUse.None);
+        _simulation.Run(_simulation.Random.Next(2 * DyingClient.Timeout));
+        var rival = new SteadyClient(_simulation, DyingClient.Timeout, survivor) { Path = holder.Path };
+        rival.Begin();
+        if (!_simulation.RunUntil(() => rival.HasSeenNoZnode, 5 * DyingClient.Timeout))
+            _simulation.Report($"server {survivor.Id} runs alone, and keeps the lock of a dead client");
+        rival.Stop();
+        if (_simulation.Chance(0.5))
+            survivor.Crash();
+        var (commands, isSettled) = (Commands, false);
+        Watch();
+        RestartAll(Shuffled(_site.Members));
+        _site.Settle();
+        isSettled = true;
+
+        void Watch()
+        {
+            if (isSettled || Commands > commands)
+                return;
+            if (survivor.ServesChanges && survivor.Peer!.HasSession(holder.Session))
+                _simulation.Report($"session 0x{holder.Session:x} returns after a client has seen its lock deleted");
+            _simulation.After(10_000, Watch);
+        }
     }
 
     private void EmptyDisks()

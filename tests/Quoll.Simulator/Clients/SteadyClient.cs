@@ -1,0 +1,114 @@
+using Quoll.Protocol;
+using Quoll.Protocol.Jute;
+using Quoll.Protocol.Records;
+
+namespace Quoll.Simulator.Clients;
+
+/// <summary>
+/// A healthy client that only reads. As Java's client does with three servers, it waits a third of its timeout for a
+/// handshake and two thirds for an answer, and then tries the next server.
+/// </summary>
+/// <param name="simulation">The simulation.</param>
+/// <param name="timeout">The timeout (ms) that it asks for.</param>
+/// <param name="home">The only server that it knows; null if it knows all.</param>
+internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer? home) : ISimClient
+{
+    private readonly int _askedTimeout = timeout;
+    private int _timeout = timeout;
+    private int _next = simulation.Random.Next(simulation.Servers.Count);
+    private SimConnection? _connection;
+    private byte[] _password = new byte[16];
+    private long _lastZxid;
+    private long? _sentAt;
+    private long _readAt;
+    private int _xid;
+    private bool _stopped;
+
+    public SimServer? Home => home;
+
+    /// <summary>The znode whose existence the client reads.</summary>
+    public string Path { get; init; } = "/";
+
+    public bool HasSeenNoZnode { get; private set; }
+
+    public long Session { get; private set; }
+
+    /// <summary>The connection, once it has a session; otherwise null.</summary>
+    public SimConnection? Open { get; private set; }
+
+    /// <summary>The time at which the last answered request was sent.</summary>
+    public long ServedAt { get; private set; }
+
+    /// <summary>The time (ms) for which the present request or handshake has waited.</summary>
+    public long Waits => (simulation.Now - _sentAt ?? 0) / 1000;
+
+    private bool HasTimedOut =>
+        Open is null ? Waits > _timeout / 3 : (simulation.Now - ServedAt) / 1000 > _timeout * 2 / 3;
+
+    public void Begin()
+    {
+        if (_stopped)
+            return;
+        if (_connection is not { IsAlive: true } || HasTimedOut)
+            Connect();
+        else if (_sentAt is null && simulation.Now >= _readAt)
+            Read();
+        simulation.After(simulation.Between(50_000, 150_000), Begin);
+    }
+
+    public void Stop() => _stopped = true;
+
+    public void OnLost(SimConnection connection)
+    {
+        if (connection == _connection)
+            (_connection, Open) = (null, null);
+    }
+
+    public void OnFrame(byte[] frame)
+    {
+        var reader = new JuteReader(frame);
+        if (Open is null)
+            OnConnected(ConnectResponse.Read(ref reader));
+        else
+            OnReply(ReplyHeader.Read(ref reader));
+    }
+
+    public override string ToString() =>
+        $"session 0x{Session:x} ({_timeout} ms, knows {(home is null ? "all" : $"only {home.Id}")})";
+
+    private void OnConnected(ConnectResponse response)
+    {
+        (Session, _password) = (response.SessionId, response.Password.ToArray()!);
+        if (response.Timeout <= 0)
+            return;
+        (Open, _timeout, ServedAt) = (_connection, response.Timeout, _sentAt!.Value);
+        simulation.Say($"{this} is connected to {Open!.Server}");
+        Read();
+    }
+
+    private void OnReply(ReplyHeader header)
+    {
+        if (header.Xid != _xid || (ErrorCode)header.Error is not (ErrorCode.Ok or ErrorCode.NoNode))
+            return;
+        HasSeenNoZnode |= (ErrorCode)header.Error == ErrorCode.NoNode;
+        (ServedAt, _sentAt, _lastZxid) = (_sentAt!.Value, null, header.Zxid);
+        _readAt = simulation.Now + simulation.Between(100_000, 1_000_000);
+    }
+
+    private void Read()
+    {
+        _sentAt = simulation.Now;
+        Open!.Send(Wire.Request(new Operation(OpCode.Exists, Path) { Xid = ++_xid }), _ => { }, _ => { });
+    }
+
+    private void Connect()
+    {
+        _connection?.Close();
+        (_connection, Open, _sentAt) = (null, null, simulation.Now);
+        var server = home ?? simulation.Servers[_next++ % simulation.Servers.Count];
+        if (server.Peer is null)
+            return;
+        _connection = new SimConnection(simulation, server, this);
+        _connection.Connect(Wire.Connect(_lastZxid, _askedTimeout, Session, _password));
+    }
+}

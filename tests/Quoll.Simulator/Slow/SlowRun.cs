@@ -1,0 +1,272 @@
+using Quoll.Simulator.Clients;
+
+namespace Quoll.Simulator.Slow;
+
+/// <summary>
+/// An ensemble with the product's timeouts meets one <see cref="Hardship"/> after another. Slowness without silence
+/// must cost no election and no read, and a client that keeps trying a server of the quorum must keep its session.
+/// </summary>
+public sealed class SlowRun
+{
+    private const int Rounds = 4;
+    private const int TickTime = 2_000;
+    private const int SyncTime = 5 * TickTime;
+
+    /// <summary>In microseconds: a round trip of 260 ms.</summary>
+    private const int FarDelay = 130_000;
+
+    private readonly Simulation _simulation;
+    private readonly SlowWorld _world;
+    private readonly Hardship[] _hardships;
+
+    /// <summary>The readers that must keep their sessions in this round, with those sessions.</summary>
+    private List<(SteadyClient Reader, long Session)> _protected = [];
+
+    /// <param name="seed">The source of all randomness.</param>
+    /// <param name="only">The hardship of all rounds; null for any.</param>
+    public SlowRun(int seed, Hardship? only = null)
+    {
+        _simulation = new Simulation(seed, seed % 3 == 0 ? 5 : 3, observers: seed % 4 < 2 ? 2 : 0, isSlow: true);
+        _hardships = only is { } one ? [one] : Enum.GetValues<Hardship>();
+        foreach (var server in Servers)
+        {
+            server.Configure(options => options with
+            {
+                TickTime = TickTime,
+                LeaderTimeout = 900,
+                MinSessionTimeout = 2 * TickTime,
+                MaxSessionTimeout = 20 * TickTime,
+                SnapCount = 2_000,
+            });
+        }
+
+        _world = new SlowWorld(_simulation);
+    }
+
+    /// <summary>The events of the run, one line each.</summary>
+    public IReadOnlyList<string> Trace => _simulation.Trace;
+
+    /// <summary>The hardships of the rounds so far.</summary>
+    public IReadOnlyList<Hardship> Met { get; private set; } = [];
+
+    private IReadOnlyList<SimServer> Servers => _simulation.Servers;
+
+    private int LongestLease => 2 * Servers.Max(server => server.Options.LeaderTimeout);
+
+    /// <summary>Returns the violations.</summary>
+    public IReadOnlyList<string> Run(int rounds = Rounds)
+    {
+        _world.Begin();
+        var leader = _world.Settle();
+        while (leader is not null && Met.Count < rounds)
+        {
+            Met = [.. Met, _simulation.AnyOf(_hardships)];
+            _simulation.Say($"round {Met.Count}: {Met[^1]} under leader {leader.Id}");
+            _protected = _world.Readers.ConvertAll(reader => (reader, reader.Session));
+            Place(_simulation.AnyOf(Servers), _simulation.AnyOf([0, 50_000, FarDelay]), _simulation.AnyOf([0, 20_000]));
+            RoundOf(Met[^1])(leader);
+            leader = _world.Settle();
+            foreach (var (reader, session) in _protected)
+                _world.Require(reader.Session == session, $"0x{session:x} of a healthy client expired; now {reader}");
+        }
+
+        if (leader is not null)
+            _world.End();
+        return _simulation.Violations;
+    }
+
+    private Action<SimServer> RoundOf(Hardship hardship) => hardship switch
+    {
+        Hardship.Bulk => _ => FillAllLines(),
+        Hardship.Lag => LetOneLag,
+        Hardship.SlowDisks => SlowDownDisks,
+        Hardship.FullDisks => FillDisks,
+        Hardship.Expiry => ExpireThousands,
+        Hardship.Restarts => ChangeTimeouts,
+        Hardship.Stop => StopDistantLeader,
+        Hardship.Pause => PauseNeededFollower,
+        _ => _ => HarmLinks(),
+    };
+
+    private void FillAllLines()
+    {
+        _world.MoveBulkWriter(_simulation.AnyOf(Servers));
+        var rate = Throttle(Servers);
+        for (var burst = 0; burst < 2; burst++)
+            _world.RunUndisturbed(WriteBurst(rate) + 1_000);
+    }
+
+    // The learner's own writer fills the line to the leader; any other fills the line from it.
+    private void LetOneLag(SimServer leader)
+    {
+        var learner = _simulation.AnyOf([.. Servers.Except([leader])]);
+        _world.MoveBulkWriter(_simulation.AnyOf([learner, leader]));
+        var dead = _world.AbandonSessions(learner, 2);
+        var rate = Throttle([learner]);
+        for (var left = DyingClient.Timeout + TickTime + (2 * LongestLease); left > 0;)
+        {
+            var time = WriteBurst(rate) + 500;
+            _world.RunUndisturbed(time);
+            left -= time;
+        }
+
+        _world.Require(HaveEnded(dead), "a lagging learner keeps the sessions of dead clients alive");
+    }
+
+    private void SlowDownDisks(SimServer leader)
+    {
+        var (syncTime, tenure) = (_simulation.AnyOf([200_000, 800_000, 1_500_000]), leader.Tenure);
+        _simulation.Say($"each fsync takes {syncTime / 1000} ms");
+        foreach (var server in Servers)
+            server.Lanes.SyncTime = syncTime;
+        _world.RunUndisturbed(6_000);
+        var follower = _simulation.AnyOf(FollowersOf(leader));
+        ExemptClientsOf(follower);
+        follower.Kill();
+        var (since, readers) = (_simulation.Now, _protected.ConvertAll(each => each.Reader));
+        _world.Await(() => SlowWorld.AreServed(readers, since), 30_000, "slow disks still keep readers out");
+        _world.Require(leader.Tenure == tenure, "slow disks cause an election");
+    }
+
+    // Another program takes each block that a server frees.
+    private void FillDisks(SimServer leader)
+    {
+        _world.MoveBulkWriter(leader);
+        foreach (var server in Servers)
+            server.Disk.Capacity = 0;
+        _world.WriteBulk(_simulation.Random.Next(200_000));
+        _world.RunUndisturbed(_simulation.Random.Next(SyncTime, 3 * SyncTime));
+    }
+
+    // A new leader gives all sessions the same deadline.
+    private void ExpireThousands(SimServer leader)
+    {
+        var dead = _world.AbandonSessions(_simulation.AnyOf(Servers), _simulation.Random.Next(2_000, 4_000));
+        if (_simulation.Chance(0.5))
+        {
+            ExemptClientsOf(leader);
+            leader.Kill();
+            _world.Settle();
+        }
+
+        foreach (var server in Servers)
+            server.Cost.Slowness = 25;
+        _world.RunUndisturbed(DyingClient.Timeout + TickTime + LongestLease + SyncTime);
+        _world.Require(HaveEnded(dead), "the sessions of dead clients do not end");
+    }
+
+    private void ChangeTimeouts(SimServer leader)
+    {
+        var (leaderTimeout, maxTicks) = (_simulation.AnyOf([900, 900, 2_000, 5_000]), _simulation.AnyOf([2, 5, 20]));
+        _simulation.Say($"leaderTimeout becomes {leaderTimeout}, and maxSessionTimeout {maxTicks * TickTime}");
+        var order = Servers.OrderBy(server => server == leader).ThenBy(_ => _simulation.Random.Next()).ToList();
+        foreach (var server in order.Take(_simulation.Chance(0.7) ? order.Count : 2))
+        {
+            if (server == leader && _simulation.Chance(0.5))
+            {
+                CutOff(leader);
+                _world.Settle();
+            }
+
+            Stop(server);
+            server.Configure(
+                options => options with { LeaderTimeout = leaderTimeout, MaxSessionTimeout = maxTicks * TickTime });
+            _world.Settle();
+        }
+    }
+
+    private void StopDistantLeader(SimServer leader)
+    {
+        Place(leader, FarDelay, nearDelay: 0);
+        _world.RunUndisturbed(_simulation.Random.Next(1_000, 2_000));
+        var before = _world.Readers.ConvertAll(reader => (reader, reader.Open));
+        Stop(leader);
+        _simulation.Run(4_000);
+        foreach (var (reader, connection) in before.Where(each => each.Open?.Server != leader.Id))
+            _world.Require(reader.Open == connection, $"an orderly stop disconnects {reader} at {connection?.Server}");
+    }
+
+    private void PauseNeededFollower(SimServer leader)
+    {
+        _protected.RemoveAll(each => each.Reader.Home != leader);
+        var followers = FollowersOf(leader);
+        followers[..(followers.Count / 2)].ForEach(Stop);
+        _simulation.Run(1_000);
+        var (milliseconds, tenure) = (_simulation.Random.Next(2_000, SyncTime - 1_500), leader.Tenure);
+        followers[^1].Pause(milliseconds * 1000L);
+        _simulation.Run(milliseconds + TickTime);
+        _world.Require(leader.Tenure == tenure, "a pause below syncLimit causes an election");
+    }
+
+    // Clients may lose their sessions here, but never while an answer lets them rely on these.
+    private void HarmLinks()
+    {
+        _protected.Clear();
+        _world.MoveBulkWriter(_simulation.AnyOf(Servers));
+        var rate = Throttle(_simulation.Chance(0.3) ? Servers : [_simulation.AnyOf(Servers)]);
+        for (var faults = 0; faults < 3; faults++)
+        {
+            _simulation.Run(_simulation.Random.Next(WriteBurst(rate)));
+            _simulation.Network.HarmOneLink(maxStall: (SyncTime + TickTime) * 1000);
+            _simulation.Run(_simulation.Random.Next(4_000));
+        }
+
+        if (_simulation.Chance(0.5))
+            CutOff(_simulation.AnyOf(Servers));
+    }
+
+    private void Place(SimServer far, int farDelay, int nearDelay)
+    {
+        _simulation.Say($"packets travel {nearDelay / 1000} ms, and those of {far.Id} {farDelay / 1000} ms");
+        foreach (var line in Servers.SelectMany(_world.LinesOf))
+            line.Delay = nearDelay;
+        _world.LinesOf(far).ForEach(line => line.Delay = farDelay);
+    }
+
+    // Only the ratio of load to bandwidth matters, so both are small, which keeps runs fast.
+    private int Throttle(IReadOnlyList<SimServer> servers)
+    {
+        var rate = _simulation.Random.Next(60, 150);
+        _simulation.Say($"the lines of {string.Join(", ", servers.Select(server => server.Id))} carry {rate} KB/s");
+        foreach (var line in servers.SelectMany(_world.LinesOf))
+            line.Rate = rate;
+        return rate;
+    }
+
+    // Returns the time (ms) for which the writes fill a line. It is below syncLimit, which ends any learner's role.
+    private int WriteBurst(int rate)
+    {
+        var milliseconds = _simulation.Random.Next(2_000, 8_000);
+        _simulation.Say($"bulk writes fill a line for {milliseconds} ms");
+        _world.WriteBulk(rate * milliseconds);
+        return milliseconds;
+    }
+
+    private void CutOff(SimServer server)
+    {
+        _protected.Clear();
+        foreach (var other in Servers)
+        {
+            _simulation.Network.Mute(server, other);
+            _simulation.Network.Mute(other, server);
+        }
+
+        _simulation.Run(_simulation.Random.Next(TickTime, 2 * SyncTime));
+    }
+
+    private void Stop(SimServer server)
+    {
+        ExemptClientsOf(server);
+        server.Stop(() => { });
+        _world.Await(() => server.Peer is null, 2 * SyncTime, $"server {server.Id} has not stopped");
+    }
+
+    // These clients know no server of the quorum: only this one, or only an observer that learns from it.
+    private void ExemptClientsOf(SimServer server) => _protected.RemoveAll(each => each.Reader.Home is { } home
+        && (home == server || (!_simulation.Voters.Contains(home.Id) && home.Peer?.Follows == server.Id)));
+
+    private List<SimServer> FollowersOf(SimServer leader) =>
+        [.. Servers.Where(server => server != leader && _simulation.Voters.Contains(server.Id))];
+
+    private bool HaveEnded(List<long> sessions) => sessions.TrueForAll(_simulation.Ledger.Closed.ContainsKey);
+}
