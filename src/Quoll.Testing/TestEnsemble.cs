@@ -26,9 +26,11 @@ public sealed class TestEnsemble : IAsyncDisposable
 
     private TestEnsemble(TestEnsembleOptions options)
     {
-        var tick = options.TickTime;
         _options = options;
-        _loop = new EventLoop(options.TimeProvider, tick / 2, maxStep: tick) { OnFailure = e => _failure = e };
+        _loop = new EventLoop(options.TimeProvider, options.WakeInterval, maxStep: options.TickTime)
+        {
+            OnFailure = e => _failure = e,
+        };
         _clock = options.TimeProvider as TestClock;
         var network = new PeerNetwork(_loop);
         Faults = new TestFaults(this, network);
@@ -249,6 +251,18 @@ public sealed class TestEnsemble : IAsyncDisposable
         {
             return Task.FromException(e);
         }
+    }
+
+    internal async Task StopAsync(ServerProcess server)
+    {
+        if (!_options.OrderlyStop)
+        {
+            Do(server.Stop);
+            return;
+        }
+
+        Do(server.BeginStop);
+        await WaitAsync(() => !server.IsStopping, CancellationToken.None).ConfigureAwait(false);
     }
 
     internal Task WaitAsync(Func<bool> condition, CancellationToken cancellation)

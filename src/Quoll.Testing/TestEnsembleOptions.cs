@@ -44,6 +44,42 @@ public sealed record TestEnsembleOptions
     /// reports the exception. The default is null.</summary>
     public Action<string>? Log { get; init; }
 
+    /// <summary>
+    /// The server's key <c>leaderTimeout</c>: zero, or from 100 ms to one minute. Followers replace a leader that is
+    /// silent for this long, and a server answers clients only while it has a lease, which lasts twice as long.
+    /// The default is zero: as with Apache's servers, there are no leases, and a silent leader lasts at least 10 s.
+    /// </summary>
+    public TimeSpan LeaderTimeout { get; init; }
+
+    /// <summary>
+    /// The server's key <c>keepConnections</c>: true if clients stay connected during an election. The default is true,
+    /// but as on a real server, it has no effect while <see cref="LeaderTimeout"/> is zero.
+    /// </summary>
+    public bool KeepConnections { get; init; } = ProtocolDefaults.KeepsConnections;
+
+    /// <summary>
+    /// True if <see cref="TestServer.StopAsync"/> acts as SIGTERM does on a real server: the server first answers the
+    /// requests that it has read, and a leader with a <see cref="LeaderTimeout"/> hands over to a follower. The default
+    /// is false: the server stops at once.
+    /// </summary>
+    public bool OrderlyStop { get; init; }
+
+    /// <summary>How often idle servers see the time. A real server uses the same share of its timeout.</summary>
+    internal TimeSpan WakeInterval => LeaderTimeout == TimeSpan.Zero
+        ? TickTime / 2
+        : TimeSpan.FromTicks(Math.Min(TickTime.Ticks / 2, LeaderTimeout.Ticks / 8));
+
+    /// <summary>
+    /// Returns a copy whose servers fail over as a real Quoll server does by default: with a
+    /// <see cref="LeaderTimeout"/> of 900 ms, <see cref="KeepConnections"/> and <see cref="OrderlyStop"/>.
+    /// </summary>
+    public TestEnsembleOptions WithFastFailover() => this with
+    {
+        LeaderTimeout = TimeSpan.FromMilliseconds(ProtocolDefaults.LeaderTimeout),
+        KeepConnections = ProtocolDefaults.KeepsConnections,
+        OrderlyStop = true,
+    };
+
     internal PeerOptions ForServer(long id, EnsembleConfig? config) => new()
     {
         Seed = ((ulong)(uint)Seed << 8) + (ulong)id,
@@ -56,6 +92,8 @@ public sealed record TestEnsembleOptions
         // At least as long as on a real server with a tick of 2 s: a short tick must not make elections fail.
         InitLimit = (int)Math.Max(10, TimeSpan.FromSeconds(20) / TickTime),
         SyncLimit = (int)Math.Max(5, TimeSpan.FromSeconds(10) / TickTime),
+        LeaderTimeout = (int)LeaderTimeout.TotalMilliseconds,
+        KeepsConnections = KeepConnections,
         ExtendedTypesEnabled = ExtendedTypes,
         SuperDigest = SuperDigest,
     };
@@ -68,6 +106,9 @@ public sealed record TestEnsembleOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(TickTime, TimeSpan.FromSeconds(10));
         ArgumentOutOfRangeException.ThrowIfLessThan(MinSessionTimeout, TimeSpan.FromMilliseconds(1));
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxSessionTimeout, MinSessionTimeout);
+        if (LeaderTimeout != TimeSpan.Zero)
+            ArgumentOutOfRangeException.ThrowIfLessThan(LeaderTimeout, TimeSpan.FromMilliseconds(100));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(LeaderTimeout, TimeSpan.FromMinutes(1));
         ArgumentNullException.ThrowIfNull(TimeProvider);
     }
 }

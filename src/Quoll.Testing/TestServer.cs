@@ -56,8 +56,12 @@ public sealed class TestServer
 
     /// <summary>Stops the server in order: it writes all accepted changes to its disk and closes its connections. Has no effect if it is
     /// not running.</summary>
+    /// <remarks>
+    /// With <see cref="TestEnsembleOptions.OrderlyStop"/>, the server first answers its clients and hands over, unless
+    /// it is frozen. If a fault delays that, it takes time: advance a <see cref="TestClock"/> before you await it.
+    /// </remarks>
     /// <exception cref="ObjectDisposedException">The ensemble was disposed.</exception>
-    public Task StopAsync() => _ensemble.DoAsync(Process.Stop);
+    public Task StopAsync() => _ensemble.StopAsync(Process);
 
     /// <summary>Stops the server as a power failure does: its connections break, and its disk loses everything that was not synced. The
     /// ensemble loses no change that was acknowledged to a client.</summary>
@@ -74,7 +78,7 @@ public sealed class TestServer
 
     /// <summary>Connects to the server, as a client does to its port.</summary>
     /// <param name="cancellationToken">Checked once: the call connects or fails without waiting.</param>
-    /// <exception cref="SocketException">Connection refused: the server is not running, or is isolated.</exception>
+    /// <exception cref="SocketException">Connection refused: the server is stopped, stopping or isolated.</exception>
     /// <exception cref="ObjectDisposedException">The ensemble was disposed.</exception>
     public ValueTask<Stream> ConnectAsync(CancellationToken cancellationToken = default)
     {
@@ -84,7 +88,7 @@ public sealed class TestServer
         MemoryConnection? connection = null;
         _loop.Do(() =>
         {
-            if (Process.Peer is null || Process.IsIsolated)
+            if (Process.Peer is null || Process.IsIsolated || Process.IsStopping)
                 return;
             connection = _ensemble.NewConnection(Process);
             connection.Open();

@@ -50,7 +50,7 @@ internal sealed class SimServer
             SkipAcl = simulation.MembersChange,
             TickTime = 200,
             LeaderTimeout = simulation.Traits.LeaderTimeout,
-            KeepsConnections = id != simulation.Traits.ServerWithoutKeeping,
+            KeepsConnections = ProtocolDefaults.KeepsConnections && id != simulation.Traits.ServerWithoutKeeping,
             ClickHouseExtensions = simulation.Traits.UsesExtensions && id != simulation.Traits.ServerWithoutExtensions,
             PreferredLeaders = simulation.Traits.PreferredLeaders,
             PreferredLeaderDelay = 3_000,

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
+using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Core.Sessions;
 using Quoll.Storage;
@@ -69,13 +70,14 @@ internal static class SupportedKeys
             .Means("Ticks that a server may take to find a quorum or to join a leader; at least 1. Required."),
         Int("syncLimit", null, 1, (c, v) => c with { Quorum = c.Quorum with { SyncLimit = v } })
             .Means("Ticks of silence after which a leader and a follower disconnect; at least 1. Required."),
-        Text("leaderTimeout", "900", "0, or at least 100 milliseconds", (c, v) =>
+        Text("leaderTimeout", $"{ProtocolDefaults.LeaderTimeout}", "0, or at least 100 milliseconds", (c, v) =>
             int.TryParse(v, NumberStyles.None, CultureInfo.InvariantCulture, out var timeout) && timeout is 0 or >= 100
                 ? c with { Peer = c.Peer with { LeaderTimeout = timeout } }
                 : null)
             .Means("Milliseconds that a leader may be silent before its followers ask each other; at least 100. 0: "
                 + "they wait for `syncLimit`, as Apache's do."),
-        Flag("keepConnections", "true", (c, v) => c with { Peer = c.Peer with { KeepsConnections = v } })
+        Flag("keepConnections", ProtocolDefaults.KeepsConnections ? "true" : "false", (c, v) =>
+            c with { Peer = c.Peer with { KeepsConnections = v } })
             .Means("Connections of clients outlive an election. Apache's servers close them."),
         Flag("clickHouseExtensions", "false", (c, v) => c with { Peer = c.Peer with { ClickHouseExtensions = v } })
             .Means("Accept the requests that ClickHouse has added to the protocol."),

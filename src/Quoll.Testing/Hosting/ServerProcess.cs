@@ -60,6 +60,9 @@ internal sealed class ServerProcess
 
     public bool IsLeading => Peer is { Serves: true, State: null or Core.Election.ServerState.Leading };
 
+    /// <summary>True from <see cref="BeginStop"/> until the server has ended.</summary>
+    public bool IsStopping => Peer is { IsStopping: true };
+
     public bool IsFrozen { get; private set; }
 
     /// <summary>True if the server is disconnected from all others and from clients.</summary>
@@ -87,6 +90,16 @@ internal sealed class ServerProcess
         _log($"server {Id} starts with its history up to {state.LastZxid}");
         Drain();
         _network.OnStarted(this);
+    }
+
+    /// <summary>Lets the server answer its clients and hand over, and then stops it.</summary>
+    public void BeginStop()
+    {
+        // A frozen server can do neither, and a service manager would end it all the same.
+        if (IsFrozen)
+            Stop();
+        else
+            Do(peer => peer.BeginStop());
     }
 
     /// <summary>Stops the server after it has written all accepted changes to disk.</summary>
@@ -178,12 +191,23 @@ internal sealed class ServerProcess
         peer.Advance(Clock, _loop.WallClock);
         input(peer);
         Drain();
+        if (peer.IsStopping)
+            ContinueStop(peer);
         if (_parked.Count == 0)
             return;
         var parked = _parked.ToArray();
         _parked.Clear();
         foreach (var each in parked)
             each.Feed();
+    }
+
+    // A stop proceeds only in Advance. A real host polls, but here no time may pass unless the peer waits for it.
+    private void ContinueStop(QuorumPeer peer)
+    {
+        peer.Advance(Clock, _loop.WallClock);
+        Drain();
+        if (peer.HasLeft)
+            _loop.Soon(InThisLife(Stop));
     }
 
     private void End(bool broken)

@@ -2,6 +2,7 @@ using System.Net.Security;
 using Quoll.Client;
 using Quoll.Client.Session;
 using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Client;
 
@@ -28,7 +29,7 @@ public sealed class FailedConnectionTests
     public async Task A_request_that_times_out_says_why_connections_fail()
     {
         var clock = new TestClock();
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = clock });
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = clock });
         await using var client = zk.CreateClient(
             options => options with { Connect = (_, _, _) => throw new IOException("no route") });
 

@@ -1,6 +1,6 @@
 using Quoll.Client;
 using Quoll.Protocol;
-using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Client;
 
@@ -10,7 +10,7 @@ public sealed class TransactionTests
     public async Task ZOOKEEPER_4026_a_transaction_requests_no_stat_for_created_znodes()
     {
         var token = TestContext.Current.CancellationToken;
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions(), token);
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
 
         var results = await client.CommitAsync(

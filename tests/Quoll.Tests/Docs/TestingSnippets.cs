@@ -17,6 +17,17 @@ public sealed class TestingSnippets
     }
 
     [Fact]
+    public async Task Fast_failover_can_be_turned_on()
+    {
+        var options = new TestEnsembleOptions { Servers = 3 }.WithFastFailover();
+        await using var zk = await TestEnsemble.StartAsync(options);
+
+        await zk.Leader!.StopAsync();   // hands over; the clients of the other two servers stay connected
+
+        Assert.True((await zk.WaitForLeaderAsync(TestContext.Current.CancellationToken)).IsServing);
+    }
+
+    [Fact]
     public async Task Faults_can_be_injected()
     {
         await using var zk = await TestEnsemble.StartAsync(

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Primitives;
 using Quoll.Client;
 using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Extensions;
 
@@ -15,7 +16,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task Znodes_are_settings_and_a_transaction_causes_one_reload()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         await FillAsync(client);
         using var configuration = (ConfigurationRoot)Read(zk);
@@ -40,14 +41,14 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task Without_a_server_a_program_starts_with_the_last_settings()
     {
-        await using (var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions()))
+        await using (var zk = await Ensembles.StartAsync())
         {
             await using var client = zk.CreateClient();
             await FillAsync(client);
             using var before = (ConfigurationRoot)Read(zk);
         }
 
-        await using var gone = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var gone = await Ensembles.StartAsync();
         await gone.Servers[0].StopAsync();
         using var configuration = (ConfigurationRoot)Read(gone);
 
@@ -57,7 +58,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task Missing_required_settings_are_an_error()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
 
         var error = Assert.Throws<InvalidOperationException>(() => Read(zk));
 
@@ -67,7 +68,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task Settings_are_kept_if_all_of_them_are_deleted()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         await FillAsync(client);
         using var configuration = (ConfigurationRoot)Read(zk);
@@ -86,7 +87,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task A_callback_that_throws_does_not_prevent_later_changes()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         await FillAsync(client);
         using var configuration = (ConfigurationRoot)Read(zk);
@@ -112,7 +113,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task Invalid_settings_are_not_applied()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         await FillAsync(client);
         var refused = new TaskCompletionSource();
@@ -144,7 +145,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task A_failed_start_closes_its_connection()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         var stream = default(Stream);
 
         Assert.Throws<InvalidOperationException>(
@@ -156,7 +157,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task Optional_settings_are_applied_once_the_program_may_read_them()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         await using var owner = zk.CreateClient(options => options with { Credentials = [Credential.Digest("owner", "secret")] });
         await owner.CreateAsync("/config", default, new CreateOptions { Acl = AclEntry.Creator });
         using var configuration = (ConfigurationRoot)Read(zk, isOptional: true);
@@ -173,7 +174,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task A_reload_reads_the_current_settings()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         await FillAsync(client);
         using var configuration = (ConfigurationRoot)Read(zk, follows: false);
@@ -188,7 +189,7 @@ public sealed class ConfigurationTests : IDisposable
     [Fact]
     public async Task An_invalid_first_setting_does_not_prevent_later_ones()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         await client.CreateAsync("/config");
         var refused = new TaskCompletionSource();

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Quoll.Client;
 using Quoll.Extensions;
 using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Extensions;
 
@@ -23,7 +24,7 @@ public sealed class ProtectedSettingsTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _zk = await TestEnsemble.StartAsync();
+        _zk = await Ensembles.StartAsync();
         _owner = _zk.CreateClient(options => options with { Credentials = [Credential.Digest("bob", "secret")] });
         await _owner.CreateAsync("/config");
         await _owner.CreateAsync("/config/Mail", "on");

@@ -6,6 +6,7 @@ using Quoll.Client;
 using Quoll.Extensions;
 using Quoll.Recipes;
 using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Extensions;
 
@@ -17,7 +18,7 @@ public sealed class ServicesTests
     [Fact]
     public async Task A_program_has_one_client_and_may_have_further_named_ones()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         var services = new ServiceCollection().AddLogging();
         services.AddZooKeeper(settings => Use(settings, zk));
         services.AddKeyedZooKeeper("other", settings => Use(settings, zk));
@@ -48,7 +49,7 @@ public sealed class ServicesTests
     public async Task The_health_check_reports_the_state_of_the_session()
     {
         var clock = new TestClock();
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = clock });
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = clock });
         var client = zk.CreateClient(options => options with { SessionTimeout = TimeSpan.FromSeconds(2) });
         await client.GetSessionAsync();
         var check = new ZooKeeperHealthCheck(client);
@@ -69,7 +70,7 @@ public sealed class ServicesTests
     [Fact]
     public async Task A_leader_service_runs_on_one_host_and_on_the_next_when_that_stops()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         var log = new List<string>();
         using var first = HostOf(zk, "first", log);
         await first.StartAsync();
@@ -105,7 +106,7 @@ public sealed class ServicesTests
     [Fact]
     public async Task A_leader_service_that_fails_in_Dispose_runs_again_and_the_program_continues()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions());
+        await using var zk = await Ensembles.StartAsync();
         var log = new List<string>();
         var host = Host.CreateEmptyApplicationBuilder(null);
         host.Services.AddZooKeeper(settings => Use(settings, zk));

@@ -17,7 +17,7 @@ public sealed class CacheAclTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        _zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
         (_client, _other) = (_zk.CreateClient(), _zk.CreateClient());
         await _other.CreateAsync("/a");
     }

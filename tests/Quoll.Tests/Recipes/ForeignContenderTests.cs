@@ -2,6 +2,7 @@ using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Recipes;
 using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Recipes;
 
@@ -15,7 +16,7 @@ public sealed class ForeignContenderTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        _zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
         (_client, _other) = (_zk.CreateClient(), _zk.CreateClient());
         await _other.CreateAsync("/a");
     }

@@ -2,6 +2,7 @@ using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Recipes;
 using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Recipes;
 
@@ -21,7 +22,7 @@ public sealed class InterruptedCallTests
     [InlineData("semaphore")]
     public async Task A_call_continues_whenever_its_session_expires(string recipe)
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
         for (var hops = 0; hops < 40; hops++)
         {
             await using var client = zk.CreateClient();
@@ -45,7 +46,7 @@ public sealed class InterruptedCallTests
     [InlineData(false, 100)]
     public async Task A_member_counts_once_if_a_restarted_server_still_has_its_old_session(bool isQueue, int outage)
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
         await using var client = zk.CreateClient();
         var (queue, barrier) = (new GatheringQueue(client, "/group", 2), new DoubleBarrier(client, "/group", 2));
         Task JoinAsync() => isQueue ? queue.JoinAsync(default).AsTask() : barrier.EnterAsync().AsTask();
@@ -71,7 +72,7 @@ public sealed class InterruptedCallTests
     [InlineData(OpCode.Sync, OpCode.GetData)]
     public async Task Each_addition_counts_once_if_answers_in_a_row_are_lost(OpCode first, OpCode second)
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
         await using var client = zk.CreateClient();
         var counter = new DistributedCounter(client, "/count");
         await counter.AddAsync(0);
@@ -94,7 +95,7 @@ public sealed class InterruptedCallTests
     [Fact]
     public async Task A_change_by_a_client_that_is_bound_to_an_ended_session_throws()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
         await using var client = zk.CreateClient();
         var session = await client.GetSessionAsync();
         var value = new SharedValue(client.InSession(session), "/value");

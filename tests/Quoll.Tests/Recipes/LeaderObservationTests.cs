@@ -1,5 +1,5 @@
 using Quoll.Recipes;
-using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Recipes;
 
@@ -12,7 +12,7 @@ public sealed class LeaderObservationTests
     [Fact]
     public async Task Observing_the_leader_continues_if_the_session_ends_during_a_request()
     {
-        await using var zk = await TestEnsemble.StartAsync(new TestEnsembleOptions(), Token);
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient(options => options with { SessionTimeout = TimeSpan.FromMilliseconds(400) });
         var session = await client.GetSessionAsync(Token);
         var ended = new TaskCompletionSource();

@@ -2,6 +2,7 @@ using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Recipes;
 using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Recipes;
 
@@ -13,7 +14,7 @@ public sealed class MishapTests : IAsyncLifetime
     private TestEnsemble _zk = null!;
 
     public async ValueTask InitializeAsync() =>
-        _zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        _zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
 
     public ValueTask DisposeAsync() => _zk.DisposeAsync();
 

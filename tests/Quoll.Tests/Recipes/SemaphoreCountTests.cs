@@ -1,6 +1,7 @@
 using Quoll.Client;
 using Quoll.Recipes;
 using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Recipes;
 
@@ -14,7 +15,7 @@ public sealed class SemaphoreCountTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _zk = await TestEnsemble.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
+        _zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = _clock });
         _client = _zk.CreateClient();
     }
 

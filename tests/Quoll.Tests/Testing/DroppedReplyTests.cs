@@ -1,6 +1,5 @@
 using Quoll.Client;
 using Quoll.Protocol;
-using Quoll.Testing;
 
 namespace Quoll.Tests.Testing;
 
@@ -14,7 +13,7 @@ public sealed class DroppedReplyTests
     [InlineData(CreateMode.PersistentTtl)]
     public async Task Create_matches_each_kind_of_create(CreateMode mode)
     {
-        await using var zk = await TestEnsemble.StartAsync();
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         var options = new CreateOptions { Mode = mode };
         if (mode == CreateMode.PersistentTtl)
@@ -27,7 +26,7 @@ public sealed class DroppedReplyTests
     [Fact]
     public async Task GetChildren_matches_the_listing_of_the_client()
     {
-        await using var zk = await TestEnsemble.StartAsync();
+        await using var zk = await Ensembles.StartAsync();
         await using var client = zk.CreateClient();
         await client.GetChildrenAsync("/");
         var connected = client.State;

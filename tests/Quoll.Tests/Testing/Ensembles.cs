@@ -2,9 +2,9 @@ using Quoll.Testing;
 
 namespace Quoll.Tests.Testing;
 
-/// <summary>Starts ensembles for as long as the test runs.</summary>
+/// <summary>Starts ensembles with the protocol of a real server, for as long as the test runs.</summary>
 internal static class Ensembles
 {
     public static Task<TestEnsemble> StartAsync(TestEnsembleOptions? options = null) =>
-        TestEnsemble.StartAsync(options, TestContext.Current.CancellationToken);
+        TestEnsemble.StartAsync((options ?? new()).WithFastFailover(), TestContext.Current.CancellationToken);
 }

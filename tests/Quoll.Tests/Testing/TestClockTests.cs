@@ -76,6 +76,9 @@ public sealed class TestClockTests
     public async Task A_session_expires_when_the_clock_passes_its_timeout_and_not_before(int servers)
     {
         await using var zk = await Ensembles.StartAsync(new() { Servers = servers, TimeProvider = _clock });
+
+        // A new leader counts no timeout until the leases of a leader before it would have ended.
+        _clock.Advance(TimeSpan.FromSeconds(2));
         using var client = await RawClient.ConnectAsync(zk.Servers[0], timeout: 5_000);
         Assert.Equal(5_000, client.Timeout);
         await client.DoAsync(Ask.Create("/e", "", CreateMode.Ephemeral));

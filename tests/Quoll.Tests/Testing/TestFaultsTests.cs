@@ -110,7 +110,7 @@ public sealed class TestFaultsTests
         // The old leader does not know yet that it has lost its followers. Its client gets no answer, and then the connection ends.
         Assert.True(old.IsLeader);
         await early.SendAsync(Ask.Create("/a", "of the minority"));
-        _clock.Advance(Tick);
+        _clock.Advance(TimeSpan.FromSeconds(5));
         Assert.Equal(0, await early.ReadToEndAsync());
         foreach (var server in zk.Servers.Skip(3))
         {
@@ -236,5 +236,5 @@ public sealed class TestFaultsTests
     }
 
     private Task<TestEnsemble> StartAsync(int servers) =>
-        TestEnsemble.StartAsync(new() { Servers = servers, TimeProvider = _clock }, TestContext.Current.CancellationToken);
+        Ensembles.StartAsync(new() { Servers = servers, TimeProvider = _clock });
 }
