@@ -65,8 +65,13 @@ internal sealed class AdminServer(
         ? await MeasureAsync()
         : HttpAnswer.Of(StatusCodes.Status404NotFound, $"There is only {MetricsPath} here.\n");
 
-    private static string? WhyNotReady(QuorumPeer peer) =>
-        peer.IsStopping ? "it stops" : peer.Serves ? null : "it has no quorum";
+    private static string? WhyNotReady(QuorumPeer peer) => peer switch
+    {
+        { IsStopping: true } => "it stops",
+        { Serves: false } => "it has no quorum",
+        { Introspection.LacksLease: true } => "its lease has ended, because no quorum confirms it",
+        _ => null,
+    };
 
     private async Task<HttpAnswer> RunAsync(string name, HttpRequest request)
     {

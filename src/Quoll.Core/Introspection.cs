@@ -60,6 +60,19 @@ public sealed class Introspection
     /// <summary>True while clients are served.</summary>
     public bool Serves => _replica.Serves;
 
+    /// <summary>True while the server has a role, but reads no requests because its lease has ended.</summary>
+    internal bool LacksLease => Serves && _replica.Service!.LacksLease;
+
+    /// <inheritdoc cref="Connections.ClientService.LeaseLeft"/>
+    internal long? LeaseLeft => Serves ? _replica.Service!.LeaseLeft : null;
+
+    /// <summary>How far each active learner of this server is behind.</summary>
+    internal IEnumerable<(long Server, long Milliseconds, long Bytes)> Lags => _peer.Master is { } master
+        ? from learner in master.Learners
+          where learner.State == HandlerState.Active
+          select (learner.Server, learner.Pings.Lag(master.Now), learner.Backlog.Bytes)
+        : [];
+
     /// <summary>True if clients are served only reads, because there is no leader.</summary>
     public bool IsReadOnly => _replica.Serves && _replica.Service!.Pipeline.IsReadOnly;
 

@@ -23,6 +23,9 @@ internal sealed record MemoryLimits
     /// <summary>All replies and events that wait for their clients.</summary>
     public long Replies { get; init; } = 1024 * Megabyte;
 
+    /// <summary>The committed transactions that wait for all of a server's learners together.</summary>
+    public long Learners { get; init; } = 1024 * Megabyte;
+
     /// <summary>The events that clients can get after a reconnect.</summary>
     public long RecentChanges { get; init; } = 4 * Megabyte;
 
@@ -41,6 +44,7 @@ internal sealed record MemoryLimits
             OversizedTree = treeSize > 0 ? 0 : Math.Min(usable, heap / 100 * 85),
             Tables = Math.Clamp(treeSize, usable / 2, long.MaxValue / 2) / 2 * 3,
             Replies = Math.Min(usable / 4, 1024 * Megabyte),
+            Learners = Math.Min(usable / 4, 1024 * Megabyte),
             RecentChanges = Math.Min(usable / 64, 4 * Megabyte),
         };
     }

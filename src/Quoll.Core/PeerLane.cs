@@ -63,6 +63,9 @@ public readonly record struct PeerEffect(
     /// lacks the last ones of an epoch looks whole.
     /// </summary>
     internal IReadOnlyList<(Zxid First, Zxid Last)> Log { get; init; } = [];
+
+    /// <summary>With <see cref="PeerEffectKind.Close"/>: the host frees the bytes that it has not sent yet.</summary>
+    internal bool Discards { get; init; }
 }
 
 /// <summary>The packets that the host writes itself, from the history on disk.</summary>
@@ -160,12 +163,14 @@ public sealed class PeerLane
         return link;
     }
 
-    internal void Close(Link link)
+    internal void Abort(Link link) => Close(link, discards: true);
+
+    internal void Close(Link link, bool discards = false)
     {
         if (link.Closed)
             return;
         link.Closed = true;
-        Effects.Add(new PeerEffect(PeerEffectKind.Close, link));
+        Effects.Add(new PeerEffect(PeerEffectKind.Close, link) { Discards = discards });
     }
 
     internal void SendSnapshot(Link link, Zxid zxid) => Effects.Add(new PeerEffect(PeerEffectKind.SendSnapshot, link, From: zxid));

@@ -54,6 +54,8 @@ public sealed class QuorumPeer
 
     internal Connections.RateLimiter Limiter => _replica.Limiter;
 
+    internal LearnerMaster? Master => _member?.Roles.Master;
+
     internal LeaderReport? LeaderReport => _member?.Report;
 
     internal long? Follows => _member?.Roles.Learner is { Phase: LearnerPhase.Active } learner ? learner.Master : null;

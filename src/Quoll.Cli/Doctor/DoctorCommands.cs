@@ -111,7 +111,11 @@ internal static class DoctorCommands
             var server = await AskedServer.AskAsync(StatusCommands.Servers(invocation).First(), invocation.Tls, invocation.Stop);
             if (server.IsMute && await FourLetterWord.SpeaksTlsAsync(server.Server, invocation.Stop))
                 server = server with { Mode = "answers by TLS; reading its role needs --client-configuration" };
-            var isRight = invocation.Get(ready) ? server.Serves : server is { Answers: true, IsMute: false };
+            if (server.LacksLease && invocation.Get(ready))
+                server = server with { Mode = $"{server.Mode} without a lease: no quorum confirms it" };
+            var isRight = invocation.Get(ready)
+                ? server is { Serves: true, LacksLease: false }
+                : server is { Answers: true, IsMute: false };
             invocation.Show(
                 () => server.Answers ? server.Conflict ?? server.Mode : $"{server.Server} does not answer: {server.Why}",
                 () => StatusCommands.ToJson(server));

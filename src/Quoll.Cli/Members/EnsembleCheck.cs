@@ -26,7 +26,7 @@ internal static class EnsembleCheck
     /// <summary>Returns why a server has no role in an ensemble; null if it has one.</summary>
     public static string? ProblemOf(AskedServer server) =>
         !server.Answers ? $"{server.Server} does not answer: {server.Why}"
-        : !server.Serves ? $"{server.Server} does not serve clients"
+        : server is { Serves: false } or { LacksLease: true } ? $"{server.Server} does not serve clients"
         : server.HasOthers ? null
         : $"{server.Server} runs alone ({server.Mode}): its configuration has no lines server.N";
 

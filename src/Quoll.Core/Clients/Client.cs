@@ -71,6 +71,9 @@ public sealed class Client
     /// <summary>The server reads no more requests, and closes the connection when it has answered the others.</summary>
     internal bool IsDismissed { get; set; }
 
+    /// <summary>The real time at which the server read the handshake.</summary>
+    internal Instant HandshakeAt { get; set; }
+
     /// <summary>The client has sent a request that is not part of a login.</summary>
     internal bool HasRequested { get; set; }
 

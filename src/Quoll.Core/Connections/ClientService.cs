@@ -128,7 +128,13 @@ internal sealed class ClientService : ISessionEvents
         }
     }
 
-    private Instant RealTime => Sessions.Shared.RealTime;
+    /// <inheritdoc cref="LeaseGuard.HasLapsed"/>
+    public bool LacksLease => _guard.HasLapsed;
+
+    /// <summary>The milliseconds until the lease ends; null if the leader grants none.</summary>
+    public long? LeaseLeft => Lease?.TimeLeft(RealTime);
+
+    public Instant RealTime => Sessions.Shared.RealTime;
 
     private Lease? Lease => Hold.Term.Lease;
 
@@ -405,7 +411,7 @@ internal sealed class ClientService : ISessionEvents
     }
 
     // The leader may be expiring a session that was silent for its timeout. The hundredth is for clocks that differ.
-    private bool IsOverdue(Session session, Instant now) => Lease is not null && Sessions.Shared is TouchedSessions
+    public bool IsOverdue(Session session, Instant now) => Lease is not null && Sessions.Shared is TouchedSessions
         && !session.IsLocal && now - session.ActiveAt >= session.Timeout - (session.Timeout / 100);
 
     // A watch that the server dropped would leave its client waiting. A closed connection tells it.

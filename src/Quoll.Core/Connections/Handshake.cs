@@ -50,6 +50,7 @@ internal sealed class Handshake
         }
 
         _outbox.Clients.Stats.ConnectRequests++;
+        client.HandshakeAt = _service.RealTime;
 
         // A client that does not accept a read-only server must try another one, or this one later.
         client.SentReadOnlyFlag = !reader.AtEnd;
@@ -84,11 +85,23 @@ internal sealed class Handshake
             Reattach(client, request.SessionId, request.Password.Span, timeout);
     }
 
-    /// <summary>Answers a client whose new session has been created.</summary>
+    /// <summary>
+    /// Answers a client whose session was created or resumed. The timeout counts from the handshake's arrival: a
+    /// learner that lags may learn that a session lives only after the leader has expired it.
+    /// </summary>
     public void Complete(Client client)
     {
+        var session = client.Session!;
+        session.ActiveAt = client.HandshakeAt;
+        if (_service.IsOverdue(session, _service.RealTime))
+        {
+            _service.Disconnect(client);
+            return;
+        }
+
         client.State = ClientState.Open;
-        Respond(client, client.Session!.Timeout, client.Session.Id);
+        _service.TryRenew(client);
+        Respond(client, session.Timeout, session.Id);
     }
 
     /// <inheritdoc cref="ClientService.OnRevalidated"/>
@@ -204,11 +217,10 @@ internal sealed class Handshake
         session.Timeout = timeout;
         session.Client = client;
         client.Session = session;
-        client.State = ClientState.Open;
         _service.Touch(session);
         _service.Pipeline.Awaited.OnAttached(session, _service.Pipeline.Proposals);
         _outbox.Notices.Add(new Notice(NoticeKind.SessionReattached, sessionId, timeout, client.Address));
-        Respond(client, timeout, sessionId);
+        Complete(client);
     }
 
     private void Respond(Client client, int timeout, long sessionId)

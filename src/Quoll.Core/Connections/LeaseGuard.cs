@@ -14,6 +14,7 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
     /// <summary>A shorter hold closes no connection, and is not logged: it ends with the next answer to a ping.</summary>
     private const int MinHoldMs = 200;
 
+    /// <summary>The limit for a server without a role.</summary>
     private const int MaxHoldMs = 3_000;
 
     /// <summary>Clients give up a silent server after two thirds of their timeout. The hold must be less than the rest.</summary>
@@ -23,7 +24,9 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
 
     private Instant? _holdsSince;
     private Instant _nextLook;
-    private bool _isLogged;
+
+    /// <summary>True once the server has been without a lease for long enough to say so.</summary>
+    public bool HasLapsed { get; private set; }
 
     public void Advance(Instant now)
     {
@@ -38,10 +41,10 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
         if (held < MinHoldMs || now < _nextLook)
             return;
         _nextLook = now + LookEveryMs;
-        if (!_isLogged && !hold.IsHolding)
+        if (!HasLapsed && !hold.IsHolding)
         {
             context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseEnded, 0, hold.Term.Lease!.Duration));
-            _isLogged = true;
+            HasLapsed = true;
         }
 
         if (held >= MaxHoldMs && hold.State == HoldState.Waiting)
@@ -51,12 +54,12 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
     }
 
     private IEnumerable<Client> Overdue(long held) =>
-        context.Clients.All.Where(client => held >= Math.Min(client.SessionTimeout / HoldsInTimeout, MaxHoldMs));
+        context.Clients.All.Where(client => held >= client.SessionTimeout / HoldsInTimeout);
 
     private void EndHold()
     {
-        if (_isLogged)
+        if (HasLapsed)
             context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseRenewed, 0, 0));
-        (_holdsSince, _isLogged) = (null, false);
+        (_holdsSince, HasLapsed) = (null, false);
     }
 }

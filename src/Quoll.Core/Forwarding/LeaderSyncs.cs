@@ -5,13 +5,15 @@ namespace Quoll.Core.Forwarding;
 
 /// <summary>
 /// Syncs that the leader has received. It answers a sync once every earlier proposal is committed and a quorum has confirmed, after the
-/// sync arrived, that this server still leads. Resumptions of sessions wait in the same order, but only for the commit.
+/// sync arrived, that this server still leads. Resumptions of sessions wait only for a commit.
 /// </summary>
 internal sealed class LeaderSyncs
 {
     private readonly Leader _leader;
     private readonly Queue<Waiting> _own = new();
     private readonly Queue<Waiting> _learners = new();
+    private readonly Resumptions _ownResumptions = new();
+    private readonly Resumptions _learnersResumptions = new();
 
     public LeaderSyncs(Leader leader)
     {
@@ -19,7 +21,7 @@ internal sealed class LeaderSyncs
         leader.Committing = AnswerLearnersBefore;
     }
 
-    public int Count => _own.Concat(_learners).Count(waiting => waiting.Round > 0);
+    public int Count => _own.Count + _learners.Count;
 
     /// <param name="answer">Called with the last transaction that later reads must see.</param>
     public void Add(Action<Zxid> answer) => _own.Enqueue(Ask(answer));
@@ -28,17 +30,18 @@ internal sealed class LeaderSyncs
     /// <param name="answer">Called during a commit; must only send the answer to the learner.</param>
     public void AddOfLearner(Action<Zxid> answer) => _learners.Enqueue(Ask(answer));
 
-    /// <summary>As <see cref="Add"/>, without a question to the quorum.</summary>
-    public void AddAfterCommit(Action<Zxid> answer) => _own.Enqueue(new(_leader.Proposals.Last, 0, answer));
+    /// <summary>Answers a client of this server once a transaction is committed.</summary>
+    public void AddAfterCommit(Zxid after, Action answer) => _ownResumptions.Add(after, answer);
 
-    /// <summary>As <see cref="AddOfLearner"/>, without a question to the quorum.</summary>
-    public void AddOfLearnerAfterCommit(Action<Zxid> answer) =>
-        _learners.Enqueue(new(_leader.Proposals.Last, 0, answer));
+    /// <summary>Answers a learner between the COMMIT of a transaction and the next.</summary>
+    public void AddOfLearnerAfterCommit(Zxid after, Action answer) => _learnersResumptions.Add(after, answer);
 
     public void Answer()
     {
         Answer(_own);
         Answer(_learners);
+        _ownResumptions.AnswerBefore(_leader.Proposals.Committed.Next);
+        _learnersResumptions.AnswerBefore(_leader.Proposals.Committed.Next);
     }
 
     private Waiting Ask(Action<Zxid> answer) => new(_leader.Proposals.Last, _leader.Check.Ask(), answer);
@@ -57,6 +60,7 @@ internal sealed class LeaderSyncs
     // leads.
     private void AnswerLearnersBefore(Zxid committed)
     {
+        _learnersResumptions.AnswerBefore(committed);
         while (_learners.TryPeek(out var sync) && sync.After < committed)
         {
             _learners.Dequeue();
@@ -65,4 +69,19 @@ internal sealed class LeaderSyncs
     }
 
     private readonly record struct Waiting(Zxid After, long Round, Action<Zxid> Answer);
+
+    // Not a plain queue: an attempt that shares an earlier move overtakes those that wait for later ones.
+    private sealed class Resumptions
+    {
+        private readonly PriorityQueue<Action, (Zxid After, long Place)> _waiting = new();
+        private long _place;
+
+        public void Add(Zxid after, Action answer) => _waiting.Enqueue(answer, (after, _place++));
+
+        public void AnswerBefore(Zxid end)
+        {
+            while (_waiting.TryPeek(out _, out var first) && first.After < end)
+                _waiting.Dequeue()();
+        }
+    }
 }

@@ -26,7 +26,7 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
         if (!AwaitsCommit(id, timeout) || Move(id, timeout, Session.Here) is not { } session)
             return false;
         var move = session.MovedAt;
-        Route.Syncs!.AddAfterCommit(_ =>
+        Route.Syncs!.AddAfterCommit(Awaited(session), () =>
         {
             if (session.MovedAt != move || session.Owner != Session.Here)
                 Service.Disconnect(client);
@@ -36,7 +36,7 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
         return true;
     }
 
-    /// <summary>Resumes a session for a learner, which gets its answers in the order of its questions.</summary>
+    /// <summary>Resumes a session for a learner, which gets the answers about one session in order.</summary>
     /// <param name="learner">The learner.</param>
     /// <param name="id">The session.</param>
     /// <param name="timeout">Its new timeout.</param>
@@ -47,7 +47,7 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
         var session = Move(id, timeout, learner);
         _waitingAnswers++;
         if (waits)
-            Route.Syncs!.AddOfLearnerAfterCommit(_ => Answer());
+            Route.Syncs!.AddOfLearnerAfterCommit(Awaited(session), Answer);
         else
             Answer();
 
@@ -64,6 +64,13 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
     private bool AwaitsCommit(long id, int timeout) => leader.LogsMoves
         || (leader.Lease is not null && Service.Sessions.Shared.Find(id) is { } session && IsNew(session, timeout));
 
+    private Zxid Awaited(Session? session) => leader.LogsMoves && session is not null ? session.MovedAt : Route.Newest;
+
+    // With slow disks, a client gives up before its move is committed. If each attempt logged another, none would ever
+    // be answered. A follower of Apache's needs its answers in order for its observers, and so gets a new move.
+    private bool SharesMove(Session session, int timeout, object owner) => session.MovedAt > leader.Proposals.Committed
+        && timeout == session.Timeout && owner is not LearnerHandler { IsQuoll: false };
+
     private bool IsNew(Session session, int timeout) => timeout != session.Timeout || timeout > LoggedTimeout(session);
 
     private int LoggedTimeout(Session session) =>
@@ -79,11 +86,12 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
         if (session.Client is { } old)
             Service.Disconnect(old);
         session.LongestTimeout = Math.Max(session.LongestTimeout, timeout);
-        if (leader.Lease is not null && timeout > LoggedTimeout(session))
+        var sharesMove = SharesMove(session, timeout, owner);
+        if (!sharesMove && leader.Lease is not null && timeout > LoggedTimeout(session))
             Route.LogTimeout(session, replica.WallClock);
         (session.Owner, session.Timeout) = (owner, timeout);
         Service.Sessions.Shared.TouchWithLongestTimeout(session, replica.Now);
-        if (leader.LogsMoves)
+        if (!sharesMove && leader.LogsMoves)
         {
             Route.Refuse(ErrorCode.SessionMoved, id, ReservedXid.Move, replica.WallClock);
             session.MovedAt = Route.Newest;

@@ -37,13 +37,19 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
         return link.Closed ? bytes.Length : taken;
     }
 
-    private bool Accepts(Link link) => roles.Learner is { } learner && learner.Link == link
-        ? learner.Accepts && !outbox.Clients.IsFull
-        : roles.Master is not null;
+    // Back pressure stops only a learner's first connection. A master always reads: ACKs lie behind requests.
+    private bool Accepts(Link link) => LearnerOf(link) switch
+    {
+        null => roles.Master is not null,
+        var learner when learner.Link == link => learner.Accepts && !outbox.Clients.IsFull,
+        var learner => learner is { Phase: LearnerPhase.Active, Ended: null },
+    };
+
+    private Learner? LearnerOf(Link link) => roles.Learner is { } learner && learner.Owns(link) ? learner : null;
 
     private int Take(Link link, ReadOnlySpan<byte> bytes)
     {
-        var learner = roles.Learner?.Link == link ? roles.Learner : null;
+        var learner = LearnerOf(link);
         if (learner is { Phase: LearnerPhase.ReceivingSnapshot })
             return TakeSnapshot(learner, bytes);
 
@@ -63,7 +69,7 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
         var length = bytes.Length - reader.Rest.Length;
         if (learner is not null)
         {
-            learner.OnPacket(packet);
+            learner.OnPacket(link, packet);
             roles.Observers?.OnCommitted();
         }
         else

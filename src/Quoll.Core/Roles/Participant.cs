@@ -76,11 +76,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         return link;
     }
 
-    public void OnLinkUp(Link link)
-    {
-        if (roles.Learner?.Link == link)
-            roles.Learner.OnLinkUp();
-    }
+    public void OnLinkUp(Link link) => roles.Learner?.OnLinkUp(link);
 
     public void OnLinkDown(Link link) => roles.OnLinkDown(link);
 
@@ -98,7 +94,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
 
     public void OnDiskRoom(bool hasFreeSpace)
     {
-        roles.Leader?.DiskHasFreeSpace = hasFreeSpace;
+        roles.Ensemble.DiskHasFreeSpace = hasFreeSpace;
         roles.UpdateRole();
     }
 

@@ -51,8 +51,9 @@ internal sealed class RoleChanges : ILearnerHost
             LogsMoves = options.KeepsConnections,
             Features = MemberFeatures.Of(options, members),
             CanHandOver = options.LeaderTimeout > 0 && options.ElectionAlg != ElectionAlgorithm.Basic,
-            PreferredLeaders = options.PreferredLeaders,
-            PreferredLeaderDelay = options.PreferredLeaderDelay,
+            Preference = new LeaderPreference(options.PreferredLeaders, options.PreferredLeaderDelay),
+            BacklogLimit = options.Memory.Learners,
+            UnappliedLimit = options.OutstandingBytesLimit,
             LongestStep = replica.LongestStep,
             IsLost = recovered.IsLost,
             Keeper = new HistoryKeeper(recovered.Record, recovered.LoneRun is not null, outbox.Disk),
@@ -182,8 +183,7 @@ internal sealed class RoleChanges : ILearnerHost
     public void OnLinkDown(Link link)
     {
         _early.Remove(link);
-        if (Learner?.Link == link)
-            Learner.OnLinkDown();
+        Learner?.OnLinkDown(link);
         Master?.OnLinkDown(link);
         UpdateRole();
     }
@@ -314,7 +314,6 @@ internal sealed class RoleChanges : ILearnerHost
             Election.Settle(ServerState.Leading, vote);
             Leader = new Leader(Ensemble, _requests, _replica.NewestSnapshot, _now)
             {
-                DiskHasFreeSpace = _replica.DiskHasFreeSpace,
                 IsAppointed = _isAppointed,
             };
             foreach (var link in _early)
@@ -414,7 +413,7 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.OnRoleEnded();
         _outbox.Peers.Stats.OnUnavailable(_now);
         foreach (var learner in IsHandingOver ? [] : Master?.Learners ?? [])
-            _outbox.Peers.Close(learner.Link);
+            learner.Close(_outbox.Peers);
         Observers = null;
         Election.Pause();
         Reader.ForgetSnapshot();

@@ -10,6 +10,8 @@ internal sealed class ConnectAttempts(Instant until)
 
     public bool MayGoOn(Instant now) => _made < Max && now < until;
 
+    public bool IsFirst => _made == 1;
+
     public void Begin() => _made++;
 
     public void Rest(Instant now) => _next = now + Pause;

@@ -13,6 +13,8 @@ internal sealed record Ensemble(
 {
     private const int TypeOffset = 28;
 
+    private long _leaseOffers;
+
     /// <summary>The only protocol version there is (<c>0x10000</c>).</summary>
     public const int ProtocolVersion = 0x10000;
 
@@ -50,11 +52,16 @@ internal sealed record Ensemble(
     /// <summary>Returns the time (ms) for which one transaction on the present tree may keep a leader silent.</summary>
     public Func<long> LongestStep { get; init; } = () => 0;
 
-    /// <inheritdoc cref="PeerOptions.PreferredLeaders"/>
-    public IReadOnlyList<long> PreferredLeaders { get; init; } = [];
+    public LeaderPreference Preference { get; init; } = new([], 0);
 
-    /// <inheritdoc cref="PeerOptions.PreferredLeaderDelay"/>
-    public int PreferredLeaderDelay { get; init; }
+    /// <inheritdoc cref="MemoryLimits.Learners"/>
+    public long BacklogLimit { get; init; } = long.MaxValue;
+
+    /// <summary>While more bytes than this are not applied, the server waits for its own disk.</summary>
+    public long UnappliedLimit { get; init; } = long.MaxValue;
+
+    /// <summary>False while this server's disk is full.</summary>
+    public bool DiskHasFreeSpace { get; set; } = true;
 
     /// <summary>
     /// The newest term that this process has begun as a leader, or has served in; null before the first.
@@ -145,6 +152,9 @@ internal sealed record Ensemble(
         var since = HasEditedVoters ? epoch : known ?? Epochs.Current + 1;
         return (LastTerm = new Term(epoch, lease, LogsMoves ? since : null) { Features = Features }).Value;
     }
+
+    /// <inheritdoc cref="LeaderInfo.LeaseOffer"/>
+    public long NextLeaseOffer() => ++_leaseOffers;
 
     public void OnServing(Term term) => (LastTerm, SilentLeaders) = (term, 0);
 

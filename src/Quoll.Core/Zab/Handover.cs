@@ -10,10 +10,7 @@ internal enum HandoverPhase
     /// </summary>
     Draining,
 
-    /// <summary>The epoch has ended. The successor knows, and closes its link when it is ready for learners.</summary>
-    Offered,
-
-    /// <summary>The other learners know the successor, and close their links.</summary>
+    /// <summary>The epoch has ended. The learners are told the successor, and close their links.</summary>
     Announced,
 
     Done,
@@ -32,16 +29,15 @@ internal enum HandoverPhase
 internal sealed class Handover(Leader leader, Successors successors, long? wanted, string why, Ensemble ensemble)
 {
     private const int DrainWithoutLeaseMs = 2_000;
-    private const int AnswersInTimeout = 4;
 
+    private readonly Instant _began = leader.Now;
     private Instant _deadline = leader.Now + (ensemble.LeaderTimeout > 0
         ? ensemble.LeaderTimeout
         : DrainWithoutLeaseMs);
-    private LearnerHandler? _next;
 
     public HandoverPhase Phase { get; private set; }
 
-    /// <summary>Null until the other learners were told.</summary>
+    /// <summary>Null until the learners were told.</summary>
     public long? Successor { get; private set; }
 
     private Proposals Proposals => leader.Proposals;
@@ -59,26 +55,28 @@ internal sealed class Handover(Leader leader, Successors successors, long? wante
             case HandoverPhase.Draining when isLate || (IsCommitted && !leader.Learners.Exists(IsAwaited)):
                 EndEpoch(now);
                 break;
-            case HandoverPhase.Offered when _next!.Link.Closed:
-                Announce(now);
-                break;
-            case HandoverPhase.Offered or HandoverPhase.Announced when isLate:
-            case HandoverPhase.Announced when leader.Learners.TrueForAll(learner => learner.Link.Closed):
+            case HandoverPhase.Announced when isLate || !leader.Learners.Exists(IsListening):
                 Finish();
                 break;
         }
     }
 
+    private static bool IsListening(LearnerHandler learner) => learner is { Link.Closed: false, Lease.IsRunning: true };
+
     // A leader that stops waits for all followers: after an edit of the files, those that lag can be a quorum.
     private bool IsAwaited(LearnerHandler learner) => learner is { State: HandlerState.Active, IsObserver: false }
-        && learner.Acked < Proposals.Last && (wanted ?? learner.Server) == learner.Server;
+        && !IsReady(learner) && (wanted ?? learner.Server) == learner.Server;
+
+    // A successor must answer first. All learners would wait for one that has just failed.
+    private bool IsReady(LearnerHandler learner) =>
+        learner.Acked >= Proposals.Last && (!IsListening(learner) || learner.Pings.AnsweredUpTo >= _began);
 
     private void EndEpoch(Instant now)
     {
-        var next = wanted is not { } server ? successors.Best(now)
+        var next = wanted is not { } server ? successors.Best(now, IsReady)
             : successors.ObjectionTo(server, now, isLeaving: false) is null ? successors.Find(server)
             : null;
-        if (next is null || !IsCommitted || next.Acked < Proposals.Last)
+        if (next is null || !IsCommitted || !IsReady(next))
         {
             leader.End($"{why}; the servers elect the next leader");
             Finish();
@@ -86,34 +84,23 @@ internal sealed class Handover(Leader leader, Successors successors, long? wante
         }
 
         leader.End($"{why}; server {next.Server} leads from now on");
-        (_next, Phase, _deadline) = (next, HandoverPhase.Offered, now + (ensemble.LeaderTimeout / AnswersInTimeout));
-        CloseLinks(learner => learner.State != HandlerState.Active);
-        NameSuccessorTo(next);
-    }
+        (Successor, Phase, _deadline) = (next.Server, HandoverPhase.Announced, now + ensemble.LeaderTimeout);
+        var data = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(data, next.Server);
 
-    private void Announce(Instant now)
-    {
-        (Successor, Phase) = (_next!.Server, HandoverPhase.Announced);
-        _deadline = now + (ensemble.LeaderTimeout / AnswersInTimeout);
-        CloseLinks(learner => !learner.TakesSuccessor);
-        leader.Learners.FindAll(learner => !learner.Link.Closed).ForEach(NameSuccessorTo);
-        Advance(now);
+        // A learner that is told closes its links. If this server did, a reset could destroy the packet.
+        foreach (var learner in leader.Learners.OrderBy(learner => learner != next))
+        {
+            if (learner.TakesSuccessor)
+                ensemble.Peers.Send(learner.Link, PacketType.HandOver, Proposals.Last, data);
+            else
+                learner.Close(ensemble.Peers);
+        }
     }
 
     private void Finish()
     {
         Phase = HandoverPhase.Done;
-        CloseLinks(_ => true);
+        leader.Learners.ForEach(learner => learner.Close(ensemble.Peers));
     }
-
-    // The learner closes the link. If this server did, a reset could destroy the packet.
-    private void NameSuccessorTo(LearnerHandler learner)
-    {
-        var data = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(data, _next!.Server);
-        ensemble.Peers.Send(learner.Link, PacketType.HandOver, Proposals.Last, data);
-    }
-
-    private void CloseLinks(Predicate<LearnerHandler> which) =>
-        leader.Learners.FindAll(which).ForEach(learner => ensemble.Peers.Close(learner.Link));
 }

@@ -89,9 +89,6 @@ internal sealed class Leader : LearnerMaster
     /// <summary>Called with each transaction before its commit is sent, so that syncs that wait for less are answered first.</summary>
     public Action<Zxid>? Committing { get; set; }
 
-    /// <summary>False while this server's disk is full.</summary>
-    public bool DiskHasFreeSpace { get; set; } = true;
-
     /// <summary>The role ended because this server's disk made no progress. It must not lead again before the disk does.</summary>
     public bool EndedByDisk { get; private set; }
 
@@ -212,13 +209,13 @@ internal sealed class Leader : LearnerMaster
         if (now >= _nextPing)
         {
             _nextPing = now + Ensemble.PingInterval;
-            _check!.Ping();
+            PingAll();
         }
 
         if (now < _nextCheck || Phase != LeaderPhase.Broadcasting)
             return;
         _nextCheck = now + Ensemble.TickTime;
-        foreach (var slow in Learners.Where(learner => learner.IsTooSlow(Proposals.Last, now, Ensemble.SyncTime)).ToList())
+        foreach (var slow in Learners.FindAll(IsTooSlow))
             Refuse(slow, $"it has acknowledged nothing after {slow.Acked} for {Ensemble.SyncTime} ms");
 
         // An observer acknowledges nothing, even if an uncommitted change gives it a vote. A new epoch can finish that change with it.
@@ -226,7 +223,10 @@ internal sealed class Leader : LearnerMaster
             Ended = "it has lost its quorum";
         CheckOwnDisk();
         if (Handover is null && Ended is null && Successors.Preferred(now) is { } preferred)
-            Handover = new Handover(this, Successors, preferred, "it is not in preferredLeaders", Ensemble);
+        {
+            Ensemble.Preference.OnAttempt();
+            BeginHandover(preferred, "it is not in preferredLeaders");
+        }
     }
 
     /// <summary>Begins to hand over to a server. Returns why that is not possible, or null.</summary>
@@ -238,7 +238,7 @@ internal sealed class Leader : LearnerMaster
             return "the leader is handing over already";
         var objection = Successors.ObjectionTo(server, Now, isLeaving: false);
         if (objection is null)
-            Handover = new Handover(this, Successors, server, "an operator has asked for it", Ensemble);
+            BeginHandover(server, "an operator has asked for it");
         return objection;
     }
 
@@ -247,12 +247,29 @@ internal sealed class Leader : LearnerMaster
     {
         const string Why = "this server stops";
         if (Phase == LeaderPhase.Broadcasting)
-            Handover ??= new Handover(this, Successors, null, Why, Ensemble);
+            BeginHandover(null, Why);
         else
             End(Why);
     }
 
     private Successors Successors => new(Set, Ensemble);
+
+    private void BeginHandover(long? successor, string why)
+    {
+        Handover ??= new Handover(this, Successors, successor, why, Ensemble);
+        _check!.Ping();
+    }
+
+    private void PingAll()
+    {
+        _check!.Ping();
+        Learners.ForEach(PingLeaseChannel);
+    }
+
+    // A Quoll follower is too slow only if the others commit without it. If a whole quorum is slow, an election would
+    // not help, and would stop the reads. Apache's followers get the rule of Apache's leader.
+    private bool IsTooSlow(LearnerHandler learner) =>
+        learner.IsTooSlow(learner.IsQuoll ? Proposals.Committed : Proposals.Last, Now, Ensemble.SyncTime);
 
     /// <summary>
     /// Ends the role, so that the stranded server can follow in a newer epoch. Only for a server that has nothing that this leader lacks.
@@ -325,10 +342,10 @@ internal sealed class Leader : LearnerMaster
         Committing?.Invoke(proposal.Zxid);
     }
 
-    protected override void OnPong(LearnerHandler learner)
+    protected override void OnPong(PingLog pings)
     {
         _check!.Check();
-        if (learner.Pings.AnsweredUpTo is { } sent && Lease?.IsOlderThan(sent) == true)
+        if (pings.AnsweredUpTo is { } sent && Lease?.IsOlderThan(sent) == true)
             RenewLease(Lease, sent);
     }
 
@@ -336,25 +353,32 @@ internal sealed class Leader : LearnerMaster
     private void RenewLease(Lease lease, Instant sent)
     {
         var wasValid = lease.IsValid(Now);
-        if (Set.HasQuorum(learner => learner.Pings.AnsweredUpTo >= sent))
+        if (Set.HasQuorum(learner => learner.HasAnsweredSince(sent)))
             lease.Renew(sent);
         if (!wasValid && lease.IsValid(Now))
-            _check!.Ping();
+            PingAll();
     }
 
     // The leader's disk is held to the same limit as a follower's: the others commit without it, while its sessions never expire and its
     // memory grows. A voter that is still synchronizing counts as one of the others, because it may be waiting for this disk.
     private void CheckOwnDisk()
     {
-        if (DiskHasFreeSpace && (Proposals.Synced != _synced || Proposals.Synced == Proposals.Last))
+        if (Ensemble.DiskHasFreeSpace && (Proposals.Synced != _synced || Proposals.Synced == Proposals.Last))
             _diskMoved = Now;
         _synced = Proposals.Synced;
-        if (Ended is not null || Now - _diskMoved < Ensemble.SyncTime
-            || !Set.HasQuorumOfOthers(learner => learner.State != HandlerState.Unknown))
+        if (Ended is not null || Now - _diskMoved < Ensemble.SyncTime || !Set.HasQuorumOfOthers(HasWorkingDisk))
             return;
         EndedByDisk = true;
-        Ended = $"its disk {(DiskHasFreeSpace ? "hangs" : "is full")}, and the others can go on without it";
+        Ended = $"its disk {(Ensemble.DiskHasFreeSpace ? "hangs" : "is full")}, and the others can go on without it";
     }
+
+    private bool HasWorkingDisk(LearnerHandler learner) => learner.State switch
+    {
+        HandlerState.Unknown => false,
+        HandlerState.Active =>
+            learner.DiskHasFreeSpace && (learner.Acked > Proposals.Synced || learner.Acked == Proposals.Last),
+        _ => true,
+    };
 
     /// <summary>True if this server and the followers that are in sync are a quorum of a new list.</summary>
     public bool HasQuorumOf(EnsembleConfig next) => Set.HasQuorumOf(next);
@@ -407,6 +431,10 @@ internal sealed class Leader : LearnerMaster
         {
             var before = Proposals.Committed;
             var committable = Set.HeldByQuorum(Proposals.Synced);
+
+            // The followers' clients write as fast as this server commits, so its memory would grow with a slower disk.
+            if (Proposals.Bytes > Ensemble.UnappliedLimit && committable > Proposals.Synced)
+                committable = Proposals.Synced;
             var change = Ensemble.Members.MayChange ? Ensemble.Members.Next : null;
 
             // First commit only up to a change of the members: later transactions need a quorum of the new list alone, and perhaps another

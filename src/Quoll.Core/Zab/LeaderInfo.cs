@@ -11,8 +11,14 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
 {
     private const int RowLength = 3 * sizeof(long);
 
-    /// <summary>The master and its leader have ClickHouse's extensions. Then a byte follows the rows.</summary>
+    /// <summary>The master and its leader have ClickHouse's extensions.</summary>
     public bool HasExtensions { get; init; }
+
+    /// <summary>
+    /// The number by which the learner's <see cref="LeaseLink"/> names this connection; 0 if the master grants no
+    /// leases. Null from a release that knows neither such links nor the packet DISKSPACE.
+    /// </summary>
+    public long? LeaseOffer { get; init; }
 
     /// <summary>Null if the master sends no table, as Apache's servers do not.</summary>
     public static LeaderInfo? Read(ReadOnlySpan<byte> data)
@@ -28,8 +34,10 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
         var rows = new EpochRow[count];
         for (var i = 0; i < count; i++)
             rows[i] = new EpochRow(new Zxid(reader.ReadLong()), new Fingerprint(reader.ReadLong(), reader.ReadLong()));
+        var hasExtensions = !reader.AtEnd && reader.ReadBool();
+        long? offer = reader.Rest.Length >= sizeof(long) ? reader.ReadLong() : null;
         return EpochTable.Of(firstEpoch, last, rows) is { } table
-            ? new(table, isEstablished, trustsItsTree) { HasExtensions = !reader.AtEnd && reader.ReadBool() }
+            ? new(table, isEstablished, trustsItsTree) { HasExtensions = hasExtensions, LeaseOffer = offer }
             : null;
     }
 
@@ -51,8 +59,9 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
             writer.WriteLong(row.First.Session);
         }
 
-        if (HasExtensions)
-            writer.WriteBool(true);
+        writer.WriteBool(HasExtensions);
+        if (LeaseOffer is { } offer)
+            writer.WriteLong(offer);
         writer.WriteRaw(Ensemble.QuollMark);
         writer.Commit();
         return bytes.WrittenSpan;

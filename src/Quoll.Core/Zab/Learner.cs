@@ -19,7 +19,10 @@ internal sealed class Learner
     private readonly ReceivedHistory _received;
     private readonly MemberChanges _changes;
     private PingAnswers? _pings;
+    private LeaseLink? _leaseLink;
     private MemberFeatures? _features;
+    private Instant _activeSince;
+    private bool? _reportedFreeSpace;   // null if the master cannot read such a report
 
     public Learner(Ensemble ensemble, ILearnerHost host, ILeaderReplies replies, MasterPort master, Instant now)
     {
@@ -89,7 +92,7 @@ internal sealed class Learner
     public bool MemoryIsUnknown => _received.IsInMemory || Phase == LearnerPhase.Truncating;
 
     /// <summary>False while packets must wait for the disk.</summary>
-    public bool Accepts => Ended is null
+    public bool Accepts => Ended is null && !IsBehindOnDisk
         && Phase is not (LearnerPhase.SavingAcceptedEpoch or LearnerPhase.Truncating or LearnerPhase.SavingHistory
             or LearnerPhase.SavingCurrentEpoch);
 
@@ -100,18 +103,32 @@ internal sealed class Learner
 
     private bool NeedsSnapshot => _ensemble.IsLost || History!.AsksForSnapshot;
 
-    public void OnLinkUp()
+    // Only committed transactions stop the reading. The COMMIT of others is behind them in the same connection.
+    private bool IsBehindOnDisk => Proposals.Bytes > _ensemble.UnappliedLimit && Proposals.Synced < Proposals.Committed;
+
+    public bool Owns(Link link) => link == Link || link == _leaseLink?.Link;
+
+    public void OnLinkUp(Link link)
     {
+        if (link == _leaseLink?.Link)
+            _leaseLink.OnUp(Epoch);
+        if (link != Link)
+            return;
+
         // A server that is not in the list follows, and its acknowledgements do not count until it is.
         var type = _changes.Observes ? PacketType.ObserverInfo : PacketType.FollowerInfo;
         _ensemble.Peers.Send(Link, type, Zxid.OfEpoch(_ensemble.Epochs.Accepted), Introduction.Of(_ensemble));
         Phase = LearnerPhase.Introduced;
     }
 
-    public void OnLinkDown()
+    public void OnLinkDown(Link link)
     {
-        Link.Closed = true;
-        if (Phase is LearnerPhase.Connecting or LearnerPhase.Introduced or LearnerPhase.Syncing)
+        link.Closed = true;
+        if (link != Link)
+            return;
+        if (MasterIsAppointed && Phase == LearnerPhase.Introduced && _attempts.IsFirst)
+            Retry();   // the master was told at the same time as this server, and usually knows by now
+        else if (Phase is LearnerPhase.Connecting or LearnerPhase.Introduced or LearnerPhase.Syncing)
             _attempts.Rest(_now);   // not at once: the connection may break again and again
         else
             End(_changes.Why ?? "connection closed");
@@ -131,9 +148,21 @@ internal sealed class Learner
             End(why);
         else if (_attempts.IsNextDue(now))
             Retry();
+        else if (Phase == LearnerPhase.Active)
+            AdvanceActive();
     }
 
-    public void OnPacket(scoped in QuorumPacket packet)
+    public void OnPacket(Link link, scoped in QuorumPacket packet)
+    {
+        if (link == Link)
+            OnPacket(packet);
+        else if ((PacketType)packet.Type == PacketType.Ping)
+            OnLeasePing(link, packet);
+        else
+            End($"unexpected packet {(PacketType)packet.Type} on the connection for leases");
+    }
+
+    private void OnPacket(scoped in QuorumPacket packet)
     {
         var zxid = new Zxid(packet.Zxid);
         if (_changes.ObjectionTo(packet, Phase) is { } why)
@@ -221,11 +250,27 @@ internal sealed class Learner
     {
         Ended ??= why;
         _ensemble.Peers.Close(Link);
+        if (_leaseLink is not null)
+            _ensemble.Peers.Close(_leaseLink.Link);
     }
 
     /// <summary>Tells the master the features of this server, or of one of its observers.</summary>
     public void Report(FeaturesRow server) =>
         _ensemble.Peers.Send(Link, PacketType.Features, default, MemberFeatures.Encode(server));
+
+    private void AdvanceActive()
+    {
+        _ensemble.Preference.OnFollowing(Master, _now - _activeSince);
+        if (_reportedFreeSpace == !_ensemble.DiskHasFreeSpace)
+        {
+            _reportedFreeSpace = _ensemble.DiskHasFreeSpace;
+            byte[] data = [Convert.ToByte(_ensemble.DiskHasFreeSpace)];
+            _ensemble.Peers.Send(Link, PacketType.DiskSpace, default, data);
+        }
+
+        if (Lease is { } lease && _leaseLink?.WhyLeave(_now, lease) is { } why)
+            End(why);
+    }
 
     private void Rest(string why, int milliseconds)
     {
@@ -286,6 +331,9 @@ internal sealed class Learner
             _ensemble.Epochs.SaveAccepted(Epoch);
         }
 
+        _reportedFreeSpace = info?.LeaseOffer is null ? null : true;
+        if (Ended is null && info?.LeaseOffer is long offer and > 0)
+            _leaseLink = new LeaseLink(_ensemble, _master, offer);
         return true;
     }
 
@@ -389,6 +437,8 @@ internal sealed class Learner
         if (_features is null)
             _ensemble.Features?.Clear();
         Phase = LearnerPhase.Active;
+        _activeSince = _now;
+        _leaseLink?.RestartTimeout(_now);
         Watch.OnActive();
         _ensemble.Peers.Send(Link, PacketType.Ack, Zxid.OfEpoch(Epoch));
         _changes.OnUpToDate(Proposals.Committed);
@@ -402,9 +452,18 @@ internal sealed class Learner
     private bool OnPing(scoped in QuorumPacket packet)
     {
         Watch.OnPing(PingData.DurationIn(packet.Data.Span));
-        var answer = _pings!.Answer(packet.Data.Span, _replies.TakeTouched(), _now);
-        _ensemble.Peers.Send(Link, PacketType.Ping, new Zxid(packet.Zxid), answer);
+        if (_leaseLink is null)
+            OnLeasePing(Link, packet);
+        else
+            _ensemble.Peers.Send(Link, PacketType.Ping, new Zxid(packet.Zxid), Array.Empty<byte>());
         return true;
+    }
+
+    private void OnLeasePing(Link link, scoped in QuorumPacket packet)
+    {
+        _leaseLink?.RestartTimeout(_now);
+        var answer = _pings!.Answer(packet.Data.Span, _replies.TakeTouched(), _now);
+        _ensemble.Peers.Send(link, PacketType.Ping, new Zxid(packet.Zxid), answer);
     }
 
     private bool OnFeatures(ReadOnlySpan<byte> rows)

@@ -78,7 +78,19 @@ internal sealed class LearnerHandler(Link link)
     /// </summary>
     public bool TakesSuccessor => State == HandlerState.Active && Lease is not null;
 
+    /// <summary>The pings on the first connection.</summary>
     public PingLog Pings { get; } = new();
+
+    /// <inheritdoc cref="LeaderInfo.LeaseOffer"/>
+    public long LeaseOffer { get; set; }
+
+    /// <summary>Null unless the learner has opened a second connection. Otherwise leases use the first.</summary>
+    public LeaseChannel? LeaseChannel { get; private set; }
+
+    public LearnerBacklog Backlog { get; } = new();
+
+    /// <summary>False if the learner has reported that its disk is full.</summary>
+    public bool DiskHasFreeSpace { get; set; } = true;
 
     /// <summary>Null for a learner that has not answered as one with a lease, such as Apache's.</summary>
     public GrantedLease? Lease { get; set; }
@@ -88,9 +100,6 @@ internal sealed class LearnerHandler(Link link)
 
     public Instant Deadline { get; set; }
 
-    /// <summary>When it last sent or took something, by <see cref="Ensemble.Awake"/>.</summary>
-    public Instant ReceivedAt { get; set; }
-
     /// <summary>The version of the ensemble configuration that it was sent with the epoch.</summary>
     public long ConfigVersion { get; set; }
 
@@ -98,7 +107,7 @@ internal sealed class LearnerHandler(Link link)
     /// True if it has not acknowledged in time what it was sent: it still reads and answers pings, but its disk hangs. Must be called
     /// regularly.
     /// </summary>
-    /// <param name="last">The last transaction it was sent.</param>
+    /// <param name="last">The last transaction that it should acknowledge.</param>
     /// <param name="now">The time.</param>
     /// <param name="timeout">The longest time for an acknowledgement, in milliseconds.</param>
     public bool IsTooSlow(Zxid last, Instant now, int timeout)
@@ -151,10 +160,33 @@ internal sealed class LearnerHandler(Link link)
         return null;
     }
 
+    /// <summary>Takes the learner's second connection. False if it was not offered this number, or has one.</summary>
+    public bool TryAttach(Link leaseLink, long offer)
+    {
+        if (offer == 0 || offer != LeaseOffer || LeaseChannel is not null || Lease is not null)
+            return false;
+        LeaseChannel = new LeaseChannel(leaseLink, new PingLog());
+        return true;
+    }
+
+    /// <summary>True if it has answered, on either connection, a ping that was sent at this time or later.</summary>
+    public bool HasAnsweredSince(Instant sent) =>
+        Pings.AnsweredUpTo >= sent || LeaseChannel?.Pings.AnsweredUpTo >= sent;
+
+    /// <summary>Closes both connections.</summary>
+    public void Close(PeerLane peers)
+    {
+        peers.Close(Link);
+        if (LeaseChannel is { } channel)
+            peers.Close(channel.Link);
+    }
+
     /// <summary>The log entry for closing its connection.</summary>
     public Notice Refused(string why) => State == HandlerState.Unknown
         ? new Notice(NoticeKind.StrangerRefused, 0, 0, $"{Link.Host}: {why}")
         : new Notice(NoticeKind.LearnerRefused, Server, 0, why);
+
+    public bool IsQuoll => TruncatesExactly || Lease is not null;
 
     public bool IsLive => State is HandlerState.Synced or HandlerState.Active;
 }

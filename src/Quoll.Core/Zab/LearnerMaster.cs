@@ -107,8 +107,11 @@ internal abstract class LearnerMaster
 
     public void OnLinkDown(Link link)
     {
-        if (Set.Find(link) is { } gone)
-            Set.Remove(gone);
+        link.Closed = true;
+
+        // A firewall may close the idle second connection during a long synchronization, which should still complete.
+        if (Set.Find(link) is { } gone && (link == gone.Link || gone.State == HandlerState.Active))
+            Drop(gone);
     }
 
     /// <summary>
@@ -120,7 +123,6 @@ internal abstract class LearnerMaster
         if (Set.Find(link) is not { State: >= HandlerState.Syncing } learner)
             return;
         learner.Deadline = Now + (learner.State == HandlerState.Active ? Ensemble.SyncTime : Ensemble.InitTime);
-        learner.ReceivedAt = Ensemble.Awake;
         learner.ExpectAckUntil(Now + Ensemble.SyncTime);
     }
 
@@ -135,21 +137,29 @@ internal abstract class LearnerMaster
     {
         if (HasEnded || Set.Find(link) is not { } learner)
             return;
+        var fits = link == learner.Link
+            ? OnPacket(learner, packet)
+            : (PacketType)packet.Type == PacketType.Ping && OnPong(learner, learner.LeaseChannel!.Pings, packet);
+        if (!fits)
+            Refuse(learner, $"unexpected packet {(PacketType)packet.Type} ({learner.State})");
+    }
+
+    private bool OnPacket(LearnerHandler learner, scoped in QuorumPacket packet)
+    {
         learner.Deadline = Now + (learner.State == HandlerState.Active ? Ensemble.SyncTime : Ensemble.InitTime);
-        learner.ReceivedAt = Ensemble.Awake;
-        var fits = ((PacketType)packet.Type, learner.State) switch
+        return ((PacketType)packet.Type, learner.State) switch
         {
             (PacketType.FollowerInfo or PacketType.ObserverInfo, HandlerState.Unknown) => OnIntroduction(learner, packet),
+            (PacketType.LeaseLink, HandlerState.Unknown) => OnLeaseLink(learner, packet),
             (PacketType.AckEpoch, HandlerState.Asked) => OnPromise(learner, packet),
             (PacketType.Ack, _) => OnAck(learner, new Zxid(packet.Zxid)),
-            (PacketType.Ping, >= HandlerState.Syncing) => OnPong(learner, packet),
+            (PacketType.Ping, >= HandlerState.Syncing) => OnPong(learner, learner.Pings, packet),
             (PacketType.Request, HandlerState.Active) => !TakesRequests || _requests!.OnRequest(learner, packet),
             (PacketType.Revalidate, HandlerState.Active) => _requests!.OnRevalidate(learner, packet),
             (PacketType.Features, HandlerState.Asked or HandlerState.Active) => OnFeatures(learner, packet.Data.Span),
+            (PacketType.DiskSpace, HandlerState.Active) => OnDiskSpace(learner, packet.Data.Span),
             _ => false,
         };
-        if (!fits)
-            Refuse(learner, $"unexpected packet {(PacketType)packet.Type} ({learner.State})");
     }
 
     /// <summary>Sends the table of features to the active learners that can read it.</summary>
@@ -181,18 +191,28 @@ internal abstract class LearnerMaster
     {
     }
 
-    /// <summary>An active learner has answered a ping.</summary>
-    protected virtual void OnPong(LearnerHandler learner)
+    /// <summary>An active learner has answered one of these pings.</summary>
+    protected virtual void OnPong(PingLog pings)
     {
     }
 
     protected void Ping(LearnerHandler learner) => Pinger.Ping(learner, Proposals.Last, Now);
 
+    protected void PingLeaseChannel(LearnerHandler learner) => Pinger.PingLeaseChannel(learner, Proposals.Last, Now);
+
+    protected void PingBoth(LearnerHandler learner)
+    {
+        Ping(learner);
+        PingLeaseChannel(learner);
+    }
+
     protected void AskForPromise(LearnerHandler learner)
     {
+        learner.LeaseOffer = Lease is null ? 0 : Ensemble.NextLeaseOffer();
         var info = new LeaderInfo(Ensemble.Keeper.Table, IsEstablished, !Ensemble.Digests.IsTreeWrong)
         {
             HasExtensions = Features is not null,
+            LeaseOffer = learner.LeaseOffer,
         };
         Ensemble.Peers.Send(learner.Link, PacketType.LeaderInfo, Zxid.OfEpoch(Epoch), info.Write());
         learner.State = HandlerState.Asked;
@@ -216,7 +236,7 @@ internal abstract class LearnerMaster
         (learner.Acked, learner.ActiveSince) = (learner.Sent, Now);
         Ensemble.Peers.Send(learner.Link, PacketType.UpToDate, new Zxid(-1), PingData.Of(Term));
         if (Lease is not null)
-            Ping(learner);
+            PingBoth(learner);
         Sync.SendLog(learner, asInforms: learner.IsObserver);
         if (learner.Link.Closed)
             return;
@@ -241,25 +261,84 @@ internal abstract class LearnerMaster
                 SendActivation(proposal);
             else
                 SendCommit(proposal);
+            CountBacklogs(proposal);
         }
     }
 
     protected void RefuseLate()
     {
-        // A learner that awaits a snapshot is not late: it waits for this server.
-        foreach (var late in Learners.Where(learner => Now >= learner.Deadline && learner.State != HandlerState.AwaitingSnapshot).ToList())
+        foreach (var late in Learners.FindAll(IsLate))
             Refuse(late, "it sent no packet in time");
-        var timeout = LeaderWatch.TimesAlone * Ensemble.LeaderTimeout;
-        if (timeout > 0 && Set.Vanished(Ensemble.Awake, timeout) is { } gone)
-            Refuse(gone, $"it has sent nothing for {timeout} ms, and the others have");
     }
 
     /// <summary>Closes the connection of a learner, and logs the reason.</summary>
     public void Refuse(LearnerHandler learner, string why)
     {
         Ensemble.Notices.Add(learner.Refused(why));
-        Ensemble.Peers.Close(learner.Link);
+        Drop(learner);
+    }
+
+    private static bool OnDiskSpace(LearnerHandler learner, ReadOnlySpan<byte> data)
+    {
+        learner.DiskHasFreeSpace = data is [1];
+        return data.Length == 1;
+    }
+
+    // What waits for the learner is discarded, because it catches up from the disk when it returns.
+    private void Drop(LearnerHandler learner)
+    {
+        if (learner.Backlog.Bytes > 0)
+            Ensemble.Peers.Abort(learner.Link);
+        learner.Close(Ensemble.Peers);
         Set.Remove(learner);
+    }
+
+    // A learner that awaits a snapshot is not late: it waits for this server.
+    private bool IsLate(LearnerHandler learner) => learner.LeaseChannel?.Pings.Lag(Now) >= Ensemble.SyncTime
+        || (Now >= learner.Deadline && learner.State != HandlerState.AwaitingSnapshot);
+
+    // The quorum that has acknowledged the transaction has no backlog, so this never ends the epoch.
+    private void CountBacklogs(in Proposal committed)
+    {
+        var total = 0L;
+        foreach (var learner in Learners)
+        {
+            var lacksIt = learner.State == HandlerState.Active && learner.Acked < committed.Zxid;
+            if (lacksIt && learner.Backlog.Add(committed, learner.Pings))
+                Ping(learner);
+            total += learner.Backlog.Bytes;
+        }
+
+        if (total > Ensemble.BacklogLimit && Learners.MaxBy(learner => learner.Backlog.Bytes) is { } slowest)
+        {
+            Refuse(slowest, $"its network or disk cannot keep up: {slowest.Backlog.Bytes >> 20} MB of committed "
+                + "transactions wait for it in memory. It will reconnect and catch up from this server's disk");
+        }
+    }
+
+    // Each connection begins as a learner of its own, until its first packet shows whose second one it is.
+    private bool OnLeaseLink(LearnerHandler unknown, scoped in QuorumPacket packet)
+    {
+        var reader = new JuteReader(packet.Data.Span);
+        var (server, offer) = (reader.ReadLong(), reader.ReadLong());
+        if (reader.Malformed)
+            return false;
+        var owner = new Zxid(packet.Zxid).Epoch == Epoch ? Set.FindOther(unknown, server) : null;
+        if (unknown.Link.CheckServerId(server) is { } fault)
+        {
+            Refuse(unknown, fault);
+        }
+        else if (owner?.TryAttach(unknown.Link, offer) == true)
+        {
+            Set.Remove(unknown);
+            PingLeaseChannel(owner);
+        }
+        else
+        {
+            Drop(unknown);   // the first connection has ended meanwhile
+        }
+
+        return true;
     }
 
     private void SendFeatures(LearnerHandler learner)
@@ -352,6 +431,7 @@ internal abstract class LearnerMaster
         if (learner.State == HandlerState.Active && !zxid.IsEpochStart && zxid > learner.Acked)
         {
             learner.Acked = zxid;
+            learner.Backlog.RemoveReceived(zxid, learner.Pings);
             if (learner.TakeTimeToAck(Now) is { } took)
                 Ensemble.Peers.Stats.OnAcknowledged(learner.Server, took);
             OnAcked();
@@ -360,15 +440,16 @@ internal abstract class LearnerMaster
         return true;
     }
 
-    private bool OnPong(LearnerHandler learner, scoped in QuorumPacket packet)
+    private bool OnPong(LearnerHandler learner, PingLog pings, scoped in QuorumPacket packet)
     {
         if (learner.State != HandlerState.Active)
             return _requests!.OnTouched(learner, packet.Data.Span);
         var sessions = packet.Data.Span;
-        var hasNewLease = Pinger.OnAnswer(learner, ref sessions, Now);
-        OnPong(learner);
+        var hasNewLease = Pinger.OnAnswer(learner, pings, ref sessions, Now);
+        learner.Backlog.RemoveReceived(learner.Acked, learner.Pings);
+        OnPong(pings);
         if (hasNewLease)
-            Ping(learner);
+            PingBoth(learner);
         return _requests!.OnTouched(learner, sessions);
     }
 }

@@ -15,7 +15,7 @@ internal sealed class LearnerSet(long self, Membership members)
     {
         foreach (var learner in _learners)
         {
-            if (learner.Link == link)
+            if (learner.Link == link || learner.LeaseChannel?.Link == link)
                 return learner;
         }
 
@@ -30,36 +30,13 @@ internal sealed class LearnerSet(long self, Membership members)
 
     public void Add(LearnerHandler learner) => _learners.Add(learner);
 
-    /// <summary>Removes a learner; nothing more is received from it or sent to it.</summary>
-    public void Remove(LearnerHandler learner)
-    {
-        learner.Link.Closed = true;
-        _learners.Remove(learner);
-    }
+    public void Remove(LearnerHandler learner) => _learners.Remove(learner);
 
     /// <summary>True if this server and the learners that meet the condition are a quorum.</summary>
     public bool HasQuorum(Func<LearnerHandler, bool> counts) => HasQuorum(counts, withSelf: true);
 
     /// <summary>True if the learners that meet the condition are a quorum without this server.</summary>
     public bool HasQuorumOfOthers(Func<LearnerHandler, bool> counts) => HasQuorum(counts, withSelf: false);
-
-    /// <summary>
-    /// A Quoll learner that has sent nothing for so long, while the others are a quorum and still answer. It is closed early, so that its
-    /// clients move to another server. Apache's servers may stand still for longer.
-    /// </summary>
-    public LearnerHandler? Vanished(Instant awake, int timeout)
-    {
-        foreach (var learner in _learners)
-        {
-            if (learner is { State: HandlerState.Active, TruncatesExactly: true }
-                && awake - learner.ReceivedAt >= timeout)
-                return HasQuorumSince(awake + (-timeout / 2)) ? learner : null;
-        }
-
-        return null;
-    }
-
-    private bool HasQuorumSince(Instant since) => HasQuorum(learner => learner.IsLive && learner.ReceivedAt >= since);
 
     // A server that becomes a voter by a list that is not committed yet still connects as an observer. Without it, the epoch in which that
     // list is committed might never begin.

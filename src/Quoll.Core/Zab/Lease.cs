@@ -22,6 +22,8 @@ internal sealed class Lease(int duration)
 
     public bool IsValid(Instant now) => now < Confirmed + duration;
 
+    public long TimeLeft(Instant now) => Confirmed is { } confirmed ? Math.Max(confirmed + duration - now, 0) : 0;
+
     public bool IsOlderThan(Instant time) => Confirmed is not { } confirmed || confirmed < time;
 
     public void Renew(Instant confirmed)

@@ -66,7 +66,7 @@ internal sealed class ObserverMaster : LearnerMaster
             return;
         _nextPing = now + Math.Min(Ensemble.TickTime / 2, Lease?.PingInterval ?? int.MaxValue);
         foreach (var learner in Set.Where(HandlerState.Active))
-            Ping(learner);
+            PingBoth(learner);
     }
 
     protected override void OnIntroduced(LearnerHandler learner, Zxid promised)

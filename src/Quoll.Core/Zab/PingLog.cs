@@ -12,6 +12,9 @@ internal sealed class PingLog
     /// <summary>The time at which the newest answered ping was sent; null before the first answer.</summary>
     public Instant? AnsweredUpTo { get; private set; }
 
+    /// <summary>The milliseconds for which the oldest unanswered ping has waited; 0 if all are answered.</summary>
+    public long Lag(Instant now) => _unanswered.TryPeek(out var oldest) ? now - oldest : 0;
+
     public void OnSent(Instant now)
     {
         Sent++;

@@ -13,25 +13,37 @@ internal sealed class Pinger(PeerLane peers, Lease? lease, int interval = 0)
 
     public Lease? Lease => lease;
 
+    /// <summary>Pings a learner on its first connection, behind all transactions that it was sent.</summary>
     public void Ping(LearnerHandler learner, Zxid last, Instant now)
     {
-        var data = learner.Lease is { } granted ? PingData.Of(interval, granted.Grant) : _plain;
-        peers.Send(learner.Link, PacketType.Ping, last, data);
+        peers.Send(learner.Link, PacketType.Ping, last, learner.LeaseChannel is null ? WithGrant(learner) : _plain);
 
         // A learner that is not active yet need not answer.
         if (learner.State == HandlerState.Active)
             learner.Pings.OnSent(now);
     }
 
-    /// <summary>Takes an active learner's answer, and leaves its sessions. True if a new lease waits for the next ping.</summary>
-    public bool OnAnswer(LearnerHandler learner, ref ReadOnlySpan<byte> answer, Instant now)
+    /// <summary>Pings an active learner on its connection for leases, if it has one.</summary>
+    public void PingLeaseChannel(LearnerHandler learner, Zxid last, Instant now)
     {
-        learner.Pings.OnAnswer();
+        if (learner is not { State: HandlerState.Active, LeaseChannel: { } channel })
+            return;
+        peers.Send(channel.Link, PacketType.Ping, last, WithGrant(learner));
+        channel.Pings.OnSent(now);
+    }
+
+    /// <summary>Takes an active learner's answer, and leaves its sessions. True if a new lease waits for the next ping.</summary>
+    public bool OnAnswer(LearnerHandler learner, PingLog pings, ref ReadOnlySpan<byte> answer, Instant now)
+    {
+        pings.OnAnswer();
         if (lease is null || PingData.TakeUnreported(ref answer) is not { } unreported)
             return false;
         var granted = learner.Lease ??= new GrantedLease(lease);
         var wasRunning = granted.IsRunning;
-        granted.OnAnswer(learner.Pings, unreported, now);
+        granted.OnAnswer(pings, unreported, now);
         return granted.IsRunning && !wasRunning;
     }
+
+    private byte[]? WithGrant(LearnerHandler learner) =>
+        learner.Lease is { } granted ? PingData.Of(interval, granted.Grant) : _plain;
 }

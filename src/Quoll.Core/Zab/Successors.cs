@@ -33,23 +33,22 @@ internal sealed class Successors(LearnerSet learners, Ensemble ensemble)
             each is { TakesSuccessor: true, IsObserver: false, Lease.IsRunning: true };
     }
 
-    /// <summary>
-    /// The successor of a leader that stops: of those that have most, a preferred one; null if there is none.
-    /// </summary>
-    public LearnerHandler? Best(Instant now) => learners.All
+    /// <summary>The successor of a leader that stops: if possible a preferred one; null if none is ready.</summary>
+    public LearnerHandler? Best(Instant now, Func<LearnerHandler, bool> isReady) => learners.All
+        .Where(isReady)
         .Where(learner => learner.TakesSuccessor && ObjectionTo(learner.Server, now, isLeaving: true) is null)
-        .MaxBy(learner => (learner.Acked.Value, ensemble.PreferredLeaders.Contains(learner.Server), learner.Server));
+        .MaxBy(learner => (ensemble.Preference.Servers.Contains(learner.Server), learner.Server));
 
     /// <summary>
     /// The first preferred server that has been in sync for long enough; null if this server is preferred.
     /// </summary>
     public long? Preferred(Instant now)
     {
-        if (ensemble.PreferredLeaders.Contains(ensemble.Self))
+        if (ensemble.Preference.Servers.Contains(ensemble.Self))
             return null;
-        foreach (var server in ensemble.PreferredLeaders)
+        foreach (var server in ensemble.Preference.Servers)
         {
-            var isSteady = now - Find(server)?.ActiveSince >= ensemble.PreferredLeaderDelay;
+            var isSteady = now - Find(server)?.ActiveSince >= ensemble.Preference.Delay;
             if (isSteady && ObjectionTo(server, now, isLeaving: false) is null)
                 return server;
         }

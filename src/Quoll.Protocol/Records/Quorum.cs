@@ -62,6 +62,12 @@ public enum PacketType
 
     /// <summary>Between Quoll's servers with ClickHouse's extensions: servers, and the features of each.</summary>
     Features = 1002,
+
+    /// <summary>Between Quoll's servers: the first packet on a learner's connection for leases.</summary>
+    LeaseLink = 1003,
+
+    /// <summary>Between Quoll's servers: a learner's disk has become full, or has free space again.</summary>
+    DiskSpace = 1004,
 }
 
 /// <summary>A packet of the quorum port, without a length before it.</summary>

@@ -15,16 +15,11 @@ namespace Quoll.Server.Peers;
 /// </summary>
 internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
 {
-    /// <summary>
-    /// Bytes that may wait for a server that has taken nothing for <see cref="Timeout"/>. Beyond that, this server closes the connection,
-    /// and the other one reconnects.
-    /// </summary>
-    private const int MaxWaiting = 64 * 1024 * 1024;
+    /// <summary>Waiting bytes are kept in buffers of this size. The peer limits their total.</summary>
+    private const int BufferSize = 64 * 1024;
 
-    private const int Timeout = 10_000;
-
-    /// <summary>Bytes in a flush. Each completed flush shows that the other server reads.</summary>
-    private const int MaxAtOnce = 1024 * 1024;
+    /// <summary>The most buffers in one flush.</summary>
+    private const int BuffersAtOnce = 16;
 
     /// <summary>The interval (ms) at which the host reports to the peer that the other server is reading a part of the history.</summary>
     private const int SignOfLifeInterval = 100;
@@ -37,8 +32,6 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     private int _start;
     private int _end;
     private ArrayBufferWriter<byte>? _last;   // the last buffer that waits, if bytes can be added to it
-    private long _waitingBytes;
-    private Instant _moved;
     private bool _kept;      // the last bytes read have been copied: reading may continue
     private bool _unflushed;
     private bool _busy;      // a flush or a part of the history is under way
@@ -135,16 +128,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
             return;
         }
 
-        _waitingBytes += bytes.Length;
-        if (_waitingBytes > MaxWaiting && PeerLoop.Now - _moved > Timeout)
-        {
-            links.OnTooSlow(this);
-            Abort();
-        }
-        else
-        {
-            Enqueue(bytes);
-        }
+        Enqueue(bytes);
     }
 
     /// <summary>On the loop: sends a part of the history, after all earlier data.</summary>
@@ -181,14 +165,10 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
             Finish();
     }
 
-    /// <summary>On the loop: the other server has taken some bytes of a part of the history.</summary>
-    public void OnSending() => _moved = PeerLoop.Now;
-
     /// <summary>On the loop: a flush or a part of the history is complete, or has failed.</summary>
     public void OnSent(bool well)
     {
         _busy = false;
-        _moved = PeerLoop.Now;
         if (!well)
             Abort();
         if (_ended)
@@ -208,6 +188,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     public void Abort()
     {
         _closing = true;
+        _waiting.Clear();
         if (_context is not { } context)
             return;
         context.Abort();
@@ -249,21 +230,26 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
 
     private void Enqueue(ReadOnlySpan<byte> bytes)
     {
-        if (_last is not { WrittenCount: < MaxAtOnce } last)
-            _waiting.Enqueue(new Outgoing(_last = last = new ArrayBufferWriter<byte>(), default));
-        last.Write(bytes);
+        while (!bytes.IsEmpty)
+        {
+            if (_last is not { FreeCapacity: > 0 } last)
+                _waiting.Enqueue(new Outgoing(_last = last = new ArrayBufferWriter<byte>(BufferSize), default));
+            var length = Math.Min(bytes.Length, last.FreeCapacity);
+            last.Write(bytes[..length]);
+            bytes = bytes[length..];
+        }
     }
 
     private void WriteWaiting(PipeWriter output)
     {
-        if (_unflushed || !_waiting.TryPeek(out var next) || next.Bytes is not { } bytes)
-            return;
-        _waiting.Dequeue();
-        if (bytes == _last)
-            _last = null;
-        _waitingBytes -= bytes.WrittenCount;
-        output.Write(bytes.WrittenSpan);
-        _unflushed = true;
+        for (var i = 0; i < BuffersAtOnce && _waiting.TryPeek(out var next) && next.Bytes is { } bytes; i++)
+        {
+            _waiting.Dequeue();
+            if (bytes == _last)
+                _last = null;
+            output.Write(bytes.WrittenSpan);
+            _unflushed = true;
+        }
     }
 
     private void BeginFlush(PipeWriter output)
@@ -280,8 +266,6 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
             return;
         }
 
-        // All earlier data is taken. From here on, measure how long the other server takes nothing.
-        _moved = PeerLoop.Now;
         if (flush.IsCompletedSuccessfully)
             return;
         _busy = true;
@@ -306,7 +290,6 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     private void BeginPart(PipeWriter output, PeerEffect part)
     {
         _busy = true;
-        _moved = PeerLoop.Now;
         _ = Task.Factory.StartNew(SendPart, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
         void SendPart()

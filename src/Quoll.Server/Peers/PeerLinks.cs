@@ -91,7 +91,6 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
                 link.OnReceived(peer);
                 break;
             case InputKind.LinkSending:
-                link.OnSending();
                 if (link is { ClosedByPeer: false, Link: { } taking })
                     peer.OnSending(taking);
                 break;
@@ -135,9 +134,6 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
             link.Abort();
     });
 
-    /// <summary>On the loop: a server was disconnected because it does not read.</summary>
-    public void OnTooSlow(PeerLink link) => _logger.PeerTooSlow(link.Remote);
-
     private async Task RunAsync(ConnectionContext connection, Func<QuorumPeer, PeerLink, Link> tell)
     {
         try
@@ -178,6 +174,8 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
             link.CloseWhenSent();
         else
             link.Send(effect);
+        if (effect.Discards)
+            link.Abort();
         Touch(link);
     }
 

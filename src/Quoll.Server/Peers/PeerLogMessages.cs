@@ -8,9 +8,6 @@ internal static partial class PeerLogMessages
     [LoggerMessage(48, LogLevel.Warning, "refused a server's connection from {Remote}: {Why}")]
     public static partial void PeerRefused(this ILogger logger, string remote, string why);
 
-    [LoggerMessage(49, LogLevel.Warning, "closed the connection of {Remote}: it does not read, and has to reconnect")]
-    public static partial void PeerTooSlow(this ILogger logger, string remote);
-
     [LoggerMessage(50, LogLevel.Information, "cannot reach server {Server} yet: {Why}")]
     public static partial void PeerNotReached(this ILogger logger, long server, string why);
 

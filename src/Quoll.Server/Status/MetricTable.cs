@@ -243,6 +243,16 @@ internal static class MetricTable
         TurnRow.Latencies(
             "ack_latency", "Time until a follower acknowledges a proposal, by its server id.",
             s => s.Protocol.Acknowledgements),
+        TurnRow.OwnGauge(
+            "quoll_lease_remaining", "ms", "Time until this server's lease ends. At 0, it answers no requests.",
+            s => s.About.LeaseLeft),
+        TurnRow.Labelled(
+            "quoll_learner_lag", MetricKind.Gauge, "ms", "Age of each learner's oldest unanswered ping, by server id.",
+            s => s.About.Lags.Select(lag => ($"{lag.Server}", lag.Milliseconds))) with { InMntr = false },
+        TurnRow.Labelled(
+            "quoll_learner_backlog_bytes", MetricKind.Gauge, "bytes",
+            "Committed transactions that wait for each learner, by server id.",
+            s => s.About.Lags.Select(lag => ($"{lag.Server}", lag.Bytes))) with { InMntr = false },
 
         // The leader
         TurnRow.Gauge(

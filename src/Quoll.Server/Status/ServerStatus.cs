@@ -51,6 +51,9 @@ internal sealed class ServerStatus(Introspection about, ServerCounters counters,
 
     public bool Serves { get; } = about.Serves;
 
+    /// <inheritdoc cref="Introspection.LacksLease"/>
+    public bool LacksLease { get; } = about.LacksLease;
+
     public bool IsReadOnly { get; } = about.IsReadOnly;
 
     public Zxid LastProcessed { get; } = about.LastProcessed;

@@ -25,6 +25,8 @@ internal static class StatusReport
             text.Append(CultureInfo.InvariantCulture, $"Proposal sizes last/min/max: {leader.LastProposalSize}/{least}/{max}\n");
         }
 
+        if (status.LacksLease)
+            text.Append("Lease: ended; requests wait until a quorum confirms this server\n");
         return text.ToString();
     }
 

@@ -18,6 +18,9 @@ internal sealed record AskedServer(string Server, bool Answers, string Mode, str
     /// <summary>The server belongs to an ensemble.</summary>
     public bool HasOthers => Mode is "leader" or "follower" or "observer";
 
+    /// <summary>The server has a role, but answers no requests because its lease has ended.</summary>
+    public bool LacksLease => Fields.ContainsKey("Lease");
+
     /// <summary>The server is Quoll's, and not Apache's.</summary>
     public bool IsQuoll => Field("Zookeeper version").Contains("-quoll-", StringComparison.Ordinal);
 

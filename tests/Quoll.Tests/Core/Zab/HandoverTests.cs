@@ -65,10 +65,43 @@ public sealed class HandoverTests
 
         ensemble[3].Do(peer => Assert.Null(peer.HandOver(1)));
         client.Send(Ask.Create("/a"));
-        ensemble.Run(1_000);
+        ensemble.Run(ProtocolDefaults.LeaderTimeout + 400);
 
         Assert.Equal(ErrorCode.Ok, Assert.Single(client.Replies).Error);
         Assert.False(client.IsClosed);
+    }
+
+    [Fact]
+    public void A_distant_leader_that_stops_names_its_successor_to_all()
+    {
+        using var ensemble = Serves();
+        TestClient[] clients = [ensemble[1].Client(4_000), ensemble[2].Client(4_000), ensemble[4].Client(4_000)];
+        ensemble.Run(0);
+        ensemble[1].Notices.Clear();
+        ensemble[3].Wires.ForEach(wire => wire.Delay = wire.Other!.Delay = 200);
+
+        ensemble[3].Do(peer => peer.BeginStop());
+        ensemble.Run(2_500);
+
+        Assert.NotNull(ensemble[2].Peer.LeadsInEpoch);
+        Assert.DoesNotContain(clients, client => client.IsClosed);
+        Assert.DoesNotContain(ensemble[1].Notices, notice => notice.Kind == NoticeKind.Looking);
+    }
+
+    [Fact]
+    public void Attempts_for_a_preferred_leader_become_rarer_until_it_has_led_for_one_delay()
+    {
+        using var ensemble = Serves(options => options with { PreferredLeaders = [1], PreferredLeaderDelay = 6_000 });
+        ensemble.Run(4_000);
+
+        HandOver(ensemble, 1, 3);
+        ensemble.Run(22_000);
+        Assert.NotNull(ensemble[3].Peer.LeadsInEpoch);
+        ensemble.Run(12_000);
+        HandOver(ensemble, 1, 3);
+        ensemble.Run(9_000);
+
+        Assert.NotNull(ensemble[1].Peer.LeadsInEpoch);
     }
 
     [Fact]

@@ -55,6 +55,23 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void A_long_session_keeps_its_connection_while_its_follower_is_cut_off_for_seconds()
+    {
+        using var ensemble = Serves();
+        var client = ensemble[1].Client(20_000);
+        ensemble.Run(0);
+
+        ensemble.CutOff(1);
+        ensemble.Run(6_000);
+        Assert.Equal((true, 0), (ensemble[1].Peer.Introspection.LacksLease, ensemble[1].Peer.Introspection.LeaseLeft));
+        ensemble.Heal();
+        ensemble.Run(200);
+
+        Assert.True(TryPing(ensemble[1], client));
+        Assert.False(ensemble[1].Peer.Introspection.LacksLease);
+    }
+
+    [Fact]
     public void A_leader_that_is_cut_off_expires_no_session()
     {
         using var ensemble = Serves();
@@ -186,7 +203,7 @@ public sealed class LeaseTests
         Assert.True(server.Peer.Accepts(client.Connection));
     }
 
-    private static bool TryPing(SteppedServer server, TestClient client)
+    internal static bool TryPing(SteppedServer server, TestClient client)
     {
         if (client.IsClosed || !server.Peer.Accepts(client.Connection))
             return false;

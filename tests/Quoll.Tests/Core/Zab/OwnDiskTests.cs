@@ -74,6 +74,45 @@ public sealed class OwnDiskTests
         Assert.True(server.Peer.Serves);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(Quoll.Core.ProtocolDefaults.LeaderTimeout)]
+    public void A_leader_whose_disk_is_full_steps_down_only_when_the_others_have_space(int leaderTimeout)
+    {
+        using var ensemble = KeepingEnsemble.Serves(options => options with { LeaderTimeout = leaderTimeout });
+        ensemble[2].Do(peer => peer.OnDiskRoom(false));
+        ensemble[3].Do(peer => peer.OnDiskRoom(false));
+
+        ensemble.Run(15_000);
+        Assert.Equal(3, ensemble.Serving(1, 2, 3).Count());
+        ensemble[2].Do(peer => peer.OnDiskRoom(true));
+        ensemble.Run();
+
+        Assert.NotNull(ensemble[2].Peer.LeadsInEpoch);
+    }
+
+    [Fact]
+    public void A_leader_commits_only_a_limited_number_of_bytes_ahead_of_its_own_disk()
+    {
+        using var ensemble = KeepingEnsemble.Serves(options => options with { OutstandingBytesLimit = 2_500 });
+        var client = ensemble.Client(1);
+        ensemble[3].DiskWaits = true;
+
+        for (var i = 0; i < 3; i++)
+        {
+            client.Send(Ask.Create($"/{i}", new string('x', 1_000)));
+            SteppedEnsemble.DeliverThrough(ensemble.Learner(1, 3), PacketType.Request);
+            ensemble.DeliverProposals(3, [1, 2]);
+            SteppedEnsemble.DeliverThrough(ensemble.Learner(1, 3), PacketType.Ack);
+            SteppedEnsemble.DeliverThrough(ensemble.Learner(2, 3), PacketType.Ack);
+            ensemble.DeliverProposals(3, [1, 2]);
+        }
+
+        Assert.Equal(2, client.Replies.Count);
+        ensemble.Run(0);
+        Assert.Equal(3, client.Replies.Count);
+    }
+
     [Fact]
     public void A_promise_counts_though_the_followers_connection_broke_after_it()
     {

@@ -110,16 +110,19 @@ public sealed class SilentLeaderTests
     }
 
     [Fact]
-    public void A_follower_whose_answers_are_lost_is_closed_so_that_its_clients_move()
+    public void A_follower_whose_answers_are_lost_closes_its_clients_so_that_they_move()
     {
         using var ensemble = Serves(out var leader);
+        var client = ensemble[1].Client(timeout: 5_000);
+        ensemble.Run(0);
         ensemble.Mute(1, leader);
 
         ensemble.Run(2_000);
-        Assert.True(ensemble[1].Peer.Serves);
+        Assert.False(client.IsClosed);
         ensemble.Run(1_500);
 
-        Assert.False(ensemble[1].Peer.Serves);
+        Assert.True(client.IsClosed);
+        Assert.True(ensemble[1].Peer.Introspection.LacksLease);
         Assert.True(ensemble[2].Peer.Serves);
     }
 

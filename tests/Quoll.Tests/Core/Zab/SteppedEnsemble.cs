@@ -143,10 +143,10 @@ internal sealed class SteppedEnsemble : IDisposable
     }
 
     /// <summary>Returns the learner's end of its newest connection to a leader, after making all requested connections.</summary>
-    public Wire Learner(long learner, long leader)
+    public Wire Learner(long learner, long leader, bool forLeases = false)
     {
         Connect();
-        return _servers[learner].Wires.Last(wire => wire.Other?.Server.Id == leader);
+        return _servers[learner].Wires.Last(wire => wire.Other?.Server.Id == leader && wire.IsForLeases == forLeases);
     }
 
     /// <summary>Delivers the packets that one end has sent, up to and including the first of this type.</summary>
@@ -253,12 +253,14 @@ internal sealed class SteppedEnsemble : IDisposable
         if (wire.Other is { } other && _silent.Contains((wire.Server.Id, other.Server.Id)))
             return false;
         while (wire.Said.TryDequeue(out var packet))
+            wire.OnTheWay.Enqueue((wire.Server.Now, packet));
+        while (wire.OnTheWay.TryPeek(out var next) && next.SentAt + wire.Delay <= wire.Server.Now)
         {
-            wire.Other?.Hear(packet);
+            wire.Other?.Hear(wire.OnTheWay.Dequeue().Packet);
             any = true;
         }
 
-        if (wire is { Closed: true, Other.Down: false })
+        if (wire is { Closed: true, Other.Down: false, OnTheWay.Count: 0 })
         {
             wire.Other.Break();
             any = true;

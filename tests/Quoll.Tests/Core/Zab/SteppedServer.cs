@@ -344,6 +344,7 @@ internal sealed class SteppedServer : ITestHost, IDisposable
         foreach (var packet in packets)
         {
             Invariants.OfPacket(this, packet);
+            wire.IsForLeases |= packet.Type == Quoll.Protocol.Records.PacketType.LeaseLink;
             wire.Said.Enqueue(packet);
         }
     }

@@ -52,6 +52,15 @@ internal sealed class Wire(SteppedServer server, Link? link = null)
     /// <summary>The packets that the server has sent and the test has not taken.</summary>
     public Queue<Packet> Said { get; } = new();
 
+    /// <summary>The milliseconds that this end's packets take while a <see cref="SteppedEnsemble"/> runs.</summary>
+    public int Delay { get; set; }
+
+    /// <summary>The delayed packets, each with the time at which it was sent.</summary>
+    public Queue<(long SentAt, Packet Packet)> OnTheWay { get; } = new();
+
+    /// <summary>True for a learner's end of its second connection.</summary>
+    public bool IsForLeases { get; set; }
+
     /// <summary>Whether the server has closed the connection.</summary>
     public bool Closed { get; set; }
 
