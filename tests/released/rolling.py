@@ -1,156 +1,164 @@
-#!/usr/bin/python3
-"""Upgrades and downgrades three servers while clients write. Run it as root under `unshare --net`."""
+#!/usr/bin/python3 -B
+"""Upgrades and downgrades an ensemble under load and partitions. Run it as root under `unshare --net`."""
 
 import argparse
 import logging
+import random
+import shutil
 import signal
-import socket
-import subprocess
 import tempfile
-import threading
 import time
-from collections.abc import Callable
+from collections.abc import Iterator
 from pathlib import Path
 
-from kazoo.client import KazooClient
-from kazoo.exceptions import ConnectionLoss
+from ensemble import FOLLOWERS_OBSERVER, IDS, LEADERS_OBSERVER, OBSERVERS, VOTERS
+from ensemble import Server, begin_routing, connect, make_certificate, partition, wait_until
+from workload import Contender, Writer, await_progress, double_holders, full_speed
 
-IDS = (1, 2, 3)
-PATIENCE_SECONDS = 120
-
-
-def wait_until(what: str, condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while not condition():
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"timed out waiting until {what}")
-        time.sleep(0.05)
-
-
-def connect(*ids: int) -> KazooClient:
-    hosts = ",".join(f"127.0.0.1:218{each}" for each in ids)
-    client = KazooClient(hosts, timeout=40, randomize_hosts=False, connection_retry={"max_tries": -1, "max_delay": 1})
-    client.start(PATIENCE_SECONDS)
-    return client
+# The servers that a partition cuts off. The lock's holder is connected to the first.
+SIDES = (
+    ("leader",),
+    ("follower",),
+    ("leader's observer",),
+    ("follower's observer",),
+    ("leader's observer", "leader"),
+    ("follower's observer", "observer's follower"),
+)
 
 
-class Server:
-    def __init__(self, root: Path, number: int, program: Path) -> None:
-        self.number = number
-        self.folder = root / str(number)
-        self.folder.mkdir()
-        (self.folder / "myid").write_text(str(number))
-        lines = [f"dataDir={self.folder}", "tickTime=2000", "initLimit=10", "syncLimit=5", "admin.enableServer=false"]
-        # Frequent snapshots let each version load snapshots of the other, as well as logs.
-        lines += ["snapCount=500", "4lw.commands.whitelist=mntr"]
-        lines += [f"server.{each}=127.0.0.1:288{each}:388{each};218{each}" for each in IDS]
-        (self.folder / "zoo.cfg").write_text("\n".join(lines))
-        self.start(program)
-
-    def start(self, program: Path) -> None:
-        with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen([program, "serve", self.folder / "zoo.cfg"], stdout=log, stderr=log)
-
-    def stop(self, how: signal.Signals) -> None:
-        self.process.send_signal(how)
-        self.process.wait(PATIENCE_SECONDS)
-
-    def metric(self, name: str) -> str | None:
-        """Returns a value of mntr, or None while the server does not serve."""
-        assert self.process.poll() is None, f"server {self.number} has exited"
-        try:
-            with socket.create_connection(("127.0.0.1", 2180 + self.number), PATIENCE_SECONDS) as connection:
-                connection.sendall(b"mntr")
-                lines = connection.makefile().read().splitlines()
-        except ConnectionError:
-            return None
-        return next((line.split("\t")[1] for line in lines if line.startswith(f"zk_{name}\t")), None)
+def say(*words: object) -> None:
+    print(time.strftime("%T"), *words, flush=True)
 
 
-class Writer(threading.Thread):
-    """Creates numbered znodes in one session, and remembers which of them were confirmed."""
+class Exercise:
+    def __init__(self, root: Path, servers: dict[int, Server], old: Path, seed: int) -> None:
+        self.root, self.servers, self.old = root, servers, old
+        self.random = random.Random(seed)
+        self.sides = self.shuffled_sides()
+        self.writers = [Writer(root, number) for number in IDS]
+        self.contenders = {number: Contender(root, number) for number in IDS}
 
-    def __init__(self, number: int) -> None:
-        super().__init__(daemon=True)
-        self.path = f"/writer-{number}"
-        self.client = connect(*IDS[number - 1:], *IDS[:number - 1])
-        self.client.create(self.path)
-        self.client.create(f"{self.path}-session", ephemeral=True)
-        self.confirmed: set[str] = set()
-        self.unanswered: set[str] = set()
-        self.stopping = threading.Event()
-        self.start()
+    def shuffled_sides(self) -> Iterator[tuple[str, ...]]:
+        while True:
+            yield from self.random.sample(SIDES, len(SIDES))
 
-    def run(self) -> None:
-        while not self.stopping.is_set():
-            name = str(len(self.confirmed) + len(self.unanswered))
-            try:
-                self.client.create(f"{self.path}/{name}", name.encode())
-                self.confirmed.add(name)
-            except ConnectionLoss:
-                self.unanswered.add(name)
+    def voters(self, state: str) -> list[int]:
+        return wait_until(f"there is a {state}",
+                          lambda: [each for each in VOTERS if self.servers[each].metric("server_state") == state])
 
-    def await_progress(self) -> None:
-        goal = len(self.confirmed) + 50
-        wait_until(f"{self.path} has written more", lambda: len(self.confirmed) >= goal)
+    def find(self, role: str) -> int:
+        if role in ("leader", "follower"):
+            return self.random.choice(self.voters(role))
+        if role == "observer's follower":
+            return wait_until("a follower serves the observer", self.servers[FOLLOWERS_OBSERVER].observer_master)
+        return {"leader's observer": LEADERS_OBSERVER, "follower's observer": FOLLOWERS_OBSERVER}[role]
 
-    def verify(self, reader: KazooClient) -> frozenset[str]:
-        reader.sync(self.path)
-        found = frozenset(reader.get_children(self.path))
-        assert self.confirmed <= found, f"{self.path} lost {self.confirmed - found}"
-        assert found <= self.confirmed | self.unanswered, f"{self.path} has znodes that nobody created"
-        assert reader.exists(f"{self.path}-session"), f"{self.path} lost its session"
-        for name in found:
-            assert reader.get(f"{self.path}/{name}")[0] == name.encode(), f"{self.path}/{name} has wrong data"
-        return found
-
-
-def roll(servers: list[Server], writers: list[Writer], program: Path, how: signal.Signals) -> None:
-    """Restarts each server with the program: by SIGTERM with the leader last, or by SIGKILL with the leader first."""
-    leader_last = sorted(servers, key=lambda each: each.metric("server_state") == "leader")
-    for server in leader_last if how is signal.SIGTERM else reversed(leader_last):
-        server.stop(how)
-        writers[0].await_progress()
-        server.start(program)
+    def check(self) -> None:
+        servers = self.servers.values()
         wait_until("all servers serve", lambda: all(each.metric("server_state") for each in servers))
-        for writer in writers:
-            writer.await_progress()
+        await_progress(self.writers)
         assert all(each.metric("digest_mismatches_count") in ("0", None) for each in servers), "the trees differ"
-        print(how.name, *(f"| {each.metric('server_state')} {each.metric('version')}" for each in servers), flush=True)
+        assert not (found := double_holders(self.contenders.values())), f"the lock had two holders: {found}"
 
+    def restart(self, number: int, program: Path, how: signal.Signals) -> None:
+        with full_speed(self.writers):
+            self.servers[number].stop(how)
+            await_progress(self.writers[:1])
+        self.servers[number].start(program)
+        self.check()
+        say(how.name, number, *(f"| {'old' if each.program == self.old else 'new'} {each.metric('server_state')}"
+                                for each in self.servers.values()))
 
-def exercise(servers: list[Server], old: Path, new: Path) -> None:
-    writers = [Writer(number) for number in IDS]
-    for how in (signal.SIGTERM, signal.SIGKILL):
-        roll(servers, writers, new, how)
-        roll(servers, writers, old, how)
-    for writer in writers:
-        writer.stopping.set()
-        writer.join(PATIENCE_SECONDS)
-    readers = [connect(number) for number in IDS]
-    for writer in writers:
-        assert len({writer.verify(reader) for reader in readers}) == 1, f"the servers differ below {writer.path}"
-    print(f"Each server has all {sum(len(each.confirmed) for each in writers)} confirmed writes, and all sessions.")
+    def cut_off_holder(self, roles: tuple[str, ...]) -> None:
+        """Keeps the lock's holder on the minority's side of a partition, until the other side grants the lock."""
+        side = [self.find(role) for role in roles]
+        holder = self.contenders[side[0]]
+        rivals = [self.contenders[each] for each in IDS if each not in side]
+        holder.take_and_keep()
+        with partition(side):
+            began, before = time.monotonic(), sum(len(each.holds) for each in rivals)
+            wait_until("the other side grants the lock", lambda: sum(len(each.holds) for each in rivals) > before)
+            say(f"cut off {' and '.join(roles)} {side}: the holder had answers for {holder.kept_at - began:.1f} s,",
+                f"and a rival had the lock after {time.monotonic() - began:.1f} s")
+        holder.keeping.clear()
+
+    def roll(self, program: Path, how: signal.Signals) -> None:
+        """Restarts the voters by SIGTERM with the leader last, or by SIGKILL with the leader first.
+
+        The observers are upgraded first and downgraded last. Partitions occur while any voter is new.
+        """
+        leader = self.find("leader")
+        order = sorted(self.random.sample(VOTERS, len(VOTERS)), key=lambda each: each == leader)
+        voters = order if how is signal.SIGTERM else order[::-1]
+        for number in [*voters, *OBSERVERS] if program == self.old else [*OBSERVERS, *voters]:
+            self.restart(number, program, how)
+            if any(self.servers[each].program != self.old for each in VOTERS):
+                self.cut_off_holder(next(self.sides))
+                self.check()
+
+    def verify(self) -> None:
+        for worker in (*self.writers, *self.contenders.values()):
+            worker.stop()
+        assert not (found := double_holders(self.contenders.values())), f"the lock had two holders: {found}"
+        say(f"The lock was taken {sum(len(each.holds) for each in self.contenders.values())} times, by one at a time.")
+        readers = [connect(self.root, number) for number in IDS]
+        for writer in self.writers:
+            assert len({writer.verify(reader) for reader in readers}) == 1, f"the servers differ below {writer.path}"
+        confirmed = sum(len(each.confirmed) for each in self.writers)
+        say(f"Each server has all {confirmed} confirmed writes, and the writers' sessions.")
+        for client in readers + [each.client for each in (*self.writers, *self.contenders.values())]:
+            client.stop()
+
+    def provoke_two_holders(self) -> None:
+        """Proves that the check can fail: without leases, an isolated follower answers an expired session."""
+        for server in self.servers.values():
+            server.stop(signal.SIGKILL)
+        for server in self.servers.values():
+            server.configure("leaderTimeout=0")
+            server.start(self.old)
+        self.contenders = {number: Contender(self.root, number) for number in IDS}
+        self.cut_off_holder(("follower",))
+        found = wait_until("the check finds two holders", lambda: double_holders(self.contenders.values()))
+        say(f"With leaderTimeout=0, the check fails as it should: {found[0]}.")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("old", type=Path, help="the release's program")
     parser.add_argument("new", type=Path, help="the current program")
+    parser.add_argument("--seed", type=int, default=1, help="chooses the order of restarts and partitions")
+    parser.add_argument("--logs", type=Path, help="a folder in which to keep the servers' logs")
     arguments = parser.parse_args()
+    old, new = arguments.old.resolve(strict=True), arguments.new.resolve(strict=True)
+    if old == new:
+        parser.error("old and new are the same program")
+    if arguments.logs:
+        arguments.logs.mkdir(parents=True, exist_ok=True)
     logging.basicConfig(level=logging.ERROR)
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    with tempfile.TemporaryDirectory(prefix="quoll-rolling-") as root:
-        servers = [Server(Path(root), number, arguments.old.resolve()) for number in IDS]
+    begin_routing()
+    say("seed", arguments.seed)
+    with tempfile.TemporaryDirectory(prefix="quoll-rolling-") as folder:
+        root = Path(folder)
+        make_certificate(root)
+        servers: dict[int, Server] = {}
         try:
-            exercise(servers, arguments.old.resolve(), arguments.new.resolve())
+            for number in IDS:
+                servers[number] = Server(root, number, old)
+            exercise = Exercise(root, servers, old, arguments.seed)
+            for how in (signal.SIGTERM, signal.SIGKILL):
+                exercise.roll(new, how)
+                exercise.roll(old, how)
+            exercise.verify()
+            exercise.provoke_two_holders()
         except Exception:
-            for server in servers:
+            for server in servers.values():
                 print(f"Log of server {server.number}:\n{(server.folder / 'log').read_text()[-5000:]}")
             raise
         finally:
-            for server in servers:
+            for server in servers.values():
                 server.stop(signal.SIGKILL)
+                if arguments.logs:
+                    shutil.copy(server.folder / "log", arguments.logs / f"server-{server.number}.log")
 
 
 if __name__ == "__main__":

@@ -95,7 +95,8 @@ build_last_release() {
 test_upgrade() {
   { [ -n "${QUOLL_RELEASED_PROGRAM:-}" ] || build_last_release; } &&
     publish_program . "$logs/new" &&
-    unshare --net tests/released/rolling.py "${QUOLL_RELEASED_PROGRAM:-$logs/old/quoll}" "$logs/new/quoll"
+    unshare --net tests/released/rolling.py --seed "$seed" --logs "$logs/upgrade-servers" \
+      "${QUOLL_RELEASED_PROGRAM:-$logs/old/quoll}" "$logs/new/quoll"
 }
 
 run_upgrade() {
