@@ -39,9 +39,7 @@ declare -A title=([floor]=floor [apache]="Apache 3.8" [apache39]="Apache 3.9" [q
 apaches=(apache)
 if [ -n "${APACHE_39_CLASSPATH:-}" ]; then
   apaches+=(apache39)
-  apache39_version=$(java -cp "$APACHE_39_CLASSPATH" org.apache.zookeeper.version.VersionInfoMain \
-    | sed -n 's/.*version \([0-9.]*\).*/\1/p') || true
-  [[ $apache39_version == 3.9.* ]] || { echo "APACHE_39_CLASSPATH does not have ZooKeeper 3.9" >&2; exit 2; }
+  read_apache39_version
 else
   say "APACHE_39_CLASSPATH is not set, so the tables leave out Apache 3.9"
 fi

@@ -28,14 +28,24 @@ compile() { # program, then its sources and options
   gcc -O2 -Wall -Wextra -pthread -o "$work/bin/$1" bench/common/*.c "${@:2}"
 }
 
-build_all() {
+build_quoll() {
   say "building"
   [ -n "${QUOLL:-}" ] || dotnet publish --configuration Release src/Quoll.Cli --verbosity quiet >/dev/null
   command -v "$quoll" > /dev/null || { echo "$quoll is not a program" >&2; exit 2; }
+}
+
+build_all() {
+  build_quoll
   mkdir "$work/bin"
   compile zkload bench/load/*.c
   compile zkscale bench/zkscale.c
   compile floor bench/floor/*.c
+}
+
+read_apache39_version() {
+  apache39_version=$(java -cp "$APACHE_39_CLASSPATH" org.apache.zookeeper.version.VersionInfoMain \
+    | sed -n 's/.*version \([0-9.]*\).*/\1/p') || true
+  [[ $apache39_version == 3.9.* ]] || { echo "APACHE_39_CLASSPATH does not have ZooKeeper 3.9" >&2; exit 2; }
 }
 
 # Prints the line under each table: date, machine and versions.

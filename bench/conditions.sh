@@ -1,0 +1,114 @@
+#!/bin/bash
+# Compares three servers of Quoll with three of Apache ZooKeeper 3.9 under bad conditions. Prints Markdown.
+#   bench/conditions.sh [--write] [--logs FOLDER] [row...]
+# Rows: slow-links slow-follower slow-observer sites-100 sites-260 slow-disks throttled mass-expiry reconnects
+#       far-leader-stopped leader-killed leader-frozen; all by default.
+# APACHE_39_CLASSPATH is the class path of Apache's 3.9; without it, only Quoll runs. --logs keeps the servers' logs.
+# --write updates the table in docs/internals/benchmarks.md. Needs root, iproute2 and Python 3.11.
+cd "$(dirname "$0")/.."
+. bench/lib.sh
+. bench/servers.sh
+measure=(python3 -B bench/conditions/main.py)
+all_rows=$("${measure[@]}" --list)
+rows=()
+logs=
+while [ $# -gt 0 ]; do
+  case $1 in
+    --write) write=1 ;;
+    --logs) logs=${2:?--logs needs a folder}; mkdir -p "$logs"; shift ;;
+    *) grep -qxFe "$1" <<< "$all_rows" || { echo "no such row: $1" >&2; exit 2; }; rows+=("$1") ;;
+  esac
+  shift
+done
+kinds=(quoll) title=Quoll
+if [ -n "${APACHE_39_CLASSPATH:-}" ]; then
+  read_apache39_version
+  kinds=(apache39 quoll) title="Apache $apache39_version / Quoll"
+fi
+if [[ -n $write && (${#rows[@]} -gt 0 || -z $apache39_version) ]]; then
+  echo "--write replaces the whole table, so it needs all rows and APACHE_39_CLASSPATH" >&2
+  exit 2
+fi
+[ ${#rows[@]} -gt 0 ] || mapfile -t rows <<< "$all_rows"
+unshare --net true || { echo "cannot create network namespaces: run this as root" >&2; exit 2; }
+ulimit -n 16384
+
+# ---- The network. Server N is 10.0.N.2, in a namespace of its own. The clients run on the router between them. ----
+
+add_namespace() { # name
+  local ready
+  exec {ready}< <(exec unshare --net sh -c 'ip link set lo up && echo && exec sleep infinity')
+  pid[net-$1]=$!
+  read -r -u "$ready"
+  exec {ready}<&-
+}
+
+inside() { nsenter --net --target "${pid[net-$1]}" "${@:2}"; }
+
+begin_network() {
+  local i
+  add_namespace router
+  inside router sysctl -q net.ipv4.ip_forward=1 net.ipv4.conf.{all,default}.rp_filter=0
+  for i in "${servers[@]}"; do
+    add_namespace "$i"
+    inside router ip link add "server$i" up mtu 9000 type veth peer name eth0 mtu 9000 netns "${pid[net-$i]}"
+    inside router ip address add "10.0.$i.1/24" dev "server$i"
+    inside "$i" ip address add "10.0.$i.2/24" dev eth0
+    inside "$i" ip link set eth0 up
+    inside "$i" ip route add 10.0.0.0/16 via "10.0.$i.1" congctl cubic
+  done
+}
+
+# ---- Measuring ----
+
+launch_member() { # kind number row
+  local home=$work/$1-$2 i heap=${HEAP:-} roles=([4]=:observer)
+  configure "$1-$2" initLimit=10 syncLimit=5
+  sed -i '/^clientPort/d' "$home/zoo.cfg"
+  for i in "${servers[@]}"; do echo "server.$i=10.0.$i.2:2888:3888${roles[i]:-};2181"; done >> "$home/zoo.cfg"
+  mkdir "$home/data"
+  echo "$2" > "$home/data/myid"
+  # Like zkServer.sh, end a JVM that runs out of memory.
+  pinned=(nsenter --net --target "${pid[net-$2]}" env JAVA_TOOL_OPTIONS=-XX:+ExitOnOutOfMemoryError)
+  case $3 in
+    slow-disks) pinned+=("LD_PRELOAD=$work/stalldisk.so" "QUOLL_STALL=$home/stall" QUOLL_STALL_MS=1500) ;;
+    slow-observer) pinned+=(DOTNET_GCHeapHardLimit="$(printf %x $((256 << 20)))"); heap=256m ;;
+  esac
+  HEAP=$heap launch "$1-$2"
+  # The table counts the servers that end, so the shell need not report them.
+  disown
+}
+
+run_row() { # kind row
+  local i members=() status=0 servers=(1 2 3)
+  [ "$2" != slow-observer ] || servers+=(4)
+  begin_network
+  for i in "${servers[@]}"; do
+    launch_member "$1" "$i" "$2"
+    members+=("${pid[$1-$i]}:$work/$1-$i")
+  done
+  inside router "${measure[@]}" "$2" "${members[@]}" | note "$1" "$2" || status=$?
+  for i in "${servers[@]}"; do [ -z "$logs" ] || cp "$work/$1-$i/out" "$logs/$2.$1-$i.log"; done
+  [ "$status" = 0 ] || give_up_on "$1-1" "could not be measured in $2"
+  for i in "${!pid[@]}"; do kill_one "$i"; done
+  for i in "${servers[@]}"; do forget "$1-$i"; done
+}
+
+table() {
+  local row kind column
+  echo "| $title | sessions lost | connections closed | elections | servers that ended | longest read, ms" \
+    "| longest write, ms | bulk writes, MB/s | done after, s |"
+  echo "|---|---|---|---|---|---|---|---|---|"
+  for row in "${rows[@]}"; do
+    for kind in "${kinds[@]}"; do run_row "$kind" "$row"; done
+    printf '| %s ' "$row"
+    for column in lost closed elections ended read_ms write_ms mb_per_s done_s; do
+      printf '| %s ' "$(for kind in "${kinds[@]}"; do of "$kind" "$row" "$column"; done | xargs | sed 's, , / ,')"
+    done
+    echo '|'
+  done
+}
+
+build_quoll
+gcc -O2 -Wall -Wextra -shared -fPIC -o "$work/stalldisk.so" bench/stalldisk.c
+publish_output conditions table
