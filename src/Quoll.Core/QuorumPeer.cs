@@ -32,7 +32,7 @@ public sealed class QuorumPeer
         if (options.Ensemble is null)
         {
             _alone = new Leader(recovered, Outbox.Disk);
-            _replica.Lead(_alone);
+            _replica.Lead(_alone, recovered.IsOfEnsemble ? recovered.LoneRun?.After ?? recovered.LastZxid : null);
             if (recovered.IsOfEnsemble)
                 Outbox.Notices.Add(new Notice(NoticeKind.RunsAlone, options.ServerId, 0));
         }

@@ -109,7 +109,9 @@ internal sealed class Replica
     private Outbox Outbox => _context.Outbox;
 
     /// <summary>Serves clients as the leader. Every session gets its full timeout after the last leader's lease.</summary>
-    public void Lead(Leader leader)
+    /// <param name="leader">The role.</param>
+    /// <param name="aloneAfter">If a member runs without other voters: the last transaction before that run.</param>
+    public void Lead(Leader leader, Zxid? aloneAfter)
     {
         OnTermBegins(leader.Term);
         var sessions = new ExpiringSessions(_options.TickTime)
@@ -121,6 +123,7 @@ internal sealed class Replica
         {
             OnSynced = (after, client) => Service!.Pipeline.OnSync(after, client),
             Moves = new SessionMoves(this, leader),
+            LoneRun = aloneAfter is { } after ? new LoneRunMark(this, after) : null,
         };
         GiveUpHoldUnlessSafe(leader.Term);
         Begin(leader.Proposals, route, sessions);
@@ -185,7 +188,7 @@ internal sealed class Replica
 
     /// <inheritdoc cref="QuorumPeer.Accepts"/>
     public bool Accepts(Client client) =>
-        !RateLimiter.Delays(client, _lastAdvance) && ReadsRequests && (Serves ? Service!.Accepts(client) : !IsHolding);
+        !RateLimiter.Delays(client, _lastAdvance) && ReadsRequests && (Serves ? IsServed(client) : !IsHolding);
 
     /// <inheritdoc cref="QuorumPeer.ChangeOptions"/>
     public int ChangeOptions(PeerOptions next)
@@ -296,6 +299,7 @@ internal sealed class Replica
             return;
         service.CheckGrantedLeases();
         service.ExpireSessions();
+        Leading?.LoneRun?.ProposeIfDue();
         if (DiskHasFreeSpace)
             _reaper?.Advance(Now, wallClock);
         if (_purge is { } oldestKept)
@@ -339,6 +343,7 @@ internal sealed class Replica
         var client = Clients.Add(address, host, WallClock);
         if (subject is not null)
             client.Identities = new AccessControl(_options).WithCertificate(subject, client.Identities);
+        Leading?.LoneRun?.ProposeIfDue();
         return client;
     }
 
@@ -361,6 +366,9 @@ internal sealed class Replica
         var end = Now + Math.Max(lease, _leaseOfLastTerm);
         (_earlierLeasesEnd, _leaseOfLastTerm) = (end < _earlierLeasesEnd ? _earlierLeasesEnd : end, lease);
     }
+
+    private bool IsServed(Client client) =>
+        Service!.Accepts(client) && (client.State != ClientState.Connected || Leading?.LoneRun?.IsAwaited != true);
 
     private void ServeReadOnly()
     {

@@ -60,7 +60,8 @@ internal static class DirectoryOpener
         if (state.LastZxid > run.After)
         {
             new NewestLogFile(files.Disk, files.Snapshots, files.Logs).SaveUpTo(run.After);
-            HistoryOf(files, options).CutAfter(run.After, null);
+            var folder = new AsideFolder(files.Disk, AsideFolders.NameOf(run));
+            events.ReportFolders(folder, () => HistoryOf(files, options).CutAfter(run.After, folder));
         }
 
         files.Notes.Save(MemberNotes.Alone, []);

@@ -37,6 +37,9 @@ internal sealed class LeaderRoute : IChangeRoute
 
     public required SessionMoves Moves { get; init; }
 
+    /// <summary>Null unless this is a member of an ensemble that runs without other voters.</summary>
+    public LoneRunMark? LoneRun { get; init; }
+
     public Leader Leader => _leader;
 
     /// <summary>The transaction that was proposed last.</summary>
@@ -60,6 +63,7 @@ internal sealed class LeaderRoute : IChangeRoute
     public long CloseSession(Session session, int xid, long wallClock)
     {
         session.Closing = true;
+        LoneRun?.BeforeClose(session.Id);
         return Propose(_prep.PrepareCloseSession(Context(session.Id, xid, [], wallClock)));
     }
 

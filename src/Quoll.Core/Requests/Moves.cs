@@ -11,6 +11,9 @@ internal static class Moves
 {
     public static bool IsOne(in TxnHeader txn) => txn is { Type: (int)OpCode.Error, Cxid: ReservedXid.Move };
 
+    /// <summary>A move without a session marks a run without other voters as one that must not be undone.</summary>
+    public static bool IsLoneRunMark(in TxnHeader txn) => IsOne(txn) && txn.ClientId == 0;
+
     /// <summary>False also for a second createSession, by which a leader records a session's longer timeout.</summary>
     public static bool IsNewSession(in TxnHeader txn) =>
         txn is { Type: (int)OpCode.CreateSession, Cxid: not ReservedXid.Move };

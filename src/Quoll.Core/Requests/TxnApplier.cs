@@ -51,7 +51,9 @@ internal sealed class TxnApplier(Database database)
         _applied = (_applied.Count + 1, _applied.Bytes + txn.Length);
         KeepChanges(new Zxid(_header.Zxid));
 
-        if (Results.Exists(IsWrite) && _header.Zxid > database.LastWrite.Value)
+        if (!Changes.EndedEphemerals.IsEmpty)
+            database.LastEphemeralsEnded = new Zxid(_header.Zxid);
+        if ((Results.Exists(IsWrite) || Moves.IsLoneRunMark(_header)) && _header.Zxid > database.LastWrite.Value)
             database.LastWrite = new Zxid(_header.Zxid);
 
         // Set this last: until the whole transaction is applied, no snapshot and no reply may count it in.

@@ -56,7 +56,7 @@ internal sealed class RoleChanges : ILearnerHost
             UnappliedLimit = options.OutstandingBytesLimit,
             LongestStep = replica.LongestStep,
             IsLost = recovered.IsLost,
-            Keeper = new HistoryKeeper(recovered.Record, recovered.LoneRun is not null, outbox.Disk),
+            Keeper = new HistoryKeeper(recovered.Record, recovered.LoneRun, outbox.Disk),
         };
         if (options.ElectionAlg != ElectionAlgorithm.Basic)
         {
@@ -351,7 +351,7 @@ internal sealed class RoleChanges : ILearnerHost
     private void Lead(Leader leader)
     {
         _replica.NotifyMembers(Ensemble.Config);
-        _replica.Lead(leader);
+        _replica.Lead(leader, Ensemble.Keeper.LoneRun?.After);
         _outbox.Peers.Stats.OnLeading(_now);
         Election.RaiseEpoch(leader.Epoch);
         OnServing(leader.Term);

@@ -56,8 +56,12 @@ internal sealed class Database
 
     /// <summary>
     /// The newest transaction by which a client changed a znode. Of those in a snapshot, only creates and changes of data are seen.
+    /// The mark of a run without other voters counts as such a change.
     /// </summary>
     public Zxid LastWrite { get; set; }
+
+    /// <summary>The newest end of a session with ephemeral znodes; 0 if there was none since the snapshot.</summary>
+    public Zxid LastEphemeralsEnded { get; set; }
 
     /// <summary>Digests in transactions can't be compared before this zxid: the loaded state was fuzzy, or may have been.</summary>
     public Zxid DigestsComparableFrom { get; set; }

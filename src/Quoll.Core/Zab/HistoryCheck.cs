@@ -71,6 +71,22 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
             : Encoding.UTF8.GetBytes(AsideFolders.NameOf(ensemble.Peers.Stats.WallClock));
     }
 
+    /// <summary>The same for a truncation after this zxid. The name shows if it is that of a usual failover.</summary>
+    public byte[] FolderForTail(Zxid last)
+    {
+        var folder = FolderForCopy();
+        var isTail = folder.Length > 0 && IsFailover(last);
+        return isTail ? [.. folder, .. Encoding.UTF8.GetBytes(AsideFolders.Tail)] : folder;
+    }
+
+    // The master has all that is known to be committed, and nothing shows edited voters or a second history.
+    private bool IsFailover(Zxid last)
+    {
+        var isShared = last != default && info?.Table.Contains(Own, last) == Containment.Has;
+        var hasSameVoters = !ensemble.HasEditedVoters && epoch - last.Epoch < Epochs.SkippedForOtherVoters;
+        return isShared && hasSameVoters && last >= Mark;
+    }
+
     // An observer may have had commits from another follower. Its new one lets it wait until it has them, too.
     private bool IsMerelyAhead() => master.ForObservers && Mark.Epoch == epoch && !_isContradicted;
 
@@ -84,6 +100,15 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
 /// <summary>The names of the folders in which a server keeps histories that it has given up.</summary>
 internal static class AsideFolders
 {
+    /// <summary>
+    /// Ends the name of a folder with only the end of a log, after the commit mark. The name does not claim that no
+    /// client saw these transactions confirmed: a server cannot know whether others have lost their disks.
+    /// </summary>
+    public const string Tail = ".tail";
+
+    /// <summary>The folder for a run that is undone. It has no write of a client.</summary>
+    public static string NameOf(LoneRun run) => $"aside.{run.After.Value:x}.alone";
+
     /// <param name="wallClock">Milliseconds since 1970.</param>
     public static string NameOf(long wallClock) =>
         "aside." + DateTimeOffset.FromUnixTimeMilliseconds(wallClock).ToString("yyyyMMdd-HHmmss-fff", CultureInfo.InvariantCulture);

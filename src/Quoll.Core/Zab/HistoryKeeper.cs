@@ -6,14 +6,16 @@ namespace Quoll.Core.Zab;
 /// Keeps a member's <see cref="HistoryRecord"/> up to date. It is exact in memory. The copy on disk may lag by a
 /// second, so that requests never wait for it.
 /// </summary>
-internal sealed class HistoryKeeper(HistoryRecord record, bool ranAlone, DiskLane disk)
+internal sealed class HistoryKeeper(HistoryRecord record, LoneRun? loneRun, DiskLane disk)
 {
     private const int SaveEveryMs = 1_000;
 
     private (Zxid Mark, int Epoch, string? Voters)? _saved;
     private Instant _nextSave;
     private bool _isReplaced;
-    private bool _ranAlone = ranAlone;
+
+    /// <inheritdoc cref="RecoveredState.LoneRun"/>
+    public LoneRun? LoneRun { get; private set; } = loneRun;
 
     public EpochTable Table { get; private set; } = record.Table;
 
@@ -70,17 +72,17 @@ internal sealed class HistoryKeeper(HistoryRecord record, bool ranAlone, DiskLan
     /// <summary>This server begins an epoch as the only voter.</summary>
     public void OnAlone(LoneRun run)
     {
-        if (!_ranAlone)
+        if (LoneRun is null)
             disk.Add(DiskEffectKind.SaveLoneRun, default, run.ToBytes());
-        _ranAlone = true;
+        LoneRun ??= run;
     }
 
     /// <summary>From now on, this server's log may get transactions that are never committed.</summary>
     public void OnAmongOthers()
     {
-        if (!_ranAlone)
+        if (LoneRun is null)
             return;
-        _ranAlone = false;
+        LoneRun = null;
         TrySave();
         disk.Add(DiskEffectKind.SaveLoneRun, default);
     }

@@ -352,7 +352,7 @@ internal sealed class Learner
         if (Refuses(History!.BeforeReplacing(zxid)))
             return true;
         Phase = LearnerPhase.Truncating;
-        _received.Truncate(zxid, History.FolderForCopy());
+        _received.Truncate(zxid, History.FolderForTail(zxid));
         _host.OnTruncation();
         return true;
     }

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
+using Quoll.Core.Zab;
 using Quoll.Hosting;
 using Quoll.Protocol;
 using Quoll.Server.Peers;
@@ -39,7 +40,12 @@ internal sealed class FileEventLog(ILogger logger, ServerCounters counters) : IF
 
     public void OnAdopted(Zxid snapshot) => logger.HistoryAdopted(snapshot.ToString());
 
-    public void OnSetAside(string path) => logger.HistorySetAside(path);
+    public void OnSetAside(string path)
+    {
+        logger.HistorySetAside(path);
+        if (path.EndsWith(AsideFolders.Tail, StringComparison.Ordinal))
+            logger.TailSetAside();
+    }
 
     public void OnLoneRunUndone(Zxid after) => logger.LoneRunUndone(after.ToString());
 

@@ -78,6 +78,11 @@ internal static partial class PeerLogMessages
     [LoggerMessage(71, LogLevel.Warning, "the files that this server has given up are kept in {Path}, until you delete them")]
     public static partial void HistorySetAside(this ILogger logger, string path);
 
+    [LoggerMessage(655, LogLevel.Information,
+        "these transactions were in progress when the leader changed; none of them was acknowledged to a client, "
+        + "unless another server has lost its data or was restored from a copy")]
+    public static partial void TailSetAside(this ILogger logger);
+
     [LoggerMessage(406, LogLevel.Information,
         "this server ran without other voters, and no client wrote: its history ends at {Zxid} again")]
     public static partial void LoneRunUndone(this ILogger logger, string zxid);

@@ -202,10 +202,32 @@ public sealed class DivergingHistoryTests : IDisposable
         next.Say(PacketType.Truncate, Z.Of(2, 1)).Finish();
 
         var copy = Assert.Single(server.FilesAside);
+        Assert.DoesNotContain(".tail/", copy, StringComparison.Ordinal);   // that leader has sent no table
         using var log = new TxnLogReader(server.Disk, copy, 1024);
         Assert.True(log.TryRead(out var txn));
         Assert.Equal(DataDirectory.TxnOf(Z.Of(2, 2)), txn.ToArray());
         Assert.False(log.TryRead(out _));
+    }
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(2, false)]
+    public void A_folder_is_named_a_tail_only_after_a_failover_among_the_same_voters(int voters, bool isTail)
+    {
+        _ensemble.Client(3).Send(Ask.Create("/unanswered"));
+        _ensemble.Crash(3);
+        foreach (var list in (int[])[voters, 3])
+        {
+            _ensemble.Restart(1, SteppedServer.Config(list));
+            _ensemble.Restart(2, SteppedServer.Config(list));
+            _ensemble.Run();
+        }
+
+        _ensemble.Start(3);
+        _ensemble.Run();
+
+        Assert.Equal(["/paid"], _ensemble.AssertSame());
+        Assert.Equal(isTail, Assert.Single(_ensemble[3].FilesAside).Contains(".tail/", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -1,0 +1,48 @@
+using Quoll.Core.Zab;
+using Quoll.Protocol;
+
+namespace Quoll.Core.Forwarding;
+
+/// <summary>
+/// A run without other voters is undone later if it has no write. That must not happen once a client could see that an
+/// ephemeral znode is gone, because the client may then hold its lock. Reads are not logged, so the server first logs a
+/// mark: a transaction that changes nothing, but counts as a write.
+/// </summary>
+/// <param name="replica">The server, which leads.</param>
+/// <param name="after">The last transaction before the run.</param>
+internal sealed class LoneRunMark(Replica replica, Zxid after)
+{
+    private State _state = replica.Database.LastEphemeralsEnded > after ? State.Deleted : State.NothingDeleted;
+
+    private enum State
+    {
+        NothingDeleted,
+        Deleted,
+        Proposed,
+    }
+
+    /// <summary>True while new connections must wait, because the mark is needed and is not on disk yet.</summary>
+    public bool IsAwaited => _state != State.NothingDeleted && replica.Database.LastWrite <= after;
+
+    /// <summary>Called before a session's end is proposed, so that the mark is on disk before its events.</summary>
+    public void BeforeClose(long session)
+    {
+        if (_state == State.NothingDeleted && replica.Database.Tree.Owned.CountOf(session) > 0)
+            _state = State.Deleted;
+        ProposeIfDue();
+    }
+
+    /// <summary>Proposes the mark if a client of this server or of a learner could see a deletion.</summary>
+    public void ProposeIfDue()
+    {
+        if (_state != State.Deleted || !IsAwaited || replica.Leading is not { Leader.Ended: null } route)
+            return;
+        if (replica.Clients.Count == 0 && !HasActiveLearner(route.Leader))
+            return;
+        _state = State.Proposed;
+        route.Refuse(ErrorCode.SessionMoved, session: 0, ReservedXid.Move, replica.WallClock);
+    }
+
+    private static bool HasActiveLearner(Leader leader) =>
+        !leader.IsAlone && leader.Learners.Exists(learner => learner.State == HandlerState.Active);
+}
