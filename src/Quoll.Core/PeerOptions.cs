@@ -110,6 +110,9 @@ public sealed record PeerOptions
 
     internal MemoryLimits Memory { get => _memory; init => _memory = value; }
 
+    /// <summary>A learner that lacks so many bytes of the log gets a snapshot, if that is much smaller.</summary>
+    internal long LargeLog { get; init; } = 128 * 1024 * 1024;
+
     /// <summary>For the simulator: keeps even short lists of children, and compares each with a fresh one.</summary>
     internal bool ChecksKeptLists { get; init; }
 

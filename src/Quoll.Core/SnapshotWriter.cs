@@ -59,14 +59,10 @@ internal sealed class SnapshotWriter
 
     // The cost of a snapshot grows with the tree. Written each time the log has grown to half of the tree's size, it costs each change the
     // same, and a restart reads half as much again at most.
-    private bool IsWorthIt
-    {
-        get
-        {
-            var size = _database.Tree.DataSize + ((long)_database.Tree.Count * ZnodeOverhead);
-            return size <= SmallSnapshot || _bytes >= size / 2;
-        }
-    }
+    private bool IsWorthIt => EstimatedSize <= SmallSnapshot || _bytes >= EstimatedSize / 2;
+
+    /// <summary>The bytes of all znodes in a snapshot of the present tree.</summary>
+    public long EstimatedSize => _database.Tree.DataSize + ((long)_database.Tree.Count * ZnodeOverhead);
 
     /// <summary>Transactions were logged.</summary>
     public void OnLogged((int Count, long Bytes) more)

@@ -49,6 +49,7 @@ internal sealed class TxnApplier(Database database)
         Invariant.Holds(!reader.Malformed);
 
         _applied = (_applied.Count + 1, _applied.Bytes + txn.Length);
+        database.LogSizes.OnApplied(new Zxid(_header.Zxid), txn.Length);
         KeepChanges(new Zxid(_header.Zxid));
 
         if (!Changes.EndedEphemerals.IsEmpty)

@@ -55,6 +55,8 @@ internal sealed class RoleChanges : ILearnerHost
             BacklogLimit = options.Memory.Learners,
             UnappliedLimit = options.OutstandingBytesLimit,
             LongestStep = replica.LongestStep,
+            SnapshotChoice = new SnapshotChoice(
+                options.LargeLog, zxid => replica.Database.LogSizes.After(zxid), () => replica.Snapshots.EstimatedSize),
             IsLost = recovered.IsLost,
             Keeper = new HistoryKeeper(recovered.Record, recovered.LoneRun, outbox.Disk),
         };

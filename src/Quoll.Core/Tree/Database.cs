@@ -24,6 +24,7 @@ internal sealed class Database
         Tree = new DataTree(options);
         Quotas = new Quotas(Tree, options.Seed);
         Recent = new RecentChanges(options.Memory.RecentChanges);
+        LogSizes = new LogSizes(precision: options.LargeLog / 32);
         AddInitialZnodes();
     }
 
@@ -46,6 +47,8 @@ internal sealed class Database
     public Quotas Quotas { get; }
 
     public RecentChanges Recent { get; }
+
+    public LogSizes LogSizes { get; }
 
     public AclChanges AclChanges { get; } = new();
 

@@ -100,6 +100,9 @@ internal sealed record Ensemble(
 
     public required HistoryKeeper Keeper { get; init; }
 
+    /// <summary>Null if learners get the log whenever it reaches back far enough.</summary>
+    public SnapshotChoice? SnapshotChoice { get; init; }
+
     public DigestRepair Digests { get; } = new();
 
     /// <summary>True if a person may have given this server other voters than its last leader had.</summary>

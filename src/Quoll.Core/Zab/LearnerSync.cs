@@ -31,6 +31,8 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
             : learner.LastZxid == default && _snapshot > default(Zxid)
             ? new SyncPlan(SyncKind.Snapshot)
             : Committed(SyncPlan.For(learner.LastZxid, ensemble.History, learner.TruncatesExactly), learner.TruncatesExactly);
+        if (ensemble.SnapshotChoice is { } choice && !SnapshotWouldLoseCommits(learner))
+            plan = choice.Improve(plan, CanSendSnapshot ? _snapshot : null, master.Now, ensemble.InitTime);
         switch (plan.Kind)
         {
             case SyncKind.Snapshot or SyncKind.SnapshotOfEpoch when SnapshotWouldLoseCommits(learner):

@@ -17,6 +17,9 @@ internal enum SyncKind
     /// A snapshot of this epoch: newer than all that is on the learner's disk, so that no restart loads that again.
     /// </summary>
     SnapshotOfEpoch,
+
+    /// <summary>The learner waits for the next snapshot, because too much was logged after the newest one.</summary>
+    NewSnapshot,
 }
 
 /// <summary>The way to synchronize a learner: the first step, and the transaction after which the leader sends its log.</summary>
