@@ -48,8 +48,10 @@ public sealed class ClientLane
     private long _shared;
     private long _encoded;
 
-    /// <summary>True if the host has enough to send: all that can wait must wait.</summary>
-    public bool IsFull => Bytes.Length + _encoded >= Math.Min(FullAt, Budget.Limit / 32);
+    /// <summary>True if the host has enough to send, or the step is long enough: all that can wait must wait.</summary>
+    public bool IsFull => Bytes.Length + _encoded >= Math.Min(FullAt, Budget.Limit / 32) || Work.IsAtLimit;
+
+    internal StepWork Work { get; } = new();
 
     /// <summary>The length of all frames of this step, with their shared bytes.</summary>
     internal long Size => Bytes.Length + _shared;
@@ -115,6 +117,7 @@ public sealed class ClientLane
         Effects.Clear();
         Bytes.Clear();
         _unheld.Clear();
+        Work.Reset();
         _shared = _encoded = _unheldLength = 0;
     }
 

@@ -119,7 +119,7 @@ internal sealed class Replica
             EarliestStart = _earlierLeasesEnd,
             KeepsPromises = leader.Lease is not null,
         };
-        var route = new LeaderRoute(Database, leader, new AccessControl(_options), Outbox.Notices)
+        var route = new LeaderRoute(Database, leader, new AccessControl(_options), Outbox)
         {
             OnSynced = (after, client) => Service!.Pipeline.OnSync(after, client),
             Moves = new SessionMoves(this, leader),
@@ -242,6 +242,7 @@ internal sealed class Replica
     {
         if (Service is { } service)
         {
+            service.Pipeline.CountsAppliedWork = Serves;
             service.ApplyCommitted();
             Snapshots.OnLogged(service.Pipeline.Applier.TakeApplied());
         }

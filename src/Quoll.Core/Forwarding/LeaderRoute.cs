@@ -17,12 +17,16 @@ internal sealed class LeaderRoute : IChangeRoute
     private readonly Prep _prep;
     private readonly SequencePrep _sequences;
 
-    public LeaderRoute(Database database, Leader leader, AccessControl access, List<Notice> notices)
+    public LeaderRoute(Database database, Leader leader, AccessControl access, Outbox outbox)
     {
         _leader = leader;
         _pending = new PendingChanges(database.Tree, database.Options);
         Reconfig = new ReconfigPrep(leader.Members, database.Options, leader.HasQuorumOf);
-        _prep = new Prep(database, access, _pending, notices) { Reconfig = Reconfig };
+        _prep = new Prep(database, access, _pending, outbox.Notices)
+        {
+            Reconfig = Reconfig,
+            Work = outbox.Clients.Work,
+        };
         _sequences = new SequencePrep(database, _pending);
         Syncs = leader.IsAlone ? null : new LeaderSyncs(leader);
     }

@@ -11,9 +11,9 @@ namespace Quoll.Core.Requests;
 /// which changes nothing. An operation that fails adds no part, and records no change.
 /// </summary>
 internal sealed class ExtensionPrep(
-    Database database, AccessControl access, PendingChanges pending, CreatePrep create, MultiParts parts)
+    Database database, AccessControl access, PendingChanges pending, CreatePrep create, MultiParts parts, StepWork work)
 {
-    private readonly PendingSubtree _subtree = new(database.Tree, pending);
+    private readonly PendingSubtree _subtree = new(database.Tree, pending, work);
     private WriteContext _context;
 
     /// <summary>By default, a removal is no larger than a request, and so holds up the servers no longer.</summary>

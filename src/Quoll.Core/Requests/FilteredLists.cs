@@ -7,8 +7,14 @@ using Quoll.Protocol.Records;
 namespace Quoll.Core.Requests;
 
 /// <summary>Lists only the ephemeral children of a znode, or only the others.</summary>
-internal sealed class FilteredLists(DataTree tree, AccessControl access)
+internal sealed class FilteredLists(DataTree tree, AccessControl access, StepWork work)
 {
+    /// <summary>
+    /// The children that the current request lists; null where it may not. A multi is answered in one step, and may
+    /// name the same large parent thousands of times.
+    /// </summary>
+    private readonly Dictionary<(int Node, ListFilter Filter), List<int>?> _matching = [];
+
     /// <summary>Reads what follows the path and the watch of a read.</summary>
     public static ListFilter ReadFilter(OpCode op, scoped ref JuteReader reader) =>
         op == OpCode.FilteredList ? (ListFilter)reader.ReadByte() : ListFilter.All;
@@ -18,29 +24,35 @@ internal sealed class FilteredLists(DataTree tree, AccessControl access)
     {
         if (filter > ListFilter.Ephemeral)
             return ErrorCode.BadArguments;
-        for (var child = tree.FirstChildOf(node); child != 0; child = tree[child].NextSibling)
-        {
-            if (!access.Allows(tree.Acls[tree[child].Acl], Permissions.Read, identities))
-                return ErrorCode.NoAuth;
-        }
-
-        return ErrorCode.Ok;
+        if (!_matching.TryGetValue((node, filter), out var children))
+            _matching[(node, filter)] = children = Match(node, filter, identities);
+        return children is null ? ErrorCode.NoAuth : ErrorCode.Ok;
     }
 
+    /// <summary>Writes a list that has passed <see cref="Check"/>.</summary>
     public void Write(ref JuteWriter writer, int node, ListFilter filter)
     {
-        writer.WriteInt(Matching(node, filter).Count());
-        foreach (var child in Matching(node, filter))
+        var children = _matching[(node, filter)]!;
+        writer.WriteInt(children.Count);
+        foreach (var child in children)
             writer.WriteBytes(tree.NameOf(child));
     }
 
-    private IEnumerable<int> Matching(int node, ListFilter filter)
+    public void EndRequest() => _matching.Clear();
+
+    private List<int>? Match(int node, ListFilter filter, ProvedIdentity[] identities)
     {
+        work.Add(tree.ChildCountOf(node));
+        var children = new List<int>();
         for (var child = tree.FirstChildOf(node); child != 0; child = tree[child].NextSibling)
         {
+            if (!access.Allows(tree.Acls[tree[child].Acl], Permissions.Read, identities))
+                return null;
             var isEphemeral = tree.OwnerTypes.KindOf(tree.PersistedStatOf(child).EphemeralOwner) == OwnerKind.Session;
             if (isEphemeral == (filter == ListFilter.Ephemeral))
-                yield return child;
+                children.Add(child);
         }
+
+        return children;
     }
 }

@@ -3,7 +3,7 @@ using Quoll.Core.Tree;
 namespace Quoll.Core.Requests;
 
 /// <summary>Lists a subtree as it will be once the transactions under way are applied.</summary>
-internal sealed class PendingSubtree(DataTree tree, PendingChanges pending)
+internal sealed class PendingSubtree(DataTree tree, PendingChanges pending, StepWork step)
 {
     /// <summary>
     /// The work for one request, in bytes of paths. The size of the transaction is no bound: each part of a multi may
@@ -36,7 +36,7 @@ internal sealed class PendingSubtree(DataTree tree, PendingChanges pending)
 
         if (found.Count < count)
         {
-            _work += pending.Capacity * (1L + (root.Length / 64));
+            AddWork(pending.Capacity * (1L + (root.Length / 64)));
             if (!pending.PathsWith([.. root, (byte)'/']).Where(path => tree.Find(path) == 0).All(Fits))
                 return null;
         }
@@ -47,7 +47,7 @@ internal sealed class PendingSubtree(DataTree tree, PendingChanges pending)
         // Adds the znode, unless a transaction under way deletes it.
         bool Fits(byte[] path)
         {
-            _work += DeleteOverhead + path.Length;
+            AddWork(DeleteOverhead + path.Length);
             if (pending.TryGet(path, out var view))
             {
                 found.Add(path);
@@ -57,6 +57,12 @@ internal sealed class PendingSubtree(DataTree tree, PendingChanges pending)
 
             return count <= maxCount && bytes <= maxBytes && _work <= MaxWork;
         }
+    }
+
+    private void AddWork(long bytes)
+    {
+        _work += bytes;
+        step.AddPaths(bytes);
     }
 
     private IEnumerable<byte[]> ChildrenInTree(byte[] path)

@@ -33,14 +33,17 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     /// <summary>Makes new ensemble configurations; null for a standalone server.</summary>
     public ReconfigPrep? Reconfig { get; init; }
 
+    public StepWork Work { get; init; } = new();
+
     private MultiParts Parts => field ??= new MultiParts(_txn);
 
-    private ExtensionPrep Extensions => field ??= new ExtensionPrep(database, access, pending, _create, Parts);
+    private ExtensionPrep Extensions => field ??= new ExtensionPrep(database, access, pending, _create, Parts, Work);
 
     /// <summary>Prepares one request; the bytes are valid until the next call.</summary>
     public ReadOnlySpan<byte> Prepare(OpCode op, ReadOnlySpan<byte> body, in WriteContext context, out ErrorCode error)
     {
         Begin(op, context);
+        Work.AddPaths(op == OpCode.Multi ? body.Length : new JuteReader(body).ReadBytes().Span.Length);
         var sizeBefore = pending.Size;
         pending.Begin();
         if (op == OpCode.Multi)
@@ -81,6 +84,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     public ReadOnlySpan<byte> PrepareCloseSession(in WriteContext context)
     {
         Begin(OpCode.CloseSession, context);
+        Work.Add(database.Tree.Owned.CountOf(context.SessionId));
         if (_options.CloseSessionTxnEnabled)
             DeleteAndListEphemerals();
         else

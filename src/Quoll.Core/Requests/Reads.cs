@@ -34,7 +34,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     private readonly DataTree _tree = database.Tree;
     private readonly WatchRequests _watchRequests = new(database, watches);
-    private readonly FilteredLists _filtered = new(database.Tree, access);
+    private readonly FilteredLists _filtered = new(database.Tree, access, lane.Work);
 
     public WatchSetter Watch { get; init; } = static (table, path, client) => table.Add(path, client, WatchModes.Standard);
 
@@ -68,6 +68,8 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             _ => throw new InvariantViolationException($"{read.Op} is not a read"),
         };
         lane.Stats.OnOperation(read.Op);
+        CountWork(read);
+        _filtered.EndRequest();
         if (error == ErrorCode.NoNode && database.Features is not null)
             error = ReadKeeperZnode(read);
         if (error == ErrorCode.Ok)
@@ -75,6 +77,14 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         Invariant.Holds(lane.Bytes.Length >= mark);
         lane.Reply(read.Client, read.Xid, Zxid, error);
         return error;
+    }
+
+    /// <summary>Counts the work of answering a read, or of measuring its answer.</summary>
+    public void CountWork(in ClientRequest read)
+    {
+        lane.Work.AddPaths(read.Body.Length);
+        if (read.Op == OpCode.GetEphemerals)
+            lane.Work.Add(_tree.Owned.CountOf(read.Client.SessionId));
     }
 
     private ErrorCode Find(in ClientRequest read, JuteBytes path, bool malformed, Permissions wanted, out int node)
@@ -221,7 +231,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             return error;
         var writer = Begin(read);
         // For the empty path, the root's other name, the root itself is counted.
-        var number = request.Path.Length == 0 ? _tree.Count : node == DataTree.Root ? _tree.Count - 1 : _tree.CountBelow(node);
+        var number = request.Path.Length == 0 ? _tree.Count : _tree.CountBelow(node);
         writer.Write(new GetAllChildrenNumberResponse(number));
         lane.EndFrame(ref writer, read.Client);
         return ErrorCode.Ok;
@@ -240,6 +250,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         for (var node = _tree.Owned.FirstEphemeral(read.Client.SessionId); node != 0; node = _tree.BranchOf(node).NextOwned)
         {
             var path = _tree.PathOf(node);
+            lane.Work.AddPaths(path.Length);
             if (!path.StartsWith(prefix))
                 continue;
             writer.WriteBytes(path);

@@ -79,6 +79,9 @@ internal sealed class RequestPipeline
 
     public long WallClock { get; set; }
 
+    /// <summary>False before the server serves: a learner must have applied its history when it begins to.</summary>
+    public bool CountsAppliedWork { get; set; }
+
     /// <inheritdoc cref="Refusals.DiskHasFreeSpace"/>
     public bool DiskHasFreeSpace
     {
@@ -197,6 +200,8 @@ internal sealed class RequestPipeline
             var txn = proposal.Txn.Span;
             AnswerReadsBefore(txn);
             var digestMatches = Applier.Apply(txn);
+            if (CountsAppliedWork)
+                _outbox.Clients.Work.Add(Applier.Results.Count + Applier.Changes.All.Length);
             Watches.Trigger(Applier.Changes, proposal.Zxid.Value);
             _audit?.OnEphemeralsEnded(Applier.Header.ClientId, Applier.Changes);
             if (!digestMatches)
@@ -367,6 +372,7 @@ internal sealed class RequestPipeline
             Held = isHeld ? requests.Begun : 0,
             AnswerBytes = _reads.Sizes.Of(request),
         };
+        _reads.CountWork(request);
         _backlog.Add(requests, waiting, request.Body);
     }
 

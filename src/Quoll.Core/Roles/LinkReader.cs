@@ -24,6 +24,9 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
         var taken = 0;
         if (link.Left != bytes.Length && roles.Learner?.Link == link)
             roles.Learner.OnReceived();
+
+        // Each link has its own share of a step, so that costly requests of one learner cannot shut out the others.
+        var workLimit = outbox.Clients.Work.Visits + StepWork.Limit;
         while (!link.Closed && Accepts(link) && taken < bytes.Length)
         {
             var step = Take(link, bytes[taken..]);
@@ -31,6 +34,8 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
                 break;
             taken += step;
             roles.UpdateRole();
+            if (outbox.Clients.Work.Visits >= workLimit)
+                break;
         }
 
         link.Left = bytes.Length - taken;

@@ -165,6 +165,12 @@ internal sealed class DataTree : IHashChains
 
     public int ChildCountOf(int node) => _nodes[node].Branch == 0 ? 0 : BranchOf(node).ChildCount;
 
+    /// <summary>The number of znodes below this one, at any depth.</summary>
+    public int CountBelow(int node) => _nodes[node].Branch == 0 ? 0 : BranchOf(node).CountBelow;
+
+    /// <summary>The bytes of data of these znodes.</summary>
+    public long DataBelow(int node) => _nodes[node].Branch == 0 ? 0 : BranchOf(node).DataBelow;
+
     public int FirstChildOf(int node) => _nodes[node].Branch == 0 ? 0 : BranchOf(node).FirstChild;
 
     public StatPersisted PersistedStatOf(int node)
@@ -222,6 +228,7 @@ internal sealed class DataTree : IHashChains
             _nodes[up.FirstChild].PreviousSibling = node;
         up.FirstChild = node;
         up.ChildCount++;
+        AddToAncestors(z, 1, data.Length);
         Lists.OnChildAdded(parent, ref up, name.Length);
         if (z.HasWidePath)
             Lengths.OnChild(parent, name, 1);
@@ -258,6 +265,7 @@ internal sealed class DataTree : IHashChains
         if (z.NextSibling != 0)
             _nodes[z.NextSibling].PreviousSibling = z.PreviousSibling;
         up.ChildCount--;
+        AddToAncestors(z, -1, -Math.Max(z.DataLength, 0));
         Lists.OnChildRemoved(z.Parent, ref up, z.NameLength);
         if (z.HasWidePath)
             Lengths.OnChild(z.Parent, NameOf(node), -1);
@@ -376,6 +384,19 @@ internal sealed class DataTree : IHashChains
 
     void IHashChains.SetNext(int entry, int next) => _nodes[entry].HashNext = next;
 
+    // This costs less than the lookup of the path, which visits the same rows.
+    private void AddToAncestors(in ZnodeRow znode, int count, int bytes)
+    {
+        for (var above = znode.Parent; above != 0;)
+        {
+            ref var row = ref _nodes[above];
+            ref var branch = ref _branches[row.Branch];
+            branch.CountBelow += count;
+            branch.DataBelow += bytes;
+            above = row.Parent;
+        }
+    }
+
     private ref Branch EnsureBranch(int node)
     {
         ref var z = ref _nodes[node];
@@ -396,6 +417,7 @@ internal sealed class DataTree : IHashChains
         ZnodeBytes += growth;
         if (growth != 0)
         {
+            AddToAncestors(z, 0, growth);
             var blob = _blobs.Allocate(z.NameLength + data.Length);
             _blobs.Span(z.Blob, z.NameLength).CopyTo(_blobs.Span(blob, z.NameLength));
             _blobs.Free(z.Blob);

@@ -127,11 +127,8 @@ internal sealed class Quotas(DataTree tree, ulong seed)
         var usage = new QuotaText { ["count"] = 0, ["bytes"] = 0 };
         if (tree.Find(target) is > 0 and var top)
         {
-            for (var node = top; node != 0; node = tree.NextBelow(top, node))
-            {
-                usage["count"]++;
-                usage["bytes"] += Math.Max(tree[node].DataLength, 0);
-            }
+            usage["count"] = 1 + tree.CountBelow(top);
+            usage["bytes"] = tree.DataOf(top).Length + tree.DataBelow(top);
         }
 
         if (tree.Find(PathOf(target, UsageName)) is > 0 and var usageNode)

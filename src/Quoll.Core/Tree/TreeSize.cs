@@ -23,6 +23,9 @@ internal static class TreeSize
 
     private const int MaxSamples = 20_000;
 
+    /// <summary>A sample costs time for each of its ancestors, so a deep tree gets fewer samples.</summary>
+    private const int MaxSampledPathBytes = 1024 * 1024;
+
     /// <summary>
     /// The share of one znode. Its name counts again, for the list of its parent. A znode with an owner also counts the
     /// memory that the server needs to delete it together with all others of that owner.
@@ -64,8 +67,10 @@ internal static class TreeSize
 
     private static Dictionary<int, long> Sample(DataTree tree)
     {
+        var step = Math.Max(tree.Count / MaxSamples, tree.PathBytes / MaxSampledPathBytes) + 1;
+
         // Random steps, because programs create their znodes in patterns.
-        var (sizes, step, random) = (new Dictionary<int, long>(), (tree.Count / MaxSamples) + 1, new Prng(1));
+        var (sizes, random) = (new Dictionary<int, long>(), new Prng(1));
         for (var node = DataTree.Root + 1; node < tree.End; node += 1 + (int)random.Below((2 * step) - 1))
         {
             if (!tree.InUse(node))

@@ -3,15 +3,6 @@ namespace Quoll.Core.Tree;
 /// <summary>Walks over the znodes below one.</summary>
 internal static class TreeWalk
 {
-    /// <summary>Counts the znodes below this one, by visiting each of them.</summary>
-    public static int CountBelow(this DataTree tree, int top)
-    {
-        var count = 0;
-        for (var node = tree.NextBelow(top, top); node != 0; node = tree.NextBelow(top, node))
-            count++;
-        return count;
-    }
-
     /// <summary>Returns the next znode in a walk over all znodes below <paramref name="top"/>, parents first; 0 at the end.</summary>
     public static int NextBelow(this DataTree tree, int top, int node)
     {

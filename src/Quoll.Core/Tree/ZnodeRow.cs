@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Quoll.Core.Tree;
 
 /// <summary>
@@ -42,11 +44,14 @@ internal struct ZnodeRow
 }
 
 /// <summary>The further fields of a znode that has or had children, an owner or a changed ACL.</summary>
+[StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal struct Branch
 {
     public long Pzxid;
     public long EphemeralOwner;
     public long ListBytes;      // the names of the children, each with its length
+    public long DataBelow;      // the bytes of data of all descendants
+    public int CountBelow;      // all descendants
     public int Cversion;        // children ever created
     public int Aversion;
     public int FirstChild;

@@ -156,6 +156,19 @@ public sealed class TreeLimitTests
     }
 
     [Fact]
+    public void The_largest_subtree_is_found_with_the_few_samples_of_a_deep_tree()
+    {
+        var tree = new DataTree(new PeerOptions());
+        byte[] path = [];
+        for (var node = DataTree.Root; tree.Count < 4_000;)
+            node = tree.Add(node, path = [.. path, .. "/d"u8], [], dataIsNull: false, AclTable.OpenToAll, default);
+
+        var (largest, _) = TreeSize.LargestSubtree(tree);
+
+        Assert.StartsWith("/d/d/", largest, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_connection_with_most_watches_is_closed_when_they_outgrow_the_memory()
     {
         var server = new PeerDriver(new PeerOptions { Memory = new MemoryLimits { Tables = Limit } });

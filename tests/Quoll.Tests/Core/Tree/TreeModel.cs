@@ -59,6 +59,7 @@ internal sealed class TreeModel
         var result = new SortedDictionary<string, ModelZnode>(StringComparer.Ordinal);
         for (var node = DataTree.Root; node != 0; node = tree.NextBelow(DataTree.Root, node))
         {
+            AssertTotals(tree, node);
             var stat = tree.PersistedStatOf(node);
             var data = tree[node].DataLength < 0 ? null : System.Text.Encoding.UTF8.GetString(tree.DataOf(node));
             result[System.Text.Encoding.UTF8.GetString(tree.PathOf(node))] = new ModelZnode(
@@ -66,5 +67,13 @@ internal sealed class TreeModel
         }
 
         return result;
+    }
+
+    private static void AssertTotals(DataTree tree, int top)
+    {
+        var (count, bytes) = (0, 0L);
+        for (var node = tree.NextBelow(top, top); node != 0; node = tree.NextBelow(top, node))
+            (count, bytes) = (count + 1, bytes + tree.DataOf(node).Length);
+        Assert.Equal((count, bytes), (tree.CountBelow(top), tree.DataBelow(top)));
     }
 }

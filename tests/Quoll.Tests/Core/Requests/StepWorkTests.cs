@@ -1,0 +1,107 @@
+using Quoll.Core;
+using Quoll.Protocol;
+using Quoll.Protocol.Records;
+using Quoll.Tests.Core.Zab;
+
+namespace Quoll.Tests.Core.Requests;
+
+/// <summary>Requests with short answers that visit many znodes. The client owns all children of <c>/p</c>.</summary>
+public sealed class StepWorkTests
+{
+    private const int Children = 2_000;
+    private const int RequestsInStep = (StepWork.Limit / Children) + 1;
+
+    private static readonly string[] Paths = [.. Enumerable.Range(0, Children).Select(n => $"/p/child-{n:00000}")];
+    private static readonly Ask EmptyList = Ask.FilteredList("/p", (byte)ListFilter.Persistent);
+    private static readonly Ask FailingRemoval = Ask.Multi(Ask.RemoveRecursive("/p"), Ask.Check("/missing", 0));
+    private static readonly Ask Fill =
+        Ask.Multi([Ask.Create("/p"), .. Paths.Select(path => Ask.Create(path, mode: CreateMode.Ephemeral))]);
+
+    private static readonly Dictionary<string, Ask> Costly = new()
+    {
+        ["getEphemerals"] = Ask.GetEphemerals("/other"),
+        ["filtered list"] = EmptyList,
+        ["multi-read"] = Ask.MultiRead([.. Paths.Select(path => Ask.GetChildren(path))]),
+        ["setWatches"] = Ask.SetWatches(long.MaxValue, Paths, [], []),
+        ["multi"] = Ask.Multi([.. Paths.Select(path => Ask.Check(path, 0))]),
+        ["recursive removal"] = FailingRemoval,
+    };
+
+    private readonly PeerDriver _server = new(new PeerOptions { ClickHouseExtensions = true });
+    private readonly TestClient _client;
+
+    public StepWorkTests()
+    {
+        _client = _server.Connect();
+        _client.Do(Fill);
+    }
+
+    public static TheoryData<string> Kinds => [.. Costly.Keys];
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public void A_step_takes_only_a_few_costly_requests(string kind)
+    {
+        var taken = OfferInOneStep(_server.Peer, _client, Costly[kind]);
+
+        Assert.InRange(taken, 1, RequestsInStep);
+        _server.Collect();
+        _server.SyncAll();
+        Assert.Equal(taken, _client.Replies.Count);
+        Assert.True(_server.Peer.Accepts(_client.Connection));
+    }
+
+    [Theory]
+    [InlineData("getEphemerals")]
+    [InlineData("multi")]
+    public void Costly_requests_that_have_waited_for_the_disk_are_answered_in_several_steps(string kind)
+    {
+        _client.Send(Ask.SetData("/p", "first"));
+        for (var i = 0; i < 40; i++)
+            _client.Send(Costly[kind]);
+
+        _server.Peer.OnSynced(_server.Log[^1].Zxid);
+        _server.Collect();
+
+        Assert.InRange(_client.Replies.Count, 2, 1 + RequestsInStep);
+        while (_server.Peer.HasMore)
+            _server.Jump(0);
+        Assert.Equal(41, _client.Replies.Count);
+    }
+
+    [Fact]
+    public void A_multi_read_visits_the_children_of_a_parent_once()
+    {
+        _server.Peer.OnFrame(_client.Connection, Frame(Ask.MultiRead([.. Enumerable.Repeat(EmptyList, 100)])));
+
+        Assert.InRange(_server.Peer.Outbox.Clients.Work.Visits, Children, 2 * Children);
+    }
+
+    [Fact]
+    public void A_leader_takes_only_a_few_costly_requests_of_a_learner_at_once()
+    {
+        using var ensemble = new SteppedEnsemble(
+            SteppedServer.Config(3), options => options with { ClickHouseExtensions = true });
+        ensemble.Run(2_000);
+        var client = ensemble.Client(1);
+        Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, Fill));
+        var offered = OfferInOneStep(ensemble[1].Peer, client, FailingRemoval);
+        var packets = ensemble[1].Peer.Outbox.Peers.Bytes.Written;
+        var link = ensemble[1].Wires.First(wire => !wire.Down).Other!.Link;
+
+        var taken = ensemble[3].Peer.OnBytes(link, packets);
+
+        Assert.InRange(taken / (packets.Length / offered), 1, RequestsInStep);
+        Assert.True(ensemble[3].Peer.Outbox.Clients.IsFull);
+    }
+
+    private static byte[] Frame(Ask ask) => new Bytes().Int(100).Int((int)ask.Op).Raw(ask.Body).ToArray();
+
+    private static int OfferInOneStep(QuorumPeer peer, TestClient client, Ask ask)
+    {
+        var taken = 0;
+        for (; taken < 100 && peer.Accepts(client.Connection); taken++)
+            peer.OnFrame(client.Connection, Frame(ask));
+        return taken;
+    }
+}
