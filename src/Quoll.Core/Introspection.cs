@@ -199,6 +199,9 @@ public sealed class Introspection
     /// <summary>Watches of all kinds.</summary>
     public int WatchCount => Watches?.Count ?? 0;
 
+    /// <summary>The data watches; null while the server has no role.</summary>
+    internal ISessionPaths? WatchedPaths => Watches?.Data;
+
     private WatchManager? Watches => _replica.Service?.Pipeline.Watches;
 
     /// <summary>Watched paths, watches and watching connections; of the data table alone, as Apache's server reports them.</summary>

@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Metrics;
 using Quoll.Core;
-using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
@@ -27,7 +26,7 @@ internal sealed class AdminCommands(AdminSubject subject)
         new("connection_stat_reset", "crst") { Ask = (_, asked) => ResetConnections(asked.About) },
         new("connections", "cons") { Ask = (_, asked) => Clients(asked.About) },
         new("dirs") { Ask = (own, _) => own.Directories },
-        new("dump") { Ask = (own, asked) => own.Dump(asked), NamesZnodes = true },
+        new("dump") { Ask = (own, asked) => own.Dump(asked), Scans = PathScan.Ephemerals },
         new("environment", "env", "envi") { Ask = (_, _) => SystemProperties(Environments.All()), NeedsService = false },
         new("get_trace_mask", "gtmk") { Ask = (own, _) => own.TraceMask, NeedsService = false },
         new("hash") { Ask = (_, asked) => Digests(asked.About) },
@@ -46,8 +45,8 @@ internal sealed class AdminCommands(AdminSubject subject)
         new("system_properties", "sysp") { Ask = (_, _) => SystemProperties(Environments.OfSystem()) },
         new("voting_view") { Ask = (own, _) => EnsembleView.Voters(own.Config.Quorum) },
         new("watch_summary", "wchs") { Ask = (_, asked) => Watches(asked.About.DataWatches) },
-        new("watches", "wchc") { Ask = (_, asked) => Watches(asked, byPath: false), NamesZnodes = true },
-        new("watches_by_path", "wchp") { Ask = (_, asked) => Watches(asked, byPath: true), NamesZnodes = true },
+        new("watches", "wchc") { Ask = (_, asked) => Watches(asked, byPath: false), Scans = PathScan.Watches },
+        new("watches_by_path", "wchp") { Ask = (_, asked) => Watches(asked, byPath: true), Scans = PathScan.Watches },
         new("zabstate") { Ask = (own, asked) => own.ZabState(asked.About), NeedsService = false },
     ];
 
@@ -65,11 +64,18 @@ internal sealed class AdminCommands(AdminSubject subject)
     {
         if (Array.Find(All, command => command.Name == name || command.ShortNames.Contains(name)) is not { } command)
             return Write(name, _ => $"Unknown command: {name}");
-        var caller = command.NamesZnodes ? subject.Gate.Identify(request) : null;
-        if (caller is not null)
+        PathScan? paths = null;
+        if (command.Scans is { } table)
+        {
+            var caller = subject.Gate.Identify(request);
             subject.Gate.Admit(caller);
+            paths = await new PathScan(table, caller.Identities).RunAsync(subject.Loop);
+            if (!paths.IsComplete)
+                return Write(command.Name, _ => NotServing);
+        }
+
         var answer = await subject.Loop.AskAsync(peer => peer.Serves || !command.NeedsService
-            ? command.Ask(this, new Question(peer.Introspection, request.Query, caller?.Identities ?? []))
+            ? command.Ask(this, new Question(peer.Introspection, request.Query, paths))
             : _ => NotServing);
         return Write(command.Name, answer);
     }
@@ -112,22 +118,21 @@ internal sealed class AdminCommands(AdminSubject subject)
 
     private Func<Utf8JsonWriter, string?> Dump(Question asked)
     {
-        var guard = new NameGuard(asked.About, asked.Identities);
-        return Guarded(guard, new SessionDump(asked.About, Config.Quorum.HasLocalSessions, guard).Write);
+        var dump = new SessionDump(asked.About, Config.Quorum.HasLocalSessions, asked.Paths!);
+        return Guarded(asked.Paths!, dump.Write);
     }
 
     private static Func<Utf8JsonWriter, string?> Watches(Question asked, bool byPath)
     {
-        var guard = new NameGuard(asked.About, asked.Identities);
-        var report = new WatchReport(asked.About, guard);
-        return Guarded(guard, byPath ? report.WriteByPath : report.WriteByConnection);
+        var report = new WatchReport(asked.Paths!);
+        return Guarded(asked.Paths!, byPath ? report.WriteByPath : report.WriteByConnection);
     }
 
-    private static Func<Utf8JsonWriter, string?> Guarded(NameGuard guard, Action<Utf8JsonWriter> write) => Fields(json =>
+    private static Func<Utf8JsonWriter, string?> Guarded(PathScan paths, Action<Utf8JsonWriter> write) => Fields(json =>
     {
         write(json);
-        if (guard.Withheld > 0)
-            json.WriteNumber("withheld_paths", guard.Withheld);
+        if (paths.Withheld > 0)
+            json.WriteNumber("withheld_paths", paths.Withheld);
     });
 
     private static Func<Utf8JsonWriter, string?> Clients(Introspection about)
@@ -277,7 +282,7 @@ internal sealed class AdminCommands(AdminSubject subject)
         return json => EnsembleView.WriteState(json, status, Config.Quorum, subject.Bound());
     }
 
-    private readonly record struct Question(Introspection About, IQueryCollection Query, ProvedIdentity[] Identities);
+    private readonly record struct Question(Introspection About, IQueryCollection Query, PathScan? Paths);
 
     private sealed record Command(string Name, params string[] ShortNames)
     {
@@ -286,7 +291,7 @@ internal sealed class AdminCommands(AdminSubject subject)
         /// <summary>False if the command is also answered while the server serves no clients.</summary>
         public bool NeedsService { get; init; } = true;
 
-        /// <summary>The answer has paths, so the gate and the ACLs decide who sees them.</summary>
-        public bool NamesZnodes { get; init; }
+        /// <summary>Selects the table whose paths the answer has. The gate and the ACLs decide who sees them.</summary>
+        public Func<Introspection, ISessionPaths?>? Scans { get; init; }
     }
 }

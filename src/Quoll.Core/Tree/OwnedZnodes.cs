@@ -4,7 +4,7 @@ namespace Quoll.Core.Tree;
 /// The znodes of each owner, chained through their branches: the ephemerals of a session, all containers, all TTL nodes.
 /// Costs nothing for a znode without an owner.
 /// </summary>
-internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types)
+internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types) : ISessionPaths
 {
     // TTL nodes have different owner fields, but form one group.
     private const long TtlGroup = -1;
@@ -25,6 +25,14 @@ internal sealed class OwnedZnodes(DataTree tree, EphemeralOwner types)
     public int FirstContainer => _groups.GetValueOrDefault(EphemeralOwner.Container).First;
 
     public int FirstTtl => _groups.GetValueOrDefault(TtlGroup).First;
+
+    int ISessionPaths.End => EphemeralCount > 0 ? tree.End : 0;
+
+    (long Session, byte[] Path)? ISessionPaths.At(int row)
+    {
+        var owner = tree.InUse(row) && tree[row].Branch != 0 ? tree.BranchOf(row).EphemeralOwner : 0;
+        return types.KindOf(owner) == OwnerKind.Session ? (owner, tree.PathOf(row).ToArray()) : null;
+    }
 
     public void Add(int node, ref Branch branch)
     {

@@ -16,7 +16,7 @@ internal enum WatchModes
 /// The paths that each connection watches, and in which modes. The watches are rows of numbers, of 32 bytes each, and each path is stored
 /// once. Adding, removing and finding a watch take constant time; firing takes time in proportion to the watches that fire.
 /// </summary>
-internal sealed class WatchTable
+internal sealed class WatchTable : ISessionPaths
 {
     /// <summary>The row of a watch or of a path, with its share of the index.</summary>
     private const int RowBytes = 40;
@@ -50,6 +50,13 @@ internal sealed class WatchTable
     public int RecursiveCount { get; private set; }
 
     public int ClientCount { get; private set; }
+
+    int ISessionPaths.End => _watches.End;
+
+    (long Session, byte[] Path)? ISessionPaths.At(int row) =>
+        _watches.IsThere(row) && _watches[row] is { Path: > 0 } watch
+            ? (_clientAt(watch.Client).SessionId, NameOf(watch.Path).ToArray())
+            : null;
 
     public void Add(ReadOnlySpan<byte> path, Client client, WatchModes mode)
     {

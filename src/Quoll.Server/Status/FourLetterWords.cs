@@ -5,6 +5,7 @@ using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Core;
+using Quoll.Core.Tree;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
@@ -31,7 +32,10 @@ internal sealed class FourLetterWords(
         ["cons"] = new((_, asked) => Connections(asked)),
         ["crst"] = new((_, asked) => ResetConnections(asked.About)),
         ["dirs"] = new((words, _) => words.Directories),
-        ["dump"] = new((words, asked) => new SessionDump(asked.About, words.HasLocalSessions).ToString),
+        ["dump"] = new((words, asked) => new SessionDump(asked.About, words.HasLocalSessions, asked.Paths!).ToString)
+        {
+            Scans = PathScan.Ephemerals,
+        },
         ["envi"] = new((_, _) => Environments.Render) { NeedsService = false },
         ["gtmk"] = new((words, _) => words.TraceMask) { NeedsService = false },
         ["hash"] = new((_, asked) => Digests(asked.About)),
@@ -43,8 +47,8 @@ internal sealed class FourLetterWords(
         ["srvr"] = new((words, asked) => words.Server(asked)),
         ["stat"] = new((words, asked) => words.Server(asked, withClients: true)),
         ["stmk"] = new((words, asked) => words.SetTraceMask(asked.Rest)) { NeedsService = false },
-        ["wchc"] = new((_, asked) => new WatchReport(asked.About).ByConnection),
-        ["wchp"] = new((_, asked) => new WatchReport(asked.About).ByPath),
+        ["wchc"] = new((_, asked) => new WatchReport(asked.Paths!).ByConnection) { Scans = PathScan.Watches },
+        ["wchp"] = new((_, asked) => new WatchReport(asked.Paths!).ByPath) { Scans = PathScan.Watches },
         ["wchs"] = new((_, asked) => WatchReport.Summary(asked.About)),
         [WordNames.TelnetClose] = new((_, _) => () => "") { NeedsService = false },
     };
@@ -91,8 +95,9 @@ internal sealed class FourLetterWords(
         if (!Config.Commands.Contains(word) && !(word is "mntr" or "hist" or "cnsl" && await _members.HasAsync(from)))
             return Encoding.UTF8.GetBytes($"{word} is not executed because it is not in the whitelist.\n");
         var asked = All[word];
-        var answer = await loop.AskAsync(peer => peer.Serves || !asked.NeedsService
-            ? asked.Ask(this, new Question(peer.Introspection, rest, from))
+        var paths = asked.Scans is { } table ? await new PathScan(table).RunAsync(loop) : null;
+        var answer = await loop.AskAsync(peer => (peer.Serves && paths?.IsComplete != false) || !asked.NeedsService
+            ? asked.Ask(this, new Question(peer.Introspection, rest, from, paths))
             : WithoutService(asked, ConflictText.Of(peer.Introspection, Config)));
         return Encoding.UTF8.GetBytes(answer());
     }
@@ -180,7 +185,8 @@ internal sealed class FourLetterWords(
         return TraceMask;
     }
 
-    private readonly record struct Question(Introspection About, ReadOnlySequence<byte> Rest, EndPoint? From);
+    private readonly record struct Question(
+        Introspection About, ReadOnlySequence<byte> Rest, EndPoint? From, PathScan? Paths);
 
     private sealed record Word(Func<FourLetterWords, Question, Func<string>> Ask)
     {
@@ -189,5 +195,8 @@ internal sealed class FourLetterWords(
 
         /// <summary>The answer while the server serves no clients.</summary>
         public string WithoutService { get; init; } = NotServing;
+
+        /// <summary>Selects a table whose paths are copied in slices before the command runs; null for none.</summary>
+        public Func<Introspection, ISessionPaths?>? Scans { get; init; }
     }
 }

@@ -15,9 +15,6 @@ internal sealed class NameGuard(Introspection about, ProvedIdentity[] identities
 {
     private readonly Dictionary<AclList, bool> _allows = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>The number of paths that <see cref="Filter"/> has left out.</summary>
-    public int Withheld { get; private set; }
-
     /// <summary>The ancestors of a path, beginning with <c>/</c>.</summary>
     public static IEnumerable<string> AncestorsOf(string path)
     {
@@ -26,9 +23,26 @@ internal sealed class NameGuard(Introspection about, ProvedIdentity[] identities
     }
 
     /// <summary>True if the caller may list each ancestor that exists.</summary>
-    public bool Shows(string path) => AncestorsOf(path)
-        .Select(ancestor => about.Tree.Find(Encoding.UTF8.GetBytes(ancestor)))
-        .All(node => node == 0 || MayList(node));
+    public bool Shows(string path) => Shows(Encoding.UTF8.GetBytes(path));
+
+    /// <inheritdoc cref="Shows(string)"/>
+    public bool Shows(ReadOnlySpan<byte> path)
+    {
+        if (path is not [(byte)'/', .. var rest])
+            return MayList(DataTree.Root);
+        if (rest.IsEmpty)
+            return true;
+        for (var node = DataTree.Root; MayList(node);)
+        {
+            var slash = rest.IndexOf((byte)'/');
+            node = slash < 0 ? 0 : about.Tree.Child(node, rest[..slash]);
+            if (node == 0)
+                return true;
+            rest = rest[(slash + 1)..];
+        }
+
+        return false;
+    }
 
     /// <summary>Cuts a path after its first ancestor that is gone, or that the caller may not list.</summary>
     public string Cut(string path)
@@ -45,16 +59,5 @@ internal sealed class NameGuard(Introspection about, ProvedIdentity[] identities
         if (!_allows.TryGetValue(acl, out var allows))
             _allows[acl] = allows = about.MayUse(acl, Permissions.Read, identities);
         return allows;
-    }
-
-    /// <summary>The paths of each session that the caller may be told.</summary>
-    public IEnumerable<(long Session, List<byte[]> Paths)> Filter(IEnumerable<(long Session, List<byte[]> Paths)> all)
-    {
-        foreach (var (session, paths) in all)
-        {
-            Withheld += paths.RemoveAll(path => !Shows(Encoding.UTF8.GetString(path)));
-            if (paths.Count > 0)
-                yield return (session, paths);
-        }
     }
 }

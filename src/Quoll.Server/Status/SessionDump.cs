@@ -7,15 +7,13 @@ using Quoll.Core.Election;
 namespace Quoll.Server.Status;
 
 /// <summary>The answer to <c>dump</c>: sessions, their ephemerals, and connections. They are copied on the peer's turn.</summary>
-internal sealed class SessionDump(Introspection about, bool hasLocal, NameGuard? guard = null)
+internal sealed class SessionDump(Introspection about, bool hasLocal, PathScan ephemerals)
 {
     private readonly bool _isTracker = about.State is null or ServerState.Leading;
     private readonly List<(long Expiry, IReadOnlyList<long> Sessions)> _local = [.. about.SessionBuckets(local: true).Select(Dated(about))];
     private readonly List<(long Expiry, IReadOnlyList<long> Sessions)> _global =
         [.. about.SessionBuckets(local: false).Select(Dated(about))];
     private readonly List<KeyValuePair<long, int>> _known = [.. about.Sessions];
-    private readonly List<(long Session, List<byte[]> Paths)> _ephemerals =
-        [.. guard?.Filter(about.Ephemerals()) ?? about.Ephemerals()];
     private readonly List<Core.Requests.Client> _clients = [.. about.Clients];
 
     public override string ToString()
@@ -28,8 +26,9 @@ internal sealed class SessionDump(Introspection about, bool hasLocal, NameGuard?
         else
             AppendKnown(text);
 
-        text.Append(CultureInfo.InvariantCulture, $"ephemeral nodes dump:\nSessions with Ephemerals ({_ephemerals.Count}):\n");
-        foreach (var (session, paths) in _ephemerals)
+        var owners = ephemerals.BySession.ToList();
+        text.Append(CultureInfo.InvariantCulture, $"ephemeral nodes dump:\nSessions with Ephemerals ({owners.Count}):\n");
+        foreach (var (session, paths) in owners)
         {
             text.Append(CultureInfo.InvariantCulture, $"0x{session:x}:\n");
             foreach (var path in paths)
@@ -54,7 +53,7 @@ internal sealed class SessionDump(Introspection about, bool hasLocal, NameGuard?
         }
 
         json.WriteEndObject();
-        WatchReport.Write(json, "session_id_to_ephemeral_paths", _ephemerals);
+        WatchReport.Write(json, "session_id_to_ephemeral_paths", ephemerals.BySession);
     }
 
     private static Func<(long Expiry, IReadOnlyList<long> Sessions), (long, IReadOnlyList<long>)> Dated(Introspection about) =>

@@ -6,13 +6,10 @@ using Quoll.Core;
 namespace Quoll.Server.Status;
 
 /// <summary>
-/// The answers to <c>wchs</c>, <c>wchc</c> and <c>wchp</c>. As in Apache's server, they cover data watches only. The list is copied on the
-/// peer's turn.
+/// The answers to <c>wchs</c>, <c>wchc</c> and <c>wchp</c>. As in Apache's server, they cover data watches only.
 /// </summary>
-internal sealed class WatchReport(Introspection about, NameGuard? guard = null)
+internal sealed class WatchReport(PathScan watches)
 {
-    private readonly List<(long Session, List<byte[]> Paths)> _watches = [.. guard?.Filter(WatchesOf(about)) ?? WatchesOf(about)];
-
     public static Func<string> Summary(Introspection about)
     {
         var (connections, paths, watches) = about.DataWatches;
@@ -34,7 +31,7 @@ internal sealed class WatchReport(Introspection about, NameGuard? guard = null)
         json.WriteEndObject();
     }
 
-    public void WriteByConnection(Utf8JsonWriter json) => Write(json, "session_id_to_watched_paths", _watches);
+    public void WriteByConnection(Utf8JsonWriter json) => Write(json, "session_id_to_watched_paths", watches.BySession);
 
     public void WriteByPath(Utf8JsonWriter json)
     {
@@ -53,7 +50,7 @@ internal sealed class WatchReport(Introspection about, NameGuard? guard = null)
     public string ByConnection()
     {
         var text = new StringBuilder();
-        foreach (var (session, paths) in _watches)
+        foreach (var (session, paths) in watches.BySession)
         {
             text.Append(CultureInfo.InvariantCulture, $"0x{session:x}\n");
             foreach (var path in paths)
@@ -76,11 +73,8 @@ internal sealed class WatchReport(Introspection about, NameGuard? guard = null)
         return text.Append('\n').ToString();
     }
 
-    private static IEnumerable<(long Session, List<byte[]> Paths)> WatchesOf(Introspection about) =>
-        about.WatchesByClient().Select(watching => (watching.Client.SessionId, watching.Paths));
-
     private IEnumerable<IGrouping<string, long>> Paths() =>
-        (from watching in _watches
+        (from watching in watches.BySession
          from path in watching.Paths
          group watching.Session by Encoding.UTF8.GetString(path)).OrderBy(path => path.Key, StringComparer.Ordinal);
 }
