@@ -119,6 +119,16 @@ public sealed class QuorumPeer
         _replica.OnFrame(client, frame);
     }
 
+    /// <summary>
+    /// The host passes the frames of clients next. They get their own share of the step's work, so that a steady load
+    /// from other servers cannot shut them out. Deferred reads must finish first, because commits wait for these.
+    /// </summary>
+    internal void BeforeFrames()
+    {
+        if (_replica.Service is { Pipeline.HasDeferredReads: false })
+            Outbox.Clients.Work.Reset();
+    }
+
     /// <summary>Returns what a thread needs to read beside others.</summary>
     internal SharedReads AddReads()
     {

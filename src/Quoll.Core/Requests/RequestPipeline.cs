@@ -114,6 +114,8 @@ internal sealed class RequestPipeline
     /// <summary>The client lane was full before everything committed was applied and answered.</summary>
     public bool HasMore => _ready.Count > 0 || _proposals.TryPeekCommitted(out _);
 
+    public bool HasDeferredReads => _ready.Count > 0;
+
     public RequestStats Stats => _outbox.Clients.Stats;
 
     public void Suspend() => IsSuspended = true;

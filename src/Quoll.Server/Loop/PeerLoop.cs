@@ -296,6 +296,8 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         }
 
         Links?.Retry(_peer);
+        _hasMore |= lane.IsFull;
+        _peer.BeforeFrames();
         FeedParked(now);
         _hasMore |= _peer.HasMore || lane.IsFull;
         _resumesBelow = _peer.AwaitsBudget ? lane.BudgetUsed : 0;

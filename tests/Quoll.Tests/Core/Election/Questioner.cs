@@ -18,7 +18,7 @@ internal sealed class Questioner
         var disk = new DiskLane();
         var ensemble = new Ensemble(id, new Membership(id, config, new Outbox()), new Epochs(0, 0, disk), History, _lane, disk, Notices)
         {
-            Keeper = new HistoryKeeper(new HistoryRecord(new EpochTable(), default, null), loneRun: null, new DiskLane()),
+            Keeper = new HistoryKeeper(new HistoryRecord(new EpochTable(), default, null), null, new DiskLane()),
             TickTime = 1000,
             InitTime = 10_000,
             SyncTime = 5_000,

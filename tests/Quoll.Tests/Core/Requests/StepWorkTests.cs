@@ -52,15 +52,17 @@ public sealed class StepWorkTests
     }
 
     [Theory]
-    [InlineData("getEphemerals")]
-    [InlineData("multi")]
-    public void Costly_requests_that_have_waited_for_the_disk_are_answered_in_several_steps(string kind)
+    [InlineData("getEphemerals", false)]
+    [InlineData("multi", true)]
+    public void Costly_requests_that_have_waited_for_the_disk_take_several_steps(string kind, bool admitsOthers)
     {
         _client.Send(Ask.SetData("/p", "first"));
         for (var i = 0; i < 40; i++)
             _client.Send(Costly[kind]);
 
         _server.Peer.OnSynced(_server.Log[^1].Zxid);
+        _server.Peer.BeforeFrames();
+        Assert.Equal(admitsOthers, _server.Peer.Accepts(_client.Connection));
         _server.Collect();
 
         Assert.InRange(_client.Replies.Count, 2, 1 + RequestsInStep);

@@ -214,7 +214,7 @@ public sealed class LeaderTests
         var ensemble = new Ensemble(
             1, SteppedServer.Members(SteppedServer.Config(1)), new Epochs(0, 0, lane), new History(last), new PeerLane(), lane, [])
         {
-            Keeper = new HistoryKeeper(new HistoryRecord(new EpochTable(), default, null), loneRun: null, new DiskLane()),
+            Keeper = new HistoryKeeper(new HistoryRecord(new EpochTable(), default, null), null, new DiskLane()),
             TickTime = 1,
             InitTime = 1,
             SyncTime = 1,
