@@ -120,9 +120,27 @@ public sealed class Introspection
         entry is { Scheme: "ip", Permissions: Permissions.All }
         && identities.Any(identity => identity.Scheme == "ip" && IpAddressText.Matches(identity.Name, entry.Name!)));
 
-    /// <summary>True for the superuser, and for a user whom the ACL of any znode names.</summary>
-    internal bool Knows(ProvedIdentity[] identities) =>
-        OwnsRoot(identities) || Tree.Acls.All().Any(acl => IsNamed(acl.List, Permissions.None, identities));
+    /// <summary>
+    /// True for the superuser, and for a user whom the ACL of any znode names. One call searches a slice of the ACLs.
+    /// If it returns null, call it again in a later step with the same <paramref name="next"/>, which begins at 0.
+    /// </summary>
+    internal bool? Knows(ProvedIdentity[] identities, ref int next)
+    {
+        const int EntriesInSlice = 1024;
+        if (OwnsRoot(identities))
+            return true;
+        var entries = 0;
+        foreach (var (key, acl) in Tree.Acls.All(next))
+        {
+            if (IsNamed(acl, Permissions.None, identities))
+                return true;
+            (next, entries) = ((int)key + 1, entries + acl.Entries.Length);
+            if (entries >= EntriesInSlice)
+                return null;
+        }
+
+        return false;
+    }
 
     /// <summary>The password with which a client takes over a session; null if there is no such session.</summary>
     internal byte[]? PasswordOf(long session)

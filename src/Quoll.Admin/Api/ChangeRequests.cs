@@ -59,7 +59,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         return new SignInAnswer(gate.SignIns.Add(identities), body.User ?? caller.User, isKnown || isProved);
     }
 
-    private Task<bool> IsKnownAsync(ProvedIdentity[] identities) => loop.AskAsync(peer => peer.Introspection.Knows(identities));
+    private Task<bool> IsKnownAsync(ProvedIdentity[] identities) => Guards.IsKnownAsync(loop, identities);
 
     private HttpAnswer SignOut(Caller caller)
     {

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Server.Config;
@@ -9,6 +10,18 @@ namespace Quoll.Admin.Http;
 /// <summary>Checks each request of the API for the clearance of its route, and refuses those of pages from elsewhere.</summary>
 internal sealed class Guards(AdminSettings settings, Gate gate, PeerLoop loop)
 {
+    /// <summary>True for the superuser, and for a user whom the ACL of any znode names.</summary>
+    public static async Task<bool> IsKnownAsync(PeerLoop loop, ProvedIdentity[] identities)
+    {
+        var next = 0;
+        while (true)
+        {
+            if (await loop.AskAsync(peer => peer.Introspection.Knows(identities, ref next)) is { } isKnown)
+                return isKnown;
+            await Task.Yield();
+        }
+    }
+
     /// <summary>Returns the sender of a request.</summary>
     /// <exception cref="ApiException">The request is refused.</exception>
     public async Task<Caller> PassAsync(HttpRequest request, Clearance needs)
@@ -62,7 +75,7 @@ internal sealed class Guards(AdminSettings settings, Gate gate, PeerLoop loop)
             throw Refuse("writing-off", "This server takes no changes by HTTP. Its configuration allows them with admin.console=write.");
         if (!caller.HasUser)
             throw Refuse("unknown-user", "Sign in to change something, as a user in an ACL or as the superuser.");
-        if (await loop.AskAsync(peer => peer.Introspection.Knows(caller.Identities)))
+        if (await IsKnownAsync(loop, caller.Identities))
             return;
         gate.OnFailed(caller, caller.Identities[^1].Scheme, caller.User, "no ACL names this identity");
         throw Refuse("unknown-user", $"No ACL names {caller.User} with this password. Sign in as a user in an ACL, or as the superuser.");

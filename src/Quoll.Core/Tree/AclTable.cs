@@ -125,9 +125,9 @@ internal sealed class AclTable
     }
 
     /// <summary>The lists in use except the open one, with their keys in a snapshot.</summary>
-    public IEnumerable<(long Key, AclList List)> All()
+    public IEnumerable<(long Key, AclList List)> All(int from = 1)
     {
-        for (var id = 1; id < _lists.Count; id++)
+        for (var id = Math.Max(from, 1); id < _lists.Count; id++)
         {
             if (_lists[id] is { } list)
                 yield return (id, list);

@@ -34,6 +34,7 @@ internal sealed class WatchReplay(WatchManager watches, Client client)
         var from = new Zxid(request.Zxid);
         return database.Recent.TryRead(from, request.IsWhole, client.SessionId, (zxid, type, path, acl) =>
         {
+            lane.Work.Add(1);
             var isWanted = path.StartsWith(prefix) && IsWatched(type, path);
             if (isWanted && watches.Access.Allows(acl, Permissions.Read, client.Identities))
                 Add(new MissedEvent(zxid.Value, (int)type, path));

@@ -27,7 +27,8 @@ internal sealed class SessionDump(Introspection about, bool hasLocal, PathScan e
             AppendKnown(text);
 
         var owners = ephemerals.BySession.ToList();
-        text.Append(CultureInfo.InvariantCulture, $"ephemeral nodes dump:\nSessions with Ephemerals ({owners.Count}):\n");
+        text.Append("ephemeral nodes dump:\n");
+        text.Append(CultureInfo.InvariantCulture, $"Sessions with Ephemerals ({owners.Count}):\n");
         foreach (var (session, paths) in owners)
         {
             text.Append(CultureInfo.InvariantCulture, $"0x{session:x}:\n");

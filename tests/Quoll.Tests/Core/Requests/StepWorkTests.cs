@@ -89,12 +89,26 @@ public sealed class StepWorkTests
         Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, Fill));
         var offered = OfferInOneStep(ensemble[1].Peer, client, FailingRemoval);
         var packets = ensemble[1].Peer.Outbox.Peers.Bytes.Written;
-        var link = ensemble[1].Wires.First(wire => !wire.Down).Other!.Link;
+        var link = ensemble[1].Wires.First(wire => !wire.Down).Other!.Link!;
 
         var taken = ensemble[3].Peer.OnBytes(link, packets);
 
         Assert.InRange(taken / (packets.Length / offered), 1, RequestsInStep);
         Assert.True(ensemble[3].Peer.Outbox.Clients.IsFull);
+    }
+
+    [Fact]
+    public void The_search_for_a_user_goes_through_the_ACLs_in_slices()
+    {
+        _client.Do(Ask.Multi([.. Paths.Select(path => Ask.Create(path + "-acl", acl: AclOf(path)))]));
+        var (about, next) = (_server.Peer.Introspection, 0);
+
+        Assert.Null(about.Knows([new("digest", $"{Paths[^1]}:x")], ref next));
+        var second = next;
+        Assert.True(about.Knows([new("digest", $"{Paths[^1]}:x")], ref next));
+        Assert.False(about.Knows([new("digest", "stranger:x")], ref second));
+
+        static AclLine AclOf(string user) => new(Permissions.All, "digest", $"{user}:x");
     }
 
     private static byte[] Frame(Ask ask) => new Bytes().Int(100).Int((int)ask.Op).Raw(ask.Body).ToArray();
