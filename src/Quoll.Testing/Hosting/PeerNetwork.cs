@@ -32,12 +32,17 @@ internal sealed class LinkEnd(ServerProcess server, Wire output) : IParked
 
     public void Feed()
     {
-        if (!IsAlive || Link is not { } link || _inbox.Count == 0 || Server.Peer is not { } peer)
-            return;
-        _inbox.RemoveRange(0, peer.OnBytes(link, CollectionsMarshal.AsSpan(_inbox)));
-        if (_inbox.Count > 0)
-            Server.Park(this);
-        Server.Drain();
+        // The peer takes costly packets a few at a time, and no tick may follow that would offer the rest.
+        while (IsAlive && Link is { } link && _inbox.Count > 0 && Server.Peer is { } peer)
+        {
+            var taken = peer.OnBytes(link, CollectionsMarshal.AsSpan(_inbox));
+            _inbox.RemoveRange(0, taken);
+            if (_inbox.Count > 0)
+                Server.Park(this);
+            Server.Drain();
+            if (taken == 0)
+                return;
+        }
     }
 }
 

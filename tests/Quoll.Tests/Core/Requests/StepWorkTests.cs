@@ -14,8 +14,11 @@ public sealed class StepWorkTests
     private static readonly string[] Paths = [.. Enumerable.Range(0, Children).Select(n => $"/p/child-{n:00000}")];
     private static readonly Ask EmptyList = Ask.FilteredList("/p", (byte)ListFilter.Persistent);
     private static readonly Ask FailingRemoval = Ask.Multi(Ask.RemoveRecursive("/p"), Ask.Check("/missing", 0));
-    private static readonly Ask Fill =
-        Ask.Multi([Ask.Create("/p"), .. Paths.Select(path => Ask.Create(path, mode: CreateMode.Ephemeral))]);
+    private static readonly List<Ask> Fill =
+    [
+        Ask.Create("/p"),
+        .. Paths.Select(path => Ask.Create(path, mode: CreateMode.Ephemeral)).Chunk(500).Select(Ask.Multi),
+    ];
 
     private static readonly Dictionary<string, Ask> Costly = new()
     {
@@ -33,7 +36,7 @@ public sealed class StepWorkTests
     public StepWorkTests()
     {
         _client = _server.Connect();
-        _client.Do(Fill);
+        Fill.ForEach(ask => _client.Do(ask));
     }
 
     public static TheoryData<string> Kinds => [.. Costly.Keys];
@@ -86,7 +89,7 @@ public sealed class StepWorkTests
             SteppedServer.Config(3), options => options with { ClickHouseExtensions = true });
         ensemble.Run(2_000);
         var client = ensemble.Client(1);
-        Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, Fill));
+        Fill.ForEach(ask => Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, ask)));
         var offered = OfferInOneStep(ensemble[1].Peer, client, FailingRemoval);
         var packets = ensemble[1].Peer.Outbox.Peers.Bytes.Written;
         var link = ensemble[1].Wires.First(wire => !wire.Down).Other!.Link!;
@@ -108,7 +111,7 @@ public sealed class StepWorkTests
         Assert.True(about.Knows([new("digest", $"{Paths[^1]}:x")], ref next));
         Assert.False(about.Knows([new("digest", "stranger:x")], ref second));
 
-        static AclLine AclOf(string user) => new(Permissions.All, "digest", $"{user}:x");
+        static AclLine AclOf(string user) => new((int)Permissions.All, "digest", $"{user}:x");
     }
 
     private static byte[] Frame(Ask ask) => new Bytes().Int(100).Int((int)ask.Op).Raw(ask.Body).ToArray();

@@ -56,7 +56,12 @@ public sealed class SnapshotChoiceTests : IDisposable
     public void The_learner_gets_the_log_if_the_leader_cannot_write_a_snapshot()
     {
         Write(50);
-        _ensemble[3].SnapshotsWait = true;
+        _ensemble[3].Do(peer =>
+        {
+            // The disk never completes this snapshot, and no other can begin.
+            peer.BeginSnapshot();
+            peer.Outbox.Disk.Effects.Clear();
+        });
 
         Assert.Equal(0, SnapshotsSentWithin(25_000));
     }
