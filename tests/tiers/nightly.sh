@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The nightly tier: the tiers systems and apache39, the manual's commands that build, an upgrade from the last release,
-# and ClickHouse's client. Then all mutants, new seeds of the simulator, and the fuzzers run within a budget of time.
-# These three need only the SDK.
+# the protocol's models, and ClickHouse's client. Then all mutants, new seeds of the simulator, and the fuzzers run
+# within a budget of time. These three need only the SDK.
 minutes=60
 
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
@@ -110,10 +110,20 @@ run_upgrade() {
   fi
 }
 
+run_models() {
+  [ -n "$(why_no_installation)" ] || install spin "${compilers[@]}"
+  if command -v spin > /dev/null && command -v gcc > /dev/null; then
+    run_part models tests/models/check.sh
+  else
+    leave_out "the protocol's models" "  because this machine lacks spin or gcc"
+  fi
+}
+
 . tests/tiers/systems.sh
 . tests/tiers/apache39.sh
 run_part manual test_manual
 run_upgrade
+run_models
 if command -v npm > /dev/null; then
   run_part clickhouse bench/clickhouse.sh --quick
 else
