@@ -139,13 +139,16 @@ async def reconnects(trial: Trial) -> None:
     trial.load_clients = await open_sessions(5_000, timeout=30, ephemerals=1)
     trial.unfinished = len(trial.load_clients)
     await trial.begin()
+    waiting = iter(trial.load_clients)
 
-    async def move(client: Client) -> None:
-        client.disconnect()
-        await client.ask(read())
-        trial.unfinished -= 1
+    async def move_some() -> None:
+        for client in waiting:
+            client.disconnect()
+            await client.ask(read())
+            trial.unfinished -= 1
 
-    await record_duration(trial, asyncio.gather(*map(move, trial.load_clients)))
+    # With all clients at once, this process can become so slow that their handshakes time out.
+    await record_duration(trial, asyncio.gather(*(move_some() for _ in range(500))))
 
 
 async def far_leader_stopped(trial: Trial) -> None:
