@@ -28,12 +28,15 @@ public sealed class SessionOrderTests
         Assert.Equal(ErrorCode.Ok, Assert.Single(after.Replies).Error);
     }
 
-    [Fact]
-    public void A_client_that_moves_from_a_follower_to_the_leader_sees_its_earlier_changes()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_client_that_moves_from_a_follower_to_the_leader_sees_its_earlier_changes(bool asApache)
     {
         const long Session = 0x100000000000007;
         using var server = new SteppedServer(
-            SteppedServer.Options(3, SteppedServer.Config(3)), new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
+            SteppedServer.Options(3, SteppedServer.Config(3), asApache: asApache),
+            new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
         var learner = new ScriptedLearner(ScriptedLearner.Elect(server), 2).Join(Z.Of(1, 2), 1, 2);
         learner.Request(Session, 0, OpCode.CreateSession, new Bytes().Int(5000).ToArray()).Ack(Z.Of(2, 1));
         learner.Request(Session, 1, OpCode.Create, Ask.Create("/lock").Body);
@@ -42,11 +45,14 @@ public sealed class SessionOrderTests
         var password = new byte[16];
         SessionPassword.Write(Session, password);
         client.SendConnect(5000, Session, password);
-        Assert.Equal(Session, client.SessionId);
-        client.Send(Ask.Exists("/lock"));
-        Assert.Empty(client.Replies);
-        learner.Ack(Z.Of(2, 2));
 
+        // By default the handshake waits for the commit of the move. Otherwise only the read waits.
+        Assert.Equal(asApache ? Session : 0, client.SessionId);
+        server.Offer(client, Ask.Exists("/lock"));
+        Assert.Empty(client.Replies);
+        learner.AnswerAll();
+
+        Assert.Equal(Session, client.SessionId);
         Assert.Equal(ErrorCode.Ok, Assert.Single(client.Replies).Error);
     }
 
@@ -178,11 +184,14 @@ public sealed class SessionOrderTests
         Assert.True(driver.Peer.Accepts(reader.Connection));
     }
 
-    [Fact]
-    public void A_client_that_returns_to_a_server_sees_its_changes_made_through_another_one()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_client_that_returns_to_a_server_sees_its_changes_made_through_another_one(bool asApache)
     {
         using var server = new SteppedServer(
-            SteppedServer.Options(3, SteppedServer.Config(3)), new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
+            SteppedServer.Options(3, SteppedServer.Config(3), asApache: asApache),
+            new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
         var learner = new ScriptedLearner(ScriptedLearner.Elect(server), 2).Join(Z.Of(1, 2), 1, 2);
         var first = server.Client();
         learner.Ack(Z.Of(2, 1));
@@ -190,16 +199,18 @@ public sealed class SessionOrderTests
         first.Send(Ask.Create("/here"));   // 2,2
         first.Drop();
         learner.Say(PacketType.Revalidate, new Zxid(-1), new Bytes().Long(first.SessionId).Int(10_000).ToArray());
-        learner.Request(first.SessionId, 1, OpCode.Create, Ask.Create("/there").Body);   // 2,3
+        if (!asApache)
+            learner.AnswerAll();   // commits the move
+        learner.Request(first.SessionId, 1, OpCode.Create, Ask.Create("/there").Body);
 
         var back = server.Open();
         back.SendConnect(10_000, first.SessionId, first.Password);
-        Assert.Equal(first.SessionId, back.SessionId);
-        back.Send(Ask.Exists("/there"));
+        Assert.Equal(asApache ? first.SessionId : 0, back.SessionId);
+        server.Offer(back, Ask.Exists("/there"));
         Assert.Empty(back.Replies);
-        learner.Ack(Z.Of(2, 2));
-        learner.Ack(Z.Of(2, 3));
+        learner.AnswerAll();
 
+        Assert.Equal(first.SessionId, back.SessionId);
         Assert.Equal(ErrorCode.Ok, Assert.Single(back.Replies).Error);
     }
 

@@ -86,6 +86,7 @@ public sealed class ExchangeTests
                 break;
             case ["crash", .. var servers]:
                 ensemble.Crash([.. servers.Select(Number)]);
+                Array.ForEach(servers, trace.OnCrashed);
                 break;
             case ["restart", var server, "with", .. var list]:
                 ensemble.Restart(Number(server), ServerLines.ConfigOf(list));
@@ -103,6 +104,27 @@ public sealed class ExchangeTests
                 break;
             case ["start", var server]:
                 ensemble.Start(Number(server));
+                break;
+            case ["stop", var server]:
+                ensemble[Number(server)].Do(peer => peer.BeginStop());
+                break;
+            case ["freeze", var server]:
+                ensemble.Freeze(Number(server));
+                break;
+            case ["cut", "off", var server]:
+                ensemble.CutOff(Number(server));
+                break;
+            case ["heal"]:
+                ensemble.Heal();
+                break;
+            case ["client", "connects", "to", var server]:
+                trace.Client = ensemble.Client(Number(server));
+                break;
+            case ["client", "asks", var server, "to", "create", var path]:
+                ensemble[Number(server)].Offer(trace.Client!, Ask.Create(path));
+                break;
+            case ["client", "asks", var server, "for", var path]:
+                ensemble[Number(server)].Offer(trace.Client!, Ask.GetData(path));
                 break;
             default:
                 throw new InvalidDataException($"'{string.Join(' ', words)}' is no command");

@@ -1,6 +1,7 @@
 using Quoll.Core;
 using Quoll.Core.Election;
 using Quoll.Core.Zab;
+using Quoll.Protocol;
 using Quoll.Protocol.Records;
 
 namespace Quoll.Tests.Core.Zab;
@@ -11,6 +12,9 @@ internal sealed class ExchangeTrace
     private readonly List<string> _lines = [];
     private readonly Dictionary<Link, long> _targets = [];
 
+    /// <summary>The one client whose replies are recorded, too.</summary>
+    public TestClient? Client { get; set; }
+
     /// <summary>Returns the lines since the last call.</summary>
     public string[] Take()
     {
@@ -18,6 +22,9 @@ internal sealed class ExchangeTrace
         _lines.Clear();
         return lines;
     }
+
+    /// <summary>Drops the new lines of a server that has crashed: it has only seen the test break its links.</summary>
+    public void OnCrashed(string server) => _lines.RemoveAll(line => line.Split(' ')[0] == server);
 
     public void Add(long server, Outbox outbox)
     {
@@ -27,6 +34,26 @@ internal sealed class ExchangeTrace
             _lines.Add($"{server} disk  {effect.Kind}{(effect.Zxid == default ? "" : $" {effect.Zxid}")}");
         foreach (var effect in outbox.Peers.Effects)
             Add(server, effect, outbox.Peers.Bytes.Written.Slice(effect.Offset, effect.Length).ToArray());
+        foreach (var effect in outbox.Clients.Effects)
+        {
+            if (effect.Client.Host != Client)
+                continue;
+            if (effect.Kind == ClientEffectKind.Close)
+                _lines.Add($"{server} -> client  (Close)");
+            else
+                AddReplies(server, outbox.Clients.Bytes.Written.Slice(effect.Offset, effect.Length).ToArray());
+        }
+    }
+
+    private void AddReplies(long server, byte[] bytes)
+    {
+        for (var frames = new BytesReader(bytes); frames.Left > 0;)
+        {
+            var header = new BytesReader(frames.Buffer()!);
+            var (xid, zxid, error) = (header.Int(), new Zxid(header.Long()), (ErrorCode)header.Int());
+            var text = zxid.Value == Farewell.Zxid ? "Farewell" : $"Reply to request {xid}: {error}, {zxid}";
+            _lines.Add($"{server} -> client  {text}");
+        }
     }
 
     // Only a real server has an address for that text.

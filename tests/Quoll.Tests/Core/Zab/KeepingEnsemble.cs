@@ -10,7 +10,7 @@ internal static class KeepingEnsemble
     {
         var ensemble = new SteppedEnsemble(SteppedServer.Config(voters, observers: 1), options =>
         {
-            var usual = options with { TickTime = 2_000, LeaderTimeout = 900, KeepsConnections = true };
+            var usual = options with { TickTime = 2_000 };
             return adjust?.Invoke(usual) ?? usual;
         });
         ensemble.Run(5_000);

@@ -29,11 +29,14 @@ public sealed class KnownBugsOfSessionsTests
         Assert.Equal([(1, ErrorCode.Ok), (2, ErrorCode.Ok)], client.Replies.Select(reply => (reply.Xid, reply.Error)));
     }
 
-    [Fact]
-    public void ZOOKEEPER_2886_a_session_belongs_to_the_learner_that_created_or_revalidated_it_last()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void ZOOKEEPER_2886_a_session_belongs_to_the_learner_that_created_or_revalidated_it_last(bool asApache)
     {
         using var server = new SteppedServer(
-            SteppedServer.Options(3, SteppedServer.Config(3)), new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
+            SteppedServer.Options(3, SteppedServer.Config(3), asApache: asApache),
+            new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
         var old = new ScriptedLearner(ScriptedLearner.Elect(server), 2).Join(Z.Of(1, 2), 1, 2);
         old.Request(Session, 0, OpCode.CreateSession, new Bytes().Int(5000).ToArray()).Ack(Z.Of(2, 1));
         var next = new ScriptedLearner(server, 1).Join(Z.Of(1, 2), 1, 2);
@@ -42,6 +45,14 @@ public sealed class KnownBugsOfSessionsTests
         next.Request(Session, 1, OpCode.Create, Ask.Create("/before").Body);
         Assert.Equal((int)OpCode.Error, TypeOf(next.Wire.Take(PacketType.Proposal)));
         next.Say(PacketType.Revalidate, new Zxid(-1), new Bytes().Long(Session).Int(5000).ToArray());
+        if (!asApache)
+        {
+            // The leader logs the move, and answers after its commit.
+            next.Ack(next.Wire.Take(PacketType.Proposal).Zxid);
+            next.Wire.Take(PacketType.Commit, Z.Of(2, 2));
+            next.Wire.Take(PacketType.Commit, Z.Of(2, 3));
+        }
+
         Assert.Equal(new Bytes().Long(Session).Bool(true).ToArray(), next.Wire.Take(PacketType.Revalidate).Data);
         next.Request(Session, 2, OpCode.Multi, Ask.Multi(Ask.Create("/after")).Body);
         Assert.Equal((int)OpCode.Multi, TypeOf(next.Wire.Take(PacketType.Proposal)));

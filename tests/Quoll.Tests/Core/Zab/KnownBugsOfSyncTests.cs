@@ -161,7 +161,8 @@ public sealed class KnownBugsOfSyncTests
         Assert.DoesNotContain(late.Wire.TakeAll(), packet => !packet.StartsWith("Ping", StringComparison.Ordinal));
         late.Ack(Z.Of(2, 0));
         Assert.Equal(
-            [$"UpToDate {new Zxid(-1)}", $"Proposal {Z.Of(2, 1)}", $"Commit {Z.Of(2, 1)}", $"Proposal {Z.Of(2, 2)}"], late.Wire.TakeAll());
+            [$"UpToDate {new Zxid(-1)}", $"Proposal {Z.Of(2, 1)}", $"Commit {Z.Of(2, 1)}", $"Proposal {Z.Of(2, 2)}"],
+            late.Wire.WithoutPings().TakeAll());
     }
 
     [Fact]

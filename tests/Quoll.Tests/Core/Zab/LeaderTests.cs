@@ -119,11 +119,14 @@ public sealed class LeaderTests
         Assert.Equal(1, server.Reloaded().CurrentEpoch);
     }
 
-    [Fact]
-    public void Learners_that_have_acknowledged_are_pinged_while_the_leader_waits_for_others()
+    [Theory]
+    [InlineData(false, 5)]
+    [InlineData(true, 2)]
+    public void Learners_that_have_acknowledged_are_pinged_while_the_leader_waits_for_others(bool asApache, int pings)
     {
         using var server = new SteppedServer(
-            SteppedServer.Options(5, SteppedServer.Config(5)), new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
+            SteppedServer.Options(5, SteppedServer.Config(5), asApache: asApache),
+            new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
         foreach (var voter in new[] { 1, 2 })
             server.Do(peer => peer.OnNotification(voter, Notifications.Of(ServerState.Looking, 5, Z.Of(1, 2), 1, 1)));
         server.AwaitDecision();
@@ -134,7 +137,7 @@ public sealed class LeaderTests
 
         server.Pass(1_000);
 
-        Assert.Equal(2, first.Wire.TakeAll().Count(packet => packet.StartsWith("Ping", StringComparison.Ordinal)));
+        Assert.Equal(pings, first.Wire.Said.Count(packet => packet.Type == PacketType.Ping));
     }
 
     [Fact]
@@ -144,7 +147,7 @@ public sealed class LeaderTests
         var follower = new ScriptedLearner(server, 2).Join(Z.Of(1, 2), 1, epoch);
         server.DiskWaits = true;
         server.Client();
-        var proposal = follower.Wire.Take(PacketType.Proposal);
+        var proposal = follower.Wire.WithoutPings().Take(PacketType.Proposal);
 
         follower.Ack(proposal.Zxid);
         Assert.Empty(follower.Wire.Said);

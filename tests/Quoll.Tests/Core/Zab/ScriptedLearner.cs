@@ -49,6 +49,18 @@ internal sealed class ScriptedLearner(SteppedServer leader, long id, bool observ
 
     public ScriptedLearner Ack(Zxid zxid) => Say(PacketType.Ack, zxid);
 
+    /// <summary>Takes all packets, acknowledges each proposal, and answers each ping.</summary>
+    public void AnswerAll()
+    {
+        while (Wire.Said.TryDequeue(out var packet))
+        {
+            if (packet.Type == PacketType.Proposal)
+                Ack(packet.Zxid);
+            else if (packet.Type == PacketType.Ping)
+                Say(PacketType.Ping, packet.Zxid, []);
+        }
+    }
+
     /// <summary>Forwards a client's request, as a follower does.</summary>
     public ScriptedLearner Request(long session, int cxid, OpCode op, byte[] body, bool hasAuthInfo = true)
     {

@@ -16,6 +16,7 @@ internal sealed class SteppedServer : ITestHost, IDisposable
     private readonly Dictionary<long, byte[]> _journal;
     private readonly SteppedDisk _disk;
     private readonly Queue<(PeerEffect Effect, Wire Wire)> _missing = new();
+    private readonly Queue<(TestClient Client, Ask Request)> _unread = new();
     private readonly ExchangeTrace? _trace;
     private PeerOptions _options;
     private QuorumPeer? _peer;
@@ -83,16 +84,20 @@ internal sealed class SteppedServer : ITestHost, IDisposable
     public static EnsembleConfig Config(int voters, int observers = 0) => new(Enumerable.Range(1, voters + observers)
         .Select(id => new Quoll.Core.Quorum.Member(id, [new MemberAddress($"host{id}", 2888, 3888)], id > voters, null, 2181)));
 
-    public static PeerOptions Options(long id, EnsembleConfig config, bool followersServe = false) => new()
-    {
-        ServerId = id,
-        Ensemble = config,
-        FollowersServeObservers = followersServe,
-        TickTime = 1000,
-        MinSessionTimeout = 2000,
-        MaxSessionTimeout = 20_000,
-        MaxTxn = 1024 * 1024,
-    };
+    /// <summary>Options with a real server's protocol, or with Apache's: no leases, and no kept connections.</summary>
+    public static PeerOptions Options(
+        long id, EnsembleConfig config, bool followersServe = false, bool asApache = false) => new()
+        {
+            ServerId = id,
+            Ensemble = config,
+            FollowersServeObservers = followersServe,
+            TickTime = 1000,
+            LeaderTimeout = asApache ? 0 : ProtocolDefaults.LeaderTimeout,
+            KeepsConnections = ProtocolDefaults.KeepsConnections,
+            MinSessionTimeout = 2000,
+            MaxSessionTimeout = 20_000,
+            MaxTxn = 1024 * 1024,
+        };
 
     public void Start()
     {
@@ -129,6 +134,7 @@ internal sealed class SteppedServer : ITestHost, IDisposable
     public void Crash()
     {
         _peer = null;
+        _unread.Clear();
         Connecting.Clear();
         Votes.Clear();
         Datagrams.Clear();
@@ -144,6 +150,22 @@ internal sealed class SteppedServer : ITestHost, IDisposable
         Peer.Advance(new Instant(Now), 1_700_000_000_000 + Now);
         input(Peer);
         Settle();
+        while (_unread.TryPeek(out var next) && (next.Client.IsClosed || Peer.Accepts(next.Client.Connection)))
+        {
+            _unread.Dequeue();
+            if (!next.Client.IsClosed)
+                next.Client.Send(next.Request);
+        }
+    }
+
+    /// <summary>
+    /// Passes a request as a host does: only when the peer accepts it, for example when it has a lease.
+    /// <see cref="TestClient.Send"/> does not ask.
+    /// </summary>
+    public void Offer(TestClient client, Ask request)
+    {
+        _unread.Enqueue((client, request));
+        Collect();
     }
 
     public void Pass(int milliseconds)

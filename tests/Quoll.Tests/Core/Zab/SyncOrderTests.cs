@@ -34,7 +34,8 @@ public sealed class SyncOrderTests
         Assert.Equal([$"{committed} {Z.Of(2, 2)}", $"Sync {Z.Of(0, 0)}", $"{committed} {Z.Of(2, 3)}"], Answers(asks));
 
         // The second sync follows all committed changes, so the answers to a ping must first confirm that this server still leads.
-        voter.Say(PacketType.Ping, Z.Of(2, 3), []).Say(PacketType.Ping, Z.Of(2, 3), []).Say(PacketType.Ping, Z.Of(2, 3), []);
+        foreach (var _ in Enumerable.Range(0, 4))
+            voter.Say(PacketType.Ping, Z.Of(2, 3), []);
         Assert.Equal([$"Sync {Z.Of(0, 0)}"], Answers(asks));
     }
 

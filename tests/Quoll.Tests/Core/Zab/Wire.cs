@@ -120,6 +120,15 @@ internal sealed class Wire(SteppedServer server, Link? link = null)
         return packet;
     }
 
+    /// <summary>Drops the pings that wait, for a test that is about other packets.</summary>
+    public Wire WithoutPings()
+    {
+        var others = Said.Where(packet => packet.Type != PacketType.Ping).ToList();
+        Said.Clear();
+        others.ForEach(Said.Enqueue);
+        return this;
+    }
+
     /// <summary>Takes all packets as text, for example <c>Diff 0x100000001</c>.</summary>
     public string[] TakeAll()
     {
