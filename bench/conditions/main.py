@@ -117,6 +117,8 @@ async def mass_expiry(trial: Trial) -> None:
     clients = await open_sessions(sessions, timeout, ephemerals)
     for client in clients:
         client.disconnect()
+    # asyncio closes the sockets in its next turn, which must not delay the timing below.
+    await asyncio.sleep(0.1)
     # The next leader restarts all timeouts, so the sessions expire at the same moment.
     trial.remove_leader(signal.SIGKILL)
     while "leader" not in [await status(each, "Mode") for each in trial.followers]:
