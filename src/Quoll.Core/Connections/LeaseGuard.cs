@@ -41,7 +41,10 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
         if (held < MinHoldMs || now < _nextLook)
             return;
         _nextLook = now + LookEveryMs;
-        if (!HasLapsed && !hold.IsHolding)
+
+        // A role's first lease takes up to two round trips. That is no failure, so new connections wait for it.
+        var awaitsFirst = !hold.IsHolding && hold.Term.Lease is { Confirmed: null } lease && held < lease.Duration;
+        if (!HasLapsed && !hold.IsHolding && !awaitsFirst)
         {
             context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseEnded, 0, hold.Term.Lease!.Duration));
             HasLapsed = true;
@@ -50,11 +53,11 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
         if (held >= MaxHoldMs && hold.State == HoldState.Waiting)
             hold.GiveUp(Fallback.Timeout);
         else
-            hold.Close(Overdue(held), Fallback.Timeout);
+            hold.Close(Overdue(held, awaitsFirst), Fallback.Timeout);
     }
 
-    private IEnumerable<Client> Overdue(long held) =>
-        context.Clients.All.Where(client => held >= client.SessionTimeout / HoldsInTimeout);
+    private IEnumerable<Client> Overdue(long held, bool keepsNew) => context.Clients.All.Where(
+        client => client.Session is null ? !keepsNew : held >= client.SessionTimeout / HoldsInTimeout);
 
     private void EndHold()
     {

@@ -104,6 +104,25 @@ public sealed class LaggingLearnerTests
     }
 
     [Fact]
+    public void A_new_connection_waits_for_the_first_lease_of_a_distant_server()
+    {
+        using var ensemble = Serves();
+        ensemble.Crash(1);
+        ensemble.Delay = 200;
+        ensemble.Start(1);
+        for (var step = 0; step < 100 && !ensemble[1].Peer.Serves; step++)
+            ensemble.Run(0);
+
+        var client = ensemble[1].Open();
+        Assert.False(ensemble[1].Peer.Accepts(client.Connection));
+        ensemble.Run(1_000);
+
+        Assert.False(client.IsClosed);
+        Assert.True(ensemble[1].Peer.Accepts(client.Connection));
+        Assert.DoesNotContain(ensemble[1].Notices, notice => notice.Kind == NoticeKind.LeaseEnded);
+    }
+
+    [Fact]
     public void Nobody_takes_the_place_of_a_connection_for_leases()
     {
         using var ensemble = Serves();

@@ -59,6 +59,9 @@ internal sealed class SteppedEnsemble : IDisposable
     /// <summary>If this is set, some datagrams are lost, some arrive twice, and all arrive in any order.</summary>
     public Random? Weather { get; init; }
 
+    /// <summary>The <see cref="Wire.Delay"/> of new connections, in both directions.</summary>
+    public int Delay { get; set; }
+
     /// <summary>Servers may run apart, and then give one zxid to different transactions.</summary>
     public bool MayDiverge
     {
@@ -323,6 +326,7 @@ internal sealed class SteppedEnsemble : IDisposable
                 var far = _servers[asked.To.Server].Connect(asked.To.ForObservers);
                 var near = server.Accept(asked.To.Server);
                 (near.Other, far.Other) = (far, near);
+                near.Delay = far.Delay = Delay;
             }
         }
 
