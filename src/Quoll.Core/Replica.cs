@@ -356,6 +356,7 @@ internal sealed class Replica
             Detach(client);
         }
 
+        Service?.Replaced.Remove(client);
         Outbox.Clients.Withheld?.Remove(client);
         Clients.Remove(client);
     }

@@ -74,6 +74,9 @@ public sealed class Client
     /// <summary>The real time at which the server read the handshake.</summary>
     internal Instant HandshakeAt { get; set; }
 
+    /// <summary>The session was resumed elsewhere. This connection may still read, but a change ends it.</summary>
+    internal bool HasSessionMoved { get; set; }
+
     /// <summary>The client has sent a request that is not part of a login.</summary>
     internal bool HasRequested { get; set; }
 

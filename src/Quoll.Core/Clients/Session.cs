@@ -29,7 +29,7 @@ internal sealed class Session(long id, int timeout)
     /// </summary>
     public object? Owner { get; set; }
 
-    /// <summary>A logged move of the session after this transaction ends its connection at this server.</summary>
+    /// <summary>A logged move of the session after this transaction replaces its connection here.</summary>
     public Zxid MovedAt { get; set; }
 
     /// <summary>On a leader: the identities of a learner's client, as sent with its last change; null before the first.</summary>

@@ -76,12 +76,15 @@ internal sealed class ClientService : ISessionEvents
         Hold = new ElectionHold(this, _throttle, context);
         _guard = new LeaseGuard(context, Hold);
         Dismissals = new Dismissals(this, database, context);
+        Replaced = new ReplacedConnections(_outbox.Clients);
         _maintenance = new Maintenance(database, access, Dismissals, context);
     }
 
     public ElectionHold Hold { get; }
 
     public Dismissals Dismissals { get; }
+
+    public ReplacedConnections Replaced { get; }
 
     public ServedSessions Sessions { get; }
 
@@ -116,7 +119,11 @@ internal sealed class ClientService : ISessionEvents
     }
 
     /// <summary>Releases the clients that are held for too long.</summary>
-    public void LimitHold() => _guard.Advance(RealTime);
+    public void LimitHold()
+    {
+        _guard.Advance(RealTime);
+        Replaced.CloseDue(RealTime);
+    }
 
     /// <summary>Renews the sessions of learners whose leases have ended.</summary>
     public void CheckGrantedLeases()
@@ -343,10 +350,31 @@ internal sealed class ClientService : ISessionEvents
     /// <summary>Closes a connection once all earlier replies are sent.</summary>
     public void Disconnect(Client client)
     {
+        Replaced.Close(client);
         if (client.State == ClientState.Closed)
             return;
         Detach(client);
         _outbox.Clients.Close(client);
+    }
+
+    /// <summary>
+    /// Ends a connection whose session was resumed on another one. In an ensemble, its client learns of that after a
+    /// delay: see <see cref="ReplacedConnections"/>.
+    /// </summary>
+    public void DisconnectReplaced(Client client)
+    {
+        if (client.State == ClientState.Closed)
+            return;
+        var inQuorum = _options.Ensemble is not null && !Hold.IsHolding;
+        if (inQuorum && client is { State: ClientState.Open, Session: { IsLocal: false, Closing: false } })
+        {
+            Detach(client);
+            Replaced.Add(client, RealTime);
+        }
+        else
+        {
+            Disconnect(client);
+        }
     }
 
     /// <summary>The connection has closed: removes its watches, keeps its session.</summary>
@@ -390,6 +418,10 @@ internal sealed class ClientService : ISessionEvents
         {
             _outbox.Clients.Reply(client, header.Xid, -1, ErrorCode.Unimplemented);
             Disconnect(client);
+        }
+        else if (client.HasSessionMoved && Operations.IsChange((OpCode)header.Type))
+        {
+            DisconnectReplaced(client);
         }
         else if (client.Session is { Closing: false } session && TryTouch(client, session))
         {
@@ -456,12 +488,18 @@ internal sealed class ClientService : ISessionEvents
             _handshake.Complete(client);
     }
 
-    void ISessionEvents.OnSessionLeft(Client client) => Disconnect(client);
+    void ISessionEvents.OnSessionLeft(Client client) => DisconnectReplaced(client);
 
     void ISessionEvents.OnSessionMoved(long id, Zxid move)
     {
-        if (Sessions.Shared.Find(id) is { Client: { } client } session && move > session.MovedAt)
-            Disconnect(client);
+        if (Sessions.Shared.Find(id) is not { Client: { } client } session || move <= session.MovedAt)
+            return;
+
+        // As on Apache's followers, the client may go on reading. No change of it may remain to be sent again.
+        // A leader cannot tell a follower's observers apart, and would apply the new connection's timeout to this one.
+        client.HasSessionMoved = true;
+        if (session.Requests is not { IsBusy: false, Throttled: 0 } || _options.FollowersServeObservers)
+            DisconnectReplaced(client);
     }
 
     void ISessionEvents.OnMaintenance(in ClientRequest request) => _maintenance.Answer(request);
@@ -480,6 +518,7 @@ internal sealed class ClientService : ISessionEvents
                 Disconnect(client);
         }
 
+        Replaced.CloseOf(id);
         if (askedFor is { State: not ClientState.Closed })
             Disconnect(askedFor);
         _outbox.Notices.Add(new Notice(NoticeKind.SessionClosed, id, 0));

@@ -113,7 +113,7 @@ internal sealed class Handshake
         // Two clients may have reconnected with the session meanwhile: the later one gets it.
         var sessions = _service.Sessions.Shared;
         if (sessions.Find(sessionId)?.Client is { } old)
-            _service.Disconnect(old);
+            _service.DisconnectReplaced(old);
         Attach(client, movedAt is { } move ? Living(sessionId, timeout, move) : null, sessionId, timeout);
     }
 
@@ -179,8 +179,14 @@ internal sealed class Handshake
         // Apache's server closes the old connection even if the password is wrong. But with a secret, no stranger may disconnect a client.
         var isKnown = _passwords.Matches(sessionId, password);
         var session = _service.Sessions.Find(sessionId);
-        if (session?.Client is { } old && (isKnown || !_passwords.AreSecret))
-            _service.Disconnect(old);
+        if (session?.Client is { } old)
+        {
+            if (isKnown)
+                _service.DisconnectReplaced(old);
+            else if (!_passwords.AreSecret)
+                _service.Disconnect(old);
+        }
+
         if (!isKnown)
             Refuse(client, sessionId);
         else if (IsReadOnly && _database.Sessions.ContainsKey(sessionId))

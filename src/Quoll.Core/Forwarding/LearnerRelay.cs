@@ -130,7 +130,7 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
     private void Take(Session session, LearnerHandler learner)
     {
         if (session.Client is { } old)
-            Service.Disconnect(old);
+            Service.DisconnectReplaced(old);
         session.Owner = learner;
     }
 }

@@ -82,9 +82,9 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
         if (Service.Sessions.Shared.Find(id) is not { Closing: false } session)
             return null;
 
-        // The client will not use its old connection again. Closing it proposes the changes that it still holds.
+        // Ending the old connection proposes the changes that it still holds.
         if (session.Client is { } old)
-            Service.Disconnect(old);
+            Service.DisconnectReplaced(old);
         session.LongestTimeout = Math.Max(session.LongestTimeout, timeout);
         var sharesMove = SharesMove(session, timeout, owner);
         if (!sharesMove && leader.Lease is not null && timeout > LoggedTimeout(session))

@@ -342,8 +342,8 @@ internal sealed class RequestPipeline
             if (hasMoved)
             {
                 // Do not answer the client: this may be its old connection, and only the new one counts (ZOOKEEPER-710).
-                session.Closing &= write.Op != OpCode.CloseSession;
                 _events.OnSessionLeft(client);
+                session.Closing &= write.Op != OpCode.CloseSession;
             }
             else if (client.State != ClientState.Closed)
             {

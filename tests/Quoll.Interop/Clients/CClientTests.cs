@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Clients;
@@ -20,6 +21,25 @@ public sealed class CClientTests
         await server.RestartUnderAsync(client);
 
         await client.FinishWithStepsAsync("kinds", "errors", "watches", "acls", "transactions", "session", "watches-kept", "close");
+    }
+
+    [Theory, EachServer]
+    public async Task Closing_a_second_handle_ends_the_session_on_any_pair_of_servers(ServerKind kind)
+    {
+        using var directory = new TempDirectory();
+        await CompilerRun.CAsync(ClientProgram.Source("c", "expire.c"), directory.File("expire"));
+        await using var ensemble = await EnsembleRun.StartAsync([kind, kind, kind]);
+        var all = ensemble.Addresses.Split(',');
+        string[] lists = [.. all.Select((_, start) => string.Join(',', all[start..].Concat(all[..start])))];
+
+        foreach (var first in lists)
+        {
+            foreach (var second in lists)
+            {
+                using var client = ClientProgram.Start(directory.File("expire"), first, second);
+                await ensemble.ExplainAsync(() => client.FinishWithStepsAsync("expired"));
+            }
+        }
     }
 
     [Theory, EachServer]

@@ -79,6 +79,14 @@ public sealed class KnownBugsOfSessionsTests
         leader.Say(PacketType.Revalidate, new Zxid(-1), answer);
 
         Assert.Equal(first.SessionId, third.SessionId);
+        second.Send(Ask.Exists("/"));
+        Assert.Empty(second.Replies);
+        for (var passed = 0; passed < 1_500; passed += 500)
+        {
+            server.Pass(500);
+            leader.Say(PacketType.Ping);
+        }
+
         Assert.True(second.IsClosed);
     }
 

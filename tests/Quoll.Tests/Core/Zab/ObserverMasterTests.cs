@@ -242,8 +242,16 @@ public sealed class ObserverMasterTests
         Answer(leader, Session, true);
         Assert.Equal(Answer(Session, true), first.Wire.Take(PacketType.Revalidate).Data);
 
-        Assert.True(here.IsClosed);
         Assert.Equal(Touched(Session, 6000), PingOf(leader));
+        here.Send(Ask.Exists("/"));
+        Assert.Empty(here.Replies);
+        for (var passed = 0; passed < 1_500; passed += 500)
+        {
+            server.Pass(500);
+            PingOf(leader);
+        }
+
+        Assert.True(here.IsClosed);
     }
 
     [Fact]
