@@ -498,7 +498,8 @@ internal sealed class ClientService : ISessionEvents
         // As on Apache's followers, the client may go on reading. No change of it may remain to be sent again.
         // A leader cannot tell a follower's observers apart, and would apply the new connection's timeout to this one.
         client.HasSessionMoved = true;
-        if (session.Requests is not { IsBusy: false, Throttled: 0 } || _options.FollowersServeObservers)
+        if (session.Requests is not { IsBusy: false, Throttled: 0 } || _options.FollowersServeObservers
+            || Hold.IsHolding)
             DisconnectReplaced(client);
     }
 

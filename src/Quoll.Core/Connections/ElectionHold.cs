@@ -115,7 +115,10 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
     {
         State = HoldState.Waiting;
         service.Pipeline.Suspend();
-        Abandon(context.Clients.All.Where(client => client.State == ClientState.CreatingSession));
+
+        // As the next leader, this server would take a replaced connection's timeout for that of the session.
+        Abandon(context.Clients.All.Where(
+            client => client.State == ClientState.CreatingSession || client.HasSessionMoved));
         _lane.Withhold();
 
         // The next leader starts no timeout before this server's lease has ended.

@@ -144,17 +144,17 @@ public sealed class LaggingLearnerTests
     [InlineData(4)]
     public void The_learner_for_which_most_committed_bytes_wait_is_dropped_and_catches_up(long server)
     {
-        using var ensemble = Serves(options => options with { Memory = new MemoryLimits { Learners = 500_000 } });
+        using var ensemble = Serves(options => options with { Memory = new MemoryLimits { Learners = 1_000_000 } });
         var writer = ensemble.Client(3);
-        Lag(ensemble, 4_000, server);
+        Lag(ensemble, 6_000, server);
 
-        for (var i = 0; i < 15; i++)
+        for (var i = 0; i < 25; i++)
             Assert.Equal(ErrorCode.Ok, ensemble.Ask(writer, Ask.Create($"/{i}", Large)));
         ensemble.Run();
 
         var dropped = Assert.Single(ensemble[3].Notices, notice => notice.Kind == NoticeKind.LearnerRefused);
         Assert.Contains("cannot keep up", dropped.Text, StringComparison.Ordinal);
-        Assert.Equal(15, ensemble.AssertSame().Length);
+        Assert.Equal(25, ensemble.AssertSame().Length);
     }
 
     [Fact]

@@ -121,6 +121,22 @@ public sealed class LeaseTests
         Assert.False(ensemble[2].Peer.HasSession(client.SessionId));
     }
 
+    [Fact]
+    public void A_new_leader_does_not_take_the_timeout_of_a_replaced_connection()
+    {
+        using var ensemble = KeepingEnsemble.Serves();
+        var client = Resume(ensemble, 1, Connect(ensemble, 2), timeout: 20_000);
+        KeepingEnsemble.HandOver(ensemble, 3, 2);
+
+        for (var write = 0; write < 4; write++)
+        {
+            Assert.Equal(ErrorCode.Ok, ensemble.Ask(client, Ask.Create($"/{write}")));
+            ensemble.Run(10_000);
+        }
+
+        Assert.True(ensemble[2].Peer.HasSession(client.SessionId));
+    }
+
     // The client may never receive the answer with the shorter timeout.
     [Fact]
     public void A_shorter_timeout_applies_only_after_the_longer_one_has_passed()
