@@ -77,11 +77,10 @@ public sealed class SecondClientTests
         using var ensemble = Serves();
         var first = ensemble.Client(1);
         var second = Resume(ensemble, first, 2);
-        ensemble.Crash(3);
-        ensemble.Run(2_000);
         Assert.Equal(ErrorCode.Ok, ensemble.Ask(first, Ask.Exists("/")));
 
         first.Send(closes ? Ask.Close : Ask.Create("/late"));
+        ensemble.Crash(3);
         ensemble.Run(2_000);
 
         Assert.True(first.IsClosed);
