@@ -59,6 +59,10 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     public bool IsDeserted => State == ServerState.Leading && members.IsQuorum([.. _elsewhere.Keys]);
 
+    /// <summary>The elected server has received a better vote before it decided, and so will not lead.</summary>
+    public bool HasLeaderYielded => State == ServerState.Following
+        && _elsewhere.TryGetValue(_vote.Leader, out var said) && IsBetterVoteForAnother(said);
+
     /// <summary>This server receives nothing from its leader: its messages ask others whether they do.</summary>
     public bool MissesLeader { get; set; }
 
@@ -90,7 +94,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
         _existing.Forget();
         Sponsorship.Forget();
 
-        // A leader whose voters have left it joins their round: a new one would discard the votes that they have.
+        // A server whose voters or leader have left it joins their round: a new one would discard their votes.
         List<KeyValuePair<long, Notification>> waiting = [.. _receivedEarly, .. _wasDeserted ? _elsewhere : []];
         Round += _wasDeserted ? 0 : 1;
         _wasDeserted = false;
@@ -103,7 +107,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     /// <summary>As <see cref="IElection.Pause"/>. Notifications that arrive before the next <see cref="Look"/> wait for it.</summary>
     public void Pause()
     {
-        _wasDeserted = IsDeserted;
+        _wasDeserted = IsDeserted || HasLeaderYielded;
         _reachable.OnVanished(MissesLeader ? _vote.Leader : null);
         (State, _phase, MissesLeader) = (ServerState.Looking, ElectionPhase.Paused, false);
     }
@@ -313,6 +317,10 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
             return new Vote(long.MinValue, new Zxid(long.MinValue), long.MinValue);
         return mayLead ? _own : new Vote(self, Zxids.Unknown, 0);
     }
+
+    private bool IsBetterVoteForAnother(in Notification said) =>
+        (said.State, said.Round) == (ServerState.Looking, Round) && said.Vote.Leader != _vote.Leader
+        && members.Voters.Contains(said.Vote.Leader) && Better(said.Vote, _vote);
 
     private bool IsNew(long server) => members.Next is not null && !members.Current.Voters.Contains(server);
 

@@ -35,6 +35,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
             ensemble.Pauses.OnReceived(from, ensemble.Awake, LeaderWatch.TimesAlone * ensemble.LeaderTimeout);
             ensemble.CompareConfig(from, Notification.ConfigIn(bytes));
             roles.OnConfigReceived(from);
+            roles.OnVoteReceived(from);
             _empty.OnNotification(from, notification);
             ((FastLeaderElection)roles.Election).OnNotification(from, notification);
             roles.Learner?.Watch.OnReport(from, notification.Hears(roles.Watched));

@@ -182,6 +182,8 @@ internal sealed class RoleChanges : ILearnerHost
             Look();
     }
 
+    public void OnVoteReceived(long server) => _masters?.OnVoteReceived(server);
+
     public void OnLinkDown(Link link)
     {
         _early.Remove(link);
@@ -265,6 +267,8 @@ internal sealed class RoleChanges : ILearnerHost
     {
         if (Leader is { Phase: < LeaderPhase.Broadcasting, Ended: null } && Election.IsDeserted)
             Leader.End("a quorum has elected another leader");
+        if (Learner is { Phase: LearnerPhase.Introduced } && Election is FastLeaderElection { HasLeaderYielded: true })
+            Learner.End("the elected server has voted for another one");
         if (Leader is { Stranded: { } stranded, Ended: null } && HasNothingNewer(stranded.Server))
             Leader.MakeWayForStranded();
         if (Learner is { } learner && Watch.EndsForRepair(learner, _now))
@@ -346,8 +350,7 @@ internal sealed class RoleChanges : ILearnerHost
     private MasterPort MasterUnder(long leader) =>
         Ensemble.Members.Observes && _options.FollowersServeObservers
         && Ensemble.Members.Others.NewVotersOf(leader)?.Voters.Contains(Ensemble.Self) != true
-            ? (_masters ??= new ObserverMasters(Ensemble.Members.Voters, new Prng(_options.Seed)))
-                .Next(leader, _lastLeader)
+            ? (_masters ??= new ObserverMasters(Ensemble.Members.Voters, new Prng(_options.Seed))).Next(leader)
             : new MasterPort(leader, ForObservers: false);
 
     private void Lead(Leader leader)
@@ -410,6 +413,8 @@ internal sealed class RoleChanges : ILearnerHost
         Watch.SaveMark();
         if (Learner?.Refusal is { } refusal)
             Watch.OnRefused(refusal, Learner.Master, (Election as FastLeaderElection)?.JoinedThrough, _now);
+        if (_replica.Serves)
+            _masters?.OnServiceEnded();
         if (_isRetired)
             _replica.DismissClients();
         _replica.OnRoleEnded();

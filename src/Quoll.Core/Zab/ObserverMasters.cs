@@ -12,9 +12,9 @@ internal readonly record struct MasterPort(long Server, bool ForObservers);
 internal sealed class ObserverMasters
 {
     private readonly List<long> _voters;
+    private readonly HashSet<long> _silent = [];
     private int _next;
-    private long? _former;
-    private int _triesBeforeFormer;
+    private int _attempts;
 
     public ObserverMasters(IEnumerable<long> voters, Prng prng)
     {
@@ -26,21 +26,27 @@ internal sealed class ObserverMasters
         }
     }
 
-    /// <summary>The next follower; the leader, at its port for all learners, if there is no other voter.</summary>
-    /// <param name="leader">The leader.</param>
-    /// <param name="last">
-    /// The leader of the last attempt. If it leads no more, it has probably failed, so all other followers come first.
-    /// </param>
-    public MasterPort Next(long leader, long? last)
+    /// <summary>The observer has stopped serving. Any voter may have failed, until it sends a vote.</summary>
+    public void OnServiceEnded()
     {
-        if (last != leader)
-            (_former, _triesBeforeFormer) = (last, _voters.Count(voter => voter != leader && voter != last));
-        var skipped = _triesBeforeFormer > 0 ? _former : null;
-        _triesBeforeFormer = Math.Max(_triesBeforeFormer - 1, 0);
+        _silent.UnionWith(_voters);
+        _attempts = 0;
+    }
+
+    public void OnVoteReceived(long server) => _silent.Remove(server);
+
+    /// <summary>
+    /// The next follower; the leader, at its port for all learners, if there is no other voter. The first attempts skip
+    /// silent voters, because a frozen server accepts the connection and never answers.
+    /// </summary>
+    public MasterPort Next(long leader)
+    {
+        if (_attempts++ >= _voters.Count || _voters.TrueForAll(voter => voter == leader || _silent.Contains(voter)))
+            _silent.Clear();
         for (var tried = 0; tried < _voters.Count; tried++)
         {
             var voter = _voters[_next++ % _voters.Count];
-            if (voter != leader && voter != skipped)
+            if (voter != leader && !_silent.Contains(voter))
                 return new MasterPort(voter, ForObservers: true);
         }
 

@@ -23,6 +23,24 @@ public sealed class JoiningTests
         Assert.Single(server.Votes);
     }
 
+    [Theory]
+    [InlineData(3, 1, true)]
+    [InlineData(3, 0, false)]
+    [InlineData(2, 1, false)]
+    [InlineData(9, 1, false)]
+    public void A_server_stops_waiting_for_an_elected_one_that_now_votes_for_another(
+        long candidate, int round, bool leaves)
+    {
+        using var server = Looking();
+        Hear(server, 2, ServerState.Looking, 2, Last, round: 1, epoch: 1);
+        server.AwaitDecision();
+        server.Accept(2);
+
+        Hear(server, 2, ServerState.Looking, candidate, Last, round, epoch: 1);
+
+        Assert.Equal(leaves, server.Notices.Exists(notice => notice.Kind == Quoll.Core.NoticeKind.RoleEnded));
+    }
+
     // ZOOKEEPER-1732, 1805, 1817 and 1818: all servers with the same leader must report the same vote.
     [Fact]
     public void ZOOKEEPER_1732_the_answer_has_the_new_epoch_and_the_zxid_of_the_election()

@@ -13,18 +13,20 @@ public sealed class ObserverMastersTests
     [InlineData(3)]
     [InlineData(5)]
     [InlineData(7)]
-    public void An_observer_tries_the_former_leader_only_after_all_other_followers(int count)
+    public void An_observer_tries_a_silent_former_leader_only_after_repeated_attempts_at_others(int count)
     {
         long[] voters = [.. Enumerable.Range(1, count)];
         for (var seed = 1u; seed <= 20; seed++)
         {
             var masters = new ObserverMasters(voters, new Prng(seed));
+            masters.OnServiceEnded();
+            foreach (var voter in voters.Except([Former]))
+                masters.OnVoteReceived(voter);
 
-            // After a failed attempt, the leader of the last role is the present one.
-            var tried = Enumerable.Range(0, 2 * count)
-                .Select(attempt => masters.Next(Leader, attempt == 0 ? Former : Leader).Server).ToList();
+            var tried = Enumerable.Range(0, 2 * count).Select(_ => masters.Next(Leader).Server).ToList();
 
-            Assert.Equal(voters.Except([Leader, Former]), tried.Take(count - 2).Order());
+            long[] first = count == 2 ? [Former] : [.. voters.Except([Leader, Former])];
+            Assert.Equal(first, tried.Take(count).Distinct().Order());
             Assert.Contains(Former, tried);
         }
     }
