@@ -31,6 +31,8 @@ simulations=(
   "silence"
   "sessions"
   "elections"
+  "slow"
+  "slow --only Links"
   "program each"
   "program chaos"
 )

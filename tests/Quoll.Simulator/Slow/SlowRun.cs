@@ -37,6 +37,7 @@ public sealed class SlowRun
                 MinSessionTimeout = 2 * TickTime,
                 MaxSessionTimeout = 20 * TickTime,
                 SnapCount = 2_000,
+                OutstandingBytesLimit = seed % 5 == 0 ? 100_000 : options.OutstandingBytesLimit,
             });
         }
 
@@ -117,6 +118,10 @@ public sealed class SlowRun
     {
         var (syncTime, tenure) = (_simulation.AnyOf([200_000, 800_000, 1_500_000]), leader.Tenure);
         _simulation.Say($"each fsync takes {syncTime / 1000} ms");
+        _world.MoveBulkWriter(_simulation.AnyOf(Servers));
+        _simulation.AnyOf(Servers).Lanes.SyncTime = syncTime;
+        _world.WriteBulk(400_000);
+        _world.RunUndisturbed(SyncTime);
         foreach (var server in Servers)
             server.Lanes.SyncTime = syncTime;
         _world.RunUndisturbed(6_000);

@@ -1,6 +1,7 @@
 using Quoll.Core.Election;
 using Quoll.Simulator;
 using Quoll.Simulator.Operators;
+using Quoll.Simulator.Slow;
 
 namespace Quoll.Tests.Simulator;
 
@@ -23,6 +24,8 @@ public sealed class SimulationTests
     {
         { 1, 3, 0 }, { 2, 3, 1 }, { 3, 5, 1 }, { 4, 3, 0 },
     };
+
+    public static TheoryData<Hardship> Hardships => [.. Enum.GetValues<Hardship>()];
 
     [Theory]
     [MemberData(nameof(Ensembles))]
@@ -124,6 +127,12 @@ public sealed class SimulationTests
 
         Assert.InRange(kept, 100, int.MaxValue);
     }
+
+    // Seed 4 has observers of followers, and seed 10 has a small limit for outstanding bytes.
+    [Theory]
+    [MemberData(nameof(Hardships))]
+    public void A_slow_ensemble_keeps_its_leader_its_sessions_and_its_locks(Hardship hardship) =>
+        Assert.All([4, 10], seed => Assert.Empty(new SlowRun(seed, hardship).Run(rounds: 2)));
 
     private static void Run(int seed, int servers, int observers, ElectionAlgorithm election = ElectionAlgorithm.Fast)
     {
