@@ -25,7 +25,7 @@ public sealed class Scenario
         bool isHectic = false)
     {
         _isHectic = isHectic;
-        _simulation = new Simulation(seed, servers, observers, election, withOptions: true, changesMembers);
+        _simulation = new Simulation(seed, servers, observers, election, World.WithOptions, changesMembers);
         _clients = [.. Enumerable.Range(0, Clients).Select(number => new SimClient(_simulation, number))];
         _faults = new Faults(_simulation, _clients);
         foreach (var maxPause in (int[])[300_000, 4_000_000])

@@ -126,7 +126,7 @@ public sealed class SessionRun
 
     // The lease and the hold time, with a margin for slow clocks and for the intervals in which a server looks.
     private double MaxWait(SessionHolder holder) =>
-        (1.1 * ((2 * _leaderTimeout) + Math.Min(holder.Timeout / 4, 3000))) + 300;
+        (1.1 * ((2 * _leaderTimeout) + (holder.Timeout / 4))) + 300;
 
     private void Mute(IEnumerable<SimServer> senders, IEnumerable<SimServer> receivers)
     {

@@ -23,19 +23,18 @@ internal sealed class Simulation
     /// <param name="servers">The number of voting servers.</param>
     /// <param name="observers">The number of observers.</param>
     /// <param name="election">The algorithm of elections.</param>
-    /// <param name="withOptions">True if servers may use options that are off by default.</param>
+    /// <param name="world">The conditions under which the servers run.</param>
     /// <param name="changesMembers">Change the members whatever the seed says, unless other traits exclude that.</param>
-    /// <param name="isSlow">See <see cref="IsSlow"/>.</param>
     public Simulation(
-        int seed, int servers, int observers = 0, ElectionAlgorithm election = ElectionAlgorithm.Fast, bool withOptions = false,
-        bool changesMembers = false, bool isSlow = false)
+        int seed, int servers, int observers = 0, ElectionAlgorithm election = ElectionAlgorithm.Fast,
+        World world = World.Plain, bool changesMembers = false)
     {
         Random = new Random(seed);
         Election = election;
-        IsSlow = isSlow;
+        IsSlow = world == World.Slow;
         var members = Enumerable.Range(1, servers + observers)
             .Select(id => new Member(id, [new MemberAddress($"host{id}", 2888, 3888)], id > servers, null, 2181));
-        Traits = new Traits(seed, observers > 0, withOptions, changesMembers, isSlow);
+        Traits = new Traits(seed, observers > 0, world == World.WithOptions, changesMembers, IsSlow);
 
         // With five, both groups must agree: the first three servers, and the others.
         var hasWeights = Traits.HasWeights && servers >= 3;

@@ -215,6 +215,7 @@ internal sealed class Leader : LearnerMaster
         if (now < _nextCheck || Phase != LeaderPhase.Broadcasting)
             return;
         _nextCheck = now + Ensemble.TickTime;
+        WaitForFullDisks();
         foreach (var slow in Learners.FindAll(IsTooSlow))
             Refuse(slow, $"it has acknowledged nothing after {slow.Acked} for {Ensemble.SyncTime} ms");
 
@@ -264,6 +265,16 @@ internal sealed class Leader : LearnerMaster
     {
         _check!.Ping();
         Learners.ForEach(PingLeaseChannel);
+    }
+
+    // Disks fill at different transactions. While the ensemble cannot write, a follower with a full disk falls no
+    // further behind, and its clients could not resume their sessions elsewhere.
+    private void WaitForFullDisks()
+    {
+        if (Ensemble.DiskHasFreeSpace && Set.HasQuorum(learner => learner.DiskHasFreeSpace))
+            return;
+        foreach (var learner in Learners.Where(learner => !learner.DiskHasFreeSpace))
+            learner.ExpectAckUntil(Now + Ensemble.SyncTime);
     }
 
     // A Quoll follower is too slow only if the others commit without it. If a whole quorum is slow, an election would

@@ -120,7 +120,7 @@ internal sealed class LearnerHandler(Link link)
         return false;
     }
 
-    /// <summary>Extends the time for its acknowledgement, since it is still being sent the transactions.</summary>
+    /// <summary>Extends the time for its acknowledgement, for example while it is still sent the history.</summary>
     public void ExpectAckUntil(Instant until) => _expectedUntil = until;
 
     /// <summary>The learner was sent a proposal. If no other one is being timed, this one is.</summary>

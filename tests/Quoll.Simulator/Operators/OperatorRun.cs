@@ -21,7 +21,7 @@ public sealed class OperatorRun
     {
         _simulation = new Simulation(seed, Machines) { HasOperator = true };
         _isCareful = seed % 3 == 0;
-        _losesLockAlone = seed % 6 == 1 && seed > 30 && !_simulation.Traits.OtherMakes;
+        _losesLockAlone = seed % 6 == 1 && !_simulation.Traits.OtherMakes;
         _site = new Site(_simulation) { HasFaults = !_isCareful && seed % 2 == 0 };
     }
 

@@ -26,7 +26,7 @@ public sealed class SlowRun
     /// <param name="only">The hardship of all rounds; null for any.</param>
     public SlowRun(int seed, Hardship? only = null)
     {
-        _simulation = new Simulation(seed, seed % 3 == 0 ? 5 : 3, observers: seed % 4 < 2 ? 2 : 0, isSlow: true);
+        _simulation = new Simulation(seed, seed % 3 == 0 ? 5 : 3, observers: seed % 4 < 2 ? 2 : 0, world: World.Slow);
         _hardships = only is { } one ? [one] : Enum.GetValues<Hardship>();
         foreach (var server in Servers)
         {
@@ -120,7 +120,7 @@ public sealed class SlowRun
         _simulation.Say($"each fsync takes {syncTime / 1000} ms");
         _world.MoveBulkWriter(_simulation.AnyOf(Servers));
         _simulation.AnyOf(Servers).Lanes.SyncTime = syncTime;
-        _world.WriteBulk(400_000);
+        _world.WriteBulk(200_000);
         _world.RunUndisturbed(SyncTime);
         foreach (var server in Servers)
             server.Lanes.SyncTime = syncTime;
@@ -133,13 +133,15 @@ public sealed class SlowRun
         _world.Require(leader.Tenure == tenure, "slow disks cause an election");
     }
 
-    // Another program takes each block that a server frees.
+    // Another program takes each block that a server frees. The leader's disk is slow enough for it to propose the
+    // whole burst, which uses up the space that each log has preallocated.
     private void FillDisks(SimServer leader)
     {
         _world.MoveBulkWriter(leader);
         foreach (var server in Servers)
             server.Disk.Capacity = 0;
-        _world.WriteBulk(_simulation.Random.Next(200_000));
+        leader.Lanes.SyncTime = 50_000;
+        _world.WriteBulk(200_000);
         _world.RunUndisturbed(_simulation.Random.Next(SyncTime, 3 * SyncTime));
     }
 

@@ -91,6 +91,23 @@ public sealed class OwnDiskTests
         Assert.NotNull(ensemble[2].Peer.LeadsInEpoch);
     }
 
+    [Theory]
+    [InlineData(new long[] { 1, 2, 3 }, true)]
+    [InlineData(new long[] { 1, 2 }, true)]
+    [InlineData(new long[] { 1 }, false)]
+    public void A_follower_whose_disk_was_full_first_serves_while_the_others_cannot_write(long[] full, bool serves)
+    {
+        using var ensemble = KeepingEnsemble.Serves();
+        ensemble.HangDisk(1);
+        ensemble.Client(3);
+        foreach (var server in full)
+            ensemble[server].Do(peer => peer.OnDiskRoom(false));
+
+        ensemble.Run(20_000);
+
+        Assert.Equal(serves, ensemble[1].Peer.Serves);
+    }
+
     [Fact]
     public void A_leader_commits_only_a_limited_number_of_bytes_ahead_of_its_own_disk()
     {

@@ -15,6 +15,7 @@ internal sealed class SteppedEnsemble : IDisposable
     private readonly SortedDictionary<long, SteppedServer> _servers = [];
     private readonly HashSet<long> _apart = [];
     private readonly HashSet<(long From, long To)> _silent = [];
+    private readonly HashSet<long> _hungDisks = [];
     private readonly HashSet<long> _still = [];
     private readonly ElectionAlgorithm _algorithm;
 
@@ -175,6 +176,13 @@ internal sealed class SteppedEnsemble : IDisposable
         }
     }
 
+    /// <summary>The disk of a server completes no more writes, not even in <see cref="Run"/>.</summary>
+    public void HangDisk(long id)
+    {
+        _servers[id].DiskWaits = true;
+        _hungDisks.Add(id);
+    }
+
     /// <summary>Delivers all messages and completes all disk writes while time passes.</summary>
     public void Run(int milliseconds = 5_000)
     {
@@ -243,6 +251,8 @@ internal sealed class SteppedEnsemble : IDisposable
             any |= DeliverAll(wire);
         foreach (var server in _servers.Values.Where(server => server.IsUp && server.DiskQueue.Any()))
         {
+            if (_hungDisks.Contains(server.Id))
+                continue;
             server.RunDisk();
             any = true;
         }
