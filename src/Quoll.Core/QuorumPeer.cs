@@ -208,6 +208,9 @@ public sealed class QuorumPeer
         _member?.OnDiskRoom(hasRoom);
     }
 
+    /// <summary>The file system of the data directory has, or no longer has, room for new small files.</summary>
+    internal void OnRoomForFiles(bool hasRoom) => _member?.Roles.Ensemble.HasRoomForFiles = hasRoom;
+
     /// <summary>The host can, or can no longer, take records for the audit log. Until it can, no client with a session is read.</summary>
     internal void OnAuditCapacity(bool hasRoom) => _replica.OnAuditCapacity(hasRoom);
 

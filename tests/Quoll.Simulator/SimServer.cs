@@ -225,6 +225,7 @@ internal sealed class SimServer
     {
         if (Peer is null)
             return;
+        Peer.OnRoomForFiles(Disk.Capacity == long.MaxValue || Disk.Used < Disk.Capacity);
         Peer.Advance(Clock, WallClock);
         Drain();
         if (Peer is not { } peer)

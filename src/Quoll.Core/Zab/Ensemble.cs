@@ -63,6 +63,9 @@ internal sealed record Ensemble(
     /// <summary>False while this server's disk is full.</summary>
     public bool DiskHasFreeSpace { get; set; } = true;
 
+    /// <summary>False while a new epoch cannot be saved, although the log may still have preallocated space.</summary>
+    public bool HasRoomForFiles { get; set; } = true;
+
     /// <summary>
     /// The newest term that this process has begun as a leader, or has served in; null before the first.
     /// </summary>

@@ -274,7 +274,11 @@ internal sealed class Leader : LearnerMaster
         if (Ensemble.DiskHasFreeSpace && Set.HasQuorum(learner => learner.DiskHasFreeSpace))
             return;
         foreach (var learner in Learners.Where(learner => !learner.DiskHasFreeSpace))
+        {
             learner.ExpectAckUntil(Now + Ensemble.SyncTime);
+            if (learner.Lease is { IsRunning: true })
+                learner.Deadline = Now + Ensemble.SyncTime;   // it may have stopped reading its first connection
+        }
     }
 
     // A Quoll follower is too slow only if the others commit without it. If a whole quorum is slow, an election would

@@ -261,10 +261,11 @@ internal sealed class Learner
     private void AdvanceActive()
     {
         _ensemble.Preference.OnFollowing(Master, _now - _activeSince);
-        if (_reportedFreeSpace == !_ensemble.DiskHasFreeSpace)
+        var hasFreeSpace = _ensemble.DiskHasFreeSpace && _ensemble.HasRoomForFiles;
+        if (_reportedFreeSpace == !hasFreeSpace)
         {
-            _reportedFreeSpace = _ensemble.DiskHasFreeSpace;
-            byte[] data = [Convert.ToByte(_ensemble.DiskHasFreeSpace)];
+            _reportedFreeSpace = hasFreeSpace;
+            byte[] data = [Convert.ToByte(hasFreeSpace)];
             _ensemble.Peers.Send(Link, PacketType.DiskSpace, default, data);
         }
 
@@ -462,6 +463,8 @@ internal sealed class Learner
     private void OnLeasePing(Link link, scoped in QuorumPacket packet)
     {
         _leaseLink?.RestartTimeout(_now);
+        if (IsBehindOnDisk)
+            OnReceived();   // the master decides how long it waits for this disk
         var answer = _pings!.Answer(packet.Data.Span, _replies.TakeTouched(), _now);
         _ensemble.Peers.Send(link, PacketType.Ping, new Zxid(packet.Zxid), answer);
     }

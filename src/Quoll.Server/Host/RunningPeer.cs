@@ -22,6 +22,7 @@ internal sealed class RunningPeer
     private readonly DiskWatch _diskWatch;
     private readonly TreeWatch _treeWatch;
     private readonly bool _needsSnapshot;
+    private Task _measuring = Task.CompletedTask;   // one at a time, because the disk may hang
 
     /// <summary>Recovers the data from the directory.</summary>
     /// <exception cref="StorageException">The files can't be read, or contradict each other.</exception>
@@ -90,6 +91,8 @@ internal sealed class RunningPeer
         Loop.Enqueue(new Input(InputKind.Tick));
         Loop.Post(peer => _treeWatch.Look(peer.Introspection, PeerLoop.Now));
         _diskWatch.Look(_log.WaitsFor);
+        if (Options.Ensemble is not null && _measuring.IsCompleted)
+            _measuring = Task.Run(ReportRoomForFiles);
     }
 
     /// <summary>Returns once all received changes are on disk.</summary>
@@ -148,6 +151,12 @@ internal sealed class RunningPeer
     private void Report(DiskCompletion completion) => Loop.Report(completion);
 
     private void OnFreeSpace(bool hasFreeSpace) => Loop.Post(peer => peer.OnDiskRoom(hasFreeSpace));
+
+    private void ReportRoomForFiles()
+    {
+        var hasRoom = DiskWatch.HasRoomForFiles(Directory.Snapshots);
+        Loop.Post(peer => peer.OnRoomForFiles(hasRoom));
+    }
 
     private void OnSlowSync(TimeSpan took)
     {

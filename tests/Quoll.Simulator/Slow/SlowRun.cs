@@ -33,7 +33,7 @@ public sealed class SlowRun
             server.Configure(options => options with
             {
                 TickTime = TickTime,
-                LeaderTimeout = 900,
+                LeaderTimeout = Core.ProtocolDefaults.LeaderTimeout,
                 MinSessionTimeout = 2 * TickTime,
                 MaxSessionTimeout = 20 * TickTime,
                 SnapCount = 2_000,
@@ -120,7 +120,7 @@ public sealed class SlowRun
         _simulation.Say($"each fsync takes {syncTime / 1000} ms");
         _world.MoveBulkWriter(_simulation.AnyOf(Servers));
         _simulation.AnyOf(Servers).Lanes.SyncTime = syncTime;
-        _world.WriteBulk(200_000);
+        _world.WriteBulk(_simulation.AnyOf([20_000, 60_000, 200_000]));
         _world.RunUndisturbed(SyncTime);
         foreach (var server in Servers)
             server.Lanes.SyncTime = syncTime;
@@ -134,14 +134,14 @@ public sealed class SlowRun
     }
 
     // Another program takes each block that a server frees. The leader's disk is slow enough for it to propose the
-    // whole burst, which uses up the space that each log has preallocated.
+    // whole burst, which uses up the preallocated space of some logs or all.
     private void FillDisks(SimServer leader)
     {
         _world.MoveBulkWriter(leader);
         foreach (var server in Servers)
             server.Disk.Capacity = 0;
         leader.Lanes.SyncTime = 50_000;
-        _world.WriteBulk(200_000);
+        _world.WriteBulk(_simulation.AnyOf([20_000, 60_000, 200_000]));
         _world.RunUndisturbed(_simulation.Random.Next(SyncTime, 3 * SyncTime));
     }
 

@@ -85,7 +85,11 @@ public sealed class OwnDiskTests
 
         ensemble.Run(15_000);
         Assert.Equal(3, ensemble.Serving(1, 2, 3).Count());
+        ensemble[2].Do(peer => peer.OnRoomForFiles(false));
         ensemble[2].Do(peer => peer.OnDiskRoom(true));
+        ensemble.Run();
+        Assert.True(ensemble[3].Peer.Serves);
+        ensemble[2].Do(peer => peer.OnRoomForFiles(true));
         ensemble.Run();
 
         Assert.NotNull(ensemble[2].Peer.LeadsInEpoch);
