@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Quoll.Core.Access;
 using Quoll.Core.Requests;
+using Quoll.Core.Roles;
 using Quoll.Core.Sessions;
 using Quoll.Core.Tree;
 using Quoll.Core.Watches;
@@ -52,7 +53,7 @@ public sealed class Introspection
     internal int CopyClients(int from, int max, List<Client> into) => _replica.Clients.Copy(from, max, into);
 
     /// <summary>The connection of a session; null if it has none at this server.</summary>
-    internal Client? ClientOf(long session) => _replica.Service?.Sessions.Find(session)?.Client;
+    internal Client? ClientOf(long session) => _replica.Service.Sessions.Find(session)?.Client;
 
     /// <summary>This server's state in its ensemble; null for a standalone server.</summary>
     public Election.ServerState? State => _peer.State;
@@ -61,10 +62,10 @@ public sealed class Introspection
     public bool Serves => _replica.Serves;
 
     /// <summary>True while the server has a role, but reads no requests because its lease has ended.</summary>
-    internal bool LacksLease => Serves && _replica.Service!.LacksLease;
+    internal bool LacksLease => _replica.Service.LacksLease;
 
-    /// <inheritdoc cref="Connections.ClientService.LeaseLeft"/>
-    internal long? LeaseLeft => Serves ? _replica.Service!.LeaseLeft : null;
+    /// <summary>The milliseconds until the lease ends; null if the leader grants none.</summary>
+    internal long? LeaseLeft => Serves ? _replica.State.Term.Lease?.TimeLeft(_replica.Clock.Real) : null;
 
     /// <summary>How far each active learner of this server is behind.</summary>
     internal IEnumerable<(long Server, long Milliseconds, long Bytes)> Lags => _peer.Master is { } master
@@ -74,7 +75,7 @@ public sealed class Introspection
         : [];
 
     /// <summary>True if clients are served only reads, because there is no leader.</summary>
-    public bool IsReadOnly => _replica.Serves && _replica.Service!.Pipeline.IsReadOnly;
+    public bool IsReadOnly => _replica.State.IsReadOnly;
 
     /// <summary>This server's report as the leader; null while it does not lead.</summary>
     public LeaderReport? Leader => _peer.LeaderReport;
@@ -145,7 +146,7 @@ public sealed class Introspection
     /// <summary>The password with which a client takes over a session; null if there is no such session.</summary>
     internal byte[]? PasswordOf(long session)
     {
-        if (!Sessions.ContainsKey(session) && _replica.Service?.Sessions.Find(session) is null)
+        if (!Sessions.ContainsKey(session) && _replica.Service.Sessions.Find(session) is null)
             return null;
         var password = new byte[SessionPassword.Length];
         new SessionPasswords(_replica.Database.Options.SessionSecret).Write(session, password);
@@ -163,7 +164,7 @@ public sealed class Introspection
 
     internal ProtocolStats Protocol => _peer.Outbox.Peers.Stats;
 
-    public int Outstanding => _replica.Service?.Pipeline.Outstanding ?? 0;
+    public int Outstanding => _replica.Service.Pipeline.Outstanding;
 
     public int ConnectionCount => _replica.Clients.Count;
 
@@ -172,11 +173,11 @@ public sealed class Introspection
 
     public long Sent => Requests.Sent;
 
-    /// <summary>The time by which sessions expire: while the process was stopped, it stood still.</summary>
-    internal long Now => _replica.Now.Milliseconds;
+    /// <summary>The time of the last step, by the monotonic clock.</summary>
+    internal long Now => _replica.Clock.Real.Milliseconds;
 
     /// <summary>The wall clock's time, in milliseconds since 1970, at a moment of the monotonic clock.</summary>
-    public long WallClockOf(long instant) => _replica.WallClock + (instant - _replica.Now.Milliseconds);
+    public long WallClockOf(long instant) => _replica.Clock.Wall + (instant - Now);
 
     public Zxid LastProcessed => _replica.Database.LastProcessed;
 
@@ -203,7 +204,7 @@ public sealed class Introspection
     public IReadOnlyDictionary<long, int> Sessions => _replica.Database.Sessions;
 
     /// <summary>Sessions that only this server knows.</summary>
-    public int LocalSessionCount => _replica.Service?.Sessions.Local.Count ?? 0;
+    public int LocalSessionCount => _replica.Service.Sessions.Local.Count;
 
     public ulong Digest => _replica.Database.Tree.Digest;
 
@@ -215,19 +216,19 @@ public sealed class Introspection
     public int SnapshotsBegun => _replica.Snapshots.Begun;
 
     /// <summary>Watches of all kinds.</summary>
-    public int WatchCount => Watches?.Count ?? 0;
+    public int WatchCount => Watches.Count;
 
-    /// <summary>The data watches; null while the server has no role.</summary>
-    internal ISessionPaths? WatchedPaths => Watches?.Data;
+    /// <summary>The data watches.</summary>
+    internal ISessionPaths WatchedPaths => Watches.Data;
 
-    private WatchManager? Watches => _replica.Service?.Pipeline.Watches;
+    private WatchManager Watches => _replica.Service.Pipeline.Watches;
 
     /// <summary>Watched paths, watches and watching connections; of the data table alone, as Apache's server reports them.</summary>
     public (int Connections, int Paths, int Watches) DataWatches =>
-        Watches is { Data: var data } ? (data.ClientCount, data.PathCount, data.WatchCount) : default;
+        (Watches.Data.ClientCount, Watches.Data.PathCount, Watches.Data.WatchCount);
 
     /// <summary>Events of a type and how many connections each went to.</summary>
-    public Summary WatchEvents(EventType type) => Watches?.Fired[(int)type] ?? new Summary();
+    public Summary WatchEvents(EventType type) => Watches.Fired[(int)type];
 
     /// <summary>The data watches of each connection that has any.</summary>
     public IEnumerable<(Client Client, List<byte[]> Paths)> WatchesByClient()
@@ -235,7 +236,7 @@ public sealed class Introspection
         foreach (var client in _replica.Clients.All)
         {
             var paths = new List<byte[]>();
-            Watches?.Data.ForEachPath(client, paths.Add);
+            Watches.Data.ForEachPath(client, paths.Add);
             if (paths.Count > 0)
                 yield return (client, paths);
         }
@@ -259,14 +260,14 @@ public sealed class Introspection
     /// it tracks.
     /// </summary>
     public IEnumerable<(long Expiry, IReadOnlyList<long> Sessions)> SessionBuckets(bool local) =>
-        ((local ? _replica.Service?.Sessions.Local : _replica.Service?.Sessions.Shared)?.Buckets() ?? [])
-            .Select(bucket => (bucket.Expiry, (IReadOnlyList<long>)[.. bucket.Sessions.Select(s => s.Id)]));
+        (local ? _replica.Service.Sessions.Local : _replica.Service.Sessions.Shared).Buckets()
+            .Select(bucket => (bucket.Expiry.Milliseconds, (IReadOnlyList<long>)[.. bucket.Sessions.Select(s => s.Id)]));
 
     public void ResetStats()
     {
         Requests.Reset();
         Protocol.Reset();
-        foreach (var summary in Watches?.Fired ?? [])
+        foreach (var summary in Watches.Fired)
             summary.Reset();
     }
 }

@@ -255,8 +255,8 @@ public readonly record struct Notice(NoticeKind Kind, long Id, long Value, strin
     /// <summary>For <see cref="NoticeKind.SessionRefused"/>: too many sessions begin at once.</summary>
     internal bool IsThrottled { get; init; }
 
-    /// <summary>For <see cref="NoticeKind.RoleEnded"/>: the leader has ended its epoch on purpose.</summary>
-    internal bool IsPlanned { get; init; }
+    /// <summary>For <see cref="NoticeKind.RoleEnded"/>: why.</summary>
+    internal EndCause Cause { get; init; }
 
     /// <summary>The reason for <see cref="NoticeKind.ConnectionsNotKept"/>.</summary>
     internal Fallback Fallback { get; init; }

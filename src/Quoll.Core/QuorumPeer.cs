@@ -16,7 +16,7 @@ namespace Quoll.Core;
 public sealed class QuorumPeer
 {
     private readonly Replica _replica;
-    private readonly Leader? _alone;
+    private readonly StandaloneLeader? _alone;
     private readonly Participant? _member;
     private OrderlyStop? _stop;
 
@@ -31,7 +31,7 @@ public sealed class QuorumPeer
         Introspection = new Introspection(this, _replica, Outbox.Clients.Stats);
         if (options.Ensemble is null)
         {
-            _alone = new Leader(recovered, Outbox.Disk);
+            _alone = new StandaloneLeader(recovered, Outbox.Disk, Quorum.MemberFeatures.Of(options, null));
             _replica.Lead(_alone, recovered.IsOfEnsemble ? recovered.LoneRun?.After ?? recovered.LastZxid : null);
             if (recovered.IsOfEnsemble)
                 Outbox.Notices.Add(new Notice(NoticeKind.RunsAlone, options.ServerId, 0));
@@ -53,6 +53,8 @@ public sealed class QuorumPeer
     public ServerState? State => _member?.Roles.State;
 
     internal Connections.RateLimiter Limiter => _replica.Limiter;
+
+    internal ServingState Serving => _replica.State;
 
     internal LearnerMaster? Master => _member?.Roles.Master;
 
@@ -80,10 +82,10 @@ public sealed class QuorumPeer
     /// More replies are ready than fit into the client lane, or more sessions have expired than one step closes.
     /// The host carries out the effects, and calls <see cref="Advance"/> at once.
     /// </summary>
-    public bool HasMore => _replica.HasMore;
+    public bool HasMore => _replica.Service.HasMore;
 
     /// <summary>Reads wait for the <see cref="ReplyBudget"/>: the host makes a step when it holds less.</summary>
-    internal bool AwaitsBudget => _replica.Service is { Pipeline.Admission.IsAwaited: true, Hold.IsHolding: false };
+    internal bool AwaitsBudget => _replica.Service is { Pipeline.Admission.IsAwaited: true, State.IsHolding: false };
 
     /// <summary>
     /// Advances the time to <paramref name="now"/>. Sessions expire only here. The host reads its clock after it has
@@ -107,7 +109,10 @@ public sealed class QuorumPeer
     /// the client lane, the rate limit pauses it, or the server waits for a leader. The data stays in the socket, and
     /// TCP slows the client.
     /// </summary>
-    public bool Accepts(Client client) => _replica.Accepts(client);
+    public bool Accepts(Client client) => Admit(client) == WaitReason.None;
+
+    /// <summary>As <see cref="Accepts"/>, with the reason. The host asks only when a whole frame waits.</summary>
+    internal WaitReason Admit(Client client) => _replica.Service.Admit(client);
 
     /// <summary>A client has sent a whole frame; its length is left out. The bytes are not kept.</summary>
     public void OnFrame(Client client, ReadOnlySpan<byte> frame)
@@ -116,7 +121,7 @@ public sealed class QuorumPeer
             return;
         client.Stats.OnReceived();
         Outbox.Clients.Stats.OnReceived(frame.Length + 4);
-        _replica.OnFrame(client, frame);
+        _replica.Service.OnFrame(client, frame);
     }
 
     /// <summary>
@@ -140,19 +145,19 @@ public sealed class QuorumPeer
 
     /// <inheritdoc cref="Connections.ClientService.TryRead"/>
     internal bool TryRead(SharedReads reads, Client client, ReadOnlySpan<byte> frame, Instant now) =>
-        _replica.Serves && _replica.ReadsRequests && _replica.Service!.TryRead(reads, client, frame, now);
+        _replica.Service.TryRead(reads, client, frame, now);
 
     /// <inheritdoc cref="Connections.ClientService.RequireIdentity"/>
-    internal bool RequireIdentity(Client client) => _replica.Service?.RequireIdentity(client) ?? true;
+    internal bool RequireIdentity(Client client) => _replica.Service.RequireIdentity(client);
 
     /// <summary>The host has checked a token that was in <see cref="Outbox.Tickets"/>.</summary>
-    internal void OnTicketChecked(TicketCheck check, TicketAnswer? answer) => _replica.Service?.OnTicketChecked(check, answer);
+    internal void OnTicketChecked(TicketCheck check, TicketAnswer? answer) => _replica.Service.OnTicketChecked(check, answer);
 
     /// <summary>Bytes were received from a client, or a slow client has received some of what it was sent.</summary>
-    internal void OnClientMoved(Client client) => _replica.Service?.TryRenew(client);
+    internal void OnClientMoved(Client client) => _replica.Service.Expiry.TryRenew(client);
 
     /// <summary>A client that was full accepts data again (<see cref="Client.IsFull"/>).</summary>
-    internal void OnClientCapacity(Client client) => _replica.Service?.Pipeline.OnCapacity(client);
+    internal void OnClientCapacity(Client client) => _replica.Service.Pipeline.OnCapacity(client);
 
     /// <summary>The connection was closed. Its watches are removed; its session stays.</summary>
     public void OnClosed(Client client) => _replica.OnClosed(client);
@@ -212,10 +217,10 @@ public sealed class QuorumPeer
     internal void OnRoomForFiles(bool hasRoom) => _member?.Roles.Ensemble.HasRoomForFiles = hasRoom;
 
     /// <summary>The host can, or can no longer, take records for the audit log. Until it can, no client with a session is read.</summary>
-    internal void OnAuditCapacity(bool hasRoom) => _replica.OnAuditCapacity(hasRoom);
+    internal void OnAuditCapacity(bool hasRoom) => _replica.State.AuditHasCapacity = hasRoom;
 
-    /// <inheritdoc cref="Connections.ClientService.OnCrowd"/>
-    internal void OnCrowd() => _replica.Service?.OnCrowd();
+    /// <inheritdoc cref="Connections.SessionExpiry.OnCrowd"/>
+    internal void OnCrowd() => _replica.Service.Expiry.OnCrowd();
 
     /// <summary>
     /// Takes the options that can change at run time. Closes the connections of users whom they remove or change, and
@@ -226,11 +231,11 @@ public sealed class QuorumPeer
     /// <summary>Begins an <see cref="OrderlyStop"/>. The host goes on until <see cref="HasLeft"/>.</summary>
     internal void BeginStop()
     {
-        _replica.IsStopping = true;
+        _replica.State.BeginStop();
         _stop ??= new OrderlyStop(_replica, _member?.Roles);
     }
 
-    internal bool IsStopping => _replica.IsStopping;
+    internal bool IsStopping => _replica.State.IsStopping;
 
     /// <summary>The peer has closed the connections of its clients, and no other server waits for it.</summary>
     internal bool HasLeft => _stop is { IsDone: true };
@@ -298,13 +303,13 @@ public sealed class QuorumPeer
     internal bool HasSession(long session) => _replica.Database.Sessions.ContainsKey(session);
 
     /// <summary>For tests: expires a session. False if this server does not lead, or has no such session.</summary>
-    internal bool TryExpire(long session) => _replica.Leading is not null && _replica.Service!.TryExpire(session);
+    internal bool TryExpire(long session) => _replica.Leading is not null && _replica.Service.Expiry.TryExpire(session);
 
     /// <summary>For tests: raises the number that a znode's next sequential child gets, with the newest transaction.</summary>
     internal ErrorCode RaiseSequence(string parent, int next, out Zxid zxid)
     {
         var route = _replica.Leading ?? throw new InvalidOperationException("this server does not lead");
-        var error = route.RaiseSequence(parent, next, _replica.WallClock);
+        var error = route.RaiseSequence(parent, next);
         zxid = route.Newest;
         return error;
     }

@@ -86,7 +86,7 @@ inline Touch(s) {
     fi
 }
 
-/* ClientService.TouchAt: the master's learner may answer the client for another timeout. */
+/* SessionExpiry.TouchAt: the master's learner may answer the client for another timeout. */
 inline TouchAt(s) {
     Touch(s);
     Granted[s].ServedUntil = Now + TIMEOUT
@@ -224,7 +224,7 @@ end:
     :: d_step { HasSuccessor && Now >= SuccessorExpiry -> Expire() }
 #endif
 
-    /* ClientService.ExpireSessions. Once there is a successor, the old leader cannot commit an expiry. */
+    /* SessionExpiry.ExpireBatch. Once there is a successor, the old leader cannot commit an expiry. */
     :: d_step {
         HasLease(LEADER) && !HasSuccessor && Expiry <= Now - UnreportedTime(LEADER) ->
         CHECK(NoExpiryWhileRefused, !IsRefused);

@@ -17,8 +17,7 @@ internal sealed class Backlog
     {
         var copy = ArrayPool<byte>.Shared.Rent(Math.Max(body.Length, 1));
         body.CopyTo(copy);
-        requests.Waiting.Enqueue(request with { Body = copy, BodyLength = body.Length });
-        requests.AnswerBytes += request.AnswerBytes;
+        requests.Add(request with { Body = copy, BodyLength = body.Length });
         Count++;
         Bytes += copy.Length + Overhead;
     }
@@ -26,7 +25,6 @@ internal sealed class Backlog
     /// <summary>Releases the memory of a request that no longer waits.</summary>
     public void Release(in WaitingRequest request)
     {
-        request.Client.Session!.Requests.AnswerBytes -= request.AnswerBytes;
         Count--;
         Bytes -= request.Body.Length + Overhead;
         ArrayPool<byte>.Shared.Return(request.Body);

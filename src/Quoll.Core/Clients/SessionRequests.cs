@@ -4,6 +4,21 @@ using Quoll.Protocol;
 
 namespace Quoll.Core.Clients;
 
+internal enum RequestState
+{
+    /// <summary>A change or a sync that must not go to the leader before the earlier reads and syncs end.</summary>
+    Held,
+
+    /// <summary>A change that is on its way, and is answered when it is applied.</summary>
+    Sent,
+
+    /// <summary>A sync that the leader has not answered.</summary>
+    Syncing,
+
+    /// <summary>This server answers it, after all earlier requests.</summary>
+    Ready,
+}
+
 /// <summary>
 /// The unanswered requests of a session, in order, from all its connections. A change is sent to the leader at once; a read waits until the
 /// changes before it are applied.
@@ -15,18 +30,15 @@ internal sealed class SessionRequests
     /// </summary>
     public const int MaxBytesAtOnce = 1024 * 1024;
 
-    private int _heldUntil;   // the next held request is sent once Done reaches this
+    private readonly List<WaitingRequest> _entries = [];
+    private int _first;
+    private int _held;
 
-    /// <summary>The number of changes and syncs received, including those that still wait.</summary>
-    public int Begun { get; private set; }
-
-    /// <summary>The number of these that are applied, or answered by the leader.</summary>
-    public int Done { get; private set; }
-
-    public Queue<WaitingRequest> Waiting { get; } = new(0);
+    /// <summary>The sent changes before the first entry. They are only counted, so a writer needs no entries.</summary>
+    public int SentAhead { get; private set; }
 
     /// <summary>Total size of the waiting answers, estimated when the requests arrived.</summary>
-    public long AnswerBytes { get; set; }
+    public long AnswerBytes { get; private set; }
 
     /// <summary>True while the session is queued for room in the <see cref="ReplyBudget"/>.</summary>
     public bool AwaitsBudget { get; set; }
@@ -34,19 +46,13 @@ internal sealed class SessionRequests
     /// <summary>True while the session is queued to be answered as soon as the client lane has room.</summary>
     public bool IsReady { get; set; }
 
-    /// <summary>
-    /// The number of unanswered requests. Held requests and syncs are in <see cref="Begun"/> and in <see cref="Waiting"/>, but count once.
-    /// </summary>
-    public int Outstanding => Begun - Done + Waiting.Count - Held - Syncs + Throttled;
+    public int Outstanding => SentAhead + _entries.Count - _first + Throttled;
 
     /// <summary>The number of requests that <see cref="RequestThrottle"/> lets wait.</summary>
     public int Throttled { get; set; }
 
     /// <summary>True if a new read must wait.</summary>
-    public bool IsBusy => Begun != Done || Waiting.Count > 0;
-
-    /// <summary>The number of changes and syncs that are held back in <see cref="Waiting"/>.</summary>
-    public int Held { get; private set; }
+    public bool IsBusy => SentAhead > 0 || _entries.Count > 0;
 
     /// <summary>The number of syncs that the leader has not answered.</summary>
     public int Syncs { get; private set; }
@@ -56,80 +62,83 @@ internal sealed class SessionRequests
     /// client expects replies in the order of its requests.
     /// </summary>
     public bool MustHold(OpCode op, ReplyBudget budget) => Operations.IsChange(op)
-        ? Held + Syncs > 0 || AnswerBytes > (AwaitsBudget ? 0 : budget.MaxBeforeChange)
-        : op == OpCode.Sync && Held > 0;
+        ? _held + Syncs > 0 || AnswerBytes > (AwaitsBudget ? 0 : budget.MaxBeforeChange)
+        : op == OpCode.Sync && _held > 0;
 
-    /// <summary>Counts a change, or the transaction that a session from another server waits for.</summary>
-    public void OnBegun() => Begun++;
-
-    public void OnDone() => Done++;
-
-    public void OnSyncBegun()
+    public void Add(in WaitingRequest request)
     {
-        Begun++;
-        Syncs++;
-        _heldUntil = Begun;
+        _entries.Add(request);
+        Count(request, 1);
     }
 
-    public void OnSyncDone()
+    /// <summary>The session's newest request is a change that was sent at once.</summary>
+    public void AddSent()
     {
-        Done++;
-        Syncs--;
-    }
-
-    /// <summary>Drops the syncs of a closed connection.</summary>
-    public void ForgetSyncs()
-    {
-        Done += Syncs;
-        Syncs = 0;
-    }
-
-    /// <summary>
-    /// Holds back a change or a sync. It counts as begun, so that later reads wait for it. Returns the value that <see cref="Done"/> must
-    /// reach before the request is sent.
-    /// </summary>
-    public int Hold(bool isSync)
-    {
-        if (Held + Syncs == 0)
-            _heldUntil = Done;
-        var until = _heldUntil;
-        Held++;
-        Begun++;
-        if (isSync)
-            _heldUntil = Begun;
-        return until;
-    }
-
-    /// <summary>Puts a request back at the head of the queue.</summary>
-    public void PutBack(in WaitingRequest first)
-    {
-        var behind = Waiting.Count;
-        Waiting.Enqueue(first);
-        for (; behind > 0; behind--)
-            Waiting.Enqueue(Waiting.Dequeue());
-    }
-
-    /// <summary>A held request is about to be sent. <see cref="OnBegun"/> will count a change again; a sync stays counted.</summary>
-    public void Release(bool isSync)
-    {
-        Held--;
-        if (isSync)
-            Syncs++;
+        Invariant.Holds(_held + Syncs == 0);
+        if (_entries.Count == 0)
+            SentAhead++;
         else
-            Begun--;
+            _entries.Add(new WaitingRequest { State = RequestState.Sent });
+    }
+
+    /// <summary>All entries wait for another change: a held one that was sent, or one from another server.</summary>
+    public void AddSentAhead() => SentAhead++;
+
+    public bool TryPeek(out WaitingRequest first)
+    {
+        first = _entries.Count > 0 ? _entries[_first] : default;
+        return _entries.Count > 0;
+    }
+
+    public void RemoveFirst()
+    {
+        Count(_entries[_first++], -1);
+        for (; _first < _entries.Count && _entries[_first].State == RequestState.Sent; _first++)
+            SentAhead++;
+        if (2 * _first < _entries.Count)
+            return;
+        _entries.RemoveRange(0, _first);
+        _first = 0;
+    }
+
+    /// <summary>The oldest change is applied. The reads before it must have been answered.</summary>
+    public void OnChangeDone()
+    {
+        Invariant.Holds(SentAhead > 0);
+        SentAhead--;
+    }
+
+    public void OnHeldSyncSent() => ChangeOldest(RequestState.Held, RequestState.Syncing);
+
+    public void OnSyncDone() => ChangeOldest(RequestState.Syncing, RequestState.Ready);
+
+    private void ChangeOldest(RequestState from, RequestState to)
+    {
+        var index = _first;
+        while (_entries[index].State != from)
+            index++;
+        Count(_entries[index], -1);
+        _entries[index] = _entries[index] with { State = to };
+        Count(_entries[index], 1);
+    }
+
+    private void Count(in WaitingRequest request, int sign)
+    {
+        AnswerBytes += sign * request.AnswerBytes;
+        if (request.State == RequestState.Held)
+            _held += sign;
+        else if (request.State == RequestState.Syncing)
+            Syncs += sign;
     }
 }
 
-/// <summary>A request that waits until <see cref="SessionRequests.Done"/> reaches <paramref name="After"/>.</summary>
+/// <summary>An entry of <see cref="SessionRequests"/>. That of a sent change has only its state.</summary>
 internal readonly record struct WaitingRequest(
-    Client Client, int After, int Xid, OpCode Op, Instant Arrival, ProvedIdentity[] Identities)
+    Client Client, RequestState State, int Xid, OpCode Op, Instant Arrival, ProvedIdentity[] Identities)
 {
     public byte[] Body { get; init; } = [];
 
     public int BodyLength { get; init; }
-
-    /// <summary>For a held change or sync: its number in <see cref="SessionRequests.Begun"/>. Otherwise 0.</summary>
-    public int Held { get; init; }
 
     /// <summary>The size of the answer, estimated when the request arrived.</summary>
     public long AnswerBytes { get; init; }

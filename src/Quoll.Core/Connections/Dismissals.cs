@@ -40,15 +40,15 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     /// <summary>Closes the connections whose requests are all answered.</summary>
     public void CloseAnswered()
     {
-        if (_waiting.Count > 0 && !service.Hold.IsHolding)
+        if (_waiting.Count > 0 && !service.State.IsHolding)
             _waiting.RemoveAll(TryClose);
     }
 
     /// <summary>Closes all connections now.</summary>
     public void CloseAll()
     {
-        if (service.Hold.IsHolding)
-            service.Hold.End();
+        if (service.State.IsHolding)
+            service.Hold.Abandon(context.Clients.All);
         foreach (var client in context.Clients.All)
             Close(client);
     }
@@ -69,7 +69,7 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     // During a login, clients expect no other frame: kazoo would end for good.
     private void Close(Client client)
     {
-        if (client.HasRequested && client.Outstanding == 0 && service.TryRenew(client))
+        if (client.HasRequested && client.Outstanding == 0 && service.Expiry.TryRenew(client))
             context.Outbox.Clients.Reply(client, ReservedXid.Ping, Farewell.Zxid, ErrorCode.Ok);
         service.Disconnect(client);
     }

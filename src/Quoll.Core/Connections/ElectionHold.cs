@@ -3,21 +3,6 @@ using Quoll.Core.Zab;
 
 namespace Quoll.Core.Connections;
 
-internal enum HoldState
-{
-    /// <summary>No role has ended, or the connections have outlived its end.</summary>
-    None,
-
-    /// <summary>The server has no leader. It reads nothing, and keeps all replies and events back.</summary>
-    Waiting,
-
-    /// <summary>A newer epoch has begun, and the server applies what is left of earlier ones.</summary>
-    CatchingUp,
-
-    /// <summary>The connections are closed. The next role gets another <see cref="ClientService"/>.</summary>
-    Ended,
-}
-
 /// <summary>
 /// Lets connections outlive an election. When a role ends, the server applies transactions that may never be committed,
 /// and keeps their replies back. If its history is only extended until it serves again, they were committed. In any
@@ -26,29 +11,27 @@ internal enum HoldState
 internal sealed class ElectionHold(ClientService service, RequestThrottle throttle, ClientContext context)
 {
     private readonly ClientLane _lane = context.Outbox.Clients;
+    private readonly ServingState _state = context.State;
 
-    public HoldState State { get; private set; }
-
-    /// <summary>The term in which the server serves, or has served last.</summary>
-    public Term Term { get; private set; }
-
-    public bool IsHolding => State is HoldState.Waiting or HoldState.CatchingUp;
+    private Term Term => _state.Term;
 
     private IEnumerable<Client> Open => context.Clients.All.Where(client => client.State == ClientState.Open);
 
-    public bool HasLease(Instant now) => !IsHolding && Term.Lease?.IsValid(now) != false;
-
     /// <summary>A role has ended, whether or not it had begun to serve.</summary>
-    public void OnRoleEnded(bool keepsConnections, Instant now)
+    public void OnRoleEnded(bool keepsConnections)
     {
-        if (IsHolding)
-            State = HoldState.Waiting;
-        else if (!keepsConnections || State == HoldState.Ended)
-            End();
+        if (_state.Mode == ServingMode.Holding)
+            return;
+        if (_state.Mode == ServingMode.Closed)
+            Abandon(context.Clients.All);
+        else if (_state.Mode == ServingMode.CatchingUp)
+            _state.Enter(ServingMode.Holding);
+        else if (!keepsConnections)
+            GiveUp(null);
         else if (Term.MovesLoggedSince is null)
             GiveUp(Fallback.MovesNotLogged);
         else
-            Begin(now);
+            Begin(_state.Clock.Real);
     }
 
     /// <summary>The reason why the connections cannot go on in this term; null if they can.</summary>
@@ -61,15 +44,6 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
         return next.MovesLoggedSince <= Term.Epoch + 1 ? null : Fallback.MovesNotLogged;
     }
 
-    public void OnServing(Term term)
-    {
-        Invariant.Holds(State == HoldState.None || (State == HoldState.Waiting && ObjectionTo(term) is null));
-        Term = term;
-        if (State == HoldState.Waiting)
-            State = HoldState.CatchingUp;
-        OnApplied();
-    }
-
     /// <summary>The server has applied transactions.</summary>
     public void OnApplied()
     {
@@ -79,7 +53,7 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
             overflowed.Clear();
         }
 
-        if (State == HoldState.CatchingUp && !service.Pipeline.HasMore)
+        if (_state.Mode == ServingMode.CatchingUp && !service.Pipeline.HasMore)
             Resume();
     }
 
@@ -87,34 +61,29 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
     public void Close(IEnumerable<Client> clients, Fallback why)
     {
         var count = Abandon(clients);
-        if (count == 0 || !service.Pipeline.IsSuspended)
+        if (count == 0 || _state.Submits)
             return;
         _lane.Stats.Fallbacks[(int)why] += count;
         context.Outbox.Notices.Add(new Notice(NoticeKind.ConnectionsNotKept, 0, count) { Fallback = why });
     }
 
-    public void GiveUp(Fallback why)
+    /// <summary>Closes all connections. The reason is null if they were not meant to be kept.</summary>
+    public void GiveUp(Fallback? why)
     {
-        service.Pipeline.Suspend();
-        Close(context.Clients.All, why);
-        End();
-    }
-
-    /// <summary>Closes all connections for good.</summary>
-    public void End()
-    {
-        service.Pipeline.Suspend();
-        Abandon(context.Clients.All);
+        var wasHolding = _state.IsHolding;
+        _state.Enter(ServingMode.Closed);
+        if (why is { } fallback)
+            Close(context.Clients.All, fallback);
+        else
+            Abandon(context.Clients.All);
         throttle.DropClosed();
-        if (IsHolding)
+        if (wasHolding)
             _lane.Release();
-        State = HoldState.Ended;
     }
 
     private void Begin(Instant now)
     {
-        State = HoldState.Waiting;
-        service.Pipeline.Suspend();
+        _state.Enter(ServingMode.Holding);
 
         // As the next leader, this server would take a replaced connection's timeout for that of the session.
         Abandon(context.Clients.All.Where(
@@ -131,7 +100,7 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
 
     private void Resume()
     {
-        State = HoldState.None;
+        _state.Enter(ServingMode.Serving);
         _lane.Release();
         throttle.DropClosed();
         Client[] kept = [.. Open];
@@ -141,8 +110,8 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
             context.Outbox.Notices.Add(new Notice(NoticeKind.ConnectionsKept, 0, kept.Length));
     }
 
-    // Returns the number of connections that were open.
-    private int Abandon(IEnumerable<Client> clients)
+    /// <summary>As <see cref="Close"/>, without a log entry. Returns the number of those that were open.</summary>
+    public int Abandon(IEnumerable<Client> clients)
     {
         var count = 0;
         foreach (var client in clients)

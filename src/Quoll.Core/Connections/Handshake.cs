@@ -31,9 +31,11 @@ internal sealed class Handshake
         _outbox = outbox;
     }
 
-    private IChangeRoute? Route => _service.Pipeline.Route;
+    private IChangeRoute? Route => _service.State.Route;
 
-    private bool IsReadOnly => _service.Pipeline.IsReadOnly;
+    private bool IsReadOnly => _service.State.IsReadOnly;
+
+    private Instant Now => _service.State.Clock.Real;
 
     public void OnConnectRequest(Client client, ReadOnlySpan<byte> frame)
     {
@@ -50,7 +52,7 @@ internal sealed class Handshake
         }
 
         _outbox.Clients.Stats.ConnectRequests++;
-        client.HandshakeAt = _service.RealTime;
+        client.HandshakeAt = Now;
 
         // A client that does not accept a read-only server must try another one, or this one later.
         client.SentReadOnlyFlag = !reader.AtEnd;
@@ -60,7 +62,9 @@ internal sealed class Handshake
             return;
         }
 
-        if (request.LastZxidSeen > Math.Max(_database.LastProcessed.Value, _service.EpochStart.Value))
+        // Until an epoch's first change, an Apache server answers with the epoch's start, which no transaction has.
+        var epochStart = Zxid.OfEpoch(_service.State.Term.Epoch);
+        if (request.LastZxidSeen > Math.Max(_database.LastProcessed.Value, epochStart.Value))
         {
             _outbox.Notices.Add(new Notice(NoticeKind.ClientAheadOfServer, request.SessionId, request.LastZxidSeen, client.Address));
             _service.Disconnect(client);
@@ -70,7 +74,7 @@ internal sealed class Handshake
         var options = _database.Options;
         if (_admission.Options != options.Admission)
             _admission = new SessionAdmission(options.Admission);
-        if (!_admission.Admits(_service.Pipeline.Now, request.SessionId == 0, IsReadOnly || options.LocalSessions))
+        if (!_admission.Admits(Now, request.SessionId == 0, IsReadOnly || options.LocalSessions))
         {
             var refused = new Notice(NoticeKind.SessionRefused, request.SessionId, 1, client.Address);
             _outbox.Notices.Add(refused with { IsThrottled = true });
@@ -93,14 +97,14 @@ internal sealed class Handshake
     {
         var session = client.Session!;
         session.ActiveAt = client.HandshakeAt;
-        if (_service.IsOverdue(session, _service.RealTime))
+        if (_service.Gate.IsOverdue(session, Now))
         {
             _service.Disconnect(client);
             return;
         }
 
         client.State = ClientState.Open;
-        _service.TryRenew(client);
+        _service.Expiry.TryRenew(client);
         Respond(client, session.Timeout, session.Id);
     }
 
@@ -130,7 +134,7 @@ internal sealed class Handshake
     private Session Living(long sessionId, int timeout, Zxid movedAt)
     {
         var sessions = _service.Sessions.Shared;
-        var session = sessions.Find(sessionId) ?? sessions.Add(sessionId, timeout, _service.Pipeline.Now);
+        var session = sessions.Find(sessionId) ?? sessions.Add(sessionId, timeout);
         (session.Closing, session.MovedAt) = (false, movedAt);
         return session;
     }
@@ -139,7 +143,7 @@ internal sealed class Handshake
     {
         if (IsReadOnly || _database.Options.LocalSessions)
         {
-            client.Session = _service.Sessions.Local.Add(NewSessionId(), timeout, _service.Pipeline.Now);
+            client.Session = _service.Sessions.Local.Add(NewSessionId(), timeout);
             client.Session.IsLocal = true;
             _outbox.Clients.Stats.OnOperation(OpCode.CreateSession);
             client.Session.Client = client;
@@ -148,18 +152,19 @@ internal sealed class Handshake
             return;
         }
 
-        if (!_service.Pipeline.DiskHasFreeSpace)
+        if (!_service.State.DiskHasFreeSpace)
         {
             _service.Disconnect(client);
             return;
         }
 
-        var session = _service.Sessions.Shared.Add(NewSessionId(), timeout, _service.Pipeline.Now);
+        var session = _service.Sessions.Shared.Add(NewSessionId(), timeout);
         session.Owner = Session.Here;
         session.Client = client;
         client.Session = session;
         client.State = ClientState.CreatingSession;
         _service.Pipeline.SubmitCreateSession(client, session);
+        session.Requests.AddSent();
     }
 
     private long NewSessionId()
@@ -223,8 +228,8 @@ internal sealed class Handshake
         session.Timeout = timeout;
         session.Client = client;
         client.Session = session;
-        _service.Touch(session);
-        _service.Pipeline.Awaited.OnAttached(session, _service.Pipeline.Proposals);
+        _service.Sessions.Touch(session);
+        _service.Pipeline.Awaited.OnAttached(session, _service.State.Proposals);
         _outbox.Notices.Add(new Notice(NoticeKind.SessionReattached, sessionId, timeout, client.Address));
         Complete(client);
     }

@@ -30,7 +30,8 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
 
     public void Advance(Instant now)
     {
-        if (hold.HasLease(now))
+        var state = context.State;
+        if (state.HasLease(now))
         {
             EndHold();
             return;
@@ -43,14 +44,14 @@ internal sealed class LeaseGuard(ClientContext context, ElectionHold hold)
         _nextLook = now + LookEveryMs;
 
         // A role's first lease takes up to two round trips. That is no failure, so new connections wait for it.
-        var awaitsFirst = !hold.IsHolding && hold.Term.Lease is { Confirmed: null } lease && held < lease.Duration;
-        if (!HasLapsed && !hold.IsHolding && !awaitsFirst)
+        var awaitsFirst = !state.IsHolding && state.Term.Lease is { Confirmed: null } lease && held < lease.Duration;
+        if (!HasLapsed && !state.IsHolding && !awaitsFirst)
         {
-            context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseEnded, 0, hold.Term.Lease!.Duration));
+            context.Outbox.Notices.Add(new Notice(NoticeKind.LeaseEnded, 0, state.Term.Lease!.Duration));
             HasLapsed = true;
         }
 
-        if (held >= MaxHoldMs && hold.State == HoldState.Waiting)
+        if (held >= MaxHoldMs && state.Mode == ServingMode.Holding)
             hold.GiveUp(Fallback.Timeout);
         else
             hold.Close(Overdue(held, awaitsFirst), Fallback.Timeout);

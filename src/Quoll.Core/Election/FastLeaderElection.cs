@@ -59,7 +59,6 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
 
     public bool IsDeserted => State == ServerState.Leading && members.IsQuorum([.. _elsewhere.Keys]);
 
-    /// <summary>The elected server has received a better vote before it decided, and so will not lead.</summary>
     public bool HasLeaderYielded => State == ServerState.Following
         && _elsewhere.TryGetValue(_vote.Leader, out var said) && IsBetterVoteForAnother(said);
 
@@ -127,11 +126,21 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     /// <summary>
     /// Takes a leader without an election: one that the last leader has named, or the same one again.
     /// </summary>
-    public void Appoint(Vote vote)
+    public bool TryAppoint(Vote vote)
     {
         (State, _phase, _vote, _wasDeserted) = (ServerState.Looking, ElectionPhase.Decided, vote, false);
         _receivedEarly.Clear();
         _elsewhere.Clear();
+        return true;
+    }
+
+    public void Prepare(bool isNewcomer, long? sponsor) => (IsNewcomer, Sponsorship.Sponsor) = (isNewcomer, sponsor);
+
+    public void OnLeaderWatched(bool isSilent, bool asks)
+    {
+        MissesLeader = isSilent;
+        if (asks)
+            SendVote();
     }
 
     public void Avoid(long server, Instant until) => _reachable.Avoid(server, until);

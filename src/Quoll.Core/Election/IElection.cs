@@ -36,6 +36,12 @@ internal interface IElection
     /// </summary>
     bool IsDeserted { get; }
 
+    /// <summary>The elected server has received a better vote before it decided, and so will not lead.</summary>
+    bool HasLeaderYielded => false;
+
+    /// <summary>The server that has named the elected leader, if that leads under other voters.</summary>
+    long? JoinedThrough => null;
+
     /// <summary>The end of a server's history at the time at which it began to look for a leader; null if it is not known.</summary>
     Vote? HistoryOf(long server);
 
@@ -64,4 +70,20 @@ internal interface IElection
     void RaiseEpoch(long epoch);
 
     void Advance(Instant now);
+
+    /// <summary>Takes a leader that was named, without a vote. False if this algorithm cannot.</summary>
+    bool TryAppoint(Vote vote) => false;
+
+    /// <summary>Before <see cref="Look"/>: whether this server is new, and whose leader it must join, if any.</summary>
+    void Prepare(bool isNewcomer, long? sponsor) { }
+
+    /// <summary>Tells whether the leader is silent, and may ask the other voters whether they hear from it.</summary>
+    void OnLeaderWatched(bool isSilent, bool asks) { }
+
+    // Each algorithm receives only its own kind of message.
+    void OnNotification(long from, in Notification received) => throw new NotSupportedException();
+
+    void OnReachable(long server, bool reachable) => throw new NotSupportedException();
+
+    void OnDatagram(ReadOnlySpan<byte> bytes, object sender) => throw new NotSupportedException();
 }

@@ -33,7 +33,7 @@ internal sealed class ContainerReaper(Database database, LeaderRoute route)
         var interval = options.ContainerMaxPerMinute <= 0 ? 0 : 60_000 / options.ContainerMaxPerMinute;
         for (var budget = 100; budget > 0 && now >= _nextRemoval && _candidates.TryDequeue(out var path); budget--)
         {
-            route.DeleteContainer(path, wallClock);
+            route.DeleteContainer(path);
             _nextRemoval += interval;
         }
     }

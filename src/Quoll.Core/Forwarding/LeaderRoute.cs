@@ -1,7 +1,7 @@
 using Quoll.Core.Access;
 using Quoll.Core.Clients;
+using Quoll.Core.Connections;
 using Quoll.Core.Requests;
-using Quoll.Core.Tree;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -12,23 +12,31 @@ namespace Quoll.Core.Forwarding;
 /// <summary>The route on the leader: checks a change against the tree as it will be, and proposes it.</summary>
 internal sealed class LeaderRoute : IChangeRoute
 {
-    private readonly Leader _leader;
+    private readonly ClientService _service;
+    private readonly IProposer _leader;
+    private readonly ContainerReaper _reaper;
     private readonly PendingChanges _pending;
     private readonly Prep _prep;
     private readonly SequencePrep _sequences;
 
-    public LeaderRoute(Database database, Leader leader, AccessControl access, Outbox outbox)
+    public LeaderRoute(ClientService service, IProposer leader, Zxid? aloneAfter)
     {
+        var (database, outbox) = (service.Database, service.Context.Outbox);
+        _service = service;
         _leader = leader;
+        Leader = leader as Leader;
         _pending = new PendingChanges(database.Tree, database.Options);
-        Reconfig = new ReconfigPrep(leader.Members, database.Options, leader.HasQuorumOf);
-        _prep = new Prep(database, access, _pending, outbox.Notices)
+        Reconfig = new ReconfigPrep(Leader?.Members, database.Options, next => Leader?.HasQuorumOf(next) == true);
+        _prep = new Prep(database, new AccessControl(database.Options), _pending, outbox.Notices)
         {
             Reconfig = Reconfig,
             Work = outbox.Clients.Work,
         };
         _sequences = new SequencePrep(database, _pending);
-        Syncs = leader.IsAlone ? null : new LeaderSyncs(leader);
+        _reaper = new ContainerReaper(database, this);
+        Syncs = Leader is null ? null : new LeaderSyncs(Leader);
+        Moves = new SessionMoves(service, this, leader);
+        LoneRun = aloneAfter is { } after ? new LoneRunMark(service, this, after) : null;
     }
 
     public ReconfigPrep Reconfig { get; }
@@ -36,59 +44,67 @@ internal sealed class LeaderRoute : IChangeRoute
     /// <summary>Syncs that wait for a quorum; null on a standalone server.</summary>
     public LeaderSyncs? Syncs { get; }
 
-    /// <summary>Called when a sync is confirmed. The client is answered once the transaction is applied.</summary>
-    public required Action<Zxid, Client> OnSynced { get; init; }
-
-    public required SessionMoves Moves { get; init; }
+    public SessionMoves Moves { get; }
 
     /// <summary>Null unless this is a member of an ensemble that runs without other voters.</summary>
-    public LoneRunMark? LoneRun { get; init; }
+    public LoneRunMark? LoneRun { get; }
 
-    public Leader Leader => _leader;
+    /// <summary>Null on a standalone server.</summary>
+    public Leader? Leader { get; }
 
     /// <summary>The transaction that was proposed last.</summary>
     public Zxid Newest => _leader.Proposals.Last;
 
-    public long Bytes => _leader.Proposals.Bytes;
+    public bool IsHandingOver => Leader?.Handover is not null;
 
-    public long Change(in ClientRequest change, long wallClock) =>
-        Change(change.Op, change.Body, change.Client.SessionId, change.Identities, change.Xid, wallClock);
+    public bool DelaysHandshakes => LoneRun is { IsAwaited: true };
 
-    public long Change(OpCode op, ReadOnlySpan<byte> body, long session, ProvedIdentity[] identities, int xid, long wallClock) =>
-        Propose(_prep.Prepare(op, body, Context(session, xid, identities, wallClock), out _));
+    /// <summary>Proposes what the passing of time requires.</summary>
+    public void Advance()
+    {
+        LoneRun?.ProposeIfDue();
+        if (_service.State is { DiskHasFreeSpace: true, Clock: var clock })
+            _reaper.Advance(clock.Real, clock.Wall);
+    }
 
-    public long CreateSession(Session session, long wallClock) =>
-        Propose(_prep.PrepareCreateSession(session.Timeout, Context(session.Id, 0, [], wallClock)));
+    public long Change(in ClientRequest change) =>
+        Change(change.Op, change.Body, change.Client.SessionId, change.Identities, change.Xid);
+
+    public long Change(OpCode op, ReadOnlySpan<byte> body, long session, ProvedIdentity[] identities, int xid) =>
+        Propose(_prep.Prepare(op, body, Context(session, xid, identities), out _));
+
+    public long CreateSession(Session session) =>
+        Propose(_prep.PrepareCreateSession(session.Timeout, Context(session.Id, 0, [])));
 
     /// <summary>Records a session's longest timeout. A second createSession does that on all kinds of server.</summary>
-    public void LogTimeout(Session session, long wallClock) => Propose(
-        _prep.PrepareCreateSession(session.LongestTimeout, Context(session.Id, ReservedXid.Move, [], wallClock)));
+    public void LogTimeout(Session session) => Propose(
+        _prep.PrepareCreateSession(session.LongestTimeout, Context(session.Id, ReservedXid.Move, [])));
 
-    public long CloseSession(Session session, int xid, long wallClock)
+    public long CloseSession(Session session, int xid)
     {
         session.Closing = true;
         LoneRun?.BeforeClose(session.Id);
-        return Propose(_prep.PrepareCloseSession(Context(session.Id, xid, [], wallClock)));
+        return Propose(_prep.PrepareCloseSession(Context(session.Id, xid, [])));
     }
 
     /// <summary>Proposes an error for a refused request of another server, which waits for a transaction.</summary>
-    public void Refuse(ErrorCode error, long session, int xid, long wallClock) =>
-        Propose(_prep.PrepareError(error, Context(session, xid, [], wallClock)));
+    public void Refuse(ErrorCode error, long session, int xid) =>
+        Propose(_prep.PrepareError(error, Context(session, xid, [])));
 
     /// <summary>Deletes a container or TTL node if it is still empty.</summary>
-    public long DeleteContainer(ReadOnlySpan<byte> path, long wallClock)
+    public long DeleteContainer(ReadOnlySpan<byte> path)
     {
         var bytes = new System.Buffers.ArrayBufferWriter<byte>();
         var writer = new JuteWriter(bytes);
         writer.Write(new PathRequest(path));
         writer.Commit();
-        return Propose(_prep.Prepare(OpCode.DeleteContainer, bytes.WrittenSpan, Context(0, 0, [], wallClock), out _));
+        return Propose(_prep.Prepare(OpCode.DeleteContainer, bytes.WrittenSpan, Context(0, 0, []), out _));
     }
 
     /// <summary>Raises the number of a znode's next sequential child. Afterwards, <see cref="Newest"/> includes the change.</summary>
-    public ErrorCode RaiseSequence(string parent, int next, long wallClock)
+    public ErrorCode RaiseSequence(string parent, int next)
     {
-        var error = _sequences.Prepare(parent, next, Context(0, 0, [], wallClock), out var txn);
+        var error = _sequences.Prepare(parent, next, Context(0, 0, []), out var txn);
         if (!txn.IsEmpty)
             Propose(txn);
         return error;
@@ -108,10 +124,10 @@ internal sealed class LeaderRoute : IChangeRoute
     public void OnApplied(long zxid) => _pending.OnApplied(zxid);
 
     // A separate method, so that a standalone server allocates no closure.
-    private void Await(LeaderSyncs syncs, Client client) => syncs.Add(after => OnSynced(after, client));
+    private void Await(LeaderSyncs syncs, Client client) => syncs.Add(after => _service.Pipeline.OnSync(after, client));
 
-    private WriteContext Context(long session, int xid, ProvedIdentity[] identities, long wallClock) =>
-        new(session, xid, identities, _leader.NextZxid.Value, wallClock);
+    private WriteContext Context(long session, int xid, ProvedIdentity[] identities) =>
+        new(session, xid, identities, _leader.NextZxid.Value, _service.State.Clock.Wall);
 
     private long Propose(ReadOnlySpan<byte> txn)
     {

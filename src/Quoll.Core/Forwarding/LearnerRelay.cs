@@ -13,15 +13,15 @@ namespace Quoll.Core.Forwarding;
 /// On a learner: relays requests and answers between the leader and this server's clients and observers. The leader sees them all as one
 /// learner's.
 /// </summary>
-internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRequests, ILeaderReplies
+internal sealed class LearnerRelay(Func<ClientService> service, PeerLane peers) : ILearnerRequests, ILeaderReplies
 {
     private static readonly Zxid NoZxid = new(-1);
     private readonly LaneBuffer _touched = new();
 
-    /// <summary>The route to the leader; null before this server first follows one.</summary>
-    public LearnerRoute? Route { get; set; }
+    private ClientService Service => service();
 
-    private ClientService Service => replica.Service!;
+    // Observers send requests, and the leader answers, only while this server serves.
+    private LearnerRoute Route => (LearnerRoute)Service.State.Route!;
 
     public bool OnRequest(LearnerHandler learner, scoped in QuorumPacket packet)
     {
@@ -32,21 +32,21 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
         var session = Service.Sessions.Shared.Find(header.SessionId);
         if ((OpCode)header.Type == OpCode.Sync)
         {
-            Route!.RelaySync(learner, packet);
+            Route.RelaySync(learner, packet);
         }
         else if (session?.Owner is { } owner && owner != learner)
         {
-            Route!.RelayRefusable(header);
+            Route.RelayRefusable(header);
         }
         else if (LacksExtensions(learner) && MultiRequest.UsesExtensions((OpCode)header.Type, reader.Rest))
         {
-            Route!.RelayMalformed(header);
+            Route.RelayMalformed(header);
         }
         else
         {
             if ((OpCode)header.Type == OpCode.CreateSession && reader.ReadInt() is var timeout && session is null)
-                OnCreating(learner, Service.Sessions.Shared.Add(header.SessionId, timeout, replica.Now));
-            Route!.Relay(packet);
+                OnCreating(learner, Service.Sessions.Shared.Add(header.SessionId, timeout));
+            Route.Relay(packet);
         }
 
         return !reader.Malformed;
@@ -63,7 +63,7 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
         // refused.
         if (Service.Track(asked.SessionId, asked.Timeout) is { } session)
             Take(session, learner);
-        Route!.RelayRevalidation(learner, packet, asked);
+        Route.RelayRevalidation(learner, packet, asked);
         return true;
     }
 
@@ -75,7 +75,7 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
         var reader = new JuteReader(packet.Data.Span);
         var id = reader.ReadLong();
         var lives = reader.ReadBool();
-        if (reader.Malformed || Route!.TakeRevalidated(id) is not { } asked)
+        if (reader.Malformed || Route.TakeRevalidated(id) is not { } asked)
             return;
         if (asked.Client is { } client)
         {
@@ -86,9 +86,9 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
         peers.Send(asked.Observer!.Link, PacketType.Revalidate, NoZxid, packet.Data);
         if (!lives)
             return;
-        var session = Service.Sessions.Shared.Find(id) ?? Service.Sessions.Shared.Add(id, asked.Timeout, replica.Now);
+        var session = Service.Sessions.Shared.Find(id) ?? Service.Sessions.Shared.Add(id, asked.Timeout);
         session.Timeout = asked.Timeout;
-        Service.TouchAt(asked.Observer, session);
+        Service.Expiry.TouchAt(asked.Observer, session);
 
         // Unless another client has reconnected with the session since: then the session is that client's.
         if (!Route.Asks(id))
@@ -97,8 +97,8 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
 
     public void OnSync()
     {
-        replica.ApplyCommitted();
-        if (!Route!.TryTakeSync(out var sync))
+        Service.ApplyCommitted();
+        if (!Route.TryTakeSync(out var sync))
             return;
         if (sync.Client is { } client)
             Service.Pipeline.OnSync(Route.Committed, client);
@@ -109,7 +109,7 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
     public ReadOnlySpan<byte> TakeTouched()
     {
         _touched.Clear();
-        Service.TouchUnread(replica.Clients.All);
+        Service.Expiry.RenewUnread();
         var writer = new JuteWriter(_touched);
         foreach (var session in ((TouchedSessions)Service.Sessions.Shared).TakeTouched())
             writer.Write(new SessionTimeout(session.Id, session.Timeout));
@@ -119,12 +119,12 @@ internal sealed class LearnerRelay(Replica replica, PeerLane peers) : ILearnerRe
 
     // The leader takes them from this server, but the observer could not answer its client from the transaction.
     private bool LacksExtensions(LearnerHandler observer) =>
-        replica.Database.Features is not null && !observer.HasExtensions;
+        Service.Database.Features is not null && !observer.HasExtensions;
 
     private void OnCreating(LearnerHandler learner, Session session)
     {
         session.Owner = learner;
-        Service.TouchAt(learner, session);
+        Service.Expiry.TouchAt(learner, session);
     }
 
     private void Take(Session session, LearnerHandler learner)

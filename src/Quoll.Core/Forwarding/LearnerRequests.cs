@@ -10,14 +10,15 @@ using Quoll.Protocol.Records;
 namespace Quoll.Core.Forwarding;
 
 /// <summary>On a leader: handles the requests that learners forward.</summary>
-internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptions options) : ILearnerRequests
+internal sealed class LearnerRequests(Func<ClientService> service, PeerLane peers, PeerOptions options)
+    : ILearnerRequests
 {
     private static readonly Zxid NoZxid = new(-1);
 
-    // Learners send requests only while the leader serves.
-    private ClientService Service => replica.Service!;
+    private ClientService Service => service();
 
-    private LeaderRoute Route => replica.Leading!;
+    // Learners send requests only while the leader serves.
+    private LeaderRoute Route => (LeaderRoute)Service.State.Route!;
 
     public bool OnRequest(LearnerHandler learner, scoped in QuorumPacket packet)
     {
@@ -55,7 +56,7 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
     }
 
     public bool OnTouched(LearnerHandler learner, ReadOnlySpan<byte> sessions) =>
-        replica.Leading is null || Touch(learner, sessions, Service);
+        !Service.State.Serves || Touch(learner, sessions, Service);
 
     /// <summary>Renews the sessions that a learner reports as active. False if the packet is malformed.</summary>
     internal static bool Touch(LearnerHandler learner, ReadOnlySpan<byte> sessions, ClientService service)
@@ -67,7 +68,7 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
             if (reader.Malformed)
                 return false;
             if (service.Track(touched.SessionId, touched.Timeout) is { } session)
-                service.TouchAt(learner, session);
+                service.Expiry.TouchAt(learner, session);
         }
 
         return true;
@@ -76,22 +77,21 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
     private void OnCreateSession(LearnerHandler learner, long id, int timeout)
     {
         var sessions = Service.Sessions.Shared;
-        var session = sessions.Find(id) ?? sessions.Add(id, timeout, Service.Pipeline.Now);
+        var session = sessions.Find(id) ?? sessions.Add(id, timeout);
         session.Owner = learner;
-        Service.TouchAt(learner, session);
-        Route.CreateSession(session, Service.Pipeline.WallClock);
+        Service.Expiry.TouchAt(learner, session);
+        Route.CreateSession(session);
     }
 
     // Every request becomes a transaction, even a refused one: the learner waits for it.
     private void OnChange(LearnerHandler learner, in ForwardedHeader header, ReadOnlySpan<byte> body, JuteVector<Id> authInfo)
     {
-        var wallClock = Service.Pipeline.WallClock;
         var (op, session) = ((OpCode)header.Type, Service.Sessions.Shared.Find(header.SessionId));
 
         // Such a learner could not answer its client from the transaction.
         if (options.ClickHouseExtensions && !learner.HasExtensions && MultiRequest.UsesExtensions(op, body))
         {
-            Route.Refuse(ErrorCode.MarshallingError, header.SessionId, header.Cxid, wallClock);
+            Route.Refuse(ErrorCode.MarshallingError, header.SessionId, header.Cxid);
             return;
         }
 
@@ -99,30 +99,30 @@ internal sealed class LearnerRequests(Replica replica, PeerLane peers, PeerOptio
         // nothing would delete the znode.
         if (session is null && IsLocalElsewhere(header) && !EphemeralChange.IsOne(op, body))
         {
-            Route.Change(op, body, header.SessionId, ForwardedIdentities.Read(authInfo).List, header.Cxid, wallClock);
+            Route.Change(op, body, header.SessionId, ForwardedIdentities.Read(authInfo).List, header.Cxid);
             return;
         }
 
         if (session is null or { Closing: true })
         {
-            Route.Refuse(ErrorCode.SessionExpired, header.SessionId, header.Cxid, wallClock);
+            Route.Refuse(ErrorCode.SessionExpired, header.SessionId, header.Cxid);
             return;
         }
 
         if (session.Owner is not null && session.Owner != learner)
         {
-            Route.Refuse(ErrorCode.SessionMoved, header.SessionId, header.Cxid, wallClock);
+            Route.Refuse(ErrorCode.SessionMoved, header.SessionId, header.Cxid);
             return;
         }
 
         session.Owner = learner;
-        Service.Sessions.Touch(session, Service.Pipeline.Now);
+        Service.Sessions.Touch(session);
         if (op == OpCode.CloseSession)
-            Route.CloseSession(session, header.Cxid, wallClock);
+            Route.CloseSession(session, header.Cxid);
         else if (IsChange(op))
-            Route.Change(op, body, header.SessionId, IdentitiesOf(session, authInfo), header.Cxid, wallClock);
+            Route.Change(op, body, header.SessionId, IdentitiesOf(session, authInfo), header.Cxid);
         else
-            Route.Refuse(ErrorCode.Unimplemented, header.SessionId, header.Cxid, wallClock);
+            Route.Refuse(ErrorCode.Unimplemented, header.SessionId, header.Cxid);
     }
 
     // An unknown session may be local to another server. Its id then names that server.

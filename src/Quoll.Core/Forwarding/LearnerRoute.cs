@@ -26,20 +26,18 @@ internal sealed class LearnerRoute(Learner learner, PeerLane peers, Membership m
     private readonly Queue<PendingSync> _syncs = new();
     private readonly Dictionary<long, Queue<PendingRevalidation>> _revalidations = [];
 
-    public long Bytes => learner.Proposals.Bytes;
-
     public ReconfigPrep Reconfig { get; } = new(members, options, _ => true);
 
     /// <summary>The newest transaction that the leader has reported as committed.</summary>
     public Zxid Committed => learner.Proposals.Committed;
 
-    public long Change(in ClientRequest change, long wallClock)
+    public long Change(in ClientRequest change)
     {
         Forward(change.Client.SessionId, change.Xid, change.Op, change.Body, change.Identities);
         return 0;
     }
 
-    public long CreateSession(Session session, long wallClock)
+    public long CreateSession(Session session)
     {
         Span<byte> timeout = stackalloc byte[4];
         System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(timeout, session.Timeout);
@@ -47,7 +45,7 @@ internal sealed class LearnerRoute(Learner learner, PeerLane peers, Membership m
         return 0;
     }
 
-    public long CloseSession(Session session, int xid, long wallClock)
+    public long CloseSession(Session session, int xid)
     {
         session.Closing = true;
         Forward(session.Id, xid, OpCode.CloseSession, default, []);

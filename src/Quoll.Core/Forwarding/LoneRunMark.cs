@@ -1,3 +1,4 @@
+using Quoll.Core.Connections;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 
@@ -8,11 +9,12 @@ namespace Quoll.Core.Forwarding;
 /// ephemeral znode is gone, because the client may then hold its lock. Reads are not logged, so the server first logs a
 /// mark: a transaction that changes nothing, but counts as a write.
 /// </summary>
-/// <param name="replica">The server, which leads.</param>
+/// <param name="service">The clients and their data.</param>
+/// <param name="route">Proposes the mark.</param>
 /// <param name="after">The last transaction before the run.</param>
-internal sealed class LoneRunMark(Replica replica, Zxid after)
+internal sealed class LoneRunMark(ClientService service, LeaderRoute route, Zxid after)
 {
-    private State _state = replica.Database.LastEphemeralsEnded > after ? State.Deleted : State.NothingDeleted;
+    private State _state = service.Database.LastEphemeralsEnded > after ? State.Deleted : State.NothingDeleted;
 
     private enum State
     {
@@ -22,12 +24,12 @@ internal sealed class LoneRunMark(Replica replica, Zxid after)
     }
 
     /// <summary>True while new connections must wait, because the mark is needed and is not on disk yet.</summary>
-    public bool IsAwaited => _state != State.NothingDeleted && replica.Database.LastWrite <= after;
+    public bool IsAwaited => _state != State.NothingDeleted && service.Database.LastWrite <= after;
 
     /// <summary>Called before a session's end is proposed, so that the mark is on disk before its events.</summary>
     public void BeforeClose(long session)
     {
-        if (_state == State.NothingDeleted && replica.Database.Tree.Owned.CountOf(session) > 0)
+        if (_state == State.NothingDeleted && service.Database.Tree.Owned.CountOf(session) > 0)
             _state = State.Deleted;
         ProposeIfDue();
     }
@@ -35,14 +37,14 @@ internal sealed class LoneRunMark(Replica replica, Zxid after)
     /// <summary>Proposes the mark if a client of this server or of a learner could see a deletion.</summary>
     public void ProposeIfDue()
     {
-        if (_state != State.Deleted || !IsAwaited || replica.Leading is not { Leader.Ended: null } route)
+        if (_state != State.Deleted || !IsAwaited || route.Leader?.Ended is not null)
             return;
-        if (replica.Clients.Count == 0 && !HasActiveLearner(route.Leader))
+        if (service.Context.Clients.Count == 0 && !HasActiveLearner(route.Leader))
             return;
         _state = State.Proposed;
-        route.Refuse(ErrorCode.SessionMoved, session: 0, ReservedXid.Move, replica.WallClock);
+        route.Refuse(ErrorCode.SessionMoved, session: 0, ReservedXid.Move);
     }
 
-    private static bool HasActiveLearner(Leader leader) =>
-        !leader.IsAlone && leader.Learners.Exists(learner => learner.State == HandlerState.Active);
+    private static bool HasActiveLearner(Leader? leader) =>
+        leader is not null && leader.Learners.Exists(learner => learner.State == HandlerState.Active);
 }

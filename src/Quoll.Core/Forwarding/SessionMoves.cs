@@ -12,13 +12,11 @@ namespace Quoll.Core.Forwarding;
 /// from any later leader, and does not send that connection's changes again. A leader with leases also logs a longer
 /// timeout before it grants it, so that its successors honour that.
 /// </summary>
-internal sealed class SessionMoves(Replica replica, Leader leader)
+internal sealed class SessionMoves(ClientService service, LeaderRoute route, IProposer leader)
 {
     private int _waitingAnswers;
 
-    private ClientService Service => replica.Service!;
-
-    private LeaderRoute Route => replica.Leading!;
+    private bool LogsMoves => leader.Term.MovesLoggedSince is not null;
 
     /// <summary>Resumes a session for a client of this server. False if the caller can answer at once.</summary>
     public bool TryResume(Client client, long id, int timeout)
@@ -26,12 +24,12 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
         if (!AwaitsCommit(id, timeout) || Move(id, timeout, Session.Here) is not { } session)
             return false;
         var move = session.MovedAt;
-        Route.Syncs!.AddAfterCommit(Awaited(session), () =>
+        route.Syncs!.AddAfterCommit(Awaited(session), () =>
         {
             if (session.MovedAt != move || session.Owner != Session.Here)
-                Service.Disconnect(client);
+                service.Disconnect(client);
             else
-                Service.OnRevalidated(client, id, timeout, session.Closing ? null : move);
+                service.OnRevalidated(client, id, timeout, session.Closing ? null : move);
         });
         return true;
     }
@@ -47,7 +45,7 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
         var session = Move(id, timeout, learner);
         _waitingAnswers++;
         if (waits)
-            Route.Syncs!.AddOfLearnerAfterCommit(Awaited(session), Answer);
+            route.Syncs!.AddOfLearnerAfterCommit(Awaited(session), Answer);
         else
             Answer();
 
@@ -56,15 +54,15 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
             _waitingAnswers--;
             var lives = session is { Closing: false };
             if (lives)
-                Service.TouchAt(learner, session!);
+                service.Expiry.TouchAt(learner, session!);
             answer(lives);
         }
     }
 
-    private bool AwaitsCommit(long id, int timeout) => leader.LogsMoves
-        || (leader.Lease is not null && Service.Sessions.Shared.Find(id) is { } session && IsNew(session, timeout));
+    private bool AwaitsCommit(long id, int timeout) => LogsMoves
+        || (leader.Term.Lease is not null && service.Sessions.Shared.Find(id) is { } session && IsNew(session, timeout));
 
-    private Zxid Awaited(Session? session) => leader.LogsMoves && session is not null ? session.MovedAt : Route.Newest;
+    private Zxid Awaited(Session? session) => LogsMoves && session is not null ? session.MovedAt : route.Newest;
 
     // With slow disks, a client gives up before its move is committed. If each attempt logged another, none would ever
     // be answered. A follower of Apache's needs its answers in order for its observers, and so gets a new move.
@@ -74,27 +72,27 @@ internal sealed class SessionMoves(Replica replica, Leader leader)
     private bool IsNew(Session session, int timeout) => timeout != session.Timeout || timeout > LoggedTimeout(session);
 
     private int LoggedTimeout(Session session) =>
-        replica.Database.Sessions.GetValueOrDefault(session.Id, session.Timeout);
+        service.Database.Sessions.GetValueOrDefault(session.Id, session.Timeout);
 
     // Returns null if the session has ended.
     private Session? Move(long id, int timeout, object owner)
     {
-        if (Service.Sessions.Shared.Find(id) is not { Closing: false } session)
+        if (service.Sessions.Shared.Find(id) is not { Closing: false } session)
             return null;
 
         // Ending the old connection proposes the changes that it still holds.
         if (session.Client is { } old)
-            Service.DisconnectReplaced(old);
+            service.DisconnectReplaced(old);
         session.LongestTimeout = Math.Max(session.LongestTimeout, timeout);
         var sharesMove = SharesMove(session, timeout, owner);
-        if (!sharesMove && leader.Lease is not null && timeout > LoggedTimeout(session))
-            Route.LogTimeout(session, replica.WallClock);
+        if (!sharesMove && leader.Term.Lease is not null && timeout > LoggedTimeout(session))
+            route.LogTimeout(session);
         (session.Owner, session.Timeout) = (owner, timeout);
-        Service.Sessions.Shared.TouchWithLongestTimeout(session, replica.Now);
-        if (!sharesMove && leader.LogsMoves)
+        service.Sessions.Shared.TouchWithLongestTimeout(session);
+        if (!sharesMove && LogsMoves)
         {
-            Route.Refuse(ErrorCode.SessionMoved, id, ReservedXid.Move, replica.WallClock);
-            session.MovedAt = Route.Newest;
+            route.Refuse(ErrorCode.SessionMoved, id, ReservedXid.Move);
+            session.MovedAt = route.Newest;
         }
 
         return session;

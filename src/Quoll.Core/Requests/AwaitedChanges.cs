@@ -34,7 +34,7 @@ internal sealed class AwaitedChanges(Database database)
 
         if (newest is not { } after)
             return;
-        session.Requests.OnBegun();
+        session.Requests.AddSentAhead();
         _queue.Enqueue((session.Client!, false), (after, _place++));
     }
 
@@ -46,7 +46,7 @@ internal sealed class AwaitedChanges(Database database)
         _queue.Dequeue();
         var requests = awaited.Client.Session!.Requests;
         if (!awaited.IsSync)
-            requests.OnDone();
+            requests.OnChangeDone();
         else if (awaited.Client.State != ClientState.Closed)
             requests.OnSyncDone();
         return requests;

@@ -8,22 +8,24 @@ namespace Quoll.Core.Requests;
 /// </summary>
 internal interface IChangeRoute
 {
-    /// <summary>Size of the transactions that are not applied yet.</summary>
-    long Bytes { get; }
+    /// <summary>This server leads, and is ending its epoch on purpose.</summary>
+    bool IsHandingOver => false;
+
+    /// <summary>New connections must wait until a transaction is on disk.</summary>
+    bool DelaysHandshakes => false;
 
     /// <summary>Checks requests for another ensemble configuration.</summary>
     ReconfigPrep Reconfig { get; }
 
     /// <summary>Returns the transaction's zxid, or 0 if it is not known yet.</summary>
-    long Change(in ClientRequest change, long wallClock);
+    long Change(in ClientRequest change);
 
-    long CreateSession(Session session, long wallClock);
+    long CreateSession(Session session);
 
     /// <summary>Ends a session.</summary>
     /// <param name="session">The session.</param>
     /// <param name="xid">The xid of the client's request, or 0.</param>
-    /// <param name="wallClock">The transaction's time.</param>
-    long CloseSession(Session session, int xid, long wallClock);
+    long CloseSession(Session session, int xid);
 
     /// <summary>Begins a sync. False if this server can answer it at once, without the leader or a quorum.</summary>
     bool TrySync(Client client, int xid, ReadOnlySpan<byte> body);

@@ -9,9 +9,6 @@ namespace Quoll.Core.Requests;
 internal sealed class LocalAnswers(
     Database database, Reads reads, Refusals refusals, AuditTrail? audit, ClientLane lane, ISessionEvents events)
 {
-    /// <summary>There is no leader, so that syncs are refused, too.</summary>
-    public bool IsReadOnly { get; init; }
-
     public void Answer(in ClientRequest read, Instant arrival, Instant now)
     {
         var session = read.Client.Session!;
@@ -25,7 +22,7 @@ internal sealed class LocalAnswers(
             return;
         }
 
-        if (Operations.IsChange(read.Op) || (IsReadOnly && read.Op == OpCode.Sync))
+        if (Operations.IsChange(read.Op) || (refusals.IsReadOnly && read.Op == OpCode.Sync))
         {
             var error = refusals.Why(session, read);
             Refuse(read, error);

@@ -13,6 +13,9 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
     private readonly Queue<SessionRequests> _queue = new();
     private SessionRequests? _called;
 
+    /// <summary>The sessions that wait.</summary>
+    public int Count => _queue.Count;
+
     public bool IsAwaited => _queue.Count > 0;
 
     /// <summary>True if the server may answer the request now. Otherwise its session is in the queue.</summary>
@@ -41,7 +44,7 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
         _called = null;
         if (!_queue.TryPeek(out var first) || lane.IsFull)
             return null;
-        if (first.Waiting.TryPeek(out var read) && !FitsNow(read))
+        if (first.TryPeek(out var read) && !FitsNow(read))
             return null;
         first.AwaitsBudget = false;
         return _called = _queue.Dequeue();

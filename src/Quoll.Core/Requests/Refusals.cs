@@ -6,18 +6,10 @@ using Quoll.Protocol;
 namespace Quoll.Core.Requests;
 
 /// <summary>Decides which changes this server refuses by itself. The leader receives all others.</summary>
-/// <param name="database">The data, with the permissions.</param>
-/// <param name="access">Checks them.</param>
-/// <param name="reconfig">
-/// Checks requests for another ensemble configuration; null without a leader, when all changes are refused.
-/// </param>
-internal sealed class Refusals(Database database, AccessControl access, ReconfigPrep? reconfig)
+internal sealed class Refusals(Database database, AccessControl access, ServingState state)
 {
-    /// <summary>That of the current role.</summary>
-    public ReconfigPrep? Reconfig { get; set; } = reconfig;
-
-    /// <summary>False while the disk is full: the server refuses changes and still answers reads.</summary>
-    public bool DiskHasFreeSpace { get; set; } = true;
+    /// <summary>There is no leader, so that syncs are refused, too.</summary>
+    public bool IsReadOnly => state.IsReadOnly;
 
     /// <summary>
     /// False for requests that this server answers itself, in order with reads: refused changes, and closing a local session.
@@ -32,9 +24,9 @@ internal sealed class Refusals(Database database, AccessControl access, Reconfig
         : ErrorCode.SystemError;
 
     private ErrorCode ErrorFor(Session session, OpCode op, ReadOnlySpan<byte> body) =>
-        Reconfig is null ? ErrorCode.NotReadOnly
+        state.Route is not { } route ? ErrorCode.NotReadOnly
         : session.IsLocal && !database.Options.UpgradesLocalSessions && EphemeralChange.IsOne(op, body) ? ErrorCode.EphemeralOnLocalSession
-        : !DiskHasFreeSpace && op != OpCode.CloseSession ? ErrorCode.SystemError
-        : op == OpCode.Reconfig ? Reconfig.RefusalOf(body, database, access, session.Client?.Identities ?? [])
+        : !state.DiskHasFreeSpace && op != OpCode.CloseSession ? ErrorCode.SystemError
+        : op == OpCode.Reconfig ? route.Reconfig.RefusalOf(body, database, access, session.Client?.Identities ?? [])
         : ErrorCode.Ok;
 }

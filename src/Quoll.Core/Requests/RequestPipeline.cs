@@ -17,6 +17,7 @@ namespace Quoll.Core.Requests;
 internal sealed class RequestPipeline
 {
     private readonly Database _database;
+    private readonly ServingState _state;
     private readonly Outbox _outbox;
     private readonly ISessionEvents _events;
     private readonly Reads _reads;
@@ -28,23 +29,13 @@ internal sealed class RequestPipeline
     private readonly Queue<SessionRequests> _ready = new();
     private readonly Backlog _backlog = new();
     private PendingWrites _writes = new();
-    private Proposals _proposals;
-    private IChangeRoute? _route;
 
-    /// <param name="database">The database to read, and to apply transactions to.</param>
-    /// <param name="proposals">The transactions under way.</param>
-    /// <param name="route">The route of changes to the leader; null if there is none.</param>
-    /// <param name="watches">The watches of this server's clients.</param>
-    /// <param name="outbox">Receives the replies.</param>
-    /// <param name="events">Receives what happens to sessions.</param>
     public RequestPipeline(
-        Database database, Proposals proposals, IChangeRoute? route, WatchManager watches, Outbox outbox,
-        ISessionEvents events)
+        Database database, ServingState state, WatchManager watches, Outbox outbox, ISessionEvents events)
     {
         _events = events;
         _database = database;
-        _proposals = proposals;
-        _route = route;
+        _state = state;
         _outbox = outbox;
         Watches = watches;
         Stats.Namespaces = database.Tree.Namespaces;
@@ -55,11 +46,8 @@ internal sealed class RequestPipeline
         _reads = new Reads(database, watches.Access, watches, outbox.Clients);
         Admission = new ReadAdmission(database, _reads.Sizes, outbox.Clients);
         _replies = new Replies(outbox.Clients);
-        _refusals = new Refusals(database, watches.Access, route?.Reconfig);
-        _answers = new LocalAnswers(database, _reads, _refusals, _audit, outbox.Clients, events)
-        {
-            IsReadOnly = IsReadOnly,
-        };
+        _refusals = new Refusals(database, watches.Access, state);
+        _answers = new LocalAnswers(database, _reads, _refusals, _audit, outbox.Clients, events);
     }
 
     public WatchManager Watches { get; }
@@ -75,57 +63,26 @@ internal sealed class RequestPipeline
     /// <summary>The sessions that this server tracks.</summary>
     public required ServedSessions Sessions { get; init; }
 
-    public Instant Now { get; set; }
-
-    public long WallClock { get; set; }
-
-    /// <summary>False before the server serves: a learner must have applied its history when it begins to.</summary>
-    public bool CountsAppliedWork { get; set; }
-
-    /// <inheritdoc cref="Refusals.DiskHasFreeSpace"/>
-    public bool DiskHasFreeSpace
-    {
-        get => _refusals.DiskHasFreeSpace;
-        set => _refusals.DiskHasFreeSpace = value;
-    }
-
-    /// <summary>
-    /// The role has ended: the server applies transactions, but submits nothing until <see cref="Resume"/>.
-    /// </summary>
-    public bool IsSuspended { get; private set; }
-
-    /// <summary>The transactions under way in the current role.</summary>
-    public Proposals Proposals => _proposals;
-
-    /// <summary>Null if there is no leader.</summary>
-    public IChangeRoute? Route => _route;
-
-    /// <summary>There is no leader: clients can only read.</summary>
-    public bool IsReadOnly => _route is null;
-
     /// <summary>Requests received and not yet answered.</summary>
     public int Outstanding => _writes.Count + _backlog.Count;
 
     /// <summary>Changes not yet applied.</summary>
     public int ChangesUnderWay => _writes.Count;
 
-    public long OutstandingBytes => (_route?.Bytes ?? 0) + _backlog.Bytes + _writes.Bytes;
+    public long OutstandingBytes => Proposals.Bytes + _backlog.Bytes + _writes.Bytes;
 
     /// <summary>The client lane was full before everything committed was applied and answered.</summary>
-    public bool HasMore => _ready.Count > 0 || _proposals.TryPeekCommitted(out _);
+    public bool HasMore => _ready.Count > 0 || Proposals.TryPeekCommitted(out _);
 
     public bool HasDeferredReads => _ready.Count > 0;
 
     public RequestStats Stats => _outbox.Clients.Stats;
 
-    public void Suspend() => IsSuspended = true;
+    private Instant Now => _state.Clock.Real;
 
-    /// <summary>Applies the transactions of the next role from now on.</summary>
-    public void ContinueWith(Proposals proposals, IChangeRoute route)
-    {
-        Invariant.Holds(IsSuspended && _proposals.Count == 0);
-        (_proposals, _route, _refusals.Reconfig) = (proposals, route, route.Reconfig);
-    }
+    private Proposals Proposals => _state.Proposals;
+
+    private IChangeRoute Route => _state.Route ?? throw new InvalidOperationException("there is no leader");
 
     /// <summary>
     /// A newer epoch has begun, and all earlier ones are applied. They cannot gain transactions, so the changes that
@@ -134,14 +91,14 @@ internal sealed class RequestPipeline
     /// <param name="clients">The open connections.</param>
     public void Resume(IReadOnlyList<Client> clients)
     {
-        Invariant.Holds(IsSuspended && !HasMore);
-        (var unanswered, _writes, IsSuspended) = (_writes, new PendingWrites(), false);
+        Invariant.Holds(_state.Submits && !HasMore);
+        (var unanswered, _writes) = (_writes, new PendingWrites());
         for (; unanswered.TryPeek(out var write); unanswered.RemoveFirst())
             SendAgain(write, unanswered.FirstBody);
         foreach (var client in clients)
         {
             for (var syncs = client.Session!.Requests.Syncs; syncs > 0; syncs--)
-                _route!.TrySync(client, 0, SyncOfRoot);
+                Route.TrySync(client, 0, SyncOfRoot);
         }
 
         foreach (var client in clients)
@@ -155,23 +112,23 @@ internal sealed class RequestPipeline
         var (client, op) = (request.Client, request.Op);
         var requests = client.Session!.Requests;
         if (requests.MustHold(op, _outbox.Clients.Budget))
-            Wait(request, isHeld: true);
-        else if (_refusals.GoesToLeader(client.Session, op, request.Body))
-            SubmitWrite(request);
-        else if (op == OpCode.Sync && _route?.TrySync(client, request.Xid, request.Body) == true)
-            AwaitSync(request);
+            Wait(request, RequestState.Held);
+        else if (TrySubmitChange(request))
+            requests.AddSent();
+        else if (TrySubmitSync(request))
+            Wait(request, RequestState.Syncing);
         else if (requests.IsBusy || !Admission.TryAdmit(request, requests))
-            Wait(request);
+            Wait(request, RequestState.Ready);
         else
             _answers.Answer(request, Now, Now);
     }
 
     /// <summary>Closes a session, and answers the client if the client requested it.</summary>
     public void SubmitCloseSession(Client? client, Session session, int xid) =>
-        Begin(new PendingWrite(_route!.CloseSession(session, xid, WallClock), client, session.Id, OpCode.CloseSession, xid, Now));
+        Begin(new PendingWrite(Route.CloseSession(session, xid), client, session.Id, OpCode.CloseSession, xid, Now));
 
     public void SubmitCreateSession(Client? client, Session session) =>
-        Begin(new PendingWrite(_route!.CreateSession(session, WallClock), client, session.Id, OpCode.CreateSession, 0, Now));
+        Begin(new PendingWrite(Route.CreateSession(session), client, session.Id, OpCode.CreateSession, 0, Now));
 
     /// <summary>The leader has answered a sync: the client is answered once <paramref name="after"/> is applied.</summary>
     public void OnSync(Zxid after, Client client)
@@ -197,12 +154,14 @@ internal sealed class RequestPipeline
             AnswerWaiting(requests);
         }
 
-        while (_ready.Count == 0 && !_outbox.Clients.IsFull && _proposals.TryPeekCommitted(out var proposal))
+        while (_ready.Count == 0 && !_outbox.Clients.IsFull && Proposals.TryPeekCommitted(out var proposal))
         {
             var txn = proposal.Txn.Span;
             AnswerReadsBefore(txn);
             var digestMatches = Applier.Apply(txn);
-            if (CountsAppliedWork)
+
+            // A learner must have applied all of its history when it begins to serve.
+            if (_state.Serves)
                 _outbox.Clients.Work.Add(Applier.Results.Count + Applier.Changes.All.Length);
             Watches.Trigger(Applier.Changes, proposal.Zxid.Value);
             _audit?.OnEphemeralsEnded(Applier.Header.ClientId, Applier.Changes);
@@ -211,8 +170,8 @@ internal sealed class RequestPipeline
             Invariant.Holds(_database.LastProcessed == proposal.Zxid);
             _outbox.Peers.Stats.AddAge(_outbox.Peers.Stats.UntilApplied, Applier.Header.Time);
             Finish(txn, proposal.Zxid.Value);
-            _proposals.RemoveFirst();
-            _route?.OnApplied(proposal.Zxid.Value);
+            Proposals.RemoveFirst();
+            _state.Route?.OnApplied(proposal.Zxid.Value);
             AnswerAwaited();
         }
 
@@ -227,10 +186,10 @@ internal sealed class RequestPipeline
     {
         if (client.Session?.Requests is not { } requests)
             return;
-        requests.ForgetSyncs();
-        while (requests.Waiting.TryDequeue(out var request))
+        while (requests.TryPeek(out var request))
         {
-            if (request.Held != 0)
+            requests.RemoveFirst();
+            if (request.State == RequestState.Held)
                 SendOn(request);
             else if (request.Op == OpCode.CloseSession && client.Session.IsLocal)
                 _answers.Answer(new ClientRequest(client, request.Xid, request.Op, request.Identities, default), request.Arrival, Now);
@@ -243,7 +202,7 @@ internal sealed class RequestPipeline
     {
         if (_backlog.Count == 0 || !_writes.TryPeek(out var write))
             return;
-        if (write.Client?.Session?.Requests is not { Waiting.Count: > 0 } requests)
+        if (write.Client?.Session?.Requests is not { SentAhead: 0 } requests)
             return;
         var reader = new JuteReader(txn);
         if (write.Became(TxnHeader.Read(ref reader)))
@@ -262,6 +221,17 @@ internal sealed class RequestPipeline
             AnswerWaiting(requests);
     }
 
+    private bool TrySubmitSync(in ClientRequest request) =>
+        request.Op == OpCode.Sync && _state.Route?.TrySync(request.Client, request.Xid, request.Body) == true;
+
+    private bool TrySubmitChange(in ClientRequest request)
+    {
+        if (!_refusals.GoesToLeader(request.Client.Session!, request.Op, request.Body))
+            return false;
+        SubmitWrite(request);
+        return true;
+    }
+
     private void SubmitWrite(in ClientRequest change)
     {
         var (client, session, op, xid) = (change.Client, change.Client.Session!, change.Op, change.Xid);
@@ -274,12 +244,12 @@ internal sealed class RequestPipeline
 
         if (session.IsLocal && EphemeralChange.IsOne(op, body))
         {
-            Sessions.Upgrade(session, Now);
+            Sessions.Upgrade(session);
             SubmitCreateSession(null, session);
         }
 
         var hiddenOps = op == OpCode.Multi ? MultiRequest.HiddenOps(body) : null;
-        var zxid = _route!.Change(change, WallClock);
+        var zxid = Route.Change(change);
         var write = new PendingWrite(zxid, client, session.Id, op, xid, Now)
         {
             Identities = change.Identities,
@@ -289,11 +259,8 @@ internal sealed class RequestPipeline
         Begin(write, body);
     }
 
-    private void Begin(in PendingWrite write, ReadOnlySpan<byte> body = default)
-    {
-        write.Client?.Session!.Requests.OnBegun();
-        _writes.Add(write, body, _proposals.Last);
-    }
+    private void Begin(in PendingWrite write, ReadOnlySpan<byte> body = default) =>
+        _writes.Add(write, body, Proposals.Last);
 
     // The client of a closed connection may have looked for its change at another server, so that must not run.
     private void SendAgain(in PendingWrite write, ReadOnlySpan<byte> body)
@@ -302,17 +269,17 @@ internal sealed class RequestPipeline
         var client = write.Client ?? Sessions.Find(write.SessionId)?.Client;
         if (client is not { State: ClientState.Open, Session: { } session })
         {
-            write.Client?.Session!.Requests.OnDone();
+            write.Client?.Session!.Requests.OnChangeDone();
             return;
         }
 
         var zxid = write.Op switch
         {
-            OpCode.CreateSession => _route!.CreateSession(session, WallClock),
-            OpCode.CloseSession => _route!.CloseSession(session, write.Xid, WallClock),
-            _ => _route!.Change(new ClientRequest(client, write.Xid, write.Op, write.Identities, body), WallClock),
+            OpCode.CreateSession => Route.CreateSession(session),
+            OpCode.CloseSession => Route.CloseSession(session, write.Xid),
+            _ => Route.Change(new ClientRequest(client, write.Xid, write.Op, write.Identities, body)),
         };
-        _writes.Add(write with { Zxid = zxid }, body, _proposals.Last);
+        _writes.Add(write with { Zxid = zxid }, body, Proposals.Last);
     }
 
     private void Finish(ReadOnlySpan<byte> txn, long zxid)
@@ -338,7 +305,7 @@ internal sealed class RequestPipeline
         var hasMoved = header.Type == (int)OpCode.Error && Applier.Error == ErrorCode.SessionMoved;
         if (askedFor is { Session: { } session } client)
         {
-            session.Requests.OnDone();
+            session.Requests.OnChangeDone();
             if (hasMoved)
             {
                 // Do not answer the client: this may be its old connection, and only the new one counts (ZOOKEEPER-710).
@@ -359,19 +326,11 @@ internal sealed class RequestPipeline
             _events.OnSessionClosed(header.ClientId, askedFor);
     }
 
-    private void AwaitSync(in ClientRequest sync)
-    {
-        sync.Client.Session!.Requests.OnSyncBegun();
-        Wait(sync);
-    }
-
-    private void Wait(in ClientRequest request, bool isHeld = false)
+    private void Wait(in ClientRequest request, RequestState state)
     {
         var requests = request.Client.Session!.Requests;
-        var after = isHeld ? requests.Hold(request.Op == OpCode.Sync) : requests.Begun;
-        var waiting = new WaitingRequest(request.Client, after, request.Xid, request.Op, Now, request.Identities)
+        var waiting = new WaitingRequest(request.Client, state, request.Xid, request.Op, Now, request.Identities)
         {
-            Held = isHeld ? requests.Begun : 0,
             AnswerBytes = _reads.Sizes.Of(request),
         };
         _reads.CountWork(request);
@@ -381,7 +340,7 @@ internal sealed class RequestPipeline
     private void AnswerWaiting(SessionRequests requests, bool isForced = false)
     {
         var max = _outbox.Clients.Size + SessionRequests.MaxBytesAtOnce;
-        while (requests.Waiting.TryPeek(out var next) && next.After - requests.Done <= 0)
+        while (requests.TryPeek(out var next) && IsDue(next, requests))
         {
             if (!isForced && (_outbox.Clients.IsFull || _outbox.Clients.Size > max))
             {
@@ -391,16 +350,23 @@ internal sealed class RequestPipeline
                 return;
             }
 
-            if (next.Held != 0 ? IsSuspended : !isForced && !MayAnswer(next, requests))
+            if (next.State == RequestState.Held ? !TryRelease(next, requests) : !isForced && !MayAnswer(next, requests))
                 return;
-            requests.Waiting.Dequeue();
-            if (next.Held != 0 && !TrySendOn(next))
-                continue;
-            if (next.Held == 0)
+            requests.RemoveFirst();
+            if (next.State == RequestState.Held)
+                SendOn(next);
+            else
                 Answer(next, isForced);
             _backlog.Release(next);
         }
     }
+
+    private bool IsDue(in WaitingRequest first, SessionRequests requests) => first.State switch
+    {
+        RequestState.Held => _state.Submits,
+        RequestState.Ready => requests.SentAhead == 0,
+        _ => false,
+    };
 
     private bool MayAnswer(in WaitingRequest read, SessionRequests requests) =>
         !read.Client.IsFull && Admission.TryAdmit(read.ToRequest(), requests);
@@ -413,43 +379,24 @@ internal sealed class RequestPipeline
             _answers.Answer(read.ToRequest(), read.Arrival, Now);
     }
 
-    private bool TrySendOn(in WaitingRequest held)
+    // A sync is sent, but stays in the queue. A refusal stays until the changes before it are answered.
+    private bool TryRelease(in WaitingRequest held, SessionRequests requests)
     {
-        var requests = held.Client.Session!.Requests;
-        var body = held.Body.AsSpan(0, held.BodyLength);
-        if (held.Op == OpCode.Sync && _route?.TrySync(held.Client, held.Xid, body) == true)
-        {
-            requests.Release(isSync: true);
-            requests.PutBack(held with { After = held.Held, Held = 0 });
-            return false;
-        }
-
-        // A refusal is answered in order, after the changes under way.
-        if (requests.Done - held.Held < -1 && !_refusals.GoesToLeader(held.Client.Session, held.Op, body))
-        {
-            requests.PutBack(held with { After = held.Held - 1 });
-            return false;
-        }
-
-        SendOn(held);
-        return true;
+        var request = held.ToRequest();
+        if (!TrySubmitSync(request))
+            return requests.SentAhead == 0 || _refusals.GoesToLeader(held.Client.Session!, held.Op, request.Body);
+        requests.OnHeldSyncSent();
+        return false;
     }
 
     private void SendOn(in WaitingRequest held)
     {
         var (client, session) = (held.Client, held.Client.Session!);
         var request = held.ToRequest();
-        session.Requests.Release(isSync: false);
-        if (!IsSuspended && !session.Closing && _refusals.GoesToLeader(session, held.Op, request.Body))
-        {
-            SubmitWrite(request);
-            return;
-        }
-
-        session.Requests.OnBegun();
-        session.Requests.OnDone();
         if (session.Closing)
             _events.OnSessionLeft(client);
+        else if (_state.Submits && TrySubmitChange(request))
+            session.Requests.AddSentAhead();
         else if (client.State != ClientState.Closed || (held.Op == OpCode.CloseSession && session.IsLocal))
             _answers.Answer(request, held.Arrival, Now);
     }

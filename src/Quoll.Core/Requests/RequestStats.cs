@@ -113,4 +113,9 @@ public sealed class RequestStats
         ReadLatency.Reset();
         UpdateLatency.Reset();
     }
+
+    /// <summary>The milliseconds for which requests have waited, by <see cref="Clients.WaitReason"/>.</summary>
+    internal long[] Waited { get; } = new long[Enum.GetValues<Clients.WaitReason>().Length];
+
+    internal void OnWaited(Clients.WaitReason reason, long milliseconds) => Waited[(int)reason] += milliseconds;
 }

@@ -20,7 +20,7 @@ internal sealed record ThrottleOptions
 /// Lets a limited number of changes be processed at a time. The others wait here in the order of their arrival, and so do later requests of
 /// their sessions. A request that has waited too long fails with ThrottledOp and is not executed, so its client knows that nothing changed.
 /// </summary>
-internal sealed class RequestThrottle(PeerOptions options, RequestPipeline pipeline, ClientLane lane)
+internal sealed class RequestThrottle(PeerOptions options, RequestPipeline pipeline, ServingState state, ClientLane lane)
 {
     private readonly Queue<ThrottledRequest> _waiting = new(0);
 
@@ -38,7 +38,7 @@ internal sealed class RequestThrottle(PeerOptions options, RequestPipeline pipel
     private bool IsOff => options.Throttle.MaxRequests == 0;
 
     private bool HasCapacity =>
-        (IsOff || pipeline.ChangesUnderWay < options.Throttle.MaxRequests) && !pipeline.IsSuspended;
+        (IsOff || pipeline.ChangesUnderWay < options.Throttle.MaxRequests) && state.Submits;
 
     /// <summary>Processes a request from an open connection, or lets it wait.</summary>
     public void Submit(Client client, in RequestHeader header, ReadOnlySpan<byte> body)
@@ -51,7 +51,7 @@ internal sealed class RequestThrottle(PeerOptions options, RequestPipeline pipel
 
         var copy = ArrayPool<byte>.Shared.Rent(Math.Max(body.Length, 1));
         body.CopyTo(copy);
-        _waiting.Enqueue(new ThrottledRequest(client, client.Identities, header, copy, body.Length, pipeline.Now));
+        _waiting.Enqueue(new ThrottledRequest(client, client.Identities, header, copy, body.Length, state.Clock.Real));
         client.Session.Requests.Throttled++;
         Bytes += copy.Length;
         lane.Stats.ThrottleWaits++;
@@ -73,7 +73,7 @@ internal sealed class RequestThrottle(PeerOptions options, RequestPipeline pipel
     /// </summary>
     public void OnClosed(Client client)
     {
-        if (client.Session is not { Closing: false, Requests.Throttled: > 0 } || pipeline.IsSuspended)
+        if (client.Session is not { Closing: false, Requests.Throttled: > 0 } || !state.Submits)
             return;
         foreach (var request in _waiting)
         {
@@ -116,7 +116,7 @@ internal sealed class RequestThrottle(PeerOptions options, RequestPipeline pipel
 
     private void Submit(in ThrottledRequest request)
     {
-        var waited = pipeline.Now - request.Arrival;
+        var waited = state.Clock.Real - request.Arrival;
         lane.Stats.ThrottleTime.Add(waited);
         var op = (OpCode)request.Header.Type;
         if (options.Throttle.MaxWait > 0 && waited > options.Throttle.MaxWait && CanFail(op))

@@ -53,14 +53,14 @@ internal sealed class SharedReads(ClientLane ofPeer)
     }
 
     /// <summary>Hands over what the reads have left behind.</summary>
-    public void Settle(ServedSessions sessions, RequestStats stats, Instant now)
+    public void Settle(ServedSessions sessions, RequestStats stats)
     {
         foreach (var (table, path, client) in _watches)
             table.Add(path, client, WatchModes.Standard);
         foreach (var session in _active)
         {
             if (!session.Closing)
-                sessions.Touch(session, now);
+                sessions.Touch(session);
         }
 
         stats.Take(Lane.Stats, _counted);

@@ -29,7 +29,7 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     /// <summary>While a server serves under a leader, its memory has only committed transactions.</summary>
     public void MoveMark()
     {
-        if (replica is { Serves: true, Service.Pipeline.IsReadOnly: false })
+        if (replica.State is { Serves: true, IsReadOnly: false })
             ensemble.Keeper.OnCommitted(replica.Database.LastWrite);
     }
 
@@ -40,20 +40,20 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     }
 
     /// <summary>Ends a learner whose tree its master can repair. It asks for a snapshot when it connects again.</summary>
-    public bool EndsForRepair(Learner learner, Instant now)
+    public void EndIfRepairable(Learner learner, Instant now)
     {
         if (learner is not { Ended: null, MemoryIsUnknown: false, Phase: >= LearnerPhase.Syncing })
-            return false;
+            return;
         ensemble.Digests.OnCompared(replica.Database.IsNewestDigestRight);
         if (!ensemble.Digests.WantsSnapshot(now) || learner.History is not { OffersSnapshot: true, AsksForSnapshot: false })
         {
             ReportOtherTree(learner);
-            return false;
+            return;
         }
 
         ensemble.Notice(NoticeKind.HistoryDoubted, ensemble.Self, $"{replica.Database.LastProcessed}");
-        learner.End("its tree and that of this server differ");
-        return true;
+        var next = ensemble.Members.Observes ? null : new NextRole.Appoint(learner.Master);
+        learner.End(EndCause.History, "its tree and that of this server differ", next);
     }
 
     /// <param name="refusal">Why a learner has left its master.</param>

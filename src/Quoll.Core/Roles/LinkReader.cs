@@ -65,7 +65,7 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
             if (Introduction.FaultIn(bytes, options.MaxTxn) is not { } fault)
                 return 0;
             if (learner is not null)
-                learner.End(fault);
+                learner.End(EndCause.InvalidData, fault);
             else
                 roles.Master?.OnFault(link, fault);
             return 0;
@@ -96,7 +96,7 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
         }
         catch (InvalidSnapshotException e)
         {
-            learner.End($"the tree it sent is invalid: {e.Message}");
+            learner.End(EndCause.InvalidData, $"the tree it sent is invalid: {e.Message}");
             return 0;
         }
 
@@ -105,7 +105,7 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
             replica.Replace(_incoming.State);
             _incoming = null;
             learner.OnSnapshotReceived();
-            roles.Learn(learner);
+            replica.State.Proposals = learner.Proposals;
         }
 
         return taken;

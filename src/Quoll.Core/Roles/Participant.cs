@@ -37,7 +37,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
             roles.OnConfigReceived(from);
             roles.OnVoteReceived(from);
             _empty.OnNotification(from, notification);
-            ((FastLeaderElection)roles.Election).OnNotification(from, notification);
+            roles.Election.OnNotification(from, notification);
             roles.Learner?.Watch.OnReport(from, notification.Hears(roles.Watched));
             roles.Learner?.Advance(roles.Now);
         }
@@ -51,7 +51,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
 
     public void OnDatagram(ReadOnlySpan<byte> bytes, object sender)
     {
-        ((BasicLeaderElection)roles.Election).OnDatagram(bytes, sender);
+        roles.Election.OnDatagram(bytes, sender);
         roles.UpdateRole();
     }
 
@@ -59,7 +59,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
     {
         if (!reachable)
             roles.Ensemble.Pauses.OnDisconnected(server);
-        ((FastLeaderElection)roles.Election).OnReachable(server, reachable);
+        roles.Election.OnReachable(server, reachable);
         roles.UpdateRole();
     }
 
@@ -70,7 +70,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         LearnerMaster? master = forObservers ? roles.Observers : roles.Leader is { Ended: null } ? roles.Leader : null;
         if (master is not null)
             master.OnLink(link);
-        else if (roles.Learner is null && !forObservers)
+        else if (roles.Learner is null && roles.Phase != RolePhase.Resting && !forObservers)
             roles.AddEarly(link);
         else
             outbox.Peers.Close(link);

@@ -21,17 +21,14 @@ internal sealed class RoleChanges : ILearnerHost
     private ObserverMasters? _masters;
     private readonly HashSet<Link> _early = [];
     private Instant _now;
-    private bool _reloading;
-    private bool _mustReload;
-    private bool _returnsToMaster;
-    private bool _isRetired;   // the server stops
-    private bool _isAppointed;   // the next leader was not elected
+    private NextRole _next = new NextRole.Elect();
+    private bool _isRejoinRequested;
+    private bool _isStopRequested;
     private long? _lastLeader;   // of the last role
     private long? _servedUnder;   // the leader of the last role that served
     private Zxid _adopted;
     private byte[] _folderForCopy = [];
     private Instant _nextSnapshot;
-    private Instant? _looksAt;   // the files were read again, and the learner that has ended still rests
 
     public RoleChanges(PeerOptions options, Replica replica, RecoveredState recovered, Outbox outbox, Instant now)
     {
@@ -68,8 +65,8 @@ internal sealed class RoleChanges : ILearnerHost
 
         members.Changed = () => _masters = null;
         Election = IElection.Of(options.ElectionAlg, Ensemble, options.Seed);
-        _requests = new LearnerRequests(replica, outbox.Peers, options);
-        _relayed = new LearnerRelay(replica, outbox.Peers);
+        _requests = new LearnerRequests(() => replica.Service, outbox.Peers, options);
+        _relayed = new LearnerRelay(() => replica.Service, outbox.Peers);
         Reader = new LinkReader(this, replica, outbox, options);
         Watch = new HistoryWatch(Ensemble, replica);
         Watch.OnRead(recovered, isStart: true);
@@ -88,6 +85,8 @@ internal sealed class RoleChanges : ILearnerHost
     public HistoryWatch Watch { get; }
 
     public Instant Now => _now;
+
+    public RolePhase Phase { get; private set; }
 
     public ServerState State => Election.State;
     public Leader? Leader { get; private set; }
@@ -108,20 +107,20 @@ internal sealed class RoleChanges : ILearnerHost
     /// </summary>
     public long Watched => Learner!.Phase == LearnerPhase.Active ? Learner.Master : _lastLeader!.Value;
 
-    private bool IsLooking => Leader is null && Learner is null && !_reloading;
+    private Proposals Proposals => _replica.State.Proposals;
 
     /// <summary>Ends the role, and reads the directory again. The host then carries out the request to rejoin.</summary>
     public void OnRejoinRequested()
     {
         const string Why = "an operator has run quoll rejoin";
-        _mustReload = true;
-        Leader?.End(Why);
-        Learner?.End(Why);
-        if (IsLooking)
+        _isRejoinRequested = true;
+        Leader?.End(EndCause.Rejoin, Why);
+        Learner?.End(EndCause.Rejoin, Why);
+        if (Phase == RolePhase.Looking)
         {
             Election.Pause();
             _replica.EndBeingAlone();
-            Reload();
+            Enter(RolePhase.Reloading);
         }
 
         UpdateRole();
@@ -132,13 +131,17 @@ internal sealed class RoleChanges : ILearnerHost
     /// </summary>
     public void Retire()
     {
-        _isRetired = true;
-        if (IsLooking)
+        _isStopRequested = true;
+        if (Phase == RolePhase.Looking)
+        {
             Election.Pause();
+            Enter(RolePhase.Retired);
+        }
+
         if (Leader is { Ended: null } leader)
             leader.StepDown();
         else
-            _replica.DismissClients();
+            _replica.Service.Dismissals.CloseAll();
         UpdateRole();
     }
 
@@ -152,23 +155,14 @@ internal sealed class RoleChanges : ILearnerHost
         Election.Advance(now);
         Leader?.Advance(now);
         Learner?.Advance(now);
-        AskForLeader();
+        if (Learner is { Watch: var watch } && Phase == RolePhase.Learning)
+            Election.OnLeaderWatched(watch.IsSuspicious, asks: Learner.Ended is null && watch.IsQuestionDue());
         Observers?.Advance(now);
         Watch.MoveMark();
         Ensemble.Keeper.Advance(now);
-        if (Watch.Conflicts.Advance(now) && IsLooking)
+        if (Watch.Conflicts.Advance(now) && Phase == RolePhase.Looking)
             Look();
         UpdateRole();
-    }
-
-    // If the leader is silent, asks the other voters whether they receive anything from it.
-    private void AskForLeader()
-    {
-        if (Learner is null || State == ServerState.Looking || Election is not FastLeaderElection election)
-            return;
-        election.MissesLeader = Learner.Watch.IsSuspicious;
-        if (Learner.Ended is null && Learner.Watch.IsQuestionDue())
-            election.SendVote();
     }
 
     /// <summary>
@@ -178,7 +172,7 @@ internal sealed class RoleChanges : ILearnerHost
     /// </summary>
     public void OnConfigReceived(long server)
     {
-        if (IsLooking && Members!.TryTakeFrom(server))
+        if (Phase == RolePhase.Looking && Members!.TryTakeFrom(server))
             Look();
     }
 
@@ -210,20 +204,19 @@ internal sealed class RoleChanges : ILearnerHost
         Members?.OnTruncated(state.LastZxid);
         Ensemble.Keeper.OnReplaced(state.Record.Table, state.Record.Mark);
         Watch.OnRead(state, isStart: false);
-        _reloading = _mustReload = false;
-        var learner = Learner is { Phase: LearnerPhase.Truncating, Ended: null } ? Learner : null;
-        learner?.OnTruncated(state.LastZxid);
-        if (learner is { Ended: null })
+        _isRejoinRequested = false;
+        if (Learner is { Phase: LearnerPhase.Truncating, Ended: null })
+            Learner.OnTruncated(state.LastZxid);
+        if (Learner is { Ended: null })
         {
-            Learn(learner);
+            _replica.State.Proposals = Learner.Proposals;
         }
         else
         {
-            if (learner is { Ended: { } why })
-                Leave(why);
-            _looksAt = Learner?.RestsUntil;
-            if (_looksAt is null)
-                Look();
+            // A truncation that has failed ends the role only now, and has read the directory already.
+            if (Phase == RolePhase.Learning)
+                Leave(Learner!.Ended!);
+            Enter(RolePhase.Resting);
         }
 
         UpdateRole();
@@ -253,7 +246,7 @@ internal sealed class RoleChanges : ILearnerHost
         _replica.ApplyCommitted();
         Election.RaiseEpoch(Learner!.Epoch);
         _replica.NotifyMembers(Ensemble.Config);
-        _replica.Serve(Learner.Term);
+        _replica.Serve(Learner.Term, new LearnerRoute(Learner, _outbox.Peers, Ensemble.Members, _options));
         _outbox.Peers.Stats.OnFollowing(_now, Ensemble.Votes);
         OnServing(Learner.Term);
         Observers?.Begin(_replica.NewestSnapshot);
@@ -266,20 +259,25 @@ internal sealed class RoleChanges : ILearnerHost
     public void UpdateRole()
     {
         if (Leader is { Phase: < LeaderPhase.Broadcasting, Ended: null } && Election.IsDeserted)
-            Leader.End("a quorum has elected another leader");
-        if (Learner is { Phase: LearnerPhase.Introduced } && Election is FastLeaderElection { HasLeaderYielded: true })
-            Learner.End("the elected server has voted for another one");
+            Leader.End(EndCause.Outvoted, "a quorum has elected another leader");
+        if (Learner is { Phase: LearnerPhase.Introduced } && Election.HasLeaderYielded)
+            Learner.End(EndCause.Outvoted, "the elected server has voted for another one");
         if (Leader is { Stranded: { } stranded, Ended: null } && HasNothingNewer(stranded.Server))
             Leader.MakeWayForStranded();
-        if (Learner is { } learner && Watch.EndsForRepair(learner, _now))
-            _returnsToMaster = Election is FastLeaderElection && !Ensemble.Members.Observes;
+        if (Learner is not null)
+            Watch.EndIfRepairable(Learner, _now);
+        _replica.State.DrainIfEnding();
         Leader?.HandOverIfDue();
-        if (Leader?.Ended is { } lost)
-            EndRole(lost, Leader.Proposals, memoryIsUnknown: false);
-        else if (Learner?.Ended is { } left)
-            EndRole(left, Learner.Proposals, Learner.MemoryIsUnknown);
-        if (Election is { State: ServerState.Looking, Elected: { } vote } && Leader is null && Learner is null)
-            TakeRole(vote);
+        if (Phase is RolePhase.Leading or RolePhase.Learning && (Leader?.Ended ?? Learner?.Ended) is { } end)
+        {
+            Leave(end);
+            Enter(RolePhase.SavingEpoch);
+        }
+
+        while (PhaseAfterWait() is { } next)
+            Enter(next);
+        if (Phase == RolePhase.Looking && Election.Elected is { } vote)
+            TakeRole(vote, isAppointed: false);
         if (Leader is { Phase: LeaderPhase.Broadcasting, Ended: null } leader && !_replica.Serves)
             Lead(leader);
         _replica.HistoryIsNeeded = Master is { NeedsHistory: true };
@@ -302,26 +300,70 @@ internal sealed class RoleChanges : ILearnerHost
         Watch.Conflicts.End();
     }
 
-    private void Reload()
+    // Returns null while the server has a role, looks for one, or must go on waiting.
+    private RolePhase? PhaseAfterWait() => Phase switch
     {
-        _reloading = true;
-        _replica.Release();
-        if (Learner?.Phase != LearnerPhase.Truncating)
-            _outbox.Disk.Add(DiskEffectKind.Reload, default);
+        RolePhase.SavingEpoch when !Ensemble.Epochs.Saving => RolePhase.HandingOver,
+        RolePhase.HandingOver when !IsHandingOver =>
+            Learner is { MemoryIsUnknown: true } ? RolePhase.Reloading : RolePhase.SyncingLog,
+        RolePhase.SyncingLog or RolePhase.Resting when _isRejoinRequested => RolePhase.Reloading,
+        RolePhase.SyncingLog when Proposals.Synced == Proposals.Last => RolePhase.Applying,
+        RolePhase.Applying when Proposals.Count == 0 => RolePhase.Resting,
+        RolePhase.Resting when _isStopRequested => RolePhase.Retired,
+        RolePhase.Resting when !MustRest => RolePhase.Looking,
+        _ => null,
+    };
+
+    private bool MustRest => _next switch
+    {
+        NextRole.Rest rest => _now < rest.Until,
+        NextRole.AwaitDisk => !Ensemble.DiskHasFreeSpace,
+        _ => false,
+    };
+
+    private void Enter(RolePhase next)
+    {
+        Invariant.Holds((Phase, next)
+            is (RolePhase.Looking, RolePhase.Leading or RolePhase.Learning or RolePhase.Reloading or RolePhase.Retired)
+            or (RolePhase.Leading, RolePhase.SavingEpoch)
+            or (RolePhase.Learning, RolePhase.SavingEpoch or RolePhase.Resting)
+            or (RolePhase.SavingEpoch, RolePhase.HandingOver)
+            or (RolePhase.HandingOver, RolePhase.SyncingLog or RolePhase.Reloading)
+            or (RolePhase.SyncingLog, RolePhase.Applying or RolePhase.Reloading)
+            or (RolePhase.Applying or RolePhase.Reloading, RolePhase.Resting)
+            or (RolePhase.Resting, RolePhase.Looking or RolePhase.Reloading or RolePhase.Retired));
+        Phase = next;
+        switch (next)
+        {
+            case RolePhase.Applying:
+                Proposals.Commit(Proposals.Last);
+                _replica.ApplyCommitted();
+                break;
+            case RolePhase.Reloading:
+                _replica.Release();
+                if (Learner?.Phase != LearnerPhase.Truncating)
+                    _outbox.Disk.Add(DiskEffectKind.Reload, default);
+                break;
+            case RolePhase.Resting:
+                (Leader, Learner) = (null, null);
+                break;
+            case RolePhase.Looking:
+                Invariant.Holds(!Ensemble.Epochs.Saving && _replica.Database.LastProcessed == Ensemble.History.Last);
+                Look();
+                break;
+        }
     }
 
-    private void TakeRole(Vote vote)
+    private void TakeRole(Vote vote, bool isAppointed)
     {
+        Enter(vote.Leader == _options.ServerId ? RolePhase.Leading : RolePhase.Learning);
         _replica.EndBeingAlone();
         _outbox.Peers.Stats.OnElected(_now);
         Ensemble.Notice(NoticeKind.Elected, vote.Leader, $"round {Election.Round}, history up to {vote.Zxid}");
-        if (vote.Leader == _options.ServerId)
+        if (Phase == RolePhase.Leading)
         {
             Election.Settle(ServerState.Leading, vote);
-            Leader = new Leader(Ensemble, _requests, _replica.NewestSnapshot, _now)
-            {
-                IsAppointed = _isAppointed,
-            };
+            Leader = new Leader(Ensemble, _requests, _replica.NewestSnapshot, _now) { IsAppointed = isAppointed };
             foreach (var link in _early)
                 Leader.OnLink(link);
         }
@@ -332,18 +374,18 @@ internal sealed class RoleChanges : ILearnerHost
                 _outbox.Peers.Close(link);
             Learner = new Learner(Ensemble, this, _relayed, MasterUnder(vote.Leader), _now)
             {
-                MasterIsAppointed = _isAppointed,
-                EndedEpoch = _replica.IsHolding && vote.Leader != _servedUnder ? Ensemble.LastTerm?.Epoch : null,
+                MasterIsAppointed = isAppointed,
+                EndedEpoch = _replica.State.IsHolding && vote.Leader != _servedUnder ? Ensemble.LastTerm?.Epoch : null,
             };
 
             // Also a server that is not in the list: it may get a vote while it follows.
             if (_options.FollowersServeObservers && !Ensemble.Members.Observes)
                 Observers = new ObserverMaster(Ensemble, _relayed, Learner, _now);
-            Learn(Learner);
         }
 
         _early.Clear();
-        (_isAppointed, _lastLeader) = (false, vote.Leader);
+        _lastLeader = vote.Leader;
+        _replica.State.Proposals = Leader?.Proposals ?? Learner!.Proposals;
     }
 
     // A leader with an unfinished change may have no quorum without an observer that the change gives a vote. No follower serves before.
@@ -363,61 +405,19 @@ internal sealed class RoleChanges : ILearnerHost
         Ensemble.Notice(NoticeKind.Leading, _options.ServerId, $"epoch {leader.Epoch}");
     }
 
-    /// <summary>Sends the clients' requests over this learner, and applies what it receives to the current tree.</summary>
-    public void Learn(Learner learner)
+    private void Leave(RoleEnd end)
     {
-        _relayed.Route = new LearnerRoute(learner, _outbox.Peers, Ensemble.Members, _options);
-        _replica.Learn(learner.Proposals, _relayed.Route);
-    }
-
-    // Waits until the disk has done all work of this role, and makes memory equal to the disk; then the next role can begin.
-    private void EndRole(string why, Proposals proposals, bool memoryIsUnknown)
-    {
-        if (_replica.Serves || State != ServerState.Looking)
-            Leave(why);
-        if (Ensemble.Epochs.Saving || _reloading || IsHandingOver)
-            return;
-        if (_looksAt is { } end && !_mustReload)
-        {
-            if (_now >= end)
-                Look();
-            return;
-        }
-
-        if (memoryIsUnknown || _mustReload)
-        {
-            Reload();
-            return;
-        }
-
-        if (proposals.Synced < proposals.Last)
-            return;
-
-        // Transactions that are logged but not committed count in the next election: memory must have them, as the disk does.
-        proposals.Commit(proposals.Last);
-        _replica.ApplyCommitted();
-        if (proposals.Count > 0)
-            return;
-        var isResting = _now < Learner?.RestsUntil;
-        var waitsForDisk = Leader is { EndedByDisk: true } && !_replica.DiskHasFreeSpace;
-        if (!isResting && !waitsForDisk)
-            Look();
-    }
-
-    private void Leave(string why)
-    {
-        _outbox.Notices.Add(new Notice(NoticeKind.RoleEnded, Learner?.Master ?? _options.ServerId, 0, why)
-        {
-            IsPlanned = Leader?.Handover is not null || Learner?.HandedOverTo is not null,
-        });
+        _next = end.Next;
+        var master = Learner?.Master ?? _options.ServerId;
+        _outbox.Notices.Add(new Notice(NoticeKind.RoleEnded, master, 0, end.Text) { Cause = end.Cause });
         Watch.SaveMark();
         if (Learner?.Refusal is { } refusal)
-            Watch.OnRefused(refusal, Learner.Master, (Election as FastLeaderElection)?.JoinedThrough, _now);
+            Watch.OnRefused(refusal, Learner.Master, Election.JoinedThrough, _now);
         if (_replica.Serves)
             _masters?.OnServiceEnded();
-        if (_isRetired)
-            _replica.DismissClients();
-        _replica.OnRoleEnded();
+        if (_isStopRequested)
+            _replica.Service.Dismissals.CloseAll();
+        _replica.Service.Hold.OnRoleEnded(_options.KeepsConnections);
         _outbox.Peers.Stats.OnUnavailable(_now);
         foreach (var learner in IsHandingOver ? [] : Master?.Learners ?? [])
             learner.Close(_outbox.Peers);
@@ -426,29 +426,27 @@ internal sealed class RoleChanges : ILearnerHost
         Reader.ForgetSnapshot();
     }
 
+    private bool TryAppoint(long server)
+    {
+        var vote = new Vote(server, Ensemble.KnownLast, Ensemble.KnownEpoch);
+        var isAllowed = server == Ensemble.Self ? Ensemble.MayLead : Ensemble.RejoinsFrom is null;
+        if (!isAllowed || !Election.TryAppoint(vote))
+            return false;
+        TakeRole(vote, isAppointed: true);
+        return true;
+    }
+
     private void Look()
     {
-        var successor = _returnsToMaster ? Learner?.Master : Leader?.Successor ?? Learner?.Successor;
-        _returnsToMaster = false;
-        _looksAt = null;
-        if (Learner is { WasReached: false } or { RestsUntil: not null })
-            Election.Avoid(Learner.Master, _now + Ensemble.InitTime);
-        Leader = null;
-        Learner = null;
+        (var next, _next) = (_next, new NextRole.Elect());
+        if (next.Avoid is { } failed)
+            Election.Avoid(failed, _now + Ensemble.InitTime);
         Ensemble.Epochs.OnLogged(Ensemble.History.Last.Epoch);
-        if (_isRetired)
-            return;
         _replica.OnLeaderLost();
         _outbox.Peers.Stats.OnLooking(_now);
-        if (Ensemble.RejoinsFrom is null && successor is { } next && (next != Ensemble.Self || Ensemble.MayLead))
-        {
-            _isAppointed = true;
-            ((FastLeaderElection)Election).Appoint(new Vote(next, Ensemble.KnownLast, Ensemble.KnownEpoch));
+        if (next is NextRole.Appoint(var server) && TryAppoint(server))
             return;
-        }
-
-        if (Election is FastLeaderElection fast)
-            (fast.IsNewcomer, fast.Sponsorship.Sponsor) = (Ensemble.IsNewcomer, Ensemble.RejoinsFrom);
+        Election.Prepare(Ensemble.IsNewcomer, Ensemble.RejoinsFrom);
         var (last, epoch) = Ensemble.StaysOut
             ? (Zxids.Unknown, Vote.EpochOfOutsider)
             : (Ensemble.KnownLast, Ensemble.KnownEpoch);

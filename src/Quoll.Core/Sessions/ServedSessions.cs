@@ -3,15 +3,13 @@ using Quoll.Core.Clients;
 namespace Quoll.Core.Sessions;
 
 /// <summary>The sessions that a server tracks.</summary>
-/// <param name="shared">The sessions of this server's clients or, on a leader, of all servers' clients.</param>
-/// <param name="tickTime">Milliseconds by which deadlines are rounded up.</param>
-internal sealed class ServedSessions(SessionTracker shared, int tickTime)
+internal sealed class ServedSessions(int tickTime, PeerClock clock)
 {
     /// <summary>The sessions that the ensemble knows.</summary>
-    public SessionTracker Shared { get; private set; } = shared;
+    public SessionTracker Shared { get; private set; } = new(tickTime, clock);
 
     /// <summary>Local sessions, which only this server knows.</summary>
-    public ExpiringSessions Local { get; } = new(tickTime);
+    public SessionTracker Local { get; } = new(tickTime, clock);
 
     /// <summary>Recently ended sessions; recorded only if local sessions are enabled.</summary>
     public EndedSessions Ended { get; } = new();
@@ -19,21 +17,21 @@ internal sealed class ServedSessions(SessionTracker shared, int tickTime)
     public Session? Find(long id) => Shared.Find(id) ?? Local.Find(id);
 
     /// <summary>Restarts the session's timeout.</summary>
-    public void Touch(Session session, Instant now) => TrackerOf(session).Touch(session, now);
+    public void Touch(Session session) => TrackerOf(session).Touch(session);
 
     public void Remove(Session session) => TrackerOf(session).Remove(session);
 
     /// <summary>Makes a local session known to the ensemble, before it creates its first ephemeral znode.</summary>
-    public void Upgrade(Session session, Instant now)
+    public void Upgrade(Session session)
     {
         Local.Remove(session);
         session.IsLocal = false;
         session.Owner = Session.Here;
-        Shared.Add(session, now);
+        Shared.Add(session);
     }
 
-    /// <summary>Goes on with the tracker of the next role, and with the sessions that have a connection here.</summary>
-    public void ContinueWith(SessionTracker next, Instant now)
+    /// <summary>Goes on with the tracker of the next term, and with the sessions that have a connection here.</summary>
+    public void BeginTerm(SessionTracker next)
     {
         foreach (var session in Shared.All.Where(session => session.Client is not null).ToList())
         {
@@ -42,7 +40,7 @@ internal sealed class ServedSessions(SessionTracker shared, int tickTime)
 
             // The next leader's history may still show that the client has moved, perhaps to this server's observer.
             (session.Owner, session.Touched) = (null, false);
-            next.Add(session, now);
+            next.Add(session);
             session.ActiveAt = activeAt;
         }
 

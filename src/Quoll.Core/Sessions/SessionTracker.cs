@@ -2,81 +2,63 @@ using Quoll.Core.Clients;
 
 namespace Quoll.Core.Sessions;
 
-/// <summary>The sessions of the clients of a server; on a leader, all sessions.</summary>
-internal abstract class SessionTracker
+/// <summary>
+/// The sessions of a server's clients; on a leader, all sessions. Deadlines are rounded up to ticks, so that a request
+/// costs nothing while its session stays in the same bucket, and all sessions of a bucket end together.
+/// </summary>
+internal class SessionTracker(int tickTime, PeerClock clock)
 {
     private readonly Dictionary<long, Session> _sessions = [];
+    private readonly Dictionary<long, Session> _buckets = [];
+    private long _nextBucket;
+
+    /// <summary>No timeout begins before this time, until which another server may still answer the session's client.</summary>
+    public SessionTime EarliestStart { get; init; }
+
+    /// <summary>A shorter timeout never moves a deadline earlier, because the client may not know it yet.</summary>
+    public bool KeepsPromises { get; init; }
+
+    protected PeerClock Clock => clock;
 
     public int Count => _sessions.Count;
-
-    /// <summary>The time by the clock that counts pauses of this process. Deadlines use another one, which does not.</summary>
-    public Instant RealTime { get; set; }
 
     public IEnumerable<Session> All => _sessions.Values;
 
     public Session? Find(long id) => _sessions.GetValueOrDefault(id);
 
-    public Session Add(long id, int timeout, Instant now)
+    public Session Add(long id, int timeout)
     {
         var session = new Session(id, timeout);
-        Add(session, now);
+        Add(session);
         return session;
     }
 
-    public void Add(Session session, Instant now)
+    public void Add(Session session)
     {
         _sessions.Add(session.Id, session);
-        Touch(session, now);
+        Touch(session);
     }
 
-    public virtual void Remove(Session session) => _sessions.Remove(session.Id);
-
-    /// <summary>The client was active.</summary>
-    public abstract void Touch(Session session, Instant now);
-
-    /// <summary>The client may have been active on an earlier connection, which may have a longer timeout.</summary>
-    public abstract void TouchWithLongestTimeout(Session session, Instant now);
-
-    /// <summary>Returns a session that has expired, or null. The session stays in the table.</summary>
-    public virtual Session? TakeExpired(Instant now) => null;
-
-    /// <summary>The sessions by the time at which they expire, for reports.</summary>
-    public virtual IEnumerable<(long Expiry, List<Session> Sessions)> Buckets() => [];
-}
-
-/// <summary>
-/// Sessions that expire. Deadlines are rounded up to ticks, so that a request costs nothing while its session stays in
-/// the same bucket, and all sessions of a bucket end together.
-/// </summary>
-internal class ExpiringSessions(int tickTime) : SessionTracker
-{
-    private readonly Dictionary<long, Session> _buckets = [];
-    private long _nextBucket;
-
-    /// <summary>No timeout begins before this time, until which another server may still answer the session's client.</summary>
-    public Instant EarliestStart { get; init; }
-
-    /// <summary>A shorter timeout never moves a deadline earlier, because the client may not know it yet.</summary>
-    public bool KeepsPromises { get; init; }
-
-    public override void Remove(Session session)
+    public void Remove(Session session)
     {
-        base.Remove(session);
+        _sessions.Remove(session.Id);
         Unlink(session);
     }
 
-    public override void Touch(Session session, Instant now) => Schedule(session, session.Timeout, now);
+    /// <summary>The client was active.</summary>
+    public virtual void Touch(Session session) => Schedule(session, session.Timeout);
 
-    public override void TouchWithLongestTimeout(Session session, Instant now)
+    /// <summary>The client may have been active on an earlier connection, which may have a longer timeout.</summary>
+    public void TouchWithLongestTimeout(Session session)
     {
-        Touch(session, now);
+        Touch(session);
         if (KeepsPromises)
-            Schedule(session, session.LongestTimeout, now);
+            Schedule(session, session.LongestTimeout);
     }
 
-    private void Schedule(Session session, int timeout, Instant now)
+    private void Schedule(Session session, int timeout)
     {
-        var start = Math.Max(now.Milliseconds, EarliestStart.Milliseconds);
+        var start = Math.Max(clock.Session.Milliseconds, EarliestStart.Milliseconds);
         var expiry = (((start + timeout) / tickTime) + 1) * tickTime;
         if (expiry == session.Expiry || session.Closing || (KeepsPromises && expiry < session.Expiry))
             return;
@@ -93,7 +75,8 @@ internal class ExpiringSessions(int tickTime) : SessionTracker
             _nextBucket = expiry;
     }
 
-    public override Session? TakeExpired(Instant now)
+    /// <summary>Returns a session that has expired, or null. The session stays in the table.</summary>
+    public Session? TakeExpired(SessionTime now)
     {
         while (_buckets.Count > 0 && _nextBucket <= now.Milliseconds)
         {
@@ -109,14 +92,15 @@ internal class ExpiringSessions(int tickTime) : SessionTracker
         return null;
     }
 
-    public override IEnumerable<(long Expiry, List<Session> Sessions)> Buckets()
+    /// <summary>The sessions by the time at which they expire, for reports.</summary>
+    public IEnumerable<(Instant Expiry, List<Session> Sessions)> Buckets()
     {
         foreach (var (expiry, first) in _buckets.OrderBy(bucket => bucket.Key))
         {
             var sessions = new List<Session>();
             for (var session = first; session is not null; session = session.NextInBucket)
                 sessions.Add(session);
-            yield return (expiry, sessions);
+            yield return (clock.RealTimeOf(new SessionTime(expiry)), sessions);
         }
     }
 
@@ -141,14 +125,14 @@ internal class ExpiringSessions(int tickTime) : SessionTracker
 /// A learner's sessions. The learner reports the active ones to the leader, and only the leader ends sessions. If a client is silent here
 /// for its whole timeout, its connection is closed: the client may have moved to another server long ago.
 /// </summary>
-internal sealed class TouchedSessions(int tickTime) : ExpiringSessions(tickTime)
+internal sealed class TouchedSessions(int tickTime, PeerClock clock) : SessionTracker(tickTime, clock)
 {
     private readonly List<Session> _touched = [];
 
-    public override void Touch(Session session, Instant now)
+    public override void Touch(Session session)
     {
-        base.Touch(session, now);
-        session.ActiveAt = RealTime;
+        base.Touch(session);
+        session.ActiveAt = Clock.Real;
         if (session.Touched)
             return;
         session.Touched = true;

@@ -37,9 +37,6 @@ internal sealed class Handover(Leader leader, Successors successors, long? wante
 
     public HandoverPhase Phase { get; private set; }
 
-    /// <summary>Null until the learners were told.</summary>
-    public long? Successor { get; private set; }
-
     private Proposals Proposals => leader.Proposals;
 
     private bool IsCommitted => Proposals.Committed == Proposals.Last && Proposals.Synced == Proposals.Last;
@@ -78,13 +75,14 @@ internal sealed class Handover(Leader leader, Successors successors, long? wante
             : null;
         if (next is null || !IsCommitted || !IsReady(next))
         {
-            leader.End($"{why}; the servers elect the next leader");
+            leader.End(EndCause.Handover, $"{why}; the servers elect the next leader");
             Finish();
             return;
         }
 
-        leader.End($"{why}; server {next.Server} leads from now on");
-        (Successor, Phase, _deadline) = (next.Server, HandoverPhase.Announced, now + ensemble.LeaderTimeout);
+        var text = $"{why}; server {next.Server} leads from now on";
+        leader.End(EndCause.Handover, text, new NextRole.Appoint(next.Server));
+        (Phase, _deadline) = (HandoverPhase.Announced, now + ensemble.LeaderTimeout);
         var data = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(data, next.Server);
 

@@ -5,16 +5,12 @@ using Quoll.Protocol.Records;
 namespace Quoll.Core.Zab;
 
 /// <summary>
-/// Zab's leader: establishes an epoch, copies its history to a quorum, and then orders all transactions. It does not interpret them. A
-/// standalone server is its own quorum.
+/// Zab's leader: establishes an epoch, copies its history to a quorum, and then orders all transactions. It does not interpret them.
 /// </summary>
-internal sealed class Leader : LearnerMaster
+internal sealed class Leader : LearnerMaster, IProposer
 {
     /// <summary>The leader ends its epoch at this counter. The numbers left are for what the same step still proposes.</summary>
     private const uint LastCounter = uint.MaxValue - 0xffff;
-    private readonly DiskLane _disk;
-    private LoneEpoch? _unsavedEpoch;
-    private readonly QuorumCheck? _check;
     private Instant _deadline;
     private readonly HashSet<long> _promised = [];
     private Zxid _synced;
@@ -23,28 +19,16 @@ internal sealed class Leader : LearnerMaster
     private Instant _nextPing;
     private Instant _nextCheck;
     private EnsembleConfig? _announced;
-    private Zxid _change;
-    private long? _successor;
+    private (long Server, Zxid After)? _successor;   // named by a committed change of the members
     private Term? _term;
-
-    /// <summary>The leader of a standalone server. It continues the epoch of its log, unless that is an ensemble's.</summary>
-    public Leader(RecoveredState recovered, DiskLane disk)
-    {
-        _disk = disk;
-        Proposals = new Proposals(recovered.LastZxid);
-        _unsavedEpoch = recovered.IsOfEnsemble ? new LoneEpoch(recovered) : null;
-        _epoch = _unsavedEpoch?.Epoch ?? recovered.LastZxid.Epoch;
-        Phase = LeaderPhase.Broadcasting;
-    }
 
     public Leader(Ensemble ensemble, ILearnerRequests requests, Zxid? snapshot, Instant now)
         : base(ensemble, requests, now)
     {
-        _disk = ensemble.Disk;
         Pinger = ensemble.LeaderTimeout > 0
             ? new Pinger(ensemble.Peers, new Lease(ensemble.LeaseTime), ensemble.PingInterval)
             : new Pinger(ensemble.Peers, null);
-        _check = new QuorumCheck(Set, Ping);
+        Check = new QuorumCheck(Set, Ping);
         Proposals = new Proposals(ensemble.History.Last);
         Sync = new LearnerSync(ensemble, this, snapshot);
         _deadline = now + ensemble.InitTime;
@@ -65,9 +49,6 @@ internal sealed class Leader : LearnerMaster
 
     public override Term Term => _term ?? new Term(Epoch, null, null);
 
-    /// <summary>Each resumption of a session is a transaction.</summary>
-    public bool LogsMoves => Term.MovesLoggedSince is not null;
-
     /// <summary>Null unless this leader ends its epoch on purpose.</summary>
     public Handover? Handover { get; private set; }
 
@@ -81,21 +62,12 @@ internal sealed class Leader : LearnerMaster
     public LeaderStats Stats { get; } = new();
 
     /// <summary>Confirms that this server still leads.</summary>
-    public QuorumCheck Check => _check!;
+    public QuorumCheck Check { get; }
 
-    /// <summary>The members of the ensemble; null for a standalone server.</summary>
-    public Membership? Members => IsAlone ? null : Ensemble.Members;
+    public Membership Members => Ensemble.Members;
 
     /// <summary>Called with each transaction before its commit is sent, so that syncs that wait for less are answered first.</summary>
     public Action<Zxid>? Committing { get; set; }
-
-    /// <summary>The role ended because this server's disk made no progress. It must not lead again before the disk does.</summary>
-    public bool EndedByDisk { get; private set; }
-
-    /// <summary>
-    /// The server that leads next, after a handover or a change of the members; null if none was named.
-    /// </summary>
-    public long? Successor => _successor ?? Handover?.Successor;
 
     /// <summary>
     /// Until a quorum has the history, the list with which the epoch begins: the newest that this server knows. One from a file gets the
@@ -109,27 +81,21 @@ internal sealed class Leader : LearnerMaster
 
     protected override bool HasEnded => Ended is not null;
 
-    protected override long LeaderAfterChange => Successor ?? Ensemble.Self;
+    protected override long LeaderAfterChange => _successor?.Server ?? Ensemble.Self;
 
     /// <summary>A server that cannot follow this leader, because it has promised a newer epoch.</summary>
     public (long Server, long Promised)? Stranded { get; private set; }
 
-    /// <summary>The reason why the role has ended; null while it lasts.</summary>
-    public string? Ended { get; private set; }
+    /// <summary>Null while the role lasts.</summary>
+    public RoleEnd? Ended { get; private set; }
 
-    public Zxid NextZxid => Proposals.Last.Epoch < Epoch ? Zxid.OfEpoch(Epoch).Next : Proposals.Last.Next;
+    public Zxid NextZxid => Proposals.NextIn(Epoch);
 
     public void Propose(Zxid zxid, ReadOnlySpan<byte> txn)
     {
         Invariant.Holds(zxid == NextZxid && Phase == LeaderPhase.Broadcasting && Ended is null);
-        if (!IsAlone)
-            Ensemble.OnLogging(txn);
-        _unsavedEpoch?.Save(txn, _disk);
-        _unsavedEpoch = null;
-        var bytes = Proposals.Add(zxid, txn);
-        _disk.Add(DiskEffectKind.Append, zxid, bytes);
-        if (IsAlone)
-            return;
+        Ensemble.OnLogging(txn);
+        Ensemble.Disk.Add(DiskEffectKind.Append, zxid, Proposals.Add(zxid, txn));
         Stats.OnProposed(txn.Length);
         Ensemble.Peers.Stats.OnProposed();
         Ensemble.History.Append(zxid);
@@ -148,11 +114,15 @@ internal sealed class Leader : LearnerMaster
     {
         Proposals.OnSynced(zxid);
         CommitWhatQuorumHas();
-        if (!IsAlone && HasEpoch)
+        if (HasEpoch)
             SyncPromised();
     }
 
-    public void End(string why) => Ended ??= why;
+    public void End(EndCause cause, string why, NextRole? next = null)
+    {
+        next ??= _successor is { } named ? new NextRole.Appoint(named.Server) : new NextRole.Elect();
+        Ended ??= new RoleEnd(cause, why, next);
+    }
 
     /// <summary>The epoch that was being saved is on disk.</summary>
     public void OnEpochSaved()
@@ -191,18 +161,18 @@ internal sealed class Leader : LearnerMaster
     public void Advance(Instant now)
     {
         Now = now;
-        if (IsAlone || Ended is not null)
+        if (Ended is not null)
             return;
         if (Phase != LeaderPhase.Broadcasting && now >= _deadline)
         {
-            Ended = $"no quorum within {Ensemble.InitTime} ms ({Phase})";
+            End(EndCause.NoQuorum, $"no quorum within {Ensemble.InitTime} ms ({Phase})");
             return;
         }
 
         if (IsAppointed && Phase == LeaderPhase.Discovery && now - Stats.Since >= Lease?.Duration)
-            Ended = "it was named as the next leader, but no quorum has connected";
+            End(EndCause.NoQuorum, "it was named as the next leader, but no quorum has connected");
         if (Proposals.Last.Counter >= LastCounter && Proposals.Last.Epoch == Epoch)
-            Ended = "its epoch has nearly run out of zxids";
+            End(EndCause.Epoch, "its epoch has nearly run out of zxids");
         RefuseLate();
         if (Lease is not null && Set.HasQuorum(_ => false))
             Lease.Renew(now);
@@ -221,7 +191,7 @@ internal sealed class Leader : LearnerMaster
 
         // An observer acknowledges nothing, even if an uncommitted change gives it a vote. A new epoch can finish that change with it.
         if (!Set.HasQuorum(learner => learner is { IsLive: true, IsObserver: false }))
-            Ended = "it has lost its quorum";
+            End(EndCause.NoQuorum, "it has lost its quorum");
         CheckOwnDisk();
         if (Handover is null && Ended is null && Successors.Preferred(now) is { } preferred)
         {
@@ -233,8 +203,6 @@ internal sealed class Leader : LearnerMaster
     /// <summary>Begins to hand over to a server. Returns why that is not possible, or null.</summary>
     public string? HandOverTo(long server)
     {
-        if (IsAlone)
-            return "this server is standalone";
         if (Handover is not null || Ended is not null)
             return "the leader is handing over already";
         var objection = Successors.ObjectionTo(server, Now, isLeaving: false);
@@ -250,7 +218,7 @@ internal sealed class Leader : LearnerMaster
         if (Phase == LeaderPhase.Broadcasting)
             BeginHandover(null, Why);
         else
-            End(Why);
+            End(EndCause.Handover, Why);
     }
 
     private Successors Successors => new(Set, Ensemble);
@@ -258,12 +226,12 @@ internal sealed class Leader : LearnerMaster
     private void BeginHandover(long? successor, string why)
     {
         Handover ??= new Handover(this, Successors, successor, why, Ensemble);
-        _check!.Ping();
+        Check.Ping();
     }
 
     private void PingAll()
     {
-        _check!.Ping();
+        Check.Ping();
         Learners.ForEach(PingLeaseChannel);
     }
 
@@ -277,7 +245,7 @@ internal sealed class Leader : LearnerMaster
         {
             learner.ExpectAckUntil(Now + Ensemble.SyncTime);
             if (learner.Lease is { IsRunning: true })
-                learner.Deadline = Now + Ensemble.SyncTime;   // it may have stopped reading its first connection
+                learner.RestartTimeout(Now, Ensemble);   // it may have stopped reading its first connection
         }
     }
 
@@ -294,7 +262,9 @@ internal sealed class Leader : LearnerMaster
     {
         var (server, promised) = Stranded!.Value;
         Ensemble.NewestPromise = Math.Max(Ensemble.NewestPromise, promised);
-        Ended ??= $"server {server} has promised epoch {promised}, and can follow only in a newer one than {Epoch}";
+        End(
+            EndCause.Epoch,
+            $"server {server} has promised epoch {promised}, and can follow only in a newer one than {Epoch}");
     }
 
     protected override void OnIntroduced(LearnerHandler learner, Zxid promised)
@@ -316,7 +286,6 @@ internal sealed class Leader : LearnerMaster
     {
         var reader = new Protocol.Jute.JuteReader(packet.Data.Span);
         var epoch = reader.ReadInt();
-        learner.LastZxid = new Zxid(packet.Zxid);
         var own = (Ensemble.Epochs.Current, Ensemble.History.Last.Value);
         if (reader.Malformed)
             return false;
@@ -324,14 +293,13 @@ internal sealed class Leader : LearnerMaster
         // Epoch -1: the learner had already promised this epoch.
         if (epoch > Epoch || (epoch != -1 && Phase <= LeaderPhase.Promising && ((long)epoch, packet.Zxid).CompareTo(own) > 0))
         {
-            Refuse(learner, $"its history (epoch {epoch}, {learner.LastZxid}) is ahead of this leader's");
+            Refuse(learner, $"its history (epoch {epoch}, {new Zxid(packet.Zxid)}) is ahead of this leader's");
             return true;
         }
 
         // A follower that reconnects after its promise to this leader sends -1, and still counts.
-        learner.State = HandlerState.Promised;
-        learner.WantsSnapshot = reader.Rest.SequenceEqual(Ensemble.QuollMark);
-        learner.HasPromised = packet.Zxid != -1 && (epoch != -1 || _promised.Contains(learner.Server));
+        var counts = packet.Zxid != -1 && (epoch != -1 || _promised.Contains(learner.Server));
+        learner.OnPromised(new Zxid(packet.Zxid), reader.Rest.SequenceEqual(Ensemble.QuollMark), counts);
         if (learner.HasPromised)
             _promised.Add(learner.Server);
         if (Phase == LeaderPhase.Promising)
@@ -359,7 +327,7 @@ internal sealed class Leader : LearnerMaster
 
     protected override void OnPong(PingLog pings)
     {
-        _check!.Check();
+        Check.Check();
         if (pings.AnsweredUpTo is { } sent && Lease?.IsOlderThan(sent) == true)
             RenewLease(Lease, sent);
     }
@@ -383,8 +351,8 @@ internal sealed class Leader : LearnerMaster
         _synced = Proposals.Synced;
         if (Ended is not null || Now - _diskMoved < Ensemble.SyncTime || !Set.HasQuorumOfOthers(HasWorkingDisk))
             return;
-        EndedByDisk = true;
-        Ended = $"its disk {(Ensemble.DiskHasFreeSpace ? "hangs" : "is full")}, and the others can go on without it";
+        var fault = Ensemble.DiskHasFreeSpace ? "hangs" : "is full";
+        End(EndCause.Disk, $"its disk {fault}, and the others can go on without it", new NextRole.AwaitDisk());
     }
 
     private bool HasWorkingDisk(LearnerHandler learner) => learner.State switch
@@ -435,14 +403,14 @@ internal sealed class Leader : LearnerMaster
         foreach (var learner in Set.Where(HandlerState.Synced))
             Activate(learner);
         if (Ensemble.Config.QuorumAddressOf(Ensemble.Self) != address)
-            Ended = "the change of the ensemble that its epoch began with leaves it no vote, or another address";
+            End(
+                EndCause.Reconfig,
+                "the change of the ensemble that its epoch began with leaves it no vote, or another address");
     }
 
     private void CommitWhatQuorumHas()
     {
-        if (IsAlone)
-            Proposals.Commit(Proposals.Synced);
-        while (!IsAlone && Phase == LeaderPhase.Broadcasting && Successor is null)
+        while (Phase == LeaderPhase.Broadcasting && _successor is null)
         {
             var before = Proposals.Committed;
             var committable = Set.HeldByQuorum(Proposals.Synced);
@@ -461,7 +429,7 @@ internal sealed class Leader : LearnerMaster
             Proposals.Commit(committable);
             var isChange = committable.Value == change?.Version;
             if (isChange && change!.QuorumAddressOf(Ensemble.Self) != Ensemble.Config.QuorumAddressOf(Ensemble.Self))
-                (_successor, _change) = (Set.MostUpToDate(change), committable);
+                _successor = (Set.MostUpToDate(change), committable);
             SendCommits(before);
             if (!isChange)
                 return;
@@ -472,8 +440,8 @@ internal sealed class Leader : LearnerMaster
     /// <summary>Ends the role if another server is to lead. This server's clients get their answers first.</summary>
     public void HandOverIfDue()
     {
-        if (_successor is { } next && Proposals.Synced >= _change)
-            Ended ??= $"the ensemble was changed at {_change}, and server {next} leads from now on";
+        if (_successor is var (next, change) && Proposals.Synced >= change)
+            End(EndCause.Reconfig, $"the ensemble was changed at {change}, and server {next} leads from now on");
         Handover?.Advance(Now);
     }
 }

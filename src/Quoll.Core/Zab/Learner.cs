@@ -50,9 +50,6 @@ internal sealed class Learner
     /// <summary>Known once the learner is active.</summary>
     public Term Term { get; private set; }
 
-    /// <summary>The server to which the leader has handed over; null if it has not.</summary>
-    public long? HandedOverTo { get; private set; }
-
     /// <summary>The leader, or the follower that an observer learns from.</summary>
     public long Master => _master.Server;
 
@@ -61,17 +58,14 @@ internal sealed class Learner
     /// <inheritdoc cref="ReceivedHistory.Proposals"/>
     public Proposals Proposals => _received.Proposals;
 
-    /// <summary>The reason why the role has ended; null while it lasts.</summary>
-    public string? Ended { get; private set; }
+    /// <summary>Null while the role lasts.</summary>
+    public RoleEnd? Ended { get; private set; }
 
     /// <summary>Null unless the role has ended because the master lacks this server's confirmed writes.</summary>
     public Refusal? Refusal { get; private set; }
 
     /// <summary>Null before the master has sent its epoch.</summary>
     public HistoryCheck? History { get; private set; }
-
-    /// <summary>False if no connection was ever made.</summary>
-    public bool WasReached => Phase != LearnerPhase.Connecting;
 
     /// <summary>
     /// The leader was named, and not elected. It refuses connections until it knows that itself.
@@ -83,11 +77,6 @@ internal sealed class Learner
     /// </summary>
     public long? EndedEpoch { get; init; }
 
-    /// <summary>
-    /// Until this time, the server takes no part in elections: another attempt to follow would fail for the same reason. Null if not.
-    /// </summary>
-    public Instant? RestsUntil { get; private set; }
-
     /// <summary>Disk and memory may differ: the state must be read from disk again.</summary>
     public bool MemoryIsUnknown => _received.IsInMemory || Phase == LearnerPhase.Truncating;
 
@@ -96,10 +85,8 @@ internal sealed class Learner
         && Phase is not (LearnerPhase.SavingAcceptedEpoch or LearnerPhase.Truncating or LearnerPhase.SavingHistory
             or LearnerPhase.SavingCurrentEpoch);
 
-    /// <summary>
-    /// The server that leads next, after a handover or a change of the members; null if an election decides.
-    /// </summary>
-    public long? Successor => HandedOverTo ?? _changes.Successor;
+    /// <inheritdoc cref="MemberChanges.Successor"/>
+    public long? Successor => _changes.Successor;
 
     private bool NeedsSnapshot => _ensemble.IsLost || History!.AsksForSnapshot;
 
@@ -131,7 +118,7 @@ internal sealed class Learner
         else if (Phase is LearnerPhase.Connecting or LearnerPhase.Introduced or LearnerPhase.Syncing)
             _attempts.Rest(_now);   // not at once: the connection may break again and again
         else
-            End(_changes.Why ?? "connection closed");
+            End(_changes.Why is null ? EndCause.Disconnected : EndCause.Reconfig, _changes.Why ?? "connection closed");
     }
 
     /// <summary>The leader has sent something.</summary>
@@ -145,7 +132,7 @@ internal sealed class Learner
         if (!Accepts)
             Watch.OnWaitingForDisk();
         if (Watch.WhyLeave(now, Phase) is { } why)
-            End(why);
+            End(EndCause.Silence, why);
         else if (_attempts.IsNextDue(now))
             Retry();
         else if (Phase == LearnerPhase.Active)
@@ -159,14 +146,14 @@ internal sealed class Learner
         else if ((PacketType)packet.Type == PacketType.Ping)
             OnLeasePing(link, packet);
         else
-            End($"unexpected packet {(PacketType)packet.Type} on the connection for leases");
+            End(EndCause.InvalidData, $"unexpected packet {(PacketType)packet.Type} on the connection for leases");
     }
 
     private void OnPacket(scoped in QuorumPacket packet)
     {
         var zxid = new Zxid(packet.Zxid);
         if (_changes.ObjectionTo(packet, Phase) is { } why)
-            Rest(why, _ensemble.SyncTime);
+            Rest(EndCause.Reconfig, why, _ensemble.SyncTime);
         var fits = Ended is not null || ((PacketType)packet.Type, Phase) switch
         {
             (PacketType.LeaderInfo, LearnerPhase.Introduced) => OnLeaderInfo(zxid, packet.Data.Span),
@@ -189,7 +176,7 @@ internal sealed class Learner
             _ => false,
         };
         if (!fits && Ended is null)
-            End($"unexpected packet {(PacketType)packet.Type} {zxid} ({Phase})");
+            End(EndCause.InvalidData, $"unexpected packet {(PacketType)packet.Type} {zxid} ({Phase})");
     }
 
     /// <summary>The snapshot has been received.</summary>
@@ -217,7 +204,7 @@ internal sealed class Learner
         if (!_received.TryContinueAfter(last))
         {
             _ensemble.TruncatesExactly = false;
-            End($"the history could not be truncated at {_received.Last}: it now ends at {last}");
+            End(EndCause.History, $"the history could not be truncated at {_received.Last}: it now ends at {last}");
             return;
         }
 
@@ -246,9 +233,11 @@ internal sealed class Learner
             SaveCurrentEpoch();
     }
 
-    public void End(string why)
+    public void End(EndCause cause, string why, NextRole? next = null)
     {
-        Ended ??= why;
+        long? unreachable = Phase == LearnerPhase.Connecting ? Master : null;
+        next ??= Successor is { } server ? new NextRole.Appoint(server) : new NextRole.Elect(unreachable);
+        Ended ??= new RoleEnd(cause, why, next);
         _ensemble.Peers.Close(Link);
         if (_leaseLink is not null)
             _ensemble.Peers.Close(_leaseLink.Link);
@@ -270,20 +259,17 @@ internal sealed class Learner
         }
 
         if (Lease is { } lease && _leaseLink?.WhyLeave(_now, lease) is { } why)
-            End(why);
+            End(_leaseLink.Link.Closed ? EndCause.Disconnected : EndCause.Silence, why);
     }
 
-    private void Rest(string why, int milliseconds)
-    {
-        RestsUntil = _now + milliseconds;
-        End(why);
-    }
+    private void Rest(EndCause cause, string why, int milliseconds) =>
+        End(cause, why, new NextRole.Rest(_now + milliseconds, Master));
 
     private bool Refuses(Refusal? refusal)
     {
         Refusal = refusal;
         if (refusal is not null)
-            Rest(refusal.Why, _ensemble.TickTime);
+            Rest(EndCause.History, refusal.Why, _ensemble.TickTime);
         return refusal is not null;
     }
 
@@ -292,7 +278,7 @@ internal sealed class Learner
         if ((Phase == LearnerPhase.Connecting || (MasterIsAppointed && Phase == LearnerPhase.Introduced)) && _attempts.MayGoOn(_now))
             Connect();
         else
-            End(Phase == LearnerPhase.Connecting ? "it can't be reached" : "connection closed");
+            End(EndCause.Disconnected, Phase == LearnerPhase.Connecting ? "it can't be reached" : "connection closed");
     }
 
     private void Connect()
@@ -307,7 +293,7 @@ internal sealed class Learner
         Epoch = zxid.Epoch;
         if (Epoch == EndedEpoch)
         {
-            End($"it has not left epoch {Epoch} yet");
+            End(EndCause.Epoch, $"it has not left epoch {Epoch} yet");
             return true;
         }
 
@@ -320,7 +306,7 @@ internal sealed class Learner
         if (History.IsOutdated)
         {
             var why = $"its epoch {Epoch} is older than {_ensemble.Epochs.Accepted}, which was promised to another";
-            Rest($"{why}. If this lasts, restart that leader", _ensemble.TickTime);
+            Rest(EndCause.Epoch, $"{why}. If this lasts, restart that leader", _ensemble.TickTime);
         }
         else if (Epoch <= _ensemble.Epochs.Accepted)
         {
@@ -399,7 +385,7 @@ internal sealed class Learner
     private void LeaveIfDue()
     {
         if (_changes.IsDue(Proposals.Synced))
-            End(_changes.Why!);
+            End(EndCause.Reconfig, _changes.Why!);
     }
 
     private bool OnNewLeader(Zxid zxid, ReadOnlySpan<byte> config)
@@ -481,8 +467,8 @@ internal sealed class Learner
     {
         if (successor is not { } next || !_ensemble.Config.Voters.Contains(next))
             return false;
-        HandedOverTo = _ensemble.CanHandOver ? next : null;
-        End($"it has handed over to server {next}");
+        var appointed = _ensemble.CanHandOver ? new NextRole.Appoint(next) : null;
+        End(EndCause.Handover, $"it has handed over to server {next}", appointed);
         return true;
     }
 

@@ -40,38 +40,38 @@ internal sealed class LearnerHandler(Link link)
 
     public Link Link { get; } = link;
 
-    public HandlerState State { get; set; }
+    public HandlerState State { get; private set; }
 
-    public long Server { get; set; }
+    public long Server { get; private set; }
 
-    public bool IsObserver { get; set; }
+    public bool IsObserver { get; private set; }
 
     /// <summary>True if the learner truncates its log exactly at the requested transaction, as Quoll servers do.</summary>
-    public bool TruncatesExactly { get; set; }
+    public bool TruncatesExactly { get; private set; }
 
     /// <summary>True if the learner has found a digest mismatch, and requests a snapshot.</summary>
-    public bool WantsSnapshot { get; set; }
+    public bool WantsSnapshot { get; private set; }
 
     /// <summary>None unless both this learner and its master have ClickHouse's extensions.</summary>
-    public KeeperFeatures Features { get; set; }
+    public KeeperFeatures Features { get; private set; }
 
     public bool HasExtensions => Features != KeeperFeatures.None;
 
     /// <summary>The last transaction that the learner had when it connected.</summary>
-    public Zxid LastZxid { get; set; }
+    public Zxid LastZxid { get; private set; }
 
     /// <summary>
     /// True if the learner's promise of the epoch counts: it was made to this leader, by a server that knows its own history.
     /// </summary>
-    public bool HasPromised { get; set; }
+    public bool HasPromised { get; private set; }
 
     /// <summary>The leader has sent all transactions up to this one, and their commits.</summary>
-    public Zxid Sent { get; set; }
+    public Zxid Sent { get; private set; }
 
     /// <summary>The learner has all transactions up to this one on disk.</summary>
-    public Zxid Acked { get; set; }
+    public Zxid Acked { get; private set; }
 
-    public Instant ActiveSince { get; set; }
+    public Instant ActiveSince { get; private set; }
 
     /// <summary>
     /// True for a Quoll server that serves clients under a lease. It follows a leader that this one names.
@@ -82,7 +82,7 @@ internal sealed class LearnerHandler(Link link)
     public PingLog Pings { get; } = new();
 
     /// <inheritdoc cref="LeaderInfo.LeaseOffer"/>
-    public long LeaseOffer { get; set; }
+    public long LeaseOffer { get; private set; }
 
     /// <summary>Null unless the learner has opened a second connection. Otherwise leases use the first.</summary>
     public LeaseChannel? LeaseChannel { get; private set; }
@@ -90,18 +90,15 @@ internal sealed class LearnerHandler(Link link)
     public LearnerBacklog Backlog { get; } = new();
 
     /// <summary>False if the learner has reported that its disk is full.</summary>
-    public bool DiskHasFreeSpace { get; set; } = true;
+    public bool DiskHasFreeSpace { get; private set; } = true;
 
     /// <summary>Null for a learner that has not answered as one with a lease, such as Apache's.</summary>
-    public GrantedLease? Lease { get; set; }
+    public GrantedLease? Lease { get; private set; }
 
-    /// <summary>The number of the ping whose answer counts for the running check of the quorum; 0 if none was sent.</summary>
-    public long CheckedBy { get; set; }
-
-    public Instant Deadline { get; set; }
+    public Instant Deadline { get; private set; }
 
     /// <summary>The version of the ensemble configuration that it was sent with the epoch.</summary>
-    public long ConfigVersion { get; set; }
+    public long ConfigVersion { get; private set; }
 
     /// <summary>
     /// True if it has not acknowledged in time what it was sent: it still reads and answers pings, but its disk hangs. Must be called
@@ -153,12 +150,68 @@ internal sealed class LearnerHandler(Link link)
             return $"it has version {info.ConfigVersion:x} of the configuration, and this server {ensemble.Members.NewestVersion:x}";
         if (!ensemble.Config.Members.ContainsKey(info.ServerId))
             ensemble.Notice(NoticeKind.LearnerNotListed, info.ServerId, $"{Link.Host}");
-        Server = info.ServerId;
-        IsObserver = (PacketType)packet.Type == PacketType.ObserverInfo;
         TruncatesExactly = reader.Rest.SequenceEqual(Ensemble.QuollMark);
-        State = HandlerState.Introduced;
+        OnIntroduced(info.ServerId, (PacketType)packet.Type == PacketType.ObserverInfo);
         return null;
     }
+
+    public void OnIntroduced(long server, bool isObserver)
+    {
+        Enter(HandlerState.Introduced);
+        (Server, IsObserver) = (server, isObserver);
+    }
+
+    public void OnAsked(long leaseOffer)
+    {
+        Enter(HandlerState.Asked);
+        LeaseOffer = leaseOffer;
+    }
+
+    public void OnPromised(Zxid last, bool wantsSnapshot, bool counts)
+    {
+        Enter(HandlerState.Promised);
+        (LastZxid, WantsSnapshot, HasPromised) = (last, wantsSnapshot, counts);
+    }
+
+    public void AwaitSnapshot() => Enter(HandlerState.AwaitingSnapshot);
+
+    /// <summary>The learner has, or was sent, the history up to here. The rest follows from the log.</summary>
+    public void BeginSync(Zxid from, long configVersion)
+    {
+        Enter(HandlerState.Syncing);
+        (Sent, ConfigVersion) = (from, configVersion);
+    }
+
+    public void OnLogSent(Zxid upTo) => Sent = upTo;
+
+    public void OnSynced() => Enter(HandlerState.Synced);
+
+    public void Activate(Instant now)
+    {
+        Enter(HandlerState.Active);
+        (Acked, ActiveSince) = (Sent, now);
+    }
+
+    public void OnAcked(Zxid zxid)
+    {
+        Invariant.Holds(State == HandlerState.Active && zxid > Acked);
+        Acked = zxid;
+        Backlog.RemoveReceived(zxid, Pings);
+    }
+
+    public void RestartTimeout(Instant now, Ensemble ensemble) =>
+        Deadline = now + (State == HandlerState.Active ? ensemble.SyncTime : ensemble.InitTime);
+
+    public void OnFeatures(KeeperFeatures features) => Features = features;
+
+    public bool OnDiskSpace(ReadOnlySpan<byte> data)
+    {
+        DiskHasFreeSpace = data is [1];
+        return data.Length == 1;
+    }
+
+    /// <summary>The learner answers as one that takes leases.</summary>
+    public GrantedLease LeaseUnder(Lease ofMaster) => Lease ??= new GrantedLease(ofMaster);
 
     /// <summary>Takes the learner's second connection. False if it was not offered this number, or has one.</summary>
     public bool TryAttach(Link leaseLink, long offer)
@@ -189,4 +242,10 @@ internal sealed class LearnerHandler(Link link)
     public bool IsQuoll => TruncatesExactly || Lease is not null;
 
     public bool IsLive => State is HandlerState.Synced or HandlerState.Active;
+
+    private void Enter(HandlerState next)
+    {
+        Invariant.Holds(next == State + 1 || (State, next) is (HandlerState.Promised, HandlerState.Syncing));
+        State = next;
+    }
 }

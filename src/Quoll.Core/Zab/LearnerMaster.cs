@@ -23,27 +23,9 @@ internal interface ILearnerRequests
 /// The server that learners synchronize with: the leader, or a follower that serves observers in its place. It first sends each learner the
 /// history that it lacks, and then every commit.
 /// </summary>
-internal abstract class LearnerMaster
+internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests requests, Instant now)
 {
-    private static readonly List<LearnerHandler> Nobody = [];
-    private readonly Ensemble? _ensemble;
-    private readonly ILearnerRequests? _requests;
-    private readonly LearnerSet? _set;
-
-    /// <summary>A master without learners.</summary>
-    protected LearnerMaster()
-    {
-    }
-
-    protected LearnerMaster(Ensemble ensemble, ILearnerRequests requests, Instant now)
-    {
-        _ensemble = ensemble;
-        _requests = requests;
-        _set = new LearnerSet(ensemble.Self, ensemble.Members);
-        Now = now;
-    }
-
-    public List<LearnerHandler> Learners => _set?.All ?? Nobody;
+    public List<LearnerHandler> Learners => Set.All;
 
     public abstract long Epoch { get; }
 
@@ -76,11 +58,9 @@ internal abstract class LearnerMaster
     /// <summary>A learner needs a snapshot that does not exist: the peer must begin one.</summary>
     public bool WantsSnapshot => Learners.Exists(learner => learner.State == HandlerState.AwaitingSnapshot);
 
-    public bool IsAlone => _ensemble is null;
+    protected Ensemble Ensemble { get; } = ensemble;
 
-    protected Ensemble Ensemble => _ensemble!;
-
-    protected LearnerSet Set => _set!;
+    protected LearnerSet Set { get; } = new(ensemble.Self, ensemble.Members);
 
     /// <summary>Null while this server cannot synchronize learners.</summary>
     protected LearnerSync Sync { get; set; } = null!;
@@ -91,7 +71,7 @@ internal abstract class LearnerMaster
     /// <summary>This server's own lease; null if it has none.</summary>
     public Lease? Lease => Pinger?.Lease;
 
-    public Instant Now { get; protected set; }
+    public Instant Now { get; protected set; } = now;
 
     /// <summary>The ensemble configuration with which a learner begins.</summary>
     public virtual EnsembleConfig Announced => Ensemble.Members.Current;
@@ -103,7 +83,12 @@ internal abstract class LearnerMaster
 
     public void OnSnapshotMissing(Zxid zxid) => Sync?.OnSnapshotMissing(zxid);
 
-    public void OnLink(Link link) => Set.Add(new LearnerHandler(link) { Deadline = Now + Ensemble.InitTime });
+    public void OnLink(Link link)
+    {
+        var learner = new LearnerHandler(link);
+        learner.RestartTimeout(Now, Ensemble);
+        Set.Add(learner);
+    }
 
     public void OnLinkDown(Link link)
     {
@@ -122,7 +107,7 @@ internal abstract class LearnerMaster
     {
         if (Set.Find(link) is not { State: >= HandlerState.Syncing } learner)
             return;
-        learner.Deadline = Now + (learner.State == HandlerState.Active ? Ensemble.SyncTime : Ensemble.InitTime);
+        learner.RestartTimeout(Now, Ensemble);
         learner.ExpectAckUntil(Now + Ensemble.SyncTime);
     }
 
@@ -146,7 +131,7 @@ internal abstract class LearnerMaster
 
     private bool OnPacket(LearnerHandler learner, scoped in QuorumPacket packet)
     {
-        learner.Deadline = Now + (learner.State == HandlerState.Active ? Ensemble.SyncTime : Ensemble.InitTime);
+        learner.RestartTimeout(Now, Ensemble);
         return ((PacketType)packet.Type, learner.State) switch
         {
             (PacketType.FollowerInfo or PacketType.ObserverInfo, HandlerState.Unknown) => OnIntroduction(learner, packet),
@@ -154,10 +139,10 @@ internal abstract class LearnerMaster
             (PacketType.AckEpoch, HandlerState.Asked) => OnPromise(learner, packet),
             (PacketType.Ack, _) => OnAck(learner, new Zxid(packet.Zxid)),
             (PacketType.Ping, >= HandlerState.Syncing) => OnPong(learner, learner.Pings, packet),
-            (PacketType.Request, HandlerState.Active) => !TakesRequests || _requests!.OnRequest(learner, packet),
-            (PacketType.Revalidate, HandlerState.Active) => _requests!.OnRevalidate(learner, packet),
+            (PacketType.Request, HandlerState.Active) => !TakesRequests || requests.OnRequest(learner, packet),
+            (PacketType.Revalidate, HandlerState.Active) => requests.OnRevalidate(learner, packet),
             (PacketType.Features, HandlerState.Asked or HandlerState.Active) => OnFeatures(learner, packet.Data.Span),
-            (PacketType.DiskSpace, HandlerState.Active) => OnDiskSpace(learner, packet.Data.Span),
+            (PacketType.DiskSpace, HandlerState.Active) => learner.OnDiskSpace(packet.Data.Span),
             _ => false,
         };
     }
@@ -208,14 +193,13 @@ internal abstract class LearnerMaster
 
     protected void AskForPromise(LearnerHandler learner)
     {
-        learner.LeaseOffer = Lease is null ? 0 : Ensemble.NextLeaseOffer();
+        learner.OnAsked(Lease is null ? 0 : Ensemble.NextLeaseOffer());
         var info = new LeaderInfo(Ensemble.Keeper.Table, IsEstablished, !Ensemble.Digests.IsTreeWrong)
         {
             HasExtensions = Features is not null,
             LeaseOffer = learner.LeaseOffer,
         };
         Ensemble.Peers.Send(learner.Link, PacketType.LeaderInfo, Zxid.OfEpoch(Epoch), info.Write());
-        learner.State = HandlerState.Asked;
     }
 
     /// <summary>Sends the learner what was committed meanwhile, and the open proposals. From then on, it is sent everything.</summary>
@@ -230,10 +214,9 @@ internal abstract class LearnerMaster
         if (Features is not null)
             OnJoined(new FeaturesRow(learner.Server, (int)learner.Features));
         SendFeatures(learner);
-        learner.State = HandlerState.Active;
+        learner.Activate(Now);
         Ensemble.Notice(NoticeKind.LearnerInSync, learner.Server, $"it had {learner.LastZxid} and was sent up to {learner.Sent}");
-        learner.Deadline = Now + Ensemble.SyncTime;
-        (learner.Acked, learner.ActiveSince) = (learner.Sent, Now);
+        learner.RestartTimeout(Now, Ensemble);
         Ensemble.Peers.Send(learner.Link, PacketType.UpToDate, new Zxid(-1), PingData.Of(Term));
         if (Lease is not null)
             PingBoth(learner);
@@ -276,12 +259,6 @@ internal abstract class LearnerMaster
     {
         Ensemble.Notices.Add(learner.Refused(why));
         Drop(learner);
-    }
-
-    private static bool OnDiskSpace(LearnerHandler learner, ReadOnlySpan<byte> data)
-    {
-        learner.DiskHasFreeSpace = data is [1];
-        return data.Length == 1;
     }
 
     // What waits for the learner is discarded, because it catches up from the disk when it returns.
@@ -355,7 +332,7 @@ internal abstract class LearnerMaster
         if (reader.Malformed || Features is null)
             return false;
         if (learner.State == HandlerState.Asked)
-            learner.Features = (KeeperFeatures)row.Features;
+            learner.OnFeatures((KeeperFeatures)row.Features);
         else
             OnJoined(row);
         return true;
@@ -420,7 +397,7 @@ internal abstract class LearnerMaster
             // Acknowledgements of transactions may arrive before that of the epoch, which includes them.
             if (zxid != Zxid.OfEpoch(Epoch))
                 return true;
-            learner.State = HandlerState.Synced;
+            learner.OnSynced();
             OnInSync(learner);
             return true;
         }
@@ -430,8 +407,7 @@ internal abstract class LearnerMaster
             return false;
         if (learner.State == HandlerState.Active && !zxid.IsEpochStart && zxid > learner.Acked)
         {
-            learner.Acked = zxid;
-            learner.Backlog.RemoveReceived(zxid, learner.Pings);
+            learner.OnAcked(zxid);
             if (learner.TakeTimeToAck(Now) is { } took)
                 Ensemble.Peers.Stats.OnAcknowledged(learner.Server, took);
             OnAcked();
@@ -443,13 +419,13 @@ internal abstract class LearnerMaster
     private bool OnPong(LearnerHandler learner, PingLog pings, scoped in QuorumPacket packet)
     {
         if (learner.State != HandlerState.Active)
-            return _requests!.OnTouched(learner, packet.Data.Span);
+            return requests.OnTouched(learner, packet.Data.Span);
         var sessions = packet.Data.Span;
         var hasNewLease = Pinger.OnAnswer(learner, pings, ref sessions, Now);
         learner.Backlog.RemoveReceived(learner.Acked, learner.Pings);
         OnPong(pings);
         if (hasNewLease)
             PingBoth(learner);
-        return _requests!.OnTouched(learner, sessions);
+        return requests.OnTouched(learner, sessions);
     }
 }

@@ -54,7 +54,7 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
                 SendSnapshotOfEpoch(learner);
                 break;
             default:
-                learner.State = HandlerState.AwaitingSnapshot;
+                learner.AwaitSnapshot();
                 break;
         }
     }
@@ -106,7 +106,7 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
         }
 
         ensemble.Peers.SendLog(learner.Link, learner.Sent, upTo, ensemble.History.Between(learner.Sent, upTo), asInforms);
-        learner.Sent = upTo;
+        learner.OnLogSent(upTo);
     }
 
     // Before the first transaction of the epoch, the zxid sent has counter 0: above any that the learner may have on disk.
@@ -126,15 +126,13 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
 
     private void Finish(LearnerHandler learner, Zxid from)
     {
-        learner.Sent = from;
+        var members = master.Announced;
+        learner.BeginSync(from, members.Version);
         SendLog(learner, asInforms: false);
         if (learner.Link.Closed)
             return;
-        var members = master.Announced;
-        learner.ConfigVersion = members.Version;
         var text = System.Text.Encoding.UTF8.GetBytes(members.ToString());
         ensemble.Peers.Send(learner.Link, PacketType.NewLeader, Zxid.OfEpoch(master.Epoch), text);
-        learner.State = HandlerState.Syncing;
-        learner.Deadline = master.Now + ensemble.InitTime;
+        learner.RestartTimeout(master.Now, ensemble);
     }
 }

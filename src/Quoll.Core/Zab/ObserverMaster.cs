@@ -81,11 +81,9 @@ internal sealed class ObserverMaster : LearnerMaster
     {
         var reader = new JuteReader(packet.Data.Span);
         var epoch = reader.ReadInt();
-        learner.LastZxid = new Zxid(packet.Zxid);
         if (reader.Malformed)
             return false;
-        learner.State = HandlerState.Promised;
-        learner.WantsSnapshot = reader.Rest.SequenceEqual(Ensemble.QuollMark);
+        learner.OnPromised(new Zxid(packet.Zxid), reader.Rest.SequenceEqual(Ensemble.QuollMark), counts: false);
         if (epoch > Epoch || learner.LastZxid.Epoch > Epoch)
             Refuse(learner, $"its history (epoch {epoch}, {learner.LastZxid}) is ahead of this follower's");
         else

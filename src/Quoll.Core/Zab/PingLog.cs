@@ -4,6 +4,7 @@ namespace Quoll.Core.Zab;
 internal sealed class PingLog
 {
     private readonly Queue<Instant> _unanswered = new();
+    private long _sentBeforeCheck;
 
     public long Sent { get; private set; }
 
@@ -14,6 +15,11 @@ internal sealed class PingLog
 
     /// <summary>The milliseconds for which the oldest unanswered ping has waited; 0 if all are answered.</summary>
     public long Lag(Instant now) => _unanswered.TryPeek(out var oldest) ? now - oldest : 0;
+
+    /// <summary>True if a ping that was sent after <see cref="BeginCheck"/> is answered.</summary>
+    public bool ConfirmsCheck => Answers > _sentBeforeCheck;
+
+    public void BeginCheck() => _sentBeforeCheck = Sent;
 
     public void OnSent(Instant now)
     {

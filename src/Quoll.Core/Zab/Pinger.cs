@@ -38,7 +38,7 @@ internal sealed class Pinger(PeerLane peers, Lease? lease, int interval = 0)
         pings.OnAnswer();
         if (lease is null || PingData.TakeUnreported(ref answer) is not { } unreported)
             return false;
-        var granted = learner.Lease ??= new GrantedLease(lease);
+        var granted = learner.LeaseUnder(lease);
         var wasRunning = granted.IsRunning;
         granted.OnAnswer(pings, unreported, now);
         return granted.IsRunning && !wasRunning;

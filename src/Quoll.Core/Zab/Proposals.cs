@@ -30,6 +30,8 @@ internal sealed class Proposals(Zxid last)
     /// <summary>This server's disk has all transactions up to this one.</summary>
     public Zxid Synced { get; private set; } = last;
 
+    public Zxid NextIn(long epoch) => Last.Epoch < epoch ? Zxid.OfEpoch(epoch).Next : Last.Next;
+
     /// <summary>The transactions, in order.</summary>
     public Queue<Proposal>.Enumerator GetEnumerator() => _queue.GetEnumerator();
 

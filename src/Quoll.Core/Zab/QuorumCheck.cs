@@ -34,18 +34,15 @@ internal sealed class QuorumCheck(LearnerSet learners, Action<LearnerHandler> pi
     {
         foreach (var learner in learners.All)
         {
-            if (!learner.IsLive)
-                continue;
-            ping(learner);
-            if (learner.CheckedBy == 0)
-                learner.CheckedBy = learner.Pings.Sent;
+            if (learner.IsLive)
+                ping(learner);
         }
     }
 
     /// <summary>A learner has answered a ping.</summary>
     public void Check()
     {
-        if (!Running || !learners.HasQuorum(learner => learner.CheckedBy > 0 && learner.Pings.Answers >= learner.CheckedBy))
+        if (!Running || !learners.HasQuorum(learner => learner.Pings.ConfirmsCheck))
             return;
         Confirmed = _asked;
         if (_again)
@@ -57,7 +54,7 @@ internal sealed class QuorumCheck(LearnerSet learners, Action<LearnerHandler> pi
         _again = false;
         _asked++;
         foreach (var learner in learners.All)
-            learner.CheckedBy = 0;
+            learner.Pings.BeginCheck();
         Ping();
         Check();
     }

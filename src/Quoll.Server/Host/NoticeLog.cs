@@ -44,7 +44,8 @@ internal static class NoticeLog
             NoticeKind.Elected => new(41, Information, $"server {id} was elected, {text}"),
             NoticeKind.Leading => new(42, Information, $"this server leads, {text}"),
             NoticeKind.Following => new(43, Information, $"this server follows server {id}, {text}"),
-            NoticeKind.RoleEnded when notice.IsPlanned => new(450, Information, $"leader {id} steps down: {text}"),
+            NoticeKind.RoleEnded when notice.Cause == EndCause.Handover =>
+                new(450, Information, $"leader {id} steps down: {text}"),
             NoticeKind.RoleEnded => new(44, Warning, $"lost leader {id}: {text}"),
             NoticeKind.LearnerInSync => new(45, Information, $"server {id} is in sync: {text}"),
             NoticeKind.LearnerRefused => new(46, Warning, $"server {id} was disconnected: {text}"),

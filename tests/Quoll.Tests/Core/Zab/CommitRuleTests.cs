@@ -56,15 +56,7 @@ public sealed class CommitRuleTests
     {
         var set = new LearnerSet(1, SteppedServer.Members(SteppedServer.Config(3, observers: 2)));
         foreach (var observer in new[] { 4, 5 })
-        {
-            set.Add(new LearnerHandler(new Link(null))
-            {
-                Server = observer,
-                IsObserver = true,
-                State = HandlerState.Active,
-                Acked = Z.Of(1, 9),
-            });
-        }
+            set.Add(Handlers.Active(observer, Z.Of(1, 9), isObserver: true));
 
         Assert.Equal(default, set.HeldByQuorum(Z.Of(1, 9)));
         Assert.False(set.HasQuorum(_ => true));
@@ -74,7 +66,7 @@ public sealed class CommitRuleTests
     public void A_learner_that_is_not_active_yet_does_not_count()
     {
         var set = new LearnerSet(1, SteppedServer.Members(SteppedServer.Config(3)));
-        set.Add(new LearnerHandler(new Link(null)) { Server = 2, State = HandlerState.Synced, Acked = Z.Of(1, 9) });
+        set.Add(Handlers.Synced(2, Z.Of(1, 9)));
 
         Assert.Equal(default, set.HeldByQuorum(Z.Of(1, 9)));
     }
@@ -85,7 +77,7 @@ public sealed class CommitRuleTests
         foreach (var (index, has) in others.Split(' ', StringSplitOptions.RemoveEmptyEntries).Index())
         {
             var acked = Z.Of(1, int.Parse(has, System.Globalization.CultureInfo.InvariantCulture));
-            set.Add(new LearnerHandler(new Link(null)) { Server = index + 2, State = HandlerState.Active, Acked = acked });
+            set.Add(Handlers.Active(index + 2, acked));
         }
 
         var held = set.HeldByQuorum(Z.Of(1, own));

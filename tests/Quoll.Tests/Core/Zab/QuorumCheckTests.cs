@@ -112,7 +112,7 @@ public sealed class QuorumCheckTests
 
     private LearnerHandler Add(long server)
     {
-        var handler = new LearnerHandler(new Link(null)) { Server = server, State = HandlerState.Active, IsObserver = server == 5 };
+        var handler = Handlers.Active(server, default, isObserver: server == 5);
         _handlers.Add(handler);
         _learners.Add(handler);
         return handler;

@@ -1,6 +1,4 @@
-using Quoll.Core.Roles;
-
-namespace Quoll.Core;
+namespace Quoll.Core.Roles;
 
 /// <summary>
 /// The stop of a server: it reads no more requests, answers those that it has read, hands over if it leads, and closes
@@ -20,11 +18,11 @@ internal sealed class OrderlyStop(Replica replica, RoleChanges? roles)
     public void Advance(Instant now)
     {
         _deadline ??= now + MaxAnswerMs;
-        if (_hasAnswered || (replica.HasUnanswered && now < _deadline))
+        if (_hasAnswered || (replica.Service.HasUnanswered && now < _deadline))
             return;
         _hasAnswered = true;
         if (roles is null)
-            replica.DismissClients();
+            replica.Service.Dismissals.CloseAll();
         else
             roles.Retire();
     }

@@ -1,0 +1,15 @@
+using Quoll.Protocol;
+
+namespace Quoll.Core.Zab;
+
+/// <summary>Numbers and logs transactions: the leader of an ensemble, or a standalone server.</summary>
+internal interface IProposer
+{
+    Term Term { get; }
+
+    Proposals Proposals { get; }
+
+    Zxid NextZxid { get; }
+
+    void Propose(Zxid zxid, ReadOnlySpan<byte> txn);
+}
