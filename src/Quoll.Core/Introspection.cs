@@ -261,7 +261,8 @@ public sealed class Introspection
     /// </summary>
     public IEnumerable<(long Expiry, IReadOnlyList<long> Sessions)> SessionBuckets(bool local) =>
         (local ? _replica.Service.Sessions.Local : _replica.Service.Sessions.Shared).Buckets()
-            .Select(bucket => (bucket.Expiry.Milliseconds, (IReadOnlyList<long>)[.. bucket.Sessions.Select(s => s.Id)]));
+            .Select(bucket =>
+                (bucket.Expiry.Milliseconds, (IReadOnlyList<long>)[.. bucket.Sessions.Select(s => s.Id)]));
 
     public void ResetStats()
     {

@@ -13,7 +13,7 @@ internal sealed class SessionExpiry(ClientService service, Database database, Cl
     /// <summary>The time (ms) after the begin of a role in which clients may return and wait.</summary>
     private const int MaxCrowd = 60_000;
 
-    /// <summary>The time (ms) for which sessions still do not expire when no client waits here: some may wait at other servers.</summary>
+    /// <summary>The time (ms) without expiries after the crowd here: clients may still wait at other servers.</summary>
     private const int AfterCrowd = 3_000;
 
     /// <summary>

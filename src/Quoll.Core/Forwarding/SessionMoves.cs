@@ -59,8 +59,8 @@ internal sealed class SessionMoves(ClientService service, LeaderRoute route, IPr
         }
     }
 
-    private bool AwaitsCommit(long id, int timeout) => LogsMoves
-        || (leader.Term.Lease is not null && service.Sessions.Shared.Find(id) is { } session && IsNew(session, timeout));
+    private bool AwaitsCommit(long id, int timeout) => LogsMoves || (leader.Term.Lease is not null
+        && service.Sessions.Shared.Find(id) is { } session && IsNew(session, timeout));
 
     private Zxid Awaited(Session? session) => LogsMoves && session is not null ? session.MovedAt : route.Newest;
 

@@ -20,7 +20,8 @@ internal sealed record ThrottleOptions
 /// Lets a limited number of changes be processed at a time. The others wait here in the order of their arrival, and so do later requests of
 /// their sessions. A request that has waited too long fails with ThrottledOp and is not executed, so its client knows that nothing changed.
 /// </summary>
-internal sealed class RequestThrottle(PeerOptions options, RequestPipeline pipeline, ServingState state, ClientLane lane)
+internal sealed class RequestThrottle(
+    PeerOptions options, RequestPipeline pipeline, ServingState state, ClientLane lane)
 {
     private readonly Queue<ThrottledRequest> _waiting = new(0);
 

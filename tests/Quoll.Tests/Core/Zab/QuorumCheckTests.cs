@@ -95,7 +95,7 @@ public sealed class QuorumCheckTests
         Assert.False(handler.IsTooSlow(Last.Next, now + 999, 1000));
         Assert.True(handler.IsTooSlow(Last.Next, now + 1000, 1000));
 
-        handler.Acked = Last;
+        handler.OnAcked(Last);
         Assert.False(handler.IsTooSlow(Last.Next, now + 1000, 1000));
         Assert.False(handler.IsTooSlow(Last.Next, now + 1999, 1000));
     }
