@@ -71,6 +71,9 @@ public sealed class Client
     /// <summary>The server reads no more requests, and closes the connection when it has answered the others.</summary>
     internal bool IsDismissed { get; set; }
 
+    /// <summary>The server has refused a change of this connection because its disk was full.</summary>
+    internal bool HasMetFullDisk { get; set; }
+
     /// <summary>Why the next request was last left in the socket, and when.</summary>
     internal (WaitReason Reason, Instant Since) Wait { get; set; }
 

@@ -30,6 +30,14 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
             .ThenBy(client => client.Stats.LastResponse)
             .Take(count)
             .ToList();
+        return Dismiss(chosen);
+    }
+
+    /// <summary>Dismisses the clients whose changes a full disk has refused, so that they try another server.</summary>
+    public void ShedRefusedWriters() => Dismiss([.. Candidates.Where(client => client.HasMetFullDisk)]);
+
+    private int Dismiss(List<Client> chosen)
+    {
         chosen.ForEach(client => client.IsDismissed = true);
         _waiting.AddRange(chosen);
         if (chosen.Count > 0)

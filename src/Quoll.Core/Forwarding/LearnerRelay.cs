@@ -106,6 +106,8 @@ internal sealed class LearnerRelay(Func<ClientService> service, PeerLane peers) 
             peers.Send(sync.Observer!.Link, PacketType.Sync, default);   // after all commits sent before
     }
 
+    public void OnOthersHaveSpace() => Service.Dismissals.ShedRefusedWriters();
+
     public ReadOnlySpan<byte> TakeTouched()
     {
         _touched.Clear();

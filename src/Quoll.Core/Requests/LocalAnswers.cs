@@ -25,6 +25,7 @@ internal sealed class LocalAnswers(
         if (Operations.IsChange(read.Op) || (refusals.IsReadOnly && read.Op == OpCode.Sync))
         {
             var error = refusals.Why(session, read);
+            read.Client.HasMetFullDisk |= error == ErrorCode.SystemError;
             Refuse(read, error);
             audit?.OnRefused(read, error);
         }

@@ -29,6 +29,9 @@ internal interface ILeaderReplies
 
     void OnSync();
 
+    /// <summary>This server has reported a full disk, while a quorum of the others can write.</summary>
+    void OnOthersHaveSpace();
+
     /// <summary>The sessions that were active since the last ping, to be sent with the answer.</summary>
     ReadOnlySpan<byte> TakeTouched();
 }

@@ -185,7 +185,7 @@ internal sealed class Leader : LearnerMaster, IProposer
         if (now < _nextCheck || Phase != LeaderPhase.Broadcasting)
             return;
         _nextCheck = now + Ensemble.TickTime;
-        WaitForFullDisks();
+        CheckFullDisks();
         foreach (var slow in Learners.FindAll(IsTooSlow))
             Refuse(slow, $"it has acknowledged nothing after {slow.Acked} for {Ensemble.SyncTime} ms");
 
@@ -236,23 +236,31 @@ internal sealed class Leader : LearnerMaster, IProposer
     }
 
     // Disks fill at different transactions. While the ensemble cannot write, a follower with a full disk falls no
-    // further behind, and its clients could not resume their sessions elsewhere.
-    private void WaitForFullDisks()
+    // further behind, and its clients could not resume their sessions elsewhere. Otherwise it is told that they can.
+    private void CheckFullDisks()
     {
-        if (Ensemble.DiskHasFreeSpace && Set.HasQuorum(learner => learner.DiskHasFreeSpace))
-            return;
+        var canWrite = Ensemble.DiskHasFreeSpace && Set.HasQuorum(learner => learner.DiskHasFreeSpace);
         foreach (var learner in Learners.Where(learner => !learner.DiskHasFreeSpace))
         {
+            if (canWrite)
+            {
+                Ensemble.Peers.Send(learner.Link, PacketType.DiskSpace, default);
+                continue;
+            }
+
             learner.ExpectAckUntil(Now + Ensemble.SyncTime);
             if (learner.Lease is { IsRunning: true })
                 learner.RestartTimeout(Now, Ensemble);   // it may have stopped reading its first connection
         }
     }
 
-    // A Quoll follower is too slow only if the others commit without it. If a whole quorum is slow, an election would
-    // not help, and would stop the reads. Apache's followers get the rule of Apache's leader.
-    private bool IsTooSlow(LearnerHandler learner) =>
-        learner.IsTooSlow(learner.IsQuoll ? Proposals.Committed : Proposals.Last, Now, Ensemble.SyncTime);
+    // A follower is too slow only if the others commit without it. If a whole quorum is slow, an election would not
+    // help, and would stop the reads. Apache's followers report no full disk, so they must at least make progress.
+    private bool IsTooSlow(LearnerHandler learner)
+    {
+        var owesNext = !learner.IsQuoll && learner.Acked >= Proposals.Committed && learner.Acked < Proposals.Last;
+        return learner.IsTooSlow(owesNext ? learner.Acked.Next : Proposals.Committed, Now, Ensemble.SyncTime);
+    }
 
     /// <summary>
     /// Ends the role, so that the stranded server can follow in a newer epoch. Only for a server that has nothing that this leader lacks.

@@ -170,7 +170,7 @@ internal sealed class Learner
             (PacketType.UpToDate, LearnerPhase.Synced) => OnUpToDate(packet.Data.Span),
             (PacketType.Ping, LearnerPhase.Syncing or LearnerPhase.Synced) => true,   // only active learners answer
             (PacketType.Ping, LearnerPhase.Active) => OnPing(packet),
-            (PacketType.Revalidate or PacketType.Sync, LearnerPhase.Active) => OnReply(packet),
+            (PacketType.Revalidate or PacketType.Sync or PacketType.DiskSpace, LearnerPhase.Active) => OnReply(packet),
             (PacketType.HandOver, LearnerPhase.Active) => OnHandOver(MemberChanges.LeaderIn(packet.Data.Span)),
             (PacketType.Features, LearnerPhase.Synced or LearnerPhase.Active) => OnFeatures(packet.Data.Span),
             _ => false,
@@ -476,6 +476,8 @@ internal sealed class Learner
     {
         if ((PacketType)packet.Type == PacketType.Revalidate)
             _replies.OnRevalidated(packet);
+        else if ((PacketType)packet.Type == PacketType.DiskSpace)
+            _replies.OnOthersHaveSpace();
         else
             _replies.OnSync();
         return true;

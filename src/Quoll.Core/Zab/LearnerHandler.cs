@@ -120,6 +120,13 @@ internal sealed class LearnerHandler(Link link)
     /// <summary>Extends the time for its acknowledgement, for example while it is still sent the history.</summary>
     public void ExpectAckUntil(Instant until) => _expectedUntil = until;
 
+    /// <summary>Its ACKs wait behind the requests that it forwards. Allows for their time at 1 Mbit/s.</summary>
+    public void OnForwarded(int bytes, Instant latest)
+    {
+        const int BytesInMillisecond = 125;
+        _expectedUntil += Math.Min(bytes / BytesInMillisecond, latest - _expectedUntil);
+    }
+
     /// <summary>The learner was sent a proposal. If no other one is being timed, this one is.</summary>
     public void OnProposed(Zxid zxid, Instant now) => _timed ??= (zxid, now);
 

@@ -132,6 +132,8 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
     private bool OnPacket(LearnerHandler learner, scoped in QuorumPacket packet)
     {
         learner.RestartTimeout(Now, Ensemble);
+        if ((PacketType)packet.Type == PacketType.Request)
+            learner.OnForwarded(packet.Data.Length, Now + Ensemble.SyncTime);
         return ((PacketType)packet.Type, learner.State) switch
         {
             (PacketType.FollowerInfo or PacketType.ObserverInfo, HandlerState.Unknown) => OnIntroduction(learner, packet),

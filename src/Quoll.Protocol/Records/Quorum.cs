@@ -66,7 +66,7 @@ public enum PacketType
     /// <summary>Between Quoll's servers: the first packet on a learner's connection for leases.</summary>
     LeaseLink = 1003,
 
-    /// <summary>Between Quoll's servers: a learner's disk has become full, or has free space again.</summary>
+    /// <summary>Between Quoll's servers: whether a learner's disk has free space, or that a quorum's have.</summary>
     DiskSpace = 1004,
 }
 

@@ -112,6 +112,57 @@ public sealed class OwnDiskTests
         Assert.Equal(serves, ensemble[1].Peer.Serves);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_follower_with_a_full_disk_sends_its_writers_away_if_the_others_have_space(bool haveSpace)
+    {
+        using var ensemble = KeepingEnsemble.Serves();
+        var (writer, reader) = (ensemble.Client(1), ensemble.Client(1));
+        ensemble[1].Do(peer => peer.OnDiskRoom(false));
+        ensemble[2].Do(peer => peer.OnDiskRoom(haveSpace));
+
+        Assert.Equal(ErrorCode.SystemError, ensemble.Ask(writer, Ask.Create("/a")));
+        ensemble.Run(3_000);
+
+        Assert.Equal((haveSpace, false), (writer.IsClosed, reader.IsClosed));
+    }
+
+    [Fact]
+    public void Apaches_follower_stays_while_it_makes_progress_that_the_quorum_needs()
+    {
+        using var server = Leads(out var followers, count: 1);
+        for (var i = 1; i <= 4; i++)
+            followers[0].Request(0x100000000000000 + i, 0, OpCode.CreateSession, new Bytes().Int(20_000).ToArray());
+
+        for (var i = 1; i <= 3; i++)
+        {
+            Pass(server, followers, SyncTime - 1_000);
+            Ack(followers, Z.Of(2, i));
+        }
+
+        Assert.False(followers[0].Wire.Closed);
+        Pass(server, followers, 2 * SyncTime);
+        Assert.True(followers[0].Wire.Closed);
+    }
+
+    [Theory]
+    [InlineData(10, true)]
+    [InlineData(100_000, false)]
+    public void A_follower_gets_more_time_for_its_ACKs_while_it_uploads_large_requests(int bytes, bool isDropped)
+    {
+        using var server = Leads(out var followers);
+
+        for (var i = 1; i <= 16; i++)
+        {
+            followers[0].Request(0x100000000000007, i, OpCode.Create, Ask.Create("/a", new string('x', bytes)).Body);
+            followers[1].Ack(Z.Of(2, 1));
+            Pass(server, followers, 500);
+        }
+
+        Assert.Equal(isDropped, followers[0].Wire.Closed);
+    }
+
     [Fact]
     public void A_leader_commits_only_a_limited_number_of_bytes_ahead_of_its_own_disk()
     {
