@@ -10,6 +10,8 @@ tests:
       - { series: quorum_size, values: 3x190 }
       - { series: synced_followers, values: 2x190 }
       - { series: synced_non_voting_followers, values: 0x120 1x70 }
+      - { series: quoll_lease_remaining, values: 1600x120 0x70 }
+      - { series: quoll_learner_lag, values: 0x120 26000x70 }
       - { series: log_disk_waits_ms, values: 0x120 6000x70 }
       - { series: 'fsynctime{quantile="0.99"}', values: 100x120 101x70 }
       - { series: 'updatelatency{quantile="0.99"}', values: 200x120 201x70 }
@@ -43,6 +45,8 @@ tests:
           - { labels: '{alertname="SlowWrites"}', value: 1 }
           - { labels: '{alertname="DataDiffer"}', value: 1 }
           - { labels: '{alertname="DiskFillsUp"}', value: 1 }
+          - { labels: '{alertname="NoLease"}', value: 1 }
+          - { labels: '{alertname="LearnerLags"}', value: 1 }
           - { labels: '{alertname="TreeFillsMemory"}', value: 1 }
           - { labels: '{alertname="RepliesFillMemory"}', value: 1 }
           - { labels: '{alertname="ManyZnodes"}', value: 1 }

@@ -42,6 +42,16 @@ groups:
         for: 5m
         annotations:
           summary: "The disk of {{ $labels.instance }} for {{ $labels.key }} has only {{ $value | humanize1024 }}B left. Without space, the server refuses changes."
+      - alert: NoLease
+        expr: quoll_lease_remaining == 0
+        for: 1m
+        annotations:
+          summary: "{{ $labels.instance }} answers no requests, because no quorum confirms it. Check the network between the servers."
+      - alert: LearnerLags
+        expr: quoll_learner_lag > 10000
+        for: 1m
+        annotations:
+          summary: "Server {{ $labels.key }} is {{ $value }} ms behind {{ $labels.instance }}, and serves old data. Check its network and its disk."
       - alert: TreeFillsMemory
         expr: tree_size_bytes > 0.8 * tree_size_limit_bytes
         annotations:

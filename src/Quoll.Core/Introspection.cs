@@ -67,6 +67,8 @@ public sealed class Introspection
     /// <summary>The milliseconds until the lease ends; null if the leader grants none.</summary>
     internal long? LeaseLeft => Serves ? _replica.State.Term.Lease?.TimeLeft(_replica.Clock.Real) : null;
 
+    internal bool IsDiskFull => !_replica.State.DiskHasFreeSpace;
+
     /// <summary>How far each active learner of this server is behind.</summary>
     internal IEnumerable<(long Server, long Milliseconds, long Bytes)> Lags => _peer.Master is { } master
         ? from learner in master.Learners

@@ -30,18 +30,19 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
             .ThenBy(client => client.Stats.LastResponse)
             .Take(count)
             .ToList();
-        return Dismiss(chosen);
+        return Dismiss(chosen, "as an operator has asked");
     }
 
     /// <summary>Dismisses the clients whose changes a full disk has refused, so that they try another server.</summary>
-    public void ShedRefusedWriters() => Dismiss([.. Candidates.Where(client => client.HasMetFullDisk)]);
+    public void ShedRefusedWriters() => Dismiss(
+        [.. Candidates.Where(client => client.HasMetFullDisk)], "because only other servers have disk space");
 
-    private int Dismiss(List<Client> chosen)
+    private int Dismiss(List<Client> chosen, string why)
     {
         chosen.ForEach(client => client.IsDismissed = true);
         _waiting.AddRange(chosen);
         if (chosen.Count > 0)
-            context.Outbox.Notices.Add(new Notice(NoticeKind.ConnectionsShed, 0, chosen.Count));
+            context.Outbox.Notices.Add(new Notice(NoticeKind.ConnectionsShed, 0, chosen.Count, why));
         return chosen.Count;
     }
 

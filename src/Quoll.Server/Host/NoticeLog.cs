@@ -81,7 +81,7 @@ internal static class NoticeLog
             NoticeKind.ConnectionsNotKept =>
                 new(452, Information, $"closed {value} connections of clients: {Fallbacks.Explain(notice.Fallback)}"),
             NoticeKind.ConnectionsShed =>
-                new(453, Information, $"closing {value} connections of clients, as an operator has asked"),
+                new(453, Information, $"closing {value} connections of clients, {text}"),
             NoticeKind.TooManyWatches => new(460, Warning,
                 $"closed the connection of {text}, session 0x{id:x}: it has most of the watches, which exceed the "
                 + $"{value >> 20} MB that the server's memory leaves for them"),

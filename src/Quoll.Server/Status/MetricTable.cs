@@ -170,6 +170,9 @@ internal static class MetricTable
         TurnRow.Gauge(
             "log_disk_waits_ms", "ms", "Time for which the log's disk has been hanging; 0 if it answers.",
             s => (long)s.Counters.DiskWaits.TotalMilliseconds),
+        TurnRow.Gauge(
+            "log_disk_full", "", "1 while the server refuses writes because its disk is full; otherwise absent.",
+            s => s.About.IsDiskFull ? 1 : null),
         TurnRow.Summary("snapshottime", "ms", "Time to write a snapshot.", s => s.Counters.SnapshotTimes),
         TurnRow.Summary("dbinittime", "ms", "Time to read the snapshot and the logs.", s => s.Counters.LoadTimes),
         TurnRow.Summary(
@@ -246,6 +249,12 @@ internal static class MetricTable
         TurnRow.OwnGauge(
             "quoll_lease_remaining", "ms", "Time until this server's lease ends. At 0, it answers no requests.",
             s => s.About.LeaseLeft),
+        TurnRow.Gauge(
+            "lease_ended", "", "1 while the server answers no requests because it has no lease; otherwise absent.",
+            s => s.About.LacksLease ? 1 : null),
+        TurnRow.Gauge(
+            "slowest_learner_lag", "ms", "The largest quoll_learner_lag, while that is above 10 s; otherwise absent.",
+            s => s.About.Lags.Where(lag => lag.Milliseconds > 10_000).Max(lag => (long?)lag.Milliseconds)),
         TurnRow.Labelled(
             "quoll_learner_lag", MetricKind.Gauge, "ms", "Age of each learner's oldest unanswered ping, by server id.",
             s => s.About.Lags.Select(lag => ($"{lag.Server}", lag.Milliseconds))) with { InMntr = false },

@@ -17,6 +17,15 @@ internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")]
     /// <param name="ensemble">Null for a standalone server, and if the members are unknown.</param>
     public static Headline Of(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble)
     {
+        var byRoles = OfRoles(servers, ensemble);
+        var troubles = servers.Where(each => each.Trouble is not null).Select(each => $"{each.Name} {each.Trouble}.");
+        return byRoles.Weight != "fault" && string.Join(' ', troubles) is { Length: > 0 } text
+            ? new("warn", text)
+            : byRoles;
+    }
+
+    private static Headline OfRoles(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble)
+    {
         if (servers.Count(server => server.Role == "leader") is > 1 and var count)
             return Fault($"{count} servers lead. If that lasts, their ensemble configurations and their data differ.");
         if (!servers.Any(server => server.Serves))

@@ -10,6 +10,8 @@ internal sealed record ServerAnswer(
     [property: AllowedValues("leader", "follower", "observer", "standalone", "none", "silent")] string Role,
     string Why)
 {
+    private const string NoLease = "answers no requests, because no quorum confirms it";
+
     /// <summary>False if the server could not be asked. Unless the leader knows it, its role is then silent.</summary>
     public bool IsAsked { get; init; } = true;
 
@@ -28,6 +30,10 @@ internal sealed record ServerAnswer(
     /// <inheritdoc cref="AskedServer.Conflict"/>
     [JsonIgnore]
     public string? Conflict { get; init; }
+
+    /// <summary>What a server with a role fails to do, as the end of a sentence; null if nothing is known.</summary>
+    [JsonIgnore]
+    public string? Trouble { get; init; }
 
     public string? Version { get; init; }
     public string? Zxid { get; init; }
@@ -60,6 +66,7 @@ internal sealed record ServerAnswer(
             Version = asked.Field("Zookeeper version").Split(',')[0],
             Zxid = asked.Field("Zxid"),
             Conflict = asked.Conflict,
+            Trouble = asked.LacksLease ? NoLease : null,
             Connections = Number(asked.Field("Connections")),
             Outstanding = Number(asked.Field("Outstanding")),
             Received = asked.Received,
@@ -69,6 +76,7 @@ internal sealed record ServerAnswer(
 
     public ServerAnswer With(MonitorNumbers known) => this with
     {
+        Trouble = Trouble ?? TroubleIn(known),
         Connections = known["zk_num_alive_connections"],
         Outstanding = known["zk_outstanding_requests"],
         Received = known["zk_packets_received"],
@@ -84,6 +92,14 @@ internal sealed record ServerAnswer(
         LeadsForMs = known["zk_leader_uptime"],
         TreeBytes = known["zk_tree_size_bytes"],
         TreeLimitBytes = known["zk_tree_size_limit_bytes"],
+    };
+
+    private static string? TroubleIn(MonitorNumbers known) => known switch
+    {
+        _ when known["zk_lease_ended"] > 0 => NoLease,
+        _ when known["zk_log_disk_full"] > 0 => "refuses writes, because its disk is full",
+        _ when known["zk_log_disk_waits_ms"] > 0 => "confirms no writes, because its disk hangs",
+        _ => null,
     };
 
     private static string RoleOf(AskedServer asked) => asked switch

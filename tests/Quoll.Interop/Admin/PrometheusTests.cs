@@ -54,7 +54,7 @@ public sealed partial class PrometheusTests : IDisposable
 
         using var prometheus = ClientProgram.Start("prometheus", Arguments([port]));
 
-        await UntilAllHaveValuesAsync(except: ["NoLeader", "VoterMissing"]);
+        await UntilAllHaveValuesAsync(except: ["NoLeader", "VoterMissing", "NoLease", "LearnerLags"]);
         await UntilFiringAsync("CertificateEnds|BackupIsOld", 2);
 
         // The other alerts depend on the machine.

@@ -30,6 +30,16 @@ public class OverviewTests
     }
 
     [Fact]
+    public void A_server_without_a_lease_is_not_called_healthy()
+    {
+        var server = ServerAnswer.Of(AskedServer.Parse("zk1:2181", "Mode: follower\nLease: ended\n"));
+
+        Assert.Equal(
+            new Headline("warn", "zk1:2181 answers no requests, because no quorum confirms it."),
+            Headline.Of([server], null));
+    }
+
+    [Fact]
     public void Servers_that_cannot_be_asked_are_no_fault()
     {
         ServerAnswer[] servers =

@@ -21,6 +21,11 @@ public class DoctorTests
         Assert.Empty(Judge("zk_open_file_descriptor_count\t145\nzk_max_file_descriptor_count\t-1"));
 
     [Theory]
+    [InlineData("zk_log_disk_full\t1", "fault    zk1:2181: its disk is full, so it refuses writes.")]
+    [InlineData("zk_lease_ended\t1", "fault    zk1:2181: it answers no requests, because no quorum confirms it.")]
+    [InlineData(
+        "zk_slowest_learner_lag\t26000",
+        "warning  zk1:2181: a server that follows it is 26000 ms behind, and serves old data.")]
     [InlineData("zk_log_disk_waits_ms\t7000", "fault    zk1:2181: its disk has not answered for 7000 ms.")]
     [InlineData("zk_digest_mismatches_count\t2", "warning  zk1:2181: its data differed from its leader's 2 times.")]
     [InlineData("zk_tree_size_bytes\t9437184\nzk_tree_size_limit_bytes\t10485760", "warning  zk1:2181: the tree")]
