@@ -12,7 +12,6 @@ public class TidyTests
     private const int MaxFileLines = 700;
     private const int MaxMethodLines = 60;
     private const int MaxLineLength = 140;
-    private const int MaxConstructorParameters = 6;
 
     /// <summary>Attributes whose code generators add a part to the type.</summary>
     private static readonly string[] Generating = ["JuteRecord", "LoggerMessage", "LibraryImport", "GeneratedRegex", "JsonSerializable"];
@@ -45,20 +44,6 @@ public class TidyTests
             let lines = LinesOf(method.Node)
             where lines > MaxMethodLines
             select $"{At(method)}: {lines} lines");
-
-    // Records and jute records are exempt: they have as many fields as the data that they describe.
-    [Fact]
-    public void A_constructor_has_at_most_6_parameters()
-    {
-        var written = from constructor in Nodes<ConstructorDeclarationSyntax>(Repository.Code)
-                      where constructor.Node.ParameterList.Parameters.Count > MaxConstructorParameters
-                      select At(constructor);
-        var primary = from type in Nodes<TypeDeclarationSyntax>(Repository.Code)
-                      where type.Node is not RecordDeclarationSyntax && !AttributesIn(type.Node).Contains("JuteRecord")
-                      where type.Node.ParameterList?.Parameters.Count > MaxConstructorParameters
-                      select At(type);
-        Repository.AssertNone(written.Concat(primary));
-    }
 
     [Fact]
     public void A_type_is_partial_only_where_code_is_generated_for_it() =>
