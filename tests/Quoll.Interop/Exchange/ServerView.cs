@@ -52,6 +52,10 @@ internal sealed partial record ServerView(IReadOnlyList<string> Znodes, IReadOnl
         var output = server.Output;
         var logged = ApacheMismatches.In(server.WholeOutput, server.ApacheSnapshots, leadersOutput);
         Assert.False(logged.Contains(MismatchCause.Unknown), $"no bug of Apache's explains a mismatch\n{output}");
+
+        // The output also has the runs of Apache's server on this directory. These excuse nothing in Quoll's counter.
+        if (server.Kind == ServerKind.Quoll)
+            logged.Clear();
         if (logged.Contains(MismatchCause.LostLeader) || logged.Contains(MismatchCause.FuzzySnapshotOfLeader))
             return;
 
