@@ -127,9 +127,7 @@ public sealed class KillTests
             Observations.WaitTimeout, "the session expires", async () => await session.GetAsync("/mortal") is null);
         old.Resume();
 
-        // The connection stays only if the server follows the new leader in time.
-        if (await Record.ExceptionAsync(() => stale) is not IOException)
-            Assert.Equal(BadVersion, (await stale).Error);
+        await ensemble.ExplainAsync(async () => Assert.Equal(BadVersion, (await stale).Error));
         await ensemble.AgreeAsync();
         using var after = await RawSession.OpenAsync(old.EndPoint);
         Assert.Equal("newer", (await after.GetAsync("/a"))?.Data);
