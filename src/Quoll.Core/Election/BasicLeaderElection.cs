@@ -23,6 +23,9 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
 
     private const int LastPause = 1_000;
 
+    /// <summary>A voter counts as running for so long after an answer, because its next answers may be lost.</summary>
+    private const int RunningFor = 2 * (AnswerWait + LastPause);
+
     /// <summary>The pause between two notices of dropped datagrams, since anybody can send these.</summary>
     private const int NoticePause = 60_000;
 
@@ -30,6 +33,10 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private readonly Prng _random = new(seed);
     private readonly Dictionary<long, ElectionAnswer> _answers = [];
     private readonly Dictionary<long, Instant> _avoided = [];
+    private readonly Dictionary<long, Instant> _answeredAt = [];
+
+    /// <summary>The newest vote of each other voter, from the questions that this server asked in its role.</summary>
+    private readonly Dictionary<long, Vote> _laterVotes = [];
     private Dictionary<int, long> _asked = [];
     private Dictionary<int, long> _askedBefore = [];
     private Vote _own;
@@ -38,6 +45,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private Instant _now;
     private Instant _wakeAt;
     private Instant? _noticeAt;
+    private long? _historyWanted;
     private int _pause;
     private int _dropped;
     private bool _asking;
@@ -50,13 +58,19 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
 
     public Vote? Elected { get; private set; }
 
-    /// <summary>A server that has a role receives no votes. A leader without a quorum waits for one until its time is up.</summary>
-    public bool IsDeserted => false;
+    public bool IsDeserted =>
+        State == ServerState.Leading && ensemble.Members.IsQuorum([.. _laterVotes.Keys.Where(VotesForAnother)]);
 
-    public Vote? HistoryOf(long server) => null;
+    public bool HasLeaderYielded => State != ServerState.Looking && VotesForAnother(_vote.Leader);
+
+    public Vote? HistoryOf(long server) =>
+        _laterVotes.TryGetValue(server, out var vote) && vote.Leader == server ? vote : null;
 
     /// <summary>This server's vote, or its leader.</summary>
     public Vote Vote => _vote;
+
+    // Nobody sends a vote unasked, so a server keeps asking while a vote can still end its role.
+    private bool NeedsLaterVotes => !_established || (_historyWanted is { } server && HistoryOf(server) is null);
 
     public void Look(Zxid lastZxid, long peerEpoch, Instant now, bool mayLead = true)
     {
@@ -85,7 +99,13 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         _vote = vote;
         _established = false;
         _asking = false;
+        _historyWanted = null;
+        _laterVotes.Clear();
+        _wakeAt = _now + AnswerWait;
     }
+
+    public void RequestHistoryOf(long server) =>
+        _historyWanted = ensemble.Members.Voters.Contains(server) ? server : null;
 
     public void Avoid(long server, Instant until) => _avoided[server] = until;
 
@@ -93,17 +113,27 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     {
         _vote = _vote with { PeerEpoch = epoch };
         _established = true;
+        _laterVotes.Clear();
     }
 
     public void Advance(Instant now)
     {
         _now = now;
-        if (State != ServerState.Looking || Elected is not null || _paused || now < _wakeAt)
+        if (Elected is not null || _paused || now < _wakeAt)
             return;
-        if (_asking)
+        if (State != ServerState.Looking)
+        {
+            if (NeedsLaterVotes)
+                SendQuestions();
+        }
+        else if (_asking)
+        {
             Conclude();
+        }
         else
+        {
             Ask();
+        }
     }
 
     /// <summary>A server has sent a question, or the answer to one.</summary>
@@ -147,15 +177,26 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         {
             Drop(sender, $"a vote of server {asked} for server {answer.Vote.Leader}, which does not vote here");
         }
-        else if (_asking && _answers.TryAdd(asked, answer) && _answers.Count == _asked.Count)
+        else if (_asking && _answers.TryAdd(asked, answer))
         {
-            Conclude();
+            _answeredAt[asked] = _now;
+            if (State != ServerState.Looking)
+                _laterVotes[asked] = answer.Vote;
+            else if (_answers.Count == _asked.Count)
+                Conclude();
         }
     }
 
     private void Ask()
     {
         Round++;
+        SendQuestions();
+        if (_asked.Count == 0)
+            Conclude();
+    }
+
+    private void SendQuestions()
+    {
         (_asked, _askedBefore) = (_askedBefore, _asked);
         _asked.Clear();
         _answers.Clear();
@@ -170,9 +211,6 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
                 xid++;
             ensemble.Peers.Ask(voter, xid);
         }
-
-        if (_asked.Count == 0)
-            Conclude();
     }
 
     // All have answered, or the time is up.
@@ -186,7 +224,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         }
 
         var best = Best();
-        if (best != _vote)
+        if (best != _vote || IsAgreementNear(best))
             _pause = FirstPause;
         _vote = best;
         if (best.Leader != long.MinValue && HasQuorum(best, leads: false, ensemble.VoteCounts))
@@ -258,13 +296,23 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         return ensemble.Members.IsQuorum(supporters[..count]);
     }
 
+    // Then an answer was probably lost, and a long pause would let the servers that have decided wait in vain.
+    private bool IsAgreementNear(Vote best) =>
+        _answers.Values.Any(answer => answer.Vote == best) && ensemble.Members.IsQuorum([.. Running()]);
+
     private bool MayLead(long server) => ensemble.Members.WeightOf(server) != 0;
 
     // A server that must not lead has no vote of its own, and must not vote for a server without the changes that it has acknowledged.
     private bool IsBehind(Vote vote) => _initial != _own && ensemble.VoteCounts && _own.Beats(vote with { Leader = ensemble.Self });
 
     private bool IsAvoided(long server) => _avoided.TryGetValue(server, out var until) && _now < until
-        && ensemble.Members.IsQuorum([ensemble.Self, .. _answers.Keys.Where(other => other != server)]);
+        && ensemble.Members.IsQuorum([.. Running().Where(other => other != server)]);
+
+    private IEnumerable<long> Running() =>
+        _answeredAt.Keys.Where(server => _now - _answeredAt[server] <= RunningFor).Append(ensemble.Self);
+
+    private bool VotesForAnother(long server) =>
+        _laterVotes.TryGetValue(server, out var vote) && vote.Leader != _vote.Leader;
 
     private void Drop(object sender, string what)
     {

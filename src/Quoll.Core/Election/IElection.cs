@@ -37,13 +37,16 @@ internal interface IElection
     bool IsDeserted { get; }
 
     /// <summary>The elected server has received a better vote before it decided, and so will not lead.</summary>
-    bool HasLeaderYielded => false;
+    bool HasLeaderYielded { get; }
 
     /// <summary>The server that has named the elected leader, if that leads under other voters.</summary>
     long? JoinedThrough => null;
 
     /// <summary>The end of a server's history at the time at which it began to look for a leader; null if it is not known.</summary>
     Vote? HistoryOf(long server);
+
+    /// <summary>The leader needs <see cref="HistoryOf"/> for this server, so an algorithm that must ask does.</summary>
+    void RequestHistoryOf(long server) { }
 
     static IElection Of(ElectionAlgorithm algorithm, Ensemble ensemble, ulong seed) => algorithm == ElectionAlgorithm.Basic
         ? new BasicLeaderElection(ensemble, seed)

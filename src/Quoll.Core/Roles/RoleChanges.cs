@@ -152,6 +152,8 @@ internal sealed class RoleChanges : ILearnerHost
     {
         Ensemble.Pass(now - _now);
         _now = now;
+        if (Leader?.Stranded is { } stranded)
+            Election.RequestHistoryOf(stranded.Server);
         Election.Advance(now);
         Leader?.Advance(now);
         Learner?.Advance(now);

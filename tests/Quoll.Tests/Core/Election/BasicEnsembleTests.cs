@@ -88,6 +88,21 @@ public sealed class BasicEnsembleTests
         Assert.Equal(2, ensemble.AssertSame().Length);
     }
 
+    [Fact]
+    public void A_voter_that_has_promised_a_newer_epoch_rejoins()
+    {
+        using var ensemble = Of(3, new DataDirectory().Log(1, 1, 1).Epochs(7, 1), History(1, 2), History(1, 2));
+        ensemble.Crash(1);
+        ensemble.Run();
+        Assert.Equal(2, ensemble[3].Peer.LeadsInEpoch);
+
+        ensemble.Start(1);
+        ensemble.Run(60_000);
+
+        Assert.Equal(3, ensemble.Serving(1, 2, 3).Count());
+        Assert.Equal(2, ensemble.AssertSame().Length);
+    }
+
     public static TheoryData<int, int> Weathers =>
         [.. Enumerable.Range(1, 20).Select(seed => (seed, 3 + (seed % 2 * 2)))];
 

@@ -302,6 +302,44 @@ public sealed class LeaderElectionTests
         Assert.Equal(1, alone.Election.Elected?.Leader);
     }
 
+    [Fact]
+    public void An_elected_server_notices_that_a_quorum_votes_for_another()
+    {
+        _three.Look().Election.Settle(ServerState.Leading, Of(1));
+
+        Assert.False(_three.Pass(200).Hear(2, Of(1)).Hear(3, Of(3)).Election.IsDeserted);
+        Assert.True(_three.Pass(200).Hear(2, Of(3)).Election.IsDeserted);
+    }
+
+    [Fact]
+    public void A_follower_notices_that_the_elected_server_votes_for_another()
+    {
+        _three.Look().Election.Settle(ServerState.Following, Of(2));
+
+        Assert.False(_three.Pass(200).Hear(2, Of(2)).Hear(3, Of(3)).Election.HasLeaderYielded);
+        Assert.True(_three.Pass(200).Hear(2, Of(3)).Election.HasLeaderYielded);
+    }
+
+    [Fact]
+    public void Nobody_is_asked_in_an_established_epoch()
+    {
+        _three.Look().Election.Settle(ServerState.Leading, Of(1));
+        _three.Election.RaiseEpoch(3);
+        _three.Asked.Clear();
+
+        Assert.Empty(_three.Pass(5_000).Asked);
+    }
+
+    [Fact]
+    public void An_unreachable_server_is_avoided_despite_a_lost_answer_but_not_once_the_quorum_needs_it()
+    {
+        _three.Look().Hear(2, Of(2)).Hear(3, Of(3));
+        _three.Election.Avoid(3, new Instant(60_000));
+
+        Assert.Null(_three.Look().Hear(3, Of(3)).Pass(200).Election.Elected);
+        Assert.Equal(Of(3), _three.Pass(3_000).Look().Hear(3, Of(3)).Pass(200).Election.Elected);
+    }
+
     private static Vote Of(long leader, int counter = 5) => new(leader, Z.Of(2, counter), 2);
 
     private static byte[] Question(int xid) => new Bytes().Int(xid).ToArray();
