@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.ComponentModel;
 using Quoll.Core.Election;
 using Quoll.Core.Quorum;
-using Quoll.Core.Roles;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -72,6 +71,8 @@ public readonly record struct PeerEffect(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LearnerPackets
 {
+    internal static ReadOnlySpan<byte> TreeSignature => "BenWasHere"u8;
+
     /// <summary>Writes a transaction for <see cref="PeerEffectKind.SendLog"/>.</summary>
     public static void WriteCommitted(IBufferWriter<byte> output, Zxid zxid, ReadOnlySpan<byte> txn)
     {
@@ -87,7 +88,7 @@ public static class LearnerPackets
     public static void WriteEndOfTree(IBufferWriter<byte> output)
     {
         var writer = new JuteWriter(output);
-        writer.WriteBytes(IncomingSnapshot.Signature);
+        writer.WriteBytes(TreeSignature);
         writer.Commit();
     }
 

@@ -19,19 +19,43 @@ public class FolderTests
     /// <summary>The compiler's errors for a name or a type that it cannot find.</summary>
     private static readonly string[] Unresolved = ["CS0103", "CS0234", "CS0246"];
 
+    /// <summary>
+    /// The top of the core comes first, except for these types. Most are public, so they cannot move to the namespace
+    /// of a folder.
+    /// </summary>
+    private static readonly Dictionary<string, string> LaterPlaces = new()
+    {
+        ["SnapshotWriter"] = "Roles",
+        ["RecoveredState"] = "Roles",
+        ["LeaderReport"] = "Roles",
+        ["QuorumPeer"] = "Peer",
+        ["Introspection"] = "Peer",
+    };
+
+    /// <summary>The only uses against the order: the options and the outbox hold data that folders define.</summary>
+    private static readonly Dictionary<string, string> HeldTypes = new()
+    {
+        ["PeerOptions.cs"] = "AdmissionOptions ElectionAlgorithm EnsembleConfig EphemeralOwner Member RateLimitOptions "
+            + "SaslOptions SessionSecret ThrottleOptions",
+        ["Outbox.cs"] = "AuditRecord QuotaExcess TicketCheck",
+        ["ClientLane.cs"] = "Client ClientStats RequestStats",
+        ["WithheldFrames.cs"] = "Client",
+        ["PeerLane.cs"] = "ElectionAnswer EnsembleConfig Link MasterPort Member Notification ProtocolStats",
+    };
+
     private static readonly ConcurrentDictionary<string, List<(string From, string To, string Text)>> Uses = [];
 
-    // The top of the core has both the outbox, which all folders fill, and the peer, which uses all folders.
     [Theory]
     [InlineData(
-        "Core", "Quorum Tree Access Zab Election Clients Sessions Watches Requests Connections Forwarding Roles")]
+        "Core",
+        ". Quorum Tree Access Zab Election Clients Sessions Watches Requests Connections Forwarding Roles Peer")]
     [InlineData("Server", ". Config Files Ports Tls Kerberos Audit Loop Epoll Status Clients Peers Host")]
     [InlineData("Tools", "Transactions Subtrees Locks Backups StatusClient Findings Survey")]
     [InlineData("Admin", "Shapes Http Metrics Commands Api .")]
     public void A_folder_uses_only_those_before_it(string project, string folders)
     {
         var order = folders.Split(' ').ToList();
-        var uses = UsesIn(project).Where(use => project != "Core" || (use.From != Top && use.To != Top)).ToList();
+        var uses = UsesIn(project);
 
         Assert.Equal(order.Order(), uses.Select(use => use.From).Distinct().Order());
         Repository.AssertNone(from use in uses where order.IndexOf(use.To) > order.IndexOf(use.From) select use.Text);
@@ -56,14 +80,23 @@ public class FolderTests
             .. from tree in compilation.SyntaxTrees
                let model = compilation.GetSemanticModel(tree)
                from name in tree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
-               let declared = TypeOf(model, name)?.DeclaringSyntaxReferences.FirstOrDefault()?.SyntaxTree.FilePath
-               where declared is not null
+               let declared = TypeOf(model, name)?.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax()
+               where declared is not null && !IsHeldBy(tree, declared)
                let line = name.GetLocation().GetLineSpan().StartLinePosition.Line + 1
-               select (FolderOf(tree.FilePath), FolderOf(declared), $"{tree.FilePath}({line}): {name} of {declared}"),
+               select (PlaceOf(name), PlaceOf(declared), $"{tree.FilePath}({line}): {name} of {TypeAround(declared)}"),
         ];
     }
 
-    private static string FolderOf(string file) => file.Split('/') is [_, _, var folder, _, ..] ? folder : Top;
+    private static string PlaceOf(SyntaxNode node) => node.SyntaxTree.FilePath.Split('/') is [_, _, var folder, _, ..]
+        ? folder
+        : LaterPlaces.GetValueOrDefault(TypeAround(node), Top);
+
+    private static string TypeAround(SyntaxNode node) =>
+        node.AncestorsAndSelf().OfType<BaseTypeDeclarationSyntax>().LastOrDefault()?.Identifier.Text ?? "";
+
+    private static bool IsHeldBy(SyntaxTree file, SyntaxNode type) =>
+        HeldTypes.TryGetValue(Path.GetFileName(file.FilePath), out var held)
+        && held.Split(' ').Contains(TypeAround(type));
 
     // Generated code is missing, so other errors than unknown names are expected.
     private static CSharpCompilation Compile(string project)

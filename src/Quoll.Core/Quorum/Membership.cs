@@ -80,20 +80,18 @@ internal sealed class Membership
     }
 
     /// <summary>Takes the lists on disk. With <c>reconfigEnabled</c>, that of a <c>reconfig</c> outranks the file.</summary>
-    public void Begin(RecoveredState recovered, bool mayChange)
+    public void Begin(EnsembleConfig? saved, EnsembleConfig? next, EnsembleConfig? displaced, Zxid last, bool mayChange)
     {
         MayChange = mayChange;
-        var saved = recovered.Members;
         var current = mayChange ? Newer(Current, saved) : Current;
         _isUnsaved = mayChange ? saved is null : saved?.ToString() != current.ToString();
         _needsVersion = saved?.Version == current.Version && current.DifferenceTo(saved) is not null;
         IsOverruled = saved is null ? mayChange : _needsVersion && !saved.IsFromFile;
 
         // A server that cannot carry out a change is done with it once its file has the same members.
-        var next = recovered.NextMembers;
         var isOpen = next?.Version > current.Version && (mayChange || current.DifferenceTo(next) is not null);
-        _lists.OnRead(current, isOpen ? next : null, recovered.DisplacedMembers);
-        OnTruncated(recovered.LastZxid);
+        _lists.OnRead(current, isOpen ? next : null, displaced);
+        OnTruncated(last);
     }
 
     /// <summary>

@@ -20,8 +20,6 @@ internal sealed class IncomingSnapshot
         _parser = new SnapshotParser(_loader);
     }
 
-    public static ReadOnlySpan<byte> Signature => "BenWasHere"u8;
-
     public RecoveredState State { get; }
 
     public bool Complete { get; private set; }
@@ -37,7 +35,7 @@ internal sealed class IncomingSnapshot
         var signature = reader.ReadBytes();
         if (reader.Malformed)
             return taken;
-        if (!signature.Span.SequenceEqual(Signature))
+        if (!signature.Span.SequenceEqual(LearnerPackets.TreeSignature))
             throw new InvalidSnapshotException("the signature after it is wrong");
         State.OnLoaded(_loader);
         Complete = true;

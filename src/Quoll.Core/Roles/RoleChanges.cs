@@ -60,7 +60,9 @@ internal sealed class RoleChanges : ILearnerHost
         if (options.ElectionAlg != ElectionAlgorithm.Basic)
         {
             Members = members;
-            members.Begin(recovered, options.ReconfigEnabled);
+            members.Begin(
+                recovered.Members, recovered.NextMembers, recovered.DisplacedMembers, recovered.LastZxid,
+                options.ReconfigEnabled);
         }
 
         members.Changed = () => _masters = null;

@@ -57,7 +57,7 @@ internal sealed class Voter(long id, EnsembleConfig config, EnsembleConfig? next
         var members = new Membership(id, config, new Outbox());
         if (next is not null)
         {
-            members.Begin(new RecoveredState(new PeerOptions()) { Members = config }, mayChange: true);
+            members.Begin(config, next: null, displaced: null, last: default, mayChange: true);
             members.Propose(next);
         }
 

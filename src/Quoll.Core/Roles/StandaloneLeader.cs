@@ -1,7 +1,8 @@
 using Quoll.Core.Quorum;
+using Quoll.Core.Zab;
 using Quoll.Protocol;
 
-namespace Quoll.Core.Zab;
+namespace Quoll.Core.Roles;
 
 /// <summary>Commits what its own disk has. It continues the epoch of its log, unless that is an ensemble's.</summary>
 internal sealed class StandaloneLeader : IProposer

@@ -1,6 +1,7 @@
+using Quoll.Core.Zab;
 using Quoll.Protocol;
 
-namespace Quoll.Core.Zab;
+namespace Quoll.Core.Roles;
 
 /// <summary>
 /// The epoch of a standalone server on the data of an ensemble, whose other members may have transactions with the next
