@@ -1,3 +1,4 @@
+using Quoll.Core;
 using Quoll.Simulator.Checks;
 using Quoll.Simulator.Clients;
 
@@ -35,6 +36,9 @@ public sealed class ElectionRun
     /// <summary>The events of the run, one line each.</summary>
     public IReadOnlyList<string> Trace => _simulation.Trace;
 
+    /// <inheritdoc cref="Simulation.Reached"/>
+    public IReadOnlySet<Enum> Reached => _simulation.Reached;
+
     /// <summary>The number of connections that had to outlive a change of the leader, and did.</summary>
     public int Kept { get; private set; }
 
@@ -51,6 +55,10 @@ public sealed class ElectionRun
             else
                 Confuse(leader);
         }
+
+        // These come last, because they leave servers with other settings.
+        if (Settle() is { } last)
+            _simulation.AnyOf<Action<SimServer>>([OverflowHeldReplies, EnableReconfig])(last);
 
         _ = Settle();
         _writers.ForEach(writer => writer.Stop());
@@ -158,6 +166,37 @@ public sealed class ElectionRun
         _simulation.Run(_simulation.Random.Next(1, 200));
         _simulation.Network.Heal();
         _simulation.Run(Recovery);
+    }
+
+    // A learner has logged more changes of one client than it can hold replies for during the election.
+    private void OverflowHeldReplies(SimServer leader)
+    {
+        var learner = AnyOf(Servers.Except([leader]));
+        Restart(learner, options => options with { Memory = options.Memory with { Replies = 6_000 } });
+        _writers[0].MoveTo(learner);
+        _ = Settle();
+        foreach (var server in Servers)
+            server.Lanes.SyncTime = 100_000;
+        _writers[0].SendBulk(count: 100, size: 0);
+        _simulation.Run(80);
+        leader.Kill();
+        foreach (var server in Servers)
+            server.Lanes.SyncTime = 0;
+        _simulation.Run(Recovery);
+    }
+
+    // The first leader with reconfigEnabled gives the configuration a version, and no transaction tells the watchers.
+    private void EnableReconfig(SimServer leader)
+    {
+        foreach (var server in Servers.OrderBy(server => server == leader))
+            Restart(server, options => options with { ReconfigEnabled = true });
+    }
+
+    private void Restart(SimServer server, Func<PeerOptions, PeerOptions> change)
+    {
+        server.Kill();
+        server.Configure(change);
+        _ = Settle();
     }
 
     private void Depose(SimServer leader)

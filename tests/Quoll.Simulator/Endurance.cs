@@ -11,7 +11,7 @@ internal sealed class Endurance(Simulation simulation, Func<int> answered)
     private const int Timeout = 20_000;
 
     /// <summary>Milliseconds within which the others must notice the failure and have a leader.</summary>
-    private const int Notice = 6_000;
+    public const int Notice = 6_000;
 
     private const int Watched = 3_000;
 

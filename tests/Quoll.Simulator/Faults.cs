@@ -33,6 +33,14 @@ internal sealed class Faults(Simulation simulation, IReadOnlyList<IInterruptible
             return;
         }
 
+        if (simulation.Traits.AuditLogStalls && simulation.Chance(0.2))
+            StallAuditLog(Any());
+        if (simulation.Traits.SendsInvalidPackets && simulation.Chance(0.2))
+        {
+            Count("invalid packet");
+            simulation.Network.SendInvalidPacket();
+        }
+
         if (simulation.Chance(0.15))
         {
             Maintain(server, leader);
@@ -219,6 +227,14 @@ internal sealed class Faults(Simulation simulation, IReadOnlyList<IInterruptible
         simulation.Say($"the disk of {server.Id} is full");
         server.Disk.Capacity = server.Disk.Used + simulation.Random.Next(20_000);
         simulation.After(simulation.Between(500_000, 5_000_000), () => server.Disk.Capacity = long.MaxValue);
+    }
+
+    private void StallAuditLog(SimServer server)
+    {
+        Count("audit log stalls");
+        simulation.Say($"the audit log of {server.Id} stalls");
+        server.Do(peer => peer.OnAuditCapacity(false));
+        simulation.After(simulation.Between(10_000, 2_000_000), () => server.Do(peer => peer.OnAuditCapacity(true)));
     }
 
     private void InterruptClients()

@@ -14,7 +14,7 @@ var election = new Option<ElectionAlgorithm>("--election")
     Description = "how leaders are elected: fast, or basic, by datagrams",
     DefaultValueFactory = _ => ElectionAlgorithm.Fast,
 };
-var reconfig = new Option<bool>("--reconfig") { Description = "change the members in all runs whose other traits allow it" };
+var reconfig = new Option<bool>("--reconfig") { Description = "change the members in all runs" };
 var hectic = new Option<bool>("--hectic") { Description = "shorten the pauses between faults, and between changes of the members" };
 var root = new RootCommand("Runs whole ensembles of Quoll servers on a simulated network, disks and clock, driven by a seed.")
 {
@@ -37,7 +37,7 @@ SeedLoop.Define(operators, (_, seed) =>
 {
     var run = new OperatorRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Confirmed} writes, {run.Commands} commands", violations, run.Trace);
+    return new SeedResult($"{run.Confirmed} writes, {run.Commands} commands", violations, run.Trace, run.Reached);
 });
 
 var silence = new Command("silence", "Lets servers fall silent without closing a connection, for good or for a moment.") { seconds };
@@ -45,7 +45,7 @@ SeedLoop.Define(silence, (_, seed) =>
 {
     var run = new SilenceRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Trace.Count} lines", violations, run.Trace);
+    return new SeedResult($"{run.Trace.Count} lines", violations, run.Trace, run.Reached);
 });
 
 var sessions = new Command("sessions", "Cuts servers off together with clients that hold sessions.") { seconds };
@@ -53,7 +53,7 @@ SeedLoop.Define(sessions, (_, seed) =>
 {
     var run = new SessionRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Checked} expiries", violations, run.Trace);
+    return new SeedResult($"{run.Checked} expiries", violations, run.Trace, run.Reached);
 });
 
 var elections = new Command(
@@ -62,7 +62,15 @@ SeedLoop.Define(elections, (_, seed) =>
 {
     var run = new ElectionRun(seed);
     var violations = run.Run();
-    return new SeedResult($"{run.Kept} connections kept", violations, run.Trace);
+    return new SeedResult($"{run.Kept} connections kept", violations, run.Trace, run.Reached);
+});
+
+var datagrams = new Command("datagrams", "Replaces a failed leader by the basic election.");
+SeedLoop.Define(datagrams, (_, seed) =>
+{
+    var run = new DatagramRun(seed);
+    var violations = run.Run();
+    return new SeedResult($"{run.Milliseconds} ms without a leader", violations, run.Trace, run.Reached);
 });
 
 var hardship = new Option<Hardship?>("--only") { Description = "the hardship of all rounds" };
@@ -71,10 +79,11 @@ SeedLoop.Define(slow, (parsed, seed) =>
 {
     var run = new SlowRun(seed, parsed.GetValue(hardship));
     var violations = run.Run();
-    return new SeedResult(string.Join(' ', run.Met), violations, run.Trace);
+    return new SeedResult(string.Join(' ', run.Met), violations, run.Trace, run.Reached);
 });
 
-foreach (var command in (Command[])[programs, operators, silence, sessions, elections, slow, MutantCommand.Create()])
+Command[] kinds = [programs, operators, silence, sessions, elections, datagrams, slow];
+foreach (var command in kinds.Append(MutantCommand.Create()))
     root.Subcommands.Add(command);
 return await root.Parse(args).InvokeAsync();
 
@@ -86,7 +95,7 @@ SeedResult RunEnsemble(ParseResult parsed, int seed)
     var violations = scenario.RunSafely(parsed.GetValue(seconds) * 1000);
     totals.Add(scenario, parsed.GetValue(seconds));
     var summary = $"{scenario.Operations} operations, {scenario.Answered} answered, {scenario.Faults.Values.Sum()} faults";
-    return new SeedResult(summary, violations, scenario.Trace);
+    return new SeedResult(summary, violations, scenario.Trace, scenario.Reached);
 }
 
 SeedResult RunProgram(ParseResult parsed, int seed)
@@ -96,5 +105,6 @@ SeedResult RunProgram(ParseResult parsed, int seed)
         name = ProgramRun.Names.ElementAt(Math.Abs(seed % ProgramRun.Names.Count()));
     var run = ProgramRun.Of(name, seed, parsed.GetValue(servers));
     var violations = run.Run(parsed.GetValue(seconds) * 1000);
-    return new SeedResult($"{name}, {run.Trace.Count} lines, {run.Faults.Values.Sum()} faults", violations, run.Trace);
+    var summary = $"{name}, {run.Trace.Count} lines, {run.Faults.Values.Sum()} faults";
+    return new SeedResult(summary, violations, run.Trace, run.Reached);
 }

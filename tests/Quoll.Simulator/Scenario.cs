@@ -32,12 +32,19 @@ public sealed class Scenario
             new FeedChecker(_simulation, maxPause, new Random(seed ^ maxPause)).Look();
         _reader = _simulation.Traits.ServesReadOnly ? new SimAsker(_simulation, 200, xid => Wire.Read(xid, "/r0")) : null;
         var pause = !isHectic ? 3_000 : seed % 2 == 0 ? 100 : 600;
-        _operator = _simulation.MembersChange ? new SimAsker(_simulation, pause, xid => Wire.Reconfig(xid, AnyMembers())) : null;
+        var lists = new MemberLists(_simulation);
+        if (_simulation.MembersChange)
+            _operator = new SimAsker(_simulation, pause, xid => Wire.Reconfig(xid, lists.Next()));
         foreach (var client in _simulation.Traits.ClientsTellEachOther ? _clients : [])
             client.OnWritten = operation => Tell(operation.Path);
     }
 
     public IReadOnlyList<string> Trace => _simulation.Trace;
+
+    /// <inheritdoc cref="Simulation.Reached"/>
+    public IReadOnlySet<Enum> Reached => _simulation.Reached;
+
+    public Traits Traits => _simulation.Traits;
 
     /// <summary>The number of requests that clients sent.</summary>
     public int Operations => _clients.Sum(client => client.History.Count);
@@ -93,20 +100,6 @@ public sealed class Scenario
     {
         foreach (var client in _clients)
             _simulation.After(_simulation.Between(10, 2_000), () => client.OnTold(path));
-    }
-
-    // Any servers in any roles. The others follow, and do not count.
-    private string AnyMembers()
-    {
-        var lines = new List<string>();
-        foreach (var member in _simulation.Config.Members.Values)
-        {
-            var role = _simulation.Random.Next(6) switch { 0 => "observer", 1 => null, _ => "participant" };
-            if (role is not null)
-                lines.Add($"server.{member.Id}=host{member.Id}:{(_simulation.Chance(0.1) ? 4888 : 2888)}:3888:{role};2181");
-        }
-
-        return string.Join(',', lines);
     }
 
     private void Mend()

@@ -8,7 +8,9 @@ namespace Quoll.Simulator;
 /// <param name="Summary">The size of the run, for its line of output.</param>
 /// <param name="Violations">The violations that the checks have found.</param>
 /// <param name="Trace">All events of the run.</param>
-internal sealed record SeedResult(string Summary, IReadOnlyList<string> Violations, IReadOnlyList<string> Trace);
+/// <param name="Reached">The states that its servers have reached.</param>
+internal sealed record SeedResult(
+    string Summary, IReadOnlyList<string> Violations, IReadOnlyList<string> Trace, IReadOnlySet<Enum> Reached);
 
 /// <summary>Runs consecutive seeds and prints their results. All kinds of runs share its options.</summary>
 internal static class SeedLoop
@@ -29,22 +31,30 @@ internal static class SeedLoop
     private static readonly Option<bool> Brief = new("--brief") { Description = "print no trace, even of a run with violations" };
     private static readonly Option<bool> All = new("--all") { Description = "continue after a run with violations" };
 
+    private static readonly Option<bool> States = new("--states")
+    {
+        Description = "print how many runs reached each serving mode, end of a role, wait reason and fallback",
+    };
+
     /// <summary>Adds the options to a command, and lets it run the seeds. Its exit code is 1 after violations.</summary>
     /// <param name="command">The command.</param>
     /// <param name="run">Runs one seed.</param>
     /// <param name="totals">Returns the text that follows the results of several seeds.</param>
     public static void Define(Command command, Func<ParseResult, int, SeedResult> run, Func<string>? totals = null)
     {
-        foreach (var option in (Option[])[Seed, Runs, TimeLimit, Trace, Brief, All])
+        foreach (var option in (Option[])[Seed, Runs, TimeLimit, Trace, Brief, All, States])
             command.Options.Add(option);
         command.SetAction(parsed =>
         {
             var (count, failed) = (0, 0);
+            var reached = ReachedStates.All.ToDictionary(state => state, _ => 0);
             foreach (var seed in SeedsOf(parsed))
             {
                 var result = run(parsed, seed);
                 Print(parsed, seed, result);
                 count++;
+                foreach (var state in ReachedStates.All.Where(result.Reached.Contains))
+                    reached[state]++;
                 failed += result.Violations.Count > 0 ? 1 : 0;
                 if (failed > 0 && !parsed.GetValue(All))
                     return 1;
@@ -52,6 +62,10 @@ internal static class SeedLoop
 
             if (count > 1 && totals is not null)
                 Console.Write(totals());
+
+            // The nightly tier adds up these lines.
+            foreach (var (state, runs) in parsed.GetValue(States) ? reached : [])
+                Console.WriteLine($"{runs,8} runs reached {state.GetType().Name}.{state}");
             Console.WriteLine($"{count} runs from seed {parsed.GetValue(Seed)}, {failed} with violations");
             return failed > 0 ? 1 : 0;
         });

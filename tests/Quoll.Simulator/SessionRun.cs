@@ -45,6 +45,9 @@ public sealed class SessionRun
     /// <summary>The events of the run, one line each.</summary>
     public IReadOnlyList<string> Trace => _simulation.Trace;
 
+    /// <inheritdoc cref="Simulation.Reached"/>
+    public IReadOnlySet<Enum> Reached => _simulation.Reached;
+
     /// <summary>The number of sessions whose expiry was compared with a promise.</summary>
     public int Checked => _simulation.Ledger.Promises.Checked;
 

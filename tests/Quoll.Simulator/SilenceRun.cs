@@ -27,6 +27,9 @@ public sealed class SilenceRun
     /// <summary>The events of the run, one line each.</summary>
     public IReadOnlyList<string> Trace => _simulation.Trace;
 
+    /// <inheritdoc cref="Simulation.Reached"/>
+    public IReadOnlySet<Enum> Reached => _simulation.Reached;
+
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
 
     /// <summary>Returns the violations.</summary>

@@ -110,6 +110,18 @@ internal sealed class SimNetwork
             Break(end);
     }
 
+    /// <summary>Sends a packet of an unknown type on any connection, between two other packets.</summary>
+    public void SendInvalidPacket()
+    {
+        if (_ends.Count == 0)
+            return;
+        var end = _simulation.AnyOf(_ends);
+        _simulation.Say($"{end.Server.Id} sends {end.Other.Server.Id} an invalid packet");
+
+        // The type, the zxid, and the lengths of data and identities are all -1.
+        Send(end, [.. Enumerable.Repeat(byte.MaxValue, 20)]);
+    }
+
     public void OnStarted(SimServer server)
     {
         if (_simulation.Election == ElectionAlgorithm.Fast)

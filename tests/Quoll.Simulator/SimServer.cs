@@ -23,6 +23,7 @@ internal sealed class SimServer
     private SimReaders? _readers;
     private readonly Queue<Action<QuorumPeer>> _waiting = new();
     private readonly double _speed;
+    private readonly ReachedStates _reached = new();
 
     public SimServer(Simulation simulation, long id)
     {
@@ -112,6 +113,8 @@ internal sealed class SimServer
 
     /// <summary>In the slow world: the end of the last step. Its messages leave then, and inputs wait for it.</summary>
     public long BusyUntil { get; private set; }
+
+    public IEnumerable<Enum> Reached => _reached.Including(Peer);
 
     public StepCost Cost { get; } = new();
 
@@ -327,6 +330,7 @@ internal sealed class SimServer
 
     private void EndProcess()
     {
+        _reached.OnProcessEnded(Peer);
         Peer = null;
         Life++;
         Tenure++;
@@ -380,6 +384,7 @@ internal sealed class SimServer
         foreach (var notice in outbox.Notices)
         {
             _simulation.Say($"{Id} {notice.Kind} {notice.Id:x} {notice.Text}{DetailOf(notice)}");
+            _reached.OnNotice(notice);
             if (notice.Kind is NoticeKind.TreesDiffer or NoticeKind.Looking)
                 HasOtherTreeThan = notice.Kind == NoticeKind.TreesDiffer ? notice.Id : null;
             HasSeenWrongDigest |= notice.Kind == NoticeKind.DigestMismatch;

@@ -15,16 +15,14 @@ internal sealed class Simulation
     private readonly List<string> _violations = [];
     private readonly int _thread = Environment.CurrentManagedThreadId;
     private long _sequence;
-
-    private readonly Dictionary<long, int> _weights;
-    private readonly Dictionary<long, int> _groups;
+    private QuorumRule _quorum;
 
     /// <param name="seed">The source of all randomness.</param>
     /// <param name="servers">The number of voting servers.</param>
     /// <param name="observers">The number of observers.</param>
     /// <param name="election">The algorithm of elections.</param>
     /// <param name="world">The conditions under which the servers run.</param>
-    /// <param name="changesMembers">Change the members whatever the seed says, unless other traits exclude that.</param>
+    /// <param name="changesMembers">Change the members whatever the seed says.</param>
     public Simulation(
         int seed, int servers, int observers = 0, ElectionAlgorithm election = ElectionAlgorithm.Fast,
         World world = World.Plain, bool changesMembers = false)
@@ -37,14 +35,11 @@ internal sealed class Simulation
         Traits = new Traits(seed, observers > 0, world == World.WithOptions, changesMembers, IsSlow);
 
         // With five, both groups must agree: the first three servers, and the others.
-        var hasWeights = Traits.HasWeights && servers >= 3;
-        _weights = Enumerable.Range(1, servers).ToDictionary(id => (long)id, id => hasWeights && id == 1 ? 2 : 1);
-        _groups = Enumerable.Range(1, servers).ToDictionary(id => (long)id, id => hasWeights && id > 3 ? 2 : 1);
-        Config = hasWeights
-            ? new EnsembleConfig(
-                members, _groups.ToDictionary(group => group.Key, group => (long)group.Value),
-                _weights.ToDictionary(weight => weight.Key, weight => (long)weight.Value))
+        var groups = Enumerable.Range(1, servers).ToDictionary(id => (long)id, id => id > 3 ? 2L : 1L);
+        Config = Traits.HasWeights && servers >= 3
+            ? new EnsembleConfig(members, groups, new Dictionary<long, long> { [1] = 2 })
             : new EnsembleConfig(members);
+        _quorum = new QuorumRule(Config);
         Ledger = new Ledger(this);
         Network = new SimNetwork(this);
         Servers = [.. Config.Members.Keys.Order().Select(id => new SimServer(this, id))];
@@ -67,7 +62,7 @@ internal sealed class Simulation
     public bool MembersChange => Traits.MembersChange && Election == ElectionAlgorithm.Fast;
 
     /// <summary>The list of the newest committed <c>reconfig</c>; null before the first.</summary>
-    public EnsembleConfig? Reconfigured { get; set; }
+    public EnsembleConfig? Reconfigured { get; private set; }
 
     /// <summary>The numbers of the participants, by the newest committed list.</summary>
     public IReadOnlySet<long> Voters => (Reconfigured ?? Config).Voters;
@@ -98,23 +93,15 @@ internal sealed class Simulation
     /// <summary>The trace of the run, to find the cause of a failure.</summary>
     public List<string> Trace { get; } = [];
 
+    /// <summary>The <see cref="ReachedStates"/> of all servers.</summary>
+    public IReadOnlySet<Enum> Reached => Servers.SelectMany(server => server.Reached).ToHashSet();
+
     public SimServer ServerOf(long id) => Servers[(int)id - 1];
 
-    /// <summary>
-    /// True if these servers are a quorum: more than half of the weight in more than half of the groups. This does not use the servers' own
-    /// code.
-    /// </summary>
-    public bool IsQuorum(IEnumerable<long> servers)
-    {
-        if (MembersChange)
-            return 2 * servers.Count(Voters.Contains) > Voters.Count;
-        var there = servers.Where(_weights.ContainsKey).ToList();
-        var groups = _groups.Values.Distinct().ToList();
-        var won = groups.Count(group => 2 * WeightOf(there, group) > WeightOf(_groups.Keys, group));
-        return 2 * won > groups.Count;
+    /// <summary>True if these servers are a quorum of the newest committed list.</summary>
+    public bool IsQuorum(IEnumerable<long> servers) => _quorum.IsMetBy([.. servers]);
 
-        int WeightOf(IEnumerable<long> ids, int group) => ids.Where(id => _groups[id] == group).Sum(id => _weights[id]);
-    }
+    public void OnReconfigured(EnsembleConfig config) => (Reconfigured, _quorum) = (config, new QuorumRule(config));
 
     /// <summary>Reports a broken invariant. The run ends soon after.</summary>
     public void Report(string what)

@@ -1,17 +1,14 @@
 namespace Quoll.Simulator;
 
 /// <summary>Properties of a whole run, drawn from its seed.</summary>
-internal sealed class Traits
+public sealed class Traits
 {
-    /// <summary>Tests and mutants name smaller seeds, whose runs must stay the same.</summary>
-    private const int FirstSeedWithExtensions = 10_000_000;
-
     /// <param name="seed">The run's seed.</param>
     /// <param name="hasObservers">True if there are observers.</param>
     /// <param name="withOptions">True if servers may use options that are off by default, and clients may stop making changes.</param>
     /// <param name="changesMembers">See <see cref="MembersChange"/>.</param>
     /// <param name="isSlow">Leave out the traits under which leases promise less, or which imitate slow lines.</param>
-    public Traits(int seed, bool hasObservers, bool withOptions, bool changesMembers, bool isSlow)
+    internal Traits(int seed, bool hasObservers, bool withOptions, bool changesMembers, bool isSlow)
     {
         var random = new Random(~seed);
         FollowersServeObservers = hasObservers && seed % 2 == 0;
@@ -35,7 +32,7 @@ internal sealed class Traits
         OutstandingLimit = random.Next(4) == 0 ? 3 : 1000;
         LosesDisk = !HasWeights && random.Next(4) == 0;
         SplitsPackets = random.Next(3) == 0;
-        MembersChange = !HasWeights && !LosesDisk && (random.Next(4) == 0 || changesMembers);
+        MembersChange = random.Next(4) == 0 || changesMembers;
         AddressesChange = random.Next(4) == 0;
         OwnNameIsLoopback = random.Next(4) == 0;
         LosesLog = LosesDisk && random.Next(2) == 0;
@@ -46,8 +43,10 @@ internal sealed class Traits
         MaxChangesAtOnce = random.Next(8) == 0 ? 2 : 0;
         ReplyBudgetIsShort = random.Next(4) == 0;
         RateLimit = random.Next(5) == 0 ? 10 << random.Next(6) : 0;
-        UsesExtensions = random.Next(2) == 0 && seed >= FirstSeedWithExtensions;
+        UsesExtensions = random.Next(2) == 0;
         ServerWithoutExtensions = random.Next(3) == 0 ? 1 + random.Next(4) : 0;
+        AuditLogStalls = random.Next(8) == 0;
+        SendsInvalidPackets = random.Next(8) == 0;
     }
 
     /// <summary>Observers connect to followers, not to the leader. This is so in half of the runs with observers.</summary>
@@ -80,7 +79,7 @@ internal sealed class Traits
     /// <summary>Servers without a leader serve reads, and one client only reads.</summary>
     public bool ServesReadOnly { get; }
 
-    /// <summary>The voters are in groups, and the first counts twice.</summary>
+    /// <summary>The voters are in groups, and the first counts twice until a <c>reconfig</c>.</summary>
     public bool HasWeights { get; }
 
     /// <summary>In the second half of the run, clients only read.</summary>
@@ -133,7 +132,7 @@ internal sealed class Traits
     /// <summary>Each leader logs the resumptions of sessions.</summary>
     public bool AllLogMoves => ServerWithoutKeeping == 0 && LeaderTimeout > 0;
 
-    public long[] PreferredLeaders { get; } = [];
+    internal long[] PreferredLeaders { get; } = [];
 
     /// <summary>Further changes wait in the throttle; 0 if there is no limit.</summary>
     public int MaxChangesAtOnce { get; }
@@ -146,6 +145,12 @@ internal sealed class Traits
 
     /// <summary>The budget for replies is tiny, and taken for half of the time, as by slow clients.</summary>
     public bool ReplyBudgetIsShort { get; }
+
+    /// <summary>At times, a server's audit log takes no records.</summary>
+    public bool AuditLogStalls { get; }
+
+    /// <summary>At times, a server sends another one a packet of an unknown type.</summary>
+    public bool SendsInvalidPackets { get; }
 
     /// <summary>With more requests under way, a server does not read from clients that have some.</summary>
     public int OutstandingLimit { get; } = 1000;

@@ -20,13 +20,15 @@ simulator=artifacts/bin/Quoll.Simulator/release/Quoll.Simulator
 fuzzer=artifacts/bin/Quoll.Fuzz/release/Quoll.Fuzz
 results=artifacts/nightly
 
-# The basic election is missing here, because a few of its seeds show a known limit (docs/internals/zab.md).
+# The kind "datagrams" is missing, because a few of its seeds show a known limit (docs/internals/zab.md).
 simulations=(
   "--seconds 30"
   "--seconds 2 --hectic"
   "--seconds 10 --servers 5 --observers 1"
   "--seconds 5 --hectic --reconfig --observers 2"
   "--seconds 5 --hectic --reconfig --servers 5 --observers 1"
+  "--seconds 5 --election basic"
+  "--seconds 2 --hectic --election basic --servers 5 --observers 1"
   "operator"
   "silence"
   "sessions"
@@ -72,6 +74,22 @@ run_share() {
   else
     covered "$name: failed"
     record_failure "$name; all output is in $file" "$(tail -n 8 "$file" | cut -c -240 | sed 's/^/  /')" "  replay: $replay"
+  fi
+}
+
+# Adds up the states of all kinds of runs. The simulator has checked nothing about a state that no run reached.
+check_states() {
+  local totals=$results/states.txt missing
+  find "$results" -name 'simulator-*.txt' -exec cat {} + |
+    awk '/^ *[0-9]+ runs reached / { runs[$4] += $1 } END { for (state in runs) print state, runs[state] }' |
+    sort > "$totals"
+  missing=$(awk '$2 == 0 { print "  " $1 }' "$totals")
+  if [ ! -s "$totals" ]; then
+    leave_out "the check of reached states" "  because no kind of run has finished"
+  elif [ -n "$missing" ]; then
+    record_failure "no run of the simulator reached these states:" "$missing"
+  else
+    covered "states: all $(wc -l < "$totals") were reached; $totals has the numbers of runs"
   fi
 }
 
@@ -141,8 +159,9 @@ run_mutants
 for simulation in "${simulations[@]}"; do
   read -r -a options <<< "$simulation"
   run_share "simulator $simulation" "$simulator $simulation --seed SEED" \
-    "$simulator" "${options[@]}" --brief --seed "$seed" --time-limit
+    "$simulator" "${options[@]}" --brief --states --seed "$seed" --time-limit
 done
+check_states
 for reader in "${readers[@]}"; do
   run_share "fuzzer $reader" "$fuzzer $reader --replay FILE" "$fuzzer" "$reader" --guided --seed "$seed" --seconds
 done

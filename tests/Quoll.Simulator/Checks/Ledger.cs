@@ -169,7 +169,7 @@ internal sealed class Ledger(Simulation simulation)
         if (header.Type == (int)OpCode.CloseSession)
             Closed.TryAdd(header.ClientId, simulation.Now);
         else if (header.Type == (int)OpCode.Reconfig)
-            simulation.Reconfigured = EnsembleConfig.Parse(SetDataTxn.Read(ref reader).Data.ToString());
+            simulation.OnReconfigured(EnsembleConfig.Parse(SetDataTxn.Read(ref reader).Data.ToString())!);
     }
 
     private static long LeastSilence(int timeout) => (timeout * 1000L) - Slack;

@@ -75,5 +75,9 @@ internal sealed class SimAsker(Simulation simulation, int pause, Func<int, byte[
             writer.Write(new ConnectRequest(0, _lastZxid, 4000, 0, new byte[16]));
             writer.WriteBool(true);
         }));
+
+        // A client need not wait for its session before it sends a request.
+        if (simulation.Chance(0.3))
+            _connection.Send(request(++_xid), _ => { }, _ => { });
     }
 }

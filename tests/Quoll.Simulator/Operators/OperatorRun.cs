@@ -28,6 +28,9 @@ public sealed class OperatorRun
     /// <summary>The events of the run, one line each.</summary>
     public IReadOnlyList<string> Trace => _simulation.Trace;
 
+    /// <inheritdoc cref="Simulation.Reached"/>
+    public IReadOnlySet<Enum> Reached => _simulation.Reached;
+
     /// <summary>The number of writes that servers have confirmed.</summary>
     public int Confirmed => _site.Checks.Confirmed;
 
@@ -47,6 +50,9 @@ public sealed class OperatorRun
             if (_simulation.Chance(0.6))
                 _site.Settle();
         }
+
+        if (!_isCareful && _simulation.Chance(0.4))
+            RejoinNeedlessly();
 
         // The machines that were removed return as observers, so that no write stays out of sight.
         var outside = _simulation.Servers.Select(server => server.Id).Except(_site.List.Members.Keys);
@@ -176,6 +182,13 @@ public sealed class OperatorRun
                 _simulation.Report($"session 0x{holder.Session:x} returns after a client has seen its lock deleted");
             _simulation.After(10_000, Watch);
         }
+    }
+
+    private void RejoinNeedlessly()
+    {
+        _site.Settle();
+        if (_simulation.Ledger.Leader() is { } leader && Shuffled(_site.Members.Except([leader])) is [var server, ..])
+            _site.Rejoin(server, leader.Id);
     }
 
     private void EmptyDisks()

@@ -200,7 +200,7 @@ internal sealed class Site(Simulation simulation)
 
     private SimServer? WithOtherTree() => Members.FirstOrDefault(server => server.HasOtherTreeThan is not null);
 
-    private void Rejoin(SimServer server, long from)
+    public void Rejoin(SimServer server, long from)
     {
         Say($"runs rejoin on {server.Id} from {from}");
         Commands++;

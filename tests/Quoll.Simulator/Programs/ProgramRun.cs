@@ -33,6 +33,9 @@ public sealed class ProgramRun
 
     public IReadOnlyList<string> Trace => _simulation.Trace;
 
+    /// <inheritdoc cref="Simulation.Reached"/>
+    public IReadOnlySet<Enum> Reached => _simulation.Reached;
+
     /// <summary>Faults injected, by kind.</summary>
     public IReadOnlyDictionary<string, int> Faults => _faults.Injected;
 

@@ -29,4 +29,7 @@ public enum Hardship
 
     /// <summary>While lines are full, single connections stall or break, and a server may be cut off.</summary>
     Links,
+
+    /// <summary>One learner falls behind by more than its master may keep in memory.</summary>
+    Backlog,
 }

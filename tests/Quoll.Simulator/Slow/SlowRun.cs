@@ -47,6 +47,9 @@ public sealed class SlowRun
     /// <summary>The events of the run, one line each.</summary>
     public IReadOnlyList<string> Trace => _simulation.Trace;
 
+    /// <inheritdoc cref="Simulation.Reached"/>
+    public IReadOnlySet<Enum> Reached => _simulation.Reached;
+
     /// <summary>The hardships of the rounds so far.</summary>
     public IReadOnlyList<Hardship> Met { get; private set; } = [];
 
@@ -86,6 +89,7 @@ public sealed class SlowRun
         Hardship.Restarts => ChangeTimeouts,
         Hardship.Stop => StopDistantLeader,
         Hardship.Pause => PauseNeededFollower,
+        Hardship.Backlog => _ => ExceedBacklog(),
         _ => _ => HarmLinks(),
     };
 
@@ -112,6 +116,47 @@ public sealed class SlowRun
         }
 
         _world.Require(HaveEnded(dead), "a lagging learner keeps the sessions of dead clients alive");
+    }
+
+    // The other hardships must drop no learner, so only this round has a small limit.
+    private void ExceedBacklog()
+    {
+        const int Limit = 1_500_000, Burst = 50_000;
+        var usual = Servers[0].Options.Memory.Learners;
+        Place(Servers[0], farDelay: 0, nearDelay: 0);
+        if (RestartWithBacklogLimit(Limit) is not { } leader)
+            return;
+        var (learner, tenure) = (_simulation.AnyOf([.. Servers.Except([leader])]), leader.Tenure);
+        _world.MoveBulkWriter(leader);
+        Throttle([learner]);
+
+        // This ends well before syncLimit could drop the learner.
+        var master = _simulation.ServerOf(learner.Peer!.Follows!.Value).Peer!.Master!;
+        var handler = master.Learners.Single(each => each.Server == learner.Id);
+        for (var written = 0; written < 2 * Limit && master.Learners.Contains(handler); written += Burst)
+        {
+            _world.WriteBulk(Burst);
+            _simulation.Run(50);
+        }
+
+        _world.Await(() => !master.Learners.Contains(handler), 1_000, $"the backlog of {learner.Id} is still kept");
+        _world.Settle();
+        _world.Require(leader.Tenure == tenure, "a learner's backlog causes an election");
+        RestartWithBacklogLimit(usual);
+    }
+
+    // Returns the leader afterwards; null after violations.
+    private SimServer? RestartWithBacklogLimit(long bytes)
+    {
+        SimServer? leader = null;
+        foreach (var server in Servers)
+        {
+            Stop(server);
+            server.Configure(options => options with { Memory = options.Memory with { Learners = bytes } });
+            leader = _world.Settle();
+        }
+
+        return leader;
     }
 
     private void SlowDownDisks(SimServer leader)

@@ -1,4 +1,7 @@
+using Quoll.Core;
+using Quoll.Core.Clients;
 using Quoll.Core.Election;
+using Quoll.Core.Requests;
 using Quoll.Simulator;
 using Quoll.Simulator.Operators;
 using Quoll.Simulator.Slow;
@@ -14,9 +17,6 @@ public sealed class SimulationTests
     {
         { 1, 3, 0 }, { 2, 3, 0 }, { 3, 3, 0 }, { 4, 3, 1 }, { 5, 3, 2 }, { 6, 5, 0 }, { 7, 5, 1 }, { 8, 1, 0 }, { 9, 1, 2 },
         { 10, 3, 0 }, { 11, 3, 1 }, { 12, 5, 0 },
-
-        // Seeds that have found bugs.
-        { 2024, 5, 1 }, { 11014, 3, 0 }, { 13009, 3, 2 },
     };
 
     /// <summary>Ensembles with the basic election, which uses datagrams.</summary>
@@ -37,31 +37,47 @@ public sealed class SimulationTests
     public void An_ensemble_keeps_its_promises_with_the_basic_election(int seed, int servers, int observers) =>
         Run(seed, servers, observers, ElectionAlgorithm.Basic);
 
-    [Theory]
-    [InlineData(1_601_742)]
-    [InlineData(1_601_708)] // The next leader has moved since the last election.
-    public void The_basic_election_finds_a_leader_while_no_name_server_answers(int seed) =>
-        Assert.Empty(new Scenario(seed, election: ElectionAlgorithm.Basic).RunSafely(5_000));
-
-    [Theory]
-    [InlineData(185, 10, false)] // After the last fault, a server only serves reads, and then receives its history over a slow line.
-    [InlineData(1_239_334, 5, false)] // A disk is replaced while a fault of it is pending.
-    [InlineData(1_301_310, 10, true)] // A follower becomes an observer without an election, and forgets the changes that it forwarded.
-    [InlineData(1_412_873, 5, true)] // The last write of a slow disk ends seconds after the last fault.
-    [InlineData(1_415_421, 5, true)] // A truncation removes all transactions of an epoch that the server has not saved.
-    public void The_checks_accept_rare_runs_that_are_right(int seed, int seconds, bool changesMembers) =>
-        Assert.Empty(new Scenario(seed, changesMembers: changesMembers).RunSafely(seconds * 1000));
+    [Fact]
+    public void The_basic_election_replaces_a_leader_that_crashes_or_whose_quorum_port_closes() =>
+        Assert.All(Enumerable.Range(1, 200), seed => Assert.Empty(new DatagramRun(seed).Run()));
 
     [Fact]
-    public void An_ensemble_keeps_its_promises_with_the_changes_of_ClickHouse() => Assert.All(
-        Enumerable.Range(10_000_000, 6),
-        seed => Assert.Empty(new Scenario(seed, observers: 1, isHectic: true).RunSafely(3_000)));
+    public void The_basic_election_finds_a_leader_while_servers_move_and_name_servers_fail() =>
+        RunWith(traits => traits.AddressesChange, election: ElectionAlgorithm.Basic);
 
-    [Theory]
-    [InlineData(101_278)]
-    [InlineData(101_502)]
-    public void An_ensemble_keeps_its_promises_while_its_members_change_in_quick_succession(int seed) =>
-        Assert.Empty(new Scenario(seed, servers: 5, observers: 1, changesMembers: true, isHectic: true).RunSafely(5_000));
+    [Fact]
+    public void An_ensemble_keeps_its_promises_in_read_only_mode_with_slow_synchronization() =>
+        RunWith(traits => traits is { ServesReadOnly: true, HistoryIsSlow: true });
+
+    [Fact]
+    public void An_ensemble_keeps_its_promises_with_the_changes_of_ClickHouse() =>
+        RunWith(traits => traits is { UsesExtensions: true, AllHaveExtensions: true });
+
+    [Fact]
+    public void An_ensemble_keeps_its_promises_while_its_members_change_in_quick_succession() =>
+        RunWith(traits => traits is { MembersChange: true, HasWeights: false, LosesDisk: false }, servers: 5);
+
+    [Fact]
+    public void An_ensemble_keeps_its_promises_while_its_groups_and_weights_change() =>
+        RunWith(traits => traits is { MembersChange: true, HasWeights: true });
+
+    [Fact]
+    public void An_ensemble_keeps_its_promises_if_a_disk_is_lost_while_its_members_change() =>
+        RunWith(traits => traits is { MembersChange: true, LosesDisk: true }, servers: 5);
+
+    [Fact]
+    public void A_run_reports_the_states_that_it_has_reached_and_no_others()
+    {
+        var run = new SlowRun(2, Hardship.Stop);
+        Assert.Empty(run.Run(rounds: 1));
+
+        Assert.All<Enum>(
+            [ServingMode.Draining, ServingMode.Holding, EndCause.Handover, WaitReason.Election],
+            state => Assert.Contains(state, run.Reached));
+        Assert.All<Enum>(
+            [ServingMode.ReadOnly, EndCause.Rejoin, WaitReason.Audit, Fallback.BufferFull],
+            state => Assert.DoesNotContain(state, run.Reached));
+    }
 
     [Theory]
     [InlineData(ElectionAlgorithm.Fast)]
@@ -116,16 +132,18 @@ public sealed class SimulationTests
     [Fact]
     public void Connections_outlive_elections_and_no_change_runs_twice_or_late()
     {
-        var kept = 0;
+        var (kept, reached) = (0, new HashSet<Enum>());
         foreach (var seed in Enumerable.Range(1, 10))
         {
             var run = new ElectionRun(seed);
             var violations = run.Run();
             Assert.True(violations.Count == 0, string.Join('\n', violations.Prepend($"seed {seed}")));
             kept += run.Kept;
+            reached.UnionWith(run.Reached);
         }
 
         Assert.InRange(kept, 100, int.MaxValue);
+        Assert.Contains(Fallback.ConfigChanged, reached);
     }
 
     // Seed 4 has observers of followers, and seed 10 has a small limit for outstanding bytes.
@@ -133,6 +151,19 @@ public sealed class SimulationTests
     [MemberData(nameof(Hardships))]
     public void A_slow_ensemble_keeps_its_leader_its_sessions_and_its_locks(Hardship hardship) =>
         Assert.All([4, 10], seed => Assert.Empty(new SlowRun(seed, hardship).Run(rounds: 2)));
+
+    // Selects seeds by their traits, because any change of the servers gives a fixed seed another run.
+    private static void RunWith(
+        Func<Traits, bool> isWanted, int servers = 3, ElectionAlgorithm election = ElectionAlgorithm.Fast)
+    {
+        const int Runs = 3;
+        var seeds = Enumerable.Range(1, 1_000).Where(seed => isWanted(ScenarioOf(seed).Traits)).Take(Runs).ToList();
+
+        Assert.Equal(Runs, seeds.Count);
+        Assert.All(seeds, seed => Assert.Empty(ScenarioOf(seed).RunSafely(5_000)));
+
+        Scenario ScenarioOf(int seed) => new(seed, servers, observers: 1, election, isHectic: true);
+    }
 
     private static void Run(int seed, int servers, int observers, ElectionAlgorithm election = ElectionAlgorithm.Fast)
     {

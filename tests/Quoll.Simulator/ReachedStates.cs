@@ -1,0 +1,42 @@
+using Quoll.Core;
+using Quoll.Core.Clients;
+using Quoll.Core.Requests;
+
+namespace Quoll.Simulator;
+
+/// <summary>The states that one server has reached. The checks prove nothing about a state that never occurs.</summary>
+internal sealed class ReachedStates
+{
+    private readonly HashSet<Enum> _states = [];
+
+    /// <summary>The states that the nightly runs must reach together.</summary>
+    public static IReadOnlyList<Enum> All { get; } =
+    [
+        .. Enum.GetValues<ServingMode>(),
+        .. Enum.GetValues<EndCause>(),
+        .. Enum.GetValues<WaitReason>().Except([WaitReason.None]),
+        .. Enum.GetValues<Fallback>(),
+    ];
+
+    public void OnNotice(Notice notice)
+    {
+        if (notice.Kind == NoticeKind.RoleEnded)
+            _states.Add(notice.Cause);
+    }
+
+    /// <summary>Keeps what a peer has counted, because the next process counts from zero.</summary>
+    public void OnProcessEnded(QuorumPeer? peer) => _states.UnionWith(CountedBy(peer));
+
+    /// <summary>Returns the states so far, with those of the running peer.</summary>
+    public IEnumerable<Enum> Including(QuorumPeer? peer) => _states.Union(CountedBy(peer));
+
+    // Waited also covers the requests that QuorumPeer.Admit leaves in their sockets.
+    private static IEnumerable<Enum> CountedBy(QuorumPeer? peer) => peer is null
+        ? []
+        : NonZero<ServingMode>(peer.Serving.Entered)
+            .Concat(NonZero<WaitReason>(peer.Outbox.Clients.Stats.Waited))
+            .Concat(NonZero<Fallback>(peer.Outbox.Clients.Stats.Fallbacks));
+
+    private static IEnumerable<Enum> NonZero<T>(long[] counters)
+        where T : struct, Enum => Enum.GetValues<T>().Where((_, index) => counters[index] > 0).Cast<Enum>();
+}
