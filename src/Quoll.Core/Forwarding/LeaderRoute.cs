@@ -121,7 +121,11 @@ internal sealed class LeaderRoute : IChangeRoute
     public bool TryRevalidate(Client client, long sessionId, int timeout) =>
         Moves.TryResume(client, sessionId, timeout);
 
-    public void OnApplied(long zxid) => _pending.OnApplied(zxid);
+    public void OnApplied(long zxid)
+    {
+        _pending.OnApplied(zxid);
+        LoneRun?.OnApplied(_leader);
+    }
 
     // A separate method, so that a standalone server allocates no closure.
     private void Await(LeaderSyncs syncs, Client client) => syncs.Add(after => _service.Pipeline.OnSync(after, client));

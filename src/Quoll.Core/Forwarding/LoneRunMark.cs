@@ -21,6 +21,7 @@ internal sealed class LoneRunMark(ClientService service, LeaderRoute route, Zxid
         NothingDeleted,
         Deleted,
         Proposed,
+        Saved,
     }
 
     /// <summary>True while new connections must wait, because the mark is needed and is not on disk yet.</summary>
@@ -43,6 +44,15 @@ internal sealed class LoneRunMark(ClientService service, LeaderRoute route, Zxid
             return;
         _state = State.Proposed;
         route.Refuse(ErrorCode.SessionMoved, session: 0, ReservedXid.Move);
+    }
+
+    /// <summary>A snapshot does not show the mark, so the record of the history must have it before the next.</summary>
+    public void OnApplied(IProposer leader)
+    {
+        if (_state != State.Proposed || IsAwaited || !service.State.Serves)
+            return;
+        _state = State.Saved;
+        leader.SaveCommitMark(service.Database.LastWrite);
     }
 
     private static bool HasActiveLearner(Leader? leader) =>

@@ -22,6 +22,10 @@ internal sealed class LoneEpoch
 
     public long Epoch { get; }
 
+    /// <summary>Marks the epoch's first transaction as committed. It is the last one that the record knows.</summary>
+    public void SaveCommitMark(DiskLane disk) =>
+        disk.Add(DiskEffectKind.SaveRecord, default, (_record with { Mark = _record.Table.Last }).ToBytes());
+
     /// <summary>Must be called before the epoch's first transaction is logged.</summary>
     public void Save(ReadOnlySpan<byte> firstTxn, DiskLane disk)
     {

@@ -8,14 +8,14 @@ namespace Quoll.Core.Roles;
 internal sealed class StandaloneLeader : IProposer
 {
     private readonly DiskLane _disk;
-    private LoneEpoch? _unsavedEpoch;
+    private readonly LoneEpoch? _loneEpoch;
 
     public StandaloneLeader(RecoveredState recovered, DiskLane disk, MemberFeatures? features)
     {
         _disk = disk;
-        _unsavedEpoch = recovered.IsOfEnsemble ? new LoneEpoch(recovered) : null;
+        _loneEpoch = recovered.IsOfEnsemble ? new LoneEpoch(recovered) : null;
         Proposals = new Proposals(recovered.LastZxid);
-        Term = new Term(_unsavedEpoch?.Epoch ?? recovered.LastZxid.Epoch, null, null) { Features = features };
+        Term = new Term(_loneEpoch?.Epoch ?? recovered.LastZxid.Epoch, null, null) { Features = features };
     }
 
     public Term Term { get; }
@@ -27,10 +27,12 @@ internal sealed class StandaloneLeader : IProposer
     public void Propose(Zxid zxid, ReadOnlySpan<byte> txn)
     {
         Invariant.Holds(zxid == NextZxid);
-        _unsavedEpoch?.Save(txn, _disk);
-        _unsavedEpoch = null;
+        if (Proposals.Last.Epoch < Term.Epoch)
+            _loneEpoch?.Save(txn, _disk);
         _disk.Add(DiskEffectKind.Append, zxid, Proposals.Add(zxid, txn));
     }
+
+    public void SaveCommitMark(Zxid applied) => _loneEpoch?.SaveCommitMark(_disk);
 
     public void OnSynced(Zxid zxid)
     {

@@ -12,4 +12,7 @@ internal interface IProposer
     Zxid NextZxid { get; }
 
     void Propose(Zxid zxid, ReadOnlySpan<byte> txn);
+
+    /// <summary>Saves a commit mark now, which protects the epoch of this applied transaction.</summary>
+    void SaveCommitMark(Zxid applied);
 }

@@ -109,6 +109,12 @@ internal sealed class Leader : LearnerMaster, IProposer
         }
     }
 
+    public void SaveCommitMark(Zxid applied)
+    {
+        Ensemble.Keeper.OnCommitted(applied);
+        Ensemble.Keeper.TrySave();
+    }
+
     /// <summary>The log is on disk up to this transaction.</summary>
     public void OnSynced(Zxid zxid)
     {

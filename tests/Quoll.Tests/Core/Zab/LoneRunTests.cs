@@ -76,6 +76,27 @@ public sealed class LoneRunTests : IDisposable
         Assert.Contains(".alone/", Assert.Single(Survivor.FilesAside), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_run_stays_protected_when_a_snapshot_replaces_its_log(bool isStandalone)
+    {
+        StartAlone(isStandalone);
+        Survivor.Pass(UntilExpired);
+        Survivor.Open();
+        Survivor.Collect();
+        Survivor.Do(peer => peer.BeginSnapshot());
+
+        _ensemble.Crash(1);
+        _ensemble.Start(2, 3);
+        _ensemble.Run(1_000);
+        _ensemble.Restart(1, SteppedServer.Config(3));
+        _ensemble.Run(2_000);
+
+        Assert.Empty(Survivor.FilesAside);
+        Assert.Equal(1_001, Survivor.Peer.Mark!.Value.Epoch);
+    }
+
     public void Dispose() => _ensemble.Dispose();
 
     private void StartAlone(bool isStandalone)
