@@ -59,8 +59,9 @@ internal sealed class SessionExpiry(ClientService service, Database database, Cl
     }
 
     /// <summary>Restarts the timeout of a client's session. False if the server cannot promise that it lives.</summary>
+    /// <remarks>A connection that its session has left is probably abandoned, so only its requests count.</remarks>
     public bool TryRenew(Client client) => client is { State: ClientState.Open, Session: { Closing: false } session }
-        && _state.HasLease(_clock.Real) && TryTouch(client, session);
+        && !client.HasSessionMoved && _state.HasLease(_clock.Real) && TryTouch(client, session);
 
     /// <summary>A learner has heard from the session, and may answer its client for another timeout.</summary>
     public void TouchAt(LearnerHandler learner, Session session)

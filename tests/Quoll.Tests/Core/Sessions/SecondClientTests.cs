@@ -88,6 +88,22 @@ public sealed class SecondClientTests
         Assert.Equal(["/a"], ensemble.AssertSame());
     }
 
+    [Fact]
+    public void Bytes_that_drain_to_a_replaced_connection_do_not_keep_the_session_alive()
+    {
+        using var ensemble = Serves();
+        var first = ensemble.Client(1);
+        Resume(ensemble, first, 2);
+
+        for (var second = 0; second < 14; second++)
+        {
+            ensemble[1].Do(peer => peer.OnClientMoved(first.Connection));
+            ensemble.Run(1_000);
+        }
+
+        Assert.False(ensemble[3].Peer.HasSession(first.SessionId));
+    }
+
     private static TestClient Resume(SteppedEnsemble ensemble, TestClient first, long server)
     {
         var second = ensemble[server].Open();
