@@ -92,28 +92,7 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
     /// <param name="after">The transaction before the first.</param>
     /// <param name="upTo">The last transaction.</param>
     /// <param name="take">Called with each transaction; false ends the reading.</param>
-    public bool Read(Zxid after, Zxid upTo, TxnTaker take)
-    {
-        var logs = DataFiles.Logs(disk, logDirectory);
-        var last = after;
-        for (var i = DataFiles.FirstLogAfter(disk, logs, after); i < logs.Count && last < upTo; i++)
-        {
-            using var reader = new TxnLogReader(disk, logs[i].Path, maxTxn);
-            while (last < upTo && reader.TryRead(out var txn))
-            {
-                var zxid = ZxidOf(txn);
-                if (zxid <= last)
-                    continue;
-                if (!TxnLogFormat.Follows(zxid, last))
-                    return false;
-                if (!take(zxid, txn))
-                    return false;
-                last = zxid;
-            }
-        }
-
-        return last == upTo;
-    }
+    public bool Read(Zxid after, Zxid upTo, TxnTaker take) => CursorAfter(after).Read(upTo, TxnLogFormat.Follows, take);
 
     /// <summary>
     /// Reads exactly the transactions of these runs, each from its first to its last. False if the log lacks any of them, or the reading
@@ -125,30 +104,18 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
     {
         if (runs.Count == 0)
             return true;
-        var run = 0;
-        var expected = runs[0].First;
-        var logs = DataFiles.Logs(disk, logDirectory);
-        for (var i = DataFiles.FirstLogAfter(disk, logs, new Zxid(expected.Value - 1)); i < logs.Count; i++)
+        var (run, cursor) = (0, CursorAfter(new Zxid(runs[0].First.Value - 1)));
+        return cursor.Read(runs[^1].Last, follows: (_, _) => false, (zxid, txn) =>
         {
-            using var reader = new TxnLogReader(disk, logs[i].Path, maxTxn);
-            while (reader.TryRead(out var txn))
-            {
-                var zxid = ZxidOf(txn);
-                if (zxid < expected)
-                    continue;
-                if (zxid > expected || !take(zxid, txn))
-                    return false;
-                if (zxid < runs[run].Last)
-                    expected = zxid.Next;
-                else if (++run == runs.Count)
-                    return true;
-                else
-                    expected = runs[run].First;
-            }
-        }
-
-        return false;
+            // Only the runs say where an epoch ends, and which one is next.
+            if (zxid == runs[run].Last && ++run < runs.Count)
+                cursor.Last = new Zxid(runs[run].First.Value - 1);
+            return take(zxid, txn);
+        });
     }
+
+    private LogCursor CursorAfter(Zxid last) =>
+        new(disk, snapshotDirectory, logDirectory, maxTxn) { Last = last, ReadAhead = TxnLogReader.BlockSize };
 
     // No transaction has the zxid that begins an epoch. If the history ends with such a zxid, the next transaction, if any, must follow
     // directly.

@@ -3,8 +3,8 @@ using Quoll.Protocol;
 namespace Quoll.Storage;
 
 /// <summary>
-/// Reads the committed transactions of a running server, from a snapshot on, and never across a gap. It keeps no file
-/// open between two calls, so a slow reader delays no purge.
+/// Reads a directory's transactions in order, and never across a gap. It keeps no file open between two calls, so a
+/// slow reader delays no purge.
 /// </summary>
 /// <param name="disk">The disk.</param>
 /// <param name="snapshots">The directory of the snapshots.</param>
@@ -12,54 +12,62 @@ namespace Quoll.Storage;
 /// <param name="maxTxn">Longest valid transaction, in bytes.</param>
 internal sealed class LogCursor(IDisk disk, string snapshots, string logs, int maxTxn)
 {
-    private const int ReadAhead = 32 * 1024;
-
     private (string? Path, long Offset) _place;
 
-    /// <summary>The last transaction that was read; at first, the zxid of the snapshot.</summary>
+    /// <summary>The last transaction that was read; at first, the zxid after which to begin.</summary>
     public required Zxid Last { get; set; }
 
-    /// <summary>Reads some further transactions of one epoch. False if the files lack the next one.</summary>
+    public int ReadAhead { get; init; } = 32 * 1024;
+
+    /// <summary>Reads further transactions of one epoch, for a feed. False if the files lack the next one.</summary>
     /// <param name="next">The transaction after <see cref="Last"/>; null if the server does not know it.</param>
     /// <param name="committed">The last transaction to read. Later records may be half written, or be removed.</param>
     /// <param name="take">Called with each transaction; false ends the call after it.</param>
     /// <exception cref="StorageException">A file is damaged.</exception>
     public bool TryRead(Zxid? next, Zxid committed, TxnTaker take)
     {
-        if (Last >= committed)
-            return true;
+        var start = Last;
         try
         {
-            var files = DataFiles.Logs(disk, logs).FindAll(log => log.Zxid <= committed);
-            var first = DataFiles.FirstLogAfter(disk, files, next is { } known ? new Zxid(known.Value - 1) : Last);
-            return files.Skip(first).Any(file => ReadFile(file.Path, next, committed, take));
+            return Last >= committed
+                || Read(committed, (zxid, last) => last == start && BeginsNextEpoch(zxid, next), take, next)
+                || Last != start;
         }
         catch (FileNotFoundException)
         {
-            return false;   // it was just purged
+            return Last != start;   // it was just purged
         }
     }
 
-    // True if the file has the next transaction.
-    private bool ReadFile(string path, Zxid? next, Zxid committed, TxnTaker take)
+    /// <summary>Reads up to a transaction. False if the log lacks any before it, or the reading was ended.</summary>
+    /// <param name="upTo">The last transaction to read.</param>
+    /// <param name="follows">The evidence for an epoch's end: true if the first zxid follows the second.</param>
+    /// <param name="take">Called with each transaction; false ends the call after it.</param>
+    /// <param name="next">The first transaction to read, if it is known. Earlier files are not opened.</param>
+    public bool Read(Zxid upTo, Func<Zxid, Zxid, bool> follows, TxnTaker take, Zxid? next = null)
     {
-        using var reader = new TxnLogReader(disk, path, maxTxn, ReadAhead);
-        if (_place.Path == path)
-            reader.Seek(_place.Offset, Last);
-        var start = Last;
-        while (Last < committed && reader.TryRead(out var txn) && TxnLogFormat.TryReadZxid(txn, out var zxid))
+        var files = DataFiles.Logs(disk, logs).FindAll(log => log.Zxid <= upTo);
+        var first = DataFiles.FirstLogAfter(disk, files, next is { } known ? new Zxid(known.Value - 1) : Last);
+        foreach (var (_, path) in files.Skip(first).TakeWhile(_ => Last < upTo))
         {
-            if (zxid <= Last)
-                continue;
-            var follows = zxid == Last.Next || (Last == start && BeginsNextEpoch(zxid, next));
-            if (!follows || zxid > committed)
-                break;
-            (Last, _place) = (zxid, (path, reader.Position));
-            if (!take(zxid, txn))
-                break;
+            using var reader = new TxnLogReader(disk, path, maxTxn, ReadAhead);
+            if (_place.Path == path)
+                reader.Seek(_place.Offset, Last);
+            while (Last < upTo && reader.TryRead(out var txn))
+            {
+                if (!TxnLogFormat.TryReadZxid(txn, out var zxid) || zxid > upTo)
+                    return false;
+                if (zxid <= Last)
+                    continue;
+                if (zxid != Last.Next && !follows(zxid, Last))
+                    return false;
+                (Last, _place) = (zxid, (path, reader.Position));
+                if (!take(zxid, txn))
+                    return false;
+            }
         }
 
-        return Last != start;
+        return Last == upTo;
     }
 
     // Zxids do not show that the end of an epoch is missing. But a purge deletes the older snapshots first, and a

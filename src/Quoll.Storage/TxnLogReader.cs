@@ -9,7 +9,7 @@ namespace Quoll.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TxnLogReader : IDisposable
 {
-    private const int BlockSize = 1024 * 1024;
+    internal const int BlockSize = 1024 * 1024;
     private readonly IDiskFile _file;
     private readonly string _path;
     private readonly int _maxLength;

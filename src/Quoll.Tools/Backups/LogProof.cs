@@ -75,8 +75,6 @@ internal sealed class LogProof(BackupSource source, TimeProvider clock)
     {
         source.Read(last, confirmed, (zxid, _) =>
         {
-            if (zxid > confirmed)
-                return false;
             if (zxid != last.Next)
                 jumps.Add((last, zxid));
             last = zxid;

@@ -144,6 +144,33 @@ public sealed class HistoryFilesTests
         Assert.True(Files(gap).Read(Z.Of(1, 4), Z.Of(1, 6), static (_, _) => true));
     }
 
+    [Theory]
+    [InlineData(2, true, "1-2 2-1 2-2")]
+    [InlineData(3, true, "1-2 1-3 2-1 2-2")]
+    [InlineData(4, false, "1-2 1-3")]
+    public void Known_runs_decide_where_an_epoch_ends(int end, bool isWhole, string expected)
+    {
+        var read = new List<string>();
+
+        var result = Files(Several().Disk).Read([(Z.Of(1, 2), Z.Of(1, end)), (Z.Of(2, 1), Z.Of(2, 2))], (zxid, _) =>
+        {
+            read.Add($"{zxid.Epoch}-{zxid.Counter}");
+            return true;
+        });
+
+        Assert.Equal((isWhole, expected), (result, string.Join(' ', read)));
+    }
+
+    [Fact]
+    public void Nothing_is_read_beyond_an_end_that_is_no_transaction()
+    {
+        var last = default(Zxid);
+
+        Assert.False(Files(Several().Disk).Read(Z.Of(1, 1), Z.Of(2, 0), (zxid, _) => (last = zxid) != default));
+
+        Assert.Equal(Z.Of(1, 3), last);
+    }
+
     private static DataDirectory Several() =>
         new DataDirectory().Log(1, 1, 3).Snapshot(Z.Of(1, 3)).Log(2, 1, 3).Snapshot(Z.Of(2, 3)).Log(2, 4, 4);
 
