@@ -45,39 +45,26 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
     /// <summary>Deletes a znode and all below it, beginning with the leaves, unless one of them has changed since a zxid.</summary>
     public async Task<DeletedAnswer> DeleteAsync(Caller caller, string root, long planned, CancellationToken stop)
     {
-        var found = new List<FoundZnode>();
+        var found = new List<(string Path, int Version)>();
         await foreach (var znode in subtrees.WalkAsync(root, hasData: false, caller.Identities, stop))
         {
             if (znode.Stat.Mzxid > planned || znode.Stat.Czxid > planned)
                 throw ApiException.Changed($"{znode.Path} has changed since the znodes were counted. Nothing was deleted.");
             if (znode.Path != "/")
-                found.Add(znode);
+                found.Add((znode.Path, znode.Stat.Version));
         }
 
-        found.Reverse();
         await using var client = clients.Open(caller);
-        for (var done = 0; done < found.Count;)
+        var batches = new WriteBatches(client, stop) { MaxWrites = MaxAtOnce, MaxBytes = MaxBytesAtOnce };
+        try
         {
-            var (next, bytes) = (new Transaction(), 0);
-            for (var at = done; at < found.Count && next.Count < MaxAtOnce && bytes < MaxBytesAtOnce; at++)
-            {
-                next.Delete(found[at].Path, found[at].Stat.Version);
-                bytes += found[at].Path.Length;
-            }
-
-            try
-            {
-                await client.CommitAsync(next, stop);
-            }
-            catch (ZooKeeperException e)
-            {
-                throw Explain(e, e.Path ?? root, $" {done} of {found.Count} znodes were deleted.");
-            }
-
-            done += next.Count;
+            await batches.DeleteAsync(found);
+            return new DeletedAnswer(found.Count);
         }
-
-        return new DeletedAnswer(found.Count);
+        catch (ZooKeeperException e)
+        {
+            throw Explain(e, e.Path ?? root, $" {batches.Done} of {found.Count} znodes were deleted.");
+        }
     }
 
     /// <summary>Takes a session over from its client, and closes it.</summary>

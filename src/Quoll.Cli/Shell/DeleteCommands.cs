@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quoll.Client;
 using Quoll.Client.Requests;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
 
@@ -45,35 +46,21 @@ internal static class DeleteCommands
     /// <summary>
     /// Deletes a subtree, beginning with the leaves. If another client creates a znode meanwhile, it remains, with its parents.
     /// </summary>
-    public static async Task DeleteAsync(ZooKeeperClient client, string root, int batch, Invocation invocation)
+    private static async Task DeleteAsync(ZooKeeperClient client, string root, int batch, Invocation invocation)
     {
-        var found = new List<string>();
-        await foreach (var visited in Subtree.WalkAsync(client, root, SubtreeParts.None, invocation.Stop))
-            found.Add(visited.Path);
+        var found = await Subtree.WalkAsync(client, root, SubtreeParts.None, invocation.Stop)
+            .Select(visited => (visited.Path, Version: -1)).ToListAsync();
         if (root == "/")
-            found.RemoveAll(path => path == "/" || Subtree.IsOfServer(path));
+            found.RemoveAll(znode => znode.Path == "/" || Subtree.IsOfServer(znode.Path));
+        var batches = new WriteBatches(client, invocation.Stop)
+        {
+            MaxWrites = batch,
+            MaxBytes = WriteBatches.MaxAtomicBytes,
 
-        // The list has parents before their children.
-        found.Reverse();
-        for (var done = 0; done < found.Count; done += batch)
-        {
-            invocation.Console.Progress($"{done} of {found.Count} deleted");
-            await DeleteBatchAsync(client, found.GetRange(done, Math.Min(batch, found.Count - done)), invocation.Stop);
-        }
-    }
-
-    private static async Task DeleteBatchAsync(ZooKeeperClient client, List<string> paths, CancellationToken stop)
-    {
-        try
-        {
-            await client.CommitAsync(paths.Aggregate(new Transaction(), (all, path) => all.Delete(path)), stop);
-        }
-        catch (TransactionFailedException)
-        {
             // A znode was deleted meanwhile, or has new children. Delete the others one by one.
-            foreach (var path in paths)
-                await client.TryDeleteAsync(path, cancellationToken: stop);
-        }
+            Repeat = path => client.TryDeleteAsync(path, cancellationToken: invocation.Stop).AsTask(),
+        };
+        await batches.DeleteAsync(found, () => invocation.Console.Progress($"{batches.Done} of {found.Count} deleted"));
     }
 
     // Servers before 3.6 do not support the count, so do not request it for a znode without children.

@@ -11,12 +11,18 @@ namespace Quoll.Tools.Subtrees;
 /// <param name="stop">Cancels the writes that are not sent yet.</param>
 internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken stop)
 {
+    public const int MaxAtomicBytes = 900_000;
     private const int BytesOfOperation = 60;
-    private const int MaxBytes = 50_000;
-    private const int MaxAtomicBytes = 900_000;
     private List<Write> _next = [];
     private int _nextBytes;
     private Task _sent = Task.CompletedTask;
+
+    public int MaxBytes { get; init; } = 50_000;
+
+    public int MaxWrites { get; init; } = int.MaxValue;
+
+    /// <summary>If set, a refused transaction is no error: this function repeats the write of each path.</summary>
+    public Func<string, Task>? Repeat { get; init; }
 
     /// <summary>All writes must fit into one transaction.</summary>
     public bool IsAtomic { get; set; }
@@ -37,7 +43,8 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
     public async ValueTask AddAsync(Write write)
     {
         var bytes = BytesOfOperation + Encoding.UTF8.GetByteCount(write.Path) + write.Bytes;
-        if (_next.Count > 0 && _nextBytes + bytes > (IsAtomic ? MaxAtomicBytes : MaxBytes))
+        var isFull = _next.Count == MaxWrites || _nextBytes + bytes > (IsAtomic ? MaxAtomicBytes : MaxBytes);
+        if (_next.Count > 0 && isFull)
         {
             if (IsAtomic)
                 throw new CopyException("This is too large to move at once: use cp -r, check the copy, and use deleteall.");
@@ -46,6 +53,19 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
 
         _next.Add(write);
         _nextBytes += bytes;
+    }
+
+    /// <summary>Deletes the znodes of a walk in reverse order, so that children go before their parents.</summary>
+    public async Task DeleteAsync(IEnumerable<(string Path, int Version)> walk, Action? onBatch = null)
+    {
+        foreach (var (path, version) in walk.Reverse())
+        {
+            await AddAsync(new Write(path, Encoding.UTF8.GetByteCount(client.Root), all => all.Delete(path, version)));
+            if (_next.Count == 1)
+                onBatch?.Invoke();
+        }
+
+        await FlushAsync();
     }
 
     /// <summary>Returns when the server has confirmed all writes.</summary>
@@ -80,6 +100,11 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
             else
                 await client.CommitAsync(transaction, CancellationToken.None);
         }
+        catch (TransactionFailedException) when (Repeat is not null)
+        {
+            foreach (var write in writes)
+                await Repeat(write.Path);
+        }
         catch (ZooKeeperException e)
         {
             var index = e is TransactionFailedException failed ? Math.Max(failed.FailedIndex, 0) : 0;
@@ -101,7 +126,7 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
 
     /// <summary>The write of one znode.</summary>
     /// <param name="Path">Its znode.</param>
-    /// <param name="Bytes">The length of its data and its ACL.</param>
+    /// <param name="Bytes">Its length without the path, such as that of its data and its ACL.</param>
     /// <param name="AddTo">Adds it to a transaction.</param>
     internal sealed record Write(string Path, int Bytes, Action<Transaction> AddTo)
     {

@@ -1,3 +1,4 @@
+using Quoll.Client;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 
@@ -51,6 +52,38 @@ public sealed class ShellCommandTests(RecipeServers servers)
         await shell.DoAsync("create", "-p", "/shared/own/a/b", "kept");
 
         Assert.Equal(["kept"], await shell.DoAsync("get", "/shared/own/a/b"));
+    }
+
+    [Theory]
+    [EachServer]
+    public async Task Deleteall_splits_paths_that_exceed_one_request_also_with_a_chroot(ServerKind kind)
+    {
+        var (address, name) = ((await OpenAsync(kind)).Address, new string('n', 20_000));
+        await using var client = await ZooKeeperClient.ConnectAsync(address);
+        await client.CreateAsync($"/{name}");
+        foreach (var (server, path) in new[] { (address, $"/{name}/old"), ($"{address}/{name}", "/old") })
+        {
+            await client.CreateAsync($"/{name}/old");
+            await Task.WhenAll(Enumerable.Range(0, 60).Select(n => client.CreateAsync($"/{name}/old/{n}").AsTask()));
+
+            await new QuollShell(server).DoAsync("deleteall", "--yes", path);
+
+            Assert.Null(await client.ExistsAsync($"/{name}/old"));
+        }
+    }
+
+    [Theory]
+    [EachServer]
+    public async Task Deleteall_repeats_a_refused_transaction_up_to_the_znode_that_it_may_not_delete(ServerKind kind)
+    {
+        var shell = await OpenAsync(kind);
+        await shell.DoAsync("create", "-p", "/old/a/kept");
+        await shell.DoAsync("create", "/old/b");
+        await shell.DoAsync("setAcl", "/old/a", "world:anyone:r");
+
+        Assert.NotEqual(0, (await shell.RunAsync("deleteall", "--yes", "/old")).Code);
+
+        Assert.Equal(["[a]"], await shell.DoAsync("ls", "/old"));
     }
 
     [Fact]
