@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
@@ -78,36 +77,30 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
     }
 
     /// <summary>Parents come before their children, and siblings in the order of their names. The servers' znodes are omitted.</summary>
-    public async IAsyncEnumerable<FoundZnode> WalkAsync(
-        string root, bool hasData, ProvedIdentity[] identities, [EnumeratorCancellation] CancellationToken stop)
+    /// <remarks>It reads the tree directly: a client would need a session, and so a transaction.</remarks>
+    public IAsyncEnumerable<FoundZnode> WalkAsync(
+        string root, bool hasData, ProvedIdentity[] identities, CancellationToken stop)
     {
-        var open = new Stack<Siblings>();
-        open.Push(new Siblings([root]));
-        while (open.TryPeek(out var siblings))
-        {
-            stop.ThrowIfCancellationRequested();
-            if (siblings.Ready.Count == 0 && !await ReadOnAsync(siblings, hasData, identities))
-            {
-                open.Pop();
-                continue;
-            }
+        return NameWalk.RunAsync(ReadAsync(null), znode => znode.HasChildren ? ReadAsync(znode.Path) : null);
 
-            var znode = siblings.Ready.Dequeue();
-            yield return znode;
-            if (znode.HasChildren)
+        async IAsyncEnumerable<FoundZnode> ReadAsync(string? parent)
+        {
+            var paths = new Queue<string>(parent is null ? [root] : await ChildrenAsync(parent, identities));
+            while (paths.Count > 0)
             {
-                var parent = znode.Path == "/" ? "" : znode.Path;
-                var names = await NamesAsync(znode.Path, identities);
-                open.Push(new Siblings([.. names.Select(name => $"{parent}/{name}").Where(path => !ZnodeCopy.IsOfServer(path))]));
+                stop.ThrowIfCancellationRequested();
+                foreach (var znode in await znodes.AskAsync(about => ReadSlice(about, paths, hasData, identities)))
+                    yield return znode;
             }
         }
     }
 
-    private async Task<string[]> NamesAsync(string path, ProvedIdentity[] identities)
+    private async Task<IEnumerable<string>> ChildrenAsync(string parent, ProvedIdentity[] identities)
     {
         try
         {
-            return await znodes.NamesAsync(path, identities);
+            var names = await znodes.NamesAsync(parent, identities);
+            return names.Select(name => $"{parent.TrimEnd('/')}/{name}").Where(path => !ZnodeCopy.IsOfServer(path));
         }
         catch (ApiException e) when (e.Code == "no-node")
         {
@@ -115,28 +108,20 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
         }
     }
 
-    // False if there are no more.
-    private async Task<bool> ReadOnAsync(Siblings siblings, bool hasData, ProvedIdentity[] identities)
+    private static List<FoundZnode> ReadSlice(
+        Introspection about, Queue<string> paths, bool hasData, ProvedIdentity[] identities)
     {
-        while (siblings.Ready.Count == 0 && siblings.Next < siblings.Paths.Length)
+        var (slice, bytes) = (new List<FoundZnode>(), 0);
+        for (var count = 0; count < Slice && bytes < MaxData && paths.TryDequeue(out var path); count++)
         {
-            await znodes.AskAsync(about =>
-            {
-                var bytes = 0;
-                for (var count = 0; count < Slice && bytes < MaxData && siblings.Next < siblings.Paths.Length; count++)
-                {
-                    // A znode may be gone since its parent was read.
-                    if (Read(about, siblings.Paths[siblings.Next++], hasData, identities) is not { } found)
-                        continue;
-                    siblings.Ready.Enqueue(found);
-                    bytes += found.Data?.Length ?? 0;
-                }
-
-                return true;
-            });
+            // A znode may be gone since its parent was read.
+            if (Read(about, path, hasData, identities) is not { } found)
+                continue;
+            slice.Add(found);
+            bytes += found.Data?.Length ?? 0;
         }
 
-        return siblings.Ready.Count > 0;
+        return slice;
     }
 
     private static FoundZnode? Read(Introspection about, string path, bool hasData, ProvedIdentity[] identities)
@@ -160,14 +145,5 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
             Data = tree[node].DataLength < 0 ? null : tree.DataOf(node).ToArray(),
             Acl = [.. acl.Select(entry => new AclEntry(entry.Permissions, entry.Scheme ?? "", entry.Name ?? ""))],
         };
-    }
-
-    private sealed class Siblings(string[] paths)
-    {
-        public string[] Paths => paths;
-
-        public int Next { get; set; }
-
-        public Queue<FoundZnode> Ready { get; } = new();
     }
 }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Quoll.Client;
 using Quoll.Protocol.Records;
 using Quoll.Tools.Subtrees;
@@ -72,32 +71,28 @@ internal static class Subtree
         WalkAsync(client, root, parts, null, stop);
 
     /// <summary>Walks only the children that <paramref name="childrenOf"/> returns, in that order.</summary>
-    public static async IAsyncEnumerable<Visited> WalkAsync(
+    public static IAsyncEnumerable<Visited> WalkAsync(
         ZooKeeperClient client, string root, SubtreeParts parts, Func<Visited, string[]>? childrenOf,
-        [EnumeratorCancellation] CancellationToken stop)
+        CancellationToken stop)
     {
         var readsAhead = (parts & Contents) == 0 ? ListsAhead : WholesAhead;
-        var next = new List<Pending> { new(root, 0) };
-        while (next.Count > 0)
-        {
-            // Begin with the new znodes, and with the one that has just come into range. Those between them have begun already.
-            for (var ahead = next.Count - 1; ahead >= Math.Max(0, next.Count - readsAhead) && !next[ahead].IsUnderWay; ahead--)
-                next[ahead].Begin(client, parts, stop);
-            if (next.Count >= readsAhead && !next[^readsAhead].IsUnderWay)
-                next[^readsAhead].Begin(client, parts, stop);
-            var pending = next[^1];
-            next.RemoveAt(next.Count - 1);
-            if (await pending.EndAsync() is not { } visited)
-            {
-                if (pending.Depth == 0)
-                    throw new NoNodeException(root, $"There is no {root}.");
-                continue;
-            }
+        return NameWalk.RunAsync(ReadAsync([root], 0), parent =>
+            (childrenOf?.Invoke(parent) ?? parent.Children) is [_, ..] names
+                ? ReadAsync([.. names.Select(name => Join(parent.Path, name))], parent.Depth + 1)
+                : null);
 
-            yield return visited;
-            var children = childrenOf?.Invoke(visited) ?? visited.Children;
-            for (var last = children.Length - 1; last >= 0; last--)
-                next.Add(new Pending(Join(visited.Path, children[last]), visited.Depth + 1));
+        async IAsyncEnumerable<Visited> ReadAsync(string[] paths, int depth)
+        {
+            var sent = new Queue<Pending>();
+            for (var done = 0; done < paths.Length; done++)
+            {
+                while (sent.Count < Math.Min(readsAhead, paths.Length - done))
+                    sent.Enqueue(new Pending(client, paths[done + sent.Count], parts, stop));
+                if (await sent.Dequeue().EndAsync(depth) is { } visited)
+                    yield return visited;
+                else if (depth == 0)
+                    throw new NoNodeException(root, $"There is no {root}.");
+            }
         }
     }
 
@@ -112,29 +107,15 @@ internal static class Subtree
     /// <summary>
     /// A znode that the walk has not reached yet. Its requests are sent ahead, so that the replies have usually arrived by then.
     /// </summary>
-    private sealed class Pending(string path, int depth)
+    private sealed class Pending(ZooKeeperClient client, string path, SubtreeParts parts, CancellationToken stop)
     {
-        private ValueTask<ZnodeChildren?> _children;
-        private Parts? _parts;
-        private bool _includesRefused;
-
-        public int Depth => depth;
-
-        public bool IsUnderWay { get; private set; }
-
-        public void Begin(ZooKeeperClient client, SubtreeParts parts, CancellationToken stop)
-        {
-            IsUnderWay = true;
 #pragma warning disable CA2012 // It is awaited once, in EndAsync. If the reply has arrived by then, this avoids a task.
-            _children = client.TryGetChildrenAsync(path, stop);
+        private readonly ValueTask<ZnodeChildren?> _children = client.TryGetChildrenAsync(path, stop);
 #pragma warning restore CA2012
-            _includesRefused = parts.HasFlag(SubtreeParts.Refused);
-            if ((parts & Contents) != 0)
-                _parts = new Parts(client, path, parts, stop);
-        }
+        private readonly Parts? _parts = (parts & Contents) == 0 ? null : new Parts(client, path, parts, stop);
 
         /// <returns>Null if the znode no longer exists.</returns>
-        public async ValueTask<Visited?> EndAsync()
+        public async ValueTask<Visited?> EndAsync(int depth)
         {
             Visited visited;
             try
@@ -144,7 +125,7 @@ internal static class Subtree
                 Array.Sort(children.Names, string.CompareOrdinal);
                 visited = new Visited(path, depth, children.Stat, children.Names);
             }
-            catch (NoAuthException) when (_includesRefused)
+            catch (NoAuthException) when (parts.HasFlag(SubtreeParts.Refused))
             {
                 visited = new Visited(path, depth, default, []) { IsListRefused = true };
             }
