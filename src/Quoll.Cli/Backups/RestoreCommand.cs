@@ -7,6 +7,7 @@ using Quoll.Cli.Trial;
 using Quoll.Core.Quorum;
 using Quoll.Core.Tree;
 using Quoll.Tools.Backups;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Backups;
 
@@ -114,12 +115,8 @@ internal static class RestoreCommand
         var servers = new List<string>();
         if (restored.Server is { } asked)
             servers.Add(asked);
-        if (config is not null)
-        {
-            Member[] members = [.. config.Members.Values];
-            servers.AddRange(members.Select(member => MemberStates.AddressOf(member, members, servers, isTls: false)).OfType<string>());
-        }
-
+        var all = config?.Members.Values ?? [];
+        servers.AddRange(all.Select(member => ClientAddresses.Stated(member, all, [], isTls: false)).OfType<string>());
         var answers = await new MemberStates(invocation).AskAsync(servers.Distinct());
         if (Array.Find(answers, server => server.Serves || server.IsMute) is { } living)
         {

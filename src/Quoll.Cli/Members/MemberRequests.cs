@@ -30,21 +30,6 @@ internal sealed class MemberRequests(Invocation invocation)
             : throw new UsageException($"There is no server {id}: the ensemble has {MemberPlan.Of(ids)}.");
     }
 
-    /// <summary>Returns the state of each member whose address is known.</summary>
-    public async Task<Dictionary<long, AskedServer>> FindAsync(EnsembleConfig config)
-    {
-        await using var survey = new ShellSurvey(invocation) { Ensemble = config };
-        var state = await survey.RunAsync(StatusCommands.Servers(invocation));
-        var found = new Dictionary<long, AskedServer>();
-        foreach (var server in state.Servers)
-        {
-            if (server is { HasAddress: true, Answer: { IsAsked: true, Id: { } id } } && config.Members.ContainsKey(id))
-                found.TryAdd(id, server.Asked);
-        }
-
-        return found;
-    }
-
     /// <exception cref="ShellException">The server refuses, or does not know the request.</exception>
     public async Task RequestAsync(AskedServer server, MaintenanceAction action, long argument)
     {

@@ -29,7 +29,7 @@ internal sealed class MemberStates(Invocation invocation)
     /// <summary>Returns the address at which this program reaches a member.</summary>
     /// <exception cref="UsageException">It is unknown.</exception>
     public string AddressOf(long id, EnsembleConfig list) =>
-        AddressOf(list.Members[id], [.. list.Members.Values], _named, invocation.Tls is not null)
+        Stated(list.Members[id], list.Members.Values)
         ?? throw new UsageException(
             $"The address for clients of server {id} is unknown. Name it in --server, or write its port at the end of its line, as ;2181.");
 
@@ -37,15 +37,30 @@ internal sealed class MemberStates(Invocation invocation)
     /// Returns the addresses at which this program reaches all members: those in their lines, or else those of <c>--server</c>.
     /// </summary>
     /// <exception cref="UsageException">Some are unknown.</exception>
-    public string[] AddressesOf(IReadOnlyCollection<Member> members)
+    public string[] AddressesOf(IReadOnlyCollection<Member> members) => Stated(members) ?? throw new UsageException(
+        $"The ensemble has {MemberPlan.Of(members.Select(member => member.Id))}: name each of them in --server.");
+
+    /// <summary>As <see cref="AddressesOf"/>, but a survey finds the members that nobody has named.</summary>
+    public async Task<string[]> FindAddressesAsync(EnsembleConfig config)
     {
-        var known = members.Select(member => AddressOf(member, members, _named, invocation.Tls is not null)).OfType<string>().ToArray();
-        if (known.Length == members.Count)
-            return known;
-        return _named.Length == members.Count
-            ? _named
-            : throw new UsageException(
-                $"The ensemble has {MemberPlan.Of(members.Select(member => member.Id))}: name each of them in --server.");
+        Member[] members = [.. config.Members.Values];
+        var found = Stated(members) ?? [.. (await FindAsync(config)).Values.Select(server => server.Server)];
+        return found.Length == members.Length ? found : AddressesOf(members);
+    }
+
+    /// <summary>Surveys the ensemble, and returns the state of each member that it could ask.</summary>
+    public async Task<Dictionary<long, AskedServer>> FindAsync(EnsembleConfig config)
+    {
+        await using var survey = new ShellSurvey(invocation) { Ensemble = config };
+        var state = await survey.RunAsync(_named);
+        var found = new Dictionary<long, AskedServer>();
+        foreach (var server in state.Servers)
+        {
+            if (server is { HasAddress: true, Answer: { IsAsked: true, Id: { } id } } && config.Members.ContainsKey(id))
+                found.TryAdd(id, server.Asked);
+        }
+
+        return found;
     }
 
     /// <summary>Returns the answers of these members, without those whose address for clients is unknown.</summary>
@@ -53,31 +68,10 @@ internal sealed class MemberStates(Invocation invocation)
     {
         var answers = await Task.WhenAll(
             from member in members
-            let address = AddressOf(member, members, _named, invocation.Tls is not null)
+            let address = Stated(member, members)
             where address is not null
             select AskAsync(member.Id, address));
         return answers.ToDictionary();
-    }
-
-    /// <summary>
-    /// The address at which this program reaches a member, as host:port; null if it is unknown. Without an address for clients in the
-    /// member's line, it is the server in <c>--server</c> on the same host, if there is only one.
-    /// </summary>
-    /// <param name="member">The member.</param>
-    /// <param name="all">All members.</param>
-    /// <param name="named">The servers of <c>--server</c>.</param>
-    /// <param name="isTls">This program connects with TLS.</param>
-    public static string? AddressOf(Member member, IReadOnlyCollection<Member> all, IReadOnlyCollection<string> named, bool isTls)
-    {
-        var host = member.Addresses[0].Host;
-        var (ownHost, port) = (isTls || member.ClientPort is null) && member.SecureClient is { } secure
-            ? (secure.Host, secure.Port)
-            : (member.ClientHost, member.ClientPort);
-        if (port is { } known)
-            return ClientAddresses.Join(member, ownHost, known);
-
-        var there = named.Where(server => server[..server.LastIndexOf(':')] == Member.InBrackets(host)).ToArray();
-        return there.Length == 1 && all.Count(other => other.Addresses[0].Host == host) == 1 ? there[0] : null;
     }
 
     /// <summary>Waits until one of these servers leads, and all others are in sync with it.</summary>
@@ -85,8 +79,7 @@ internal sealed class MemberStates(Invocation invocation)
     /// <param name="servers">The addresses of all servers.</param>
     /// <returns>The fault, if the time is over; otherwise null.</returns>
     public Task<string?> UntilWholeAsync(TimeSpan timeout, IReadOnlyCollection<string> servers) => UntilAsync(timeout, async () =>
-        EnsembleCheck.Problem(await AskAsync(servers), reached: 0)
-            ?? (await LagsAsync(servers)).Values.FirstOrDefault());
+        EnsembleCheck.Problem(await AskAsync(servers)) ?? (await LagsAsync(servers)).Values.FirstOrDefault());
 
     /// <inheritdoc cref="SyncProof.LagsAsync"/>
     public Task<IReadOnlyDictionary<string, string>> LagsAsync(IEnumerable<string> servers) =>
@@ -115,6 +108,15 @@ internal sealed class MemberStates(Invocation invocation)
 
         invocation.Console.Progress(null);
         return null;
+    }
+
+    private string? Stated(Member member, IEnumerable<Member> all) =>
+        ClientAddresses.Stated(member, all, _named, invocation.Tls is not null);
+
+    private string[]? Stated(IReadOnlyCollection<Member> members)
+    {
+        string[] known = [.. members.Select(member => Stated(member, members)).OfType<string>()];
+        return Array.Find([known, _named], addresses => addresses.Length == members.Count);
     }
 
     private Task<AskedServer> AskAsync(string server) => AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);

@@ -10,9 +10,9 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
 {
     private string Name => toQuoll ? "Quoll" : "Apache ZooKeeper";
 
-    public async Task RunAsync(IReadOnlyCollection<Member> members)
+    public async Task RunAsync(EnsembleConfig config)
     {
-        var servers = guide.States.AddressesOf(members);
+        var servers = await guide.States.FindAddressesAsync(config);
         await guide.RequireWholeAsync(servers);
         for (var left = Left(await guide.States.AskAsync(servers)); left.Count > 0; left = Left(await guide.States.AskAsync(servers)))
         {

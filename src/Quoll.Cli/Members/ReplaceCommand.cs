@@ -30,7 +30,7 @@ internal static class ReplaceCommand
             var changes = new MemberChange(invocation, client, guide.Timeout);
             if (lines.Length == 0)
             {
-                await new ProgramExchange(guide, invocation.Get(to) == Quoll).RunAsync([.. (await changes.ReadAsync()).Members.Values]);
+                await new ProgramExchange(guide, invocation.Get(to) == Quoll).RunAsync(await changes.ReadAsync());
                 return;
             }
 

@@ -10,7 +10,7 @@ internal static class StopCheck
     {
         var requests = new MemberRequests(invocation);
         var config = await requests.ReadConfigAsync(id);
-        var members = await requests.FindAsync(config);
+        var members = await requests.States.FindAsync(config);
         long[] others = [.. config.Voters.Where(voter => voter != id).Order()];
         var lags = await requests.States.LagsAsync(
             others.Where(members.ContainsKey).Select(voter => members[voter].Server));

@@ -19,17 +19,33 @@ internal sealed class ClientAddresses(EnsembleConfig ensemble, bool usesTls, int
     /// <summary>The address in a member's line, or else a guess; null if there is neither.</summary>
     public string? Of(Member member)
     {
-        var host = member.Addresses[0].Host;
         var (named, port) = InLine(member);
-        if (port is null && ensemble.Members.Values.Count(other => other.Addresses[0].Host == host) > 1)
+        if (port is null && SharesHost(member, ensemble.Members.Values))
             return null;
         return (port ?? knownPort) is { } number ? Join(member, named, number) : null;
     }
 
     public bool IsGuess(Member member) => InLine(member).Port is null;
 
+    /// <summary>
+    /// The address in a member's line, or else the only named server on its host; null if there is neither. It never
+    /// guesses, so it also suits a member that has stopped or has not joined yet, where nothing could confirm a guess.
+    /// </summary>
+    public static string? Stated(Member member, IEnumerable<Member> all, IEnumerable<string> named, bool isTls)
+    {
+        if ((isTls || member.ClientPort is null) && member.SecureClient is { } secure)
+            return Join(member, secure.Host, secure.Port);
+        if (member.ClientPort is { } port)
+            return Join(member, member.ClientHost, port);
+        var there = named.Where(each => each[..each.LastIndexOf(':')] == Member.InBrackets(member.Addresses[0].Host));
+        return there.ToArray() is [var only] && !SharesHost(member, all) ? only : null;
+    }
+
+    private static bool SharesHost(Member member, IEnumerable<Member> all) =>
+        all.Count(other => other.Addresses[0].Host == member.Addresses[0].Host) > 1;
+
     /// <summary>Null for a loopback address of another machine. A wildcard stands for the member's own host.</summary>
-    public static string? Join(Member member, string? clientHost, int port)
+    private static string? Join(Member member, string? clientHost, int port)
     {
         var own = member.Addresses[0].Host;
         var host = clientHost is null or "0.0.0.0" or "::" or "0:0:0:0:0:0:0:0" ? own : clientHost;

@@ -79,6 +79,9 @@ public sealed class SurveyTests
             await UntilAsync(server.Address, ["leader"], "^Server . leads");
         }
 
+        using (var guide = new QuollShell(ensemble.Servers[0].Address).Start("replace"))
+            await guide.ExpectAsync(line => line.StartsWith("3 of 3: stop 127.0.8.3:", StringComparison.Ordinal));
+
         ensemble.Servers[1].Kill();
         ensemble.Servers[2].Kill();
         await UntilAsync(aliases[0], ["status"], "1 of 3 voters answer", @"127\.0\.8\.2", @"127\.0\.8\.3");
@@ -95,6 +98,7 @@ public sealed class SurveyTests
         await UntilAsync(
             first, ["top", "-n", "1", "--all"], "^1 of 1 serve.*2 more unknown", "is partial", "another ensemble");
         await UntilAsync(first, ["status", "--can-stop", "2"], "^Do not stop");
+        await UntilAsync(first, ["replace"], "name each of them in --server");
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Quoll.Cli.Members;
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Cli;
 
@@ -10,30 +11,29 @@ public sealed class EnsembleCheckTests
     private static readonly AskedServer Leader = Server("a", "leader", 0x200000005);
 
     [Fact]
-    public void An_ensemble_is_whole_if_one_server_leads_and_the_others_have_what_it_had() =>
+    public void An_ensemble_is_whole_if_one_server_leads_and_the_others_serve() =>
         Assert.Null(EnsembleCheck.Problem(
-            [Leader, Server("b", "follower", 0x200000004), Server("c", "observer", 0x200000006)], reached: 0x200000004));
+            [Leader, Server("b", "follower", 0x200000004), Server("c", "observer", 0x200000006)]));
 
     [Fact]
     public void A_leader_that_was_just_elected_reports_a_zxid_that_no_other_server_has() =>
-        Assert.Null(EnsembleCheck.Problem([Server("a", "leader", 0x300000000), Server("b", "follower", 0x200000004)], 0x300000000));
+        Assert.Null(EnsembleCheck.Problem([Server("a", "leader", 0x300000000), Server("b", "follower", 0x200000004)]));
 
     [Theory]
-    [InlineData("follower", 0x200000003, "b is at 0x200000003, and the leader was at 0x200000005")]
     [InlineData("follower", 0x400000001, "b is at 0x400000001, in a later epoch than a: it may belong to another ensemble")]
     [InlineData("leader", 0x200000005, "a and b lead")]
     [InlineData("standalone", 0x200000005, "b runs alone (standalone): its configuration has no lines server.N")]
     [InlineData("", 0, "b does not serve clients")]
     public void The_problem_names_the_server(string mode, long zxid, string problem) =>
-        Assert.Equal(problem, EnsembleCheck.Problem([Leader, Server("b", mode, zxid)], 0x200000005));
+        Assert.Equal(problem, EnsembleCheck.Problem([Leader, Server("b", mode, zxid)]));
 
     [Fact]
     public void A_silent_server_and_a_missing_leader_are_problems()
     {
         var silent = new AskedServer("b", false, "no answer", "", new Dictionary<string, string>()) { Why = "Connection refused" };
 
-        Assert.Equal("b does not answer: Connection refused", EnsembleCheck.Problem([Leader, silent], 0));
-        Assert.Equal("no server leads", EnsembleCheck.Problem([Server("b", "follower", 1)], 0));
+        Assert.Equal("b does not answer: Connection refused", EnsembleCheck.Problem([Leader, silent]));
+        Assert.Equal("no server leads", EnsembleCheck.Problem([Server("b", "follower", 1)]));
     }
 
     [Theory]
@@ -49,7 +49,8 @@ public sealed class EnsembleCheckTests
     {
         var member = Member.Parse(1, line, out _)!;
 
-        Assert.Equal(expected, MemberStates.AddressOf(member, [member], ["zk1:2181", "zk1:2182", "zk9:2199"], isTls: false));
+        Assert.Equal(
+            expected, ClientAddresses.Stated(member, [member], ["zk1:2181", "zk1:2182", "zk9:2199"], isTls: false));
     }
 
     private static AskedServer Server(string name, string mode, long zxid) => AskedServer.Parse(
