@@ -55,7 +55,7 @@ internal sealed class NumberHistory : IAsyncDisposable
             {
                 // The servers' samples belong together if their times are equal.
                 var at = PeerLoop.WallClock;
-                var server = (await _overview.ReportAsync(default, identities: null)).Server;
+                var server = (await _overview.ReportAsync(default, identities: null)).Server with { Waits = null };
                 lock (_own)
                 {
                     _own.Enqueue(new OwnSample(at - (at % (long)Step.TotalMilliseconds), server));

@@ -53,9 +53,9 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
     public async Task<OwnReport> ReportAsync(OpenFiles files, ProvedIdentity[]? identities)
     {
         var config = subject.Configuration();
-        var (measurement, conflict, ofTree) = await subject.Loop.AskAsync(peer => (
+        var (measurement, conflict, ofTree, waited) = await subject.Loop.AskAsync(peer => (
             subject.Metrics.Copy(peer.Introspection), ConflictText.Of(peer.Introspection, config),
-            JudgeTree(peer.Introspection, identities)));
+            JudgeTree(peer.Introspection, identities), MetricTable.WaitsOf(peer.Introspection)));
         var numbers = _recent.Of("", NumbersOf(measurement, files), PeerLoop.WallClock);
         var (status, ensemble) = (measurement.Status, config.Quorum.Ensemble);
         var role = status is { Serves: true, IsReadOnly: false, Mode: not "looking" } ? status.Mode : "none";
@@ -65,6 +65,7 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
             Zxid = $"{status.LastProcessed}",
             Conflict = conflict,
             MemoryBytes = Environment.WorkingSet,
+            Waits = _recent.WaitsOf("", waited, PeerLoop.WallClock),
         };
         long[] learners = status.Leader is { } leader ? [.. leader.Followers, .. leader.Observers] : [];
         return new OwnReport(server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree);

@@ -45,6 +45,7 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
             .. gap, new(table[0], IsResult: true),
             .. servers.Zip(table.Skip(1), (each, line) => Of(each.Answer.Name, In(ColourOf(each.Answer), line))),
             .. notes.SelectMany(note => Paragraph.Wrap("", note, columns)).Select(Addition),
+            .. WaitLines().SelectMany(line => Paragraph.Wrap("", line, columns)).Select(ViewLine.Remark),
         ];
         var load = LoadLines(((rows - lines.Count) / 2) - Frame);
         return [.. lines, .. ClientLines(rows - lines.Count - load.Count - Frame), .. load.Select(Addition)];
@@ -81,6 +82,13 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
             count += ", none of these leads";
         return unknown == 0 ? count : $"{count}; {unknown} more unknown";
     }
+
+    private IEnumerable<string> WaitLines() =>
+        from server in now.State.Servers.Select(each => each.Answer)
+        where server.Waits is [_, ..]
+        let times = server.Waits!.Select(
+            wait => string.Create(CultureInfo.InvariantCulture, $"{wait.Reason} {wait.Ms / 1000:0.0}s"))
+        select $"Waits at {server.Name} in the last minute: {string.Join(", ", times)}";
 
     // Notes begin with their server, and several servers often have the same.
     private static IEnumerable<string> Grouped(IEnumerable<string> notes) =>

@@ -251,6 +251,7 @@ export interface Server {
   memoryBytes: number | null;
   treeBytes: number | null;
   treeLimitBytes: number | null;
+  waits?: Wait[];
 }
 
 export interface Session {
@@ -322,6 +323,11 @@ export interface UnaskedServer {
 export interface Votes {
   voters: number[];
   needed: number;
+}
+
+export interface Wait {
+  reason: string;
+  ms: number;
 }
 
 export interface Writing {

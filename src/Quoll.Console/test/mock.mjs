@@ -42,6 +42,13 @@ function overview({ state }) {
           memoryBytes: 780e6 + id * 40e6,
           treeBytes: 610e6,
           treeLimitBytes: 1500e6,
+          waits:
+            id === 1
+              ? [
+                  { reason: 'disk', ms: 12400 },
+                  { reason: 'quorum', ms: 800 },
+                ]
+              : undefined,
           sessions: 412,
           diskFreeBytes: id === 3 ? 6e9 : 41e9,
           diskSizeBytes: 50e9,

@@ -104,6 +104,7 @@ public sealed class RequestStats
         Received = Sent = ThrottleWaits = ThrottledRequests = StaleRequests = 0;
         ReceivedBytes = ConnectRequests = ResumeRequests = Dropped = KeptInElections = 0;
         Array.Clear(Fallbacks);
+        Array.Clear(Waited);
         Array.Clear(_operations);
         Namespaces?.Reset();
         LastResponseSize = -1;

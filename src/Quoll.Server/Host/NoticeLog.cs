@@ -79,7 +79,7 @@ internal static class NoticeLog
                 + $"replaced by older ones"),
             NoticeKind.ConnectionsKept => new(451, Information, $"{value} connections have outlived the election"),
             NoticeKind.ConnectionsNotKept =>
-                new(452, Information, $"closed {value} connections of clients: {Fallbacks.Explain(notice.Fallback)}"),
+                new(452, Information, $"closed {value} connections of clients: {Explain(notice.Fallback)}"),
             NoticeKind.ConnectionsShed =>
                 new(453, Information, $"closing {value} connections of clients, {text}"),
             NoticeKind.TooManyWatches => new(460, Warning,
@@ -98,5 +98,16 @@ internal static class NoticeLog
             NoticeKind.AuthenticationFailed => null,
             NoticeKind.HistoryTrustedAgain or NoticeKind.MembersAgreed or NoticeKind.MembersAwaited => null,
         };
+
+    private static string Explain(Fallback reason) => reason switch
+    {
+        Fallback.Timeout => "there is no leader yet, and they need time to find another server",
+        Fallback.HistoryReplaced => "this server's history is truncated, replaced or read again",
+        Fallback.SameEpoch => "this server has lost its leader, and rejoins it",
+        Fallback.MovesNotLogged => "a leader was Apache's, or has keepConnections=false",
+        Fallback.ConfigChanged => "the ensemble configuration has changed without a transaction",
+        Fallback.BufferFull => "too many replies and events have waited for them",
+        Fallback.ExtensionsEnded => "the new leader lacks clickHouseExtensions=true",
+    };
 #pragma warning restore CS8524
 }

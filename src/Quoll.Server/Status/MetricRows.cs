@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Quoll.Core;
 
 namespace Quoll.Server.Status;
@@ -45,11 +46,13 @@ internal static class MetricRows<TSource>
         Summary(name, "ms", help, read) with { QuantilesInMntr = true };
 
     /// <summary>One latency for each server.</summary>
-    public static Metric<TSource> Latencies(string name, string help, Func<TSource, SortedList<long, Summary>> read)
-    {
-        return new(name, MetricKind.Summary, "ms", help, ReadAll) { QuantilesInMntr = true };
+    public static Metric<TSource> Latencies(string name, string help, Func<TSource, SortedList<long, Summary>> read) =>
+        Summaries(name, "ms", help, s => read(s).Select(each => ($"{each.Key}", SummaryValues.Of(each.Value)))) with
+        {
+            QuantilesInMntr = true,
+        };
 
-        IEnumerable<Reading> ReadAll(Metric metric, TSource source) =>
-            read(source).Select(each => new Reading(metric, $"{each.Key}") { Summary = SummaryValues.Of(each.Value) });
-    }
+    /// <summary>Labels counts with the names of the enum that indexes them, such as <c>rate_limit</c>.</summary>
+    public static IEnumerable<(string Label, long Count)> By<TReason>(long[] counts) where TReason : struct, Enum =>
+        Enum.GetNames<TReason>().Select(JsonNamingPolicy.SnakeCaseLower.ConvertName).Zip(counts);
 }

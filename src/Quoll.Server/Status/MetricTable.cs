@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Quoll.Core;
+using Quoll.Core.Clients;
 using Quoll.Core.Election;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
@@ -96,6 +97,10 @@ internal static class MetricTable
         TurnRow.Counter(
             "rate_limit_delayed_count", "", "Requests that waited for the rate limit, without those behind them.",
             s => s.About.Limiter.Delayed),
+        new(
+            "quoll_request_wait_seconds_total", MetricKind.Counter, "s", "Time that requests waited, by the reason.",
+            (metric, s) => WaitsOf(s.About).Select(wait => new Reading(metric, wait.Why) { Number = wait.Ms / 1000m }))
+        { InMntr = false, Format = "0.###" },
         TurnRow.Counter("large_requests_rejected", "", "Always 0: the server delays large requests.", _ => 0),
         TurnRow.Labelled(
             "quota_exceeded_error_per_namespace", MetricKind.Counter, "",
@@ -211,7 +216,7 @@ internal static class MetricTable
         TurnRow.Labelled(
             "quoll_election_connections_closed_total", MetricKind.Counter, "",
             "Connections of clients that could not outlive an election, by the reason.",
-            s => Fallbacks.Labelled(s.Requests.Fallbacks)) with { InMntr = false },
+            s => TurnRow.By<Fallback>(s.Requests.Fallbacks)) with { InMntr = false },
         TurnRow.Summary("election_time", "ms", "Time of each election.", s => s.Protocol.Elections),
         TurnRow.Summary(
             "unavailable_time", "ms", "Each time without service for clients.",
@@ -346,6 +351,9 @@ internal static class MetricTable
     ];
 
     public static IEnumerable<Metric> All => [.. OfTurn, .. OfHost];
+
+    public static (string Why, long Ms)[] WaitsOf(Introspection about) =>
+        [.. TurnRow.By<WaitReason>(about.Requests.Waited).Where(wait => wait.Label != "none")];
 
     public static Reading[] ReadOnTurn(TurnSource source) => [.. OfTurn.SelectMany(metric => metric.Read(source))];
 

@@ -14,6 +14,7 @@ internal sealed class RecentNumbers
 
     private const long Period = 4000;
     private const long Minute = 60_000;
+    private const long LeastWait = 100;
     private readonly Dictionary<(string Server, string Key), State> _known = [];
     private readonly Dictionary<(string Server, string Key), Queue<(long At, double Count)>> _counts = [];
 
@@ -46,9 +47,18 @@ internal sealed class RecentNumbers
     }
 
     /// <summary>By how much a count has grown in the last minute, or since it is asked for.</summary>
-    public double GrowthOf(string server, MonitorNumbers numbers, long now, string key)
+    public double GrowthOf(string server, MonitorNumbers numbers, long now, string key) =>
+        GrowthOf(server, key, numbers[key] ?? 0, now);
+
+    /// <summary>The waits of the last minute, from those since the start. Very short ones are left out.</summary>
+    public WaitAnswer[] WaitsOf(string server, IEnumerable<(string Why, long Ms)> totals, long now) =>
+    [
+        .. totals.Select(total => new WaitAnswer(total.Why, GrowthOf(server, total.Why, total.Ms, now)))
+            .Where(wait => wait.Ms >= LeastWait).OrderByDescending(wait => wait.Ms),
+    ];
+
+    private double GrowthOf(string server, string key, double count, long now)
     {
-        var count = numbers[key] ?? 0;
         lock (_counts)
         {
             var before = _counts.TryGetValue((server, key), out var found) ? found : _counts[(server, key)] = new();

@@ -4,6 +4,9 @@ using System.Text.Json.Serialization;
 
 namespace Quoll.Tools.StatusClient;
 
+/// <summary>The sum of the times for which requests waited for one reason.</summary>
+internal sealed record WaitAnswer(string Reason, double Ms);
+
 /// <summary>The role and the metrics of one server, as the HTTP API shows them.</summary>
 internal sealed record ServerAnswer(
     string Name, long? Id, bool Self,
@@ -57,6 +60,10 @@ internal sealed record ServerAnswer(
     public double? TreeBytes { get; init; }
 
     public double? TreeLimitBytes { get; init; }
+
+    /// <summary>The waits of the last minute, the longest first. Null if the server does not report them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<WaitAnswer>? Waits { get; init; }
 
     /// <summary>A server's answer to <c>srvr</c>.</summary>
     public static ServerAnswer Of(AskedServer asked) =>

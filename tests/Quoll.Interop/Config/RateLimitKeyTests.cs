@@ -63,6 +63,20 @@ public sealed class RateLimitKeyTests
     }
 
     [Fact]
+    public async Task Top_names_the_limit_as_the_reason_for_waiting()
+    {
+        await using var server = await StartAsync($"{Rate}=1");
+        using var client = await WireClient.OpenAsync(server.Port);
+        var shell = new QuollShell(server.Address);
+        await shell.DoAsync("status");
+
+        await SendReadsAsync(client, 4);
+        await ReceiveAsync(client, 4);
+
+        Assert.Matches(@"Waits at .* rate_limit \d+\.\ds", string.Join('\n', await shell.DoAsync("top", "-n", "1")));
+    }
+
+    [Fact]
     public async Task With_TLS_a_flooder_does_not_delay_the_owner_of_another_certificate()
     {
         using var authority = new TestAuthority();

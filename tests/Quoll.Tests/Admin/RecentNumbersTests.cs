@@ -25,6 +25,17 @@ public class RecentNumbersTests
     }
 
     [Fact]
+    public void Recent_waits_are_sorted_by_their_time_without_the_short_ones()
+    {
+        var recent = new RecentNumbers();
+        Assert.Empty(recent.WaitsOf("zk1", [("disk", 9000), ("quorum", 0), ("busy", 0)], 1_000_000));
+
+        var waits = recent.WaitsOf("zk1", [("disk", 9100), ("quorum", 700), ("busy", 99)], 1_030_000);
+
+        Assert.Equal([new WaitAnswer("quorum", 700), new WaitAnswer("disk", 100)], waits);
+    }
+
+    [Fact]
     public void Only_the_last_minute_counts()
     {
         var recent = new RecentNumbers();

@@ -69,6 +69,20 @@ public sealed class TopViewTests
         Assert.Contains("a:1 is shy. Also b:1.", lines[false]);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Waits_are_a_remark_that_no_script_takes_for_a_row(bool isForScripts)
+    {
+        var server = State(Server("a:1", "leader", 3, 9)).Servers[0];
+        var answer = server.Answer with { Waits = [new("disk", 84_210), new("rate_limit", 100)] };
+        var now = new TopSample(default, new([server with { Answer = answer, IsNamed = true }]), []);
+
+        var lines = new TopView(null, now, isColoured: false) { IsForScripts = isForScripts }.Draw(40);
+
+        Assert.Contains(ViewLine.Remark("Waits at a:1 in the last minute: disk 84.2s, rate_limit 0.1s"), lines);
+    }
+
     [Fact]
     public void A_usual_terminal_has_room_for_clients_and_for_the_ends_of_long_paths()
     {

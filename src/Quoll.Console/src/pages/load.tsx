@@ -33,6 +33,7 @@ export function LoadPage({ servers }: { servers: Server[] }) {
       </div>
       <Trouble answer={answer} what="the load" />
       <Unasked servers={data?.unasked} what="requests" page="load" short={shortNames(servers.map(one => one.name))} />
+      <Waits servers={servers} />
       {data?.more && (
         <p class="second">
           The list is cut: {by ? 'these sums cover only' : 'it shows'} the {plural(data.rows.length, 'busiest row')}.
@@ -53,6 +54,19 @@ function titleOf({ requestsPerSecond, unasked }: Load) {
   const rate = few(requestsPerSecond);
   return `${unasked.length ? 'At least ' : ''}${rate} ${rate === '1' ? 'request' : 'requests'} per second`;
 }
+
+const Waits = ({ servers }: { servers: Server[] }) => (
+  <>
+    {servers.map(
+      ({ name, waits }) =>
+        waits?.[0] && (
+          <p key={name} class="second">
+            Waits at {name} in the last minute: {waits.map(wait => `${wait.reason} ${time(wait.ms)}`).join(', ')}
+          </p>
+        ),
+    )}
+  </>
+);
 
 const Where = ({ path }: { path: string | null }) =>
   path ? <PathLink path={path} to={addressOf('znodes', znodeOf(path))} /> : <span class="third">no path</span>;
