@@ -29,8 +29,8 @@ public sealed class EnsembleDifferenceTests
         const int Sync = 9;
         await using var apache = await StartWithLongSyncLimitAsync(ServerKind.Apache, 2);
         await using var quoll = await StartWithLongSyncLimitAsync(ServerKind.Quoll, 2);
-        using var theirs = await ConnectToLeaderAndSuspendFollowerAsync(apache);
-        using var ours = await ConnectToLeaderAndSuspendFollowerAsync(quoll);
+        using var theirs = await ConnectToLeaderAndSuspendFollowerAsync(apache, timeout: 600_000);
+        using var ours = await ConnectToLeaderAndSuspendFollowerAsync(quoll, timeout: 20_000);
 
         await Assert.ThrowsAsync<IOException>(() => ours.CallAsync(Sync, body => body.String("/")));
 
@@ -75,7 +75,7 @@ public sealed class EnsembleDifferenceTests
     private static Task<EnsembleRun> StartWithLongSyncLimitAsync(ServerKind kind, int voters) => EnsembleRun.StartAsync(
         new EnsemblePlan([.. Enumerable.Repeat(kind, voters)])
         {
-            Settings = ["syncLimit=1000", "minSessionTimeout=600000", "maxSessionTimeout=600000"],
+            Settings = ["syncLimit=1000", "maxSessionTimeout=600000"],
         });
 
     /// <summary>Returns the followers.</summary>
@@ -86,10 +86,10 @@ public sealed class EnsembleDifferenceTests
         return [.. ensemble.Servers.Except([leader])];
     }
 
-    private static async Task<WireClient> ConnectToLeaderAndSuspendFollowerAsync(EnsembleRun ensemble)
+    private static async Task<WireClient> ConnectToLeaderAndSuspendFollowerAsync(EnsembleRun ensemble, int timeout)
     {
         var leader = await ensemble.LeaderAsync();
-        var client = await WireClient.OpenAsync(leader.Port);
+        var client = await WireClient.OpenAsync(leader.Port, timeout);
         ensemble.Servers.Single(server => server != leader).Suspend();
         return client;
     }

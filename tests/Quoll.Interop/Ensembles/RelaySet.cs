@@ -11,7 +11,7 @@ internal sealed class RelaySet : IAsyncDisposable
 {
     private const int Chunk = 16 * 1024;
     private readonly Dictionary<IPEndPoint, TcpListener> _listeners = [];
-    private readonly ConcurrentDictionary<IPEndPoint, MemoryStream> _heard = [];
+    private readonly ConcurrentStack<(IPEndPoint Server, MemoryStream Bytes)> _heard = new();
     private readonly CancellationTokenSource _stop = new();
 
     /// <summary>The delay of each byte.</summary>
@@ -33,13 +33,13 @@ internal sealed class RelaySet : IAsyncDisposable
         return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
-    /// <summary>The first bytes that were sent to a server on the latest connection to it.</summary>
-    public byte[] Heard(IPEndPoint server)
-    {
-        var heard = _heard[server];
-        lock (heard)
-            return heard.ToArray();
-    }
+    /// <summary>The first bytes that were sent to a server on each connection to it, the latest first.</summary>
+    public IEnumerable<byte[]> Heard(IPEndPoint server) => _heard.Where(each => each.Server.Equals(server))
+        .Select(each =>
+        {
+            lock (each.Bytes)
+                return each.Bytes.ToArray();
+        });
 
     public async ValueTask DisposeAsync()
     {
@@ -71,7 +71,9 @@ internal sealed class RelaySet : IAsyncDisposable
             try
             {
                 await called.ConnectAsync(server, _stop.Token);
-                await Task.WhenAll(PumpAsync(caller, called, _heard[server] = new MemoryStream()), PumpAsync(called, caller));
+                var heard = new MemoryStream();
+                _heard.Push((server, heard));
+                await Task.WhenAll(PumpAsync(caller, called, heard), PumpAsync(called, caller));
             }
             catch (Exception e) when (IsEnd(e))
             {

@@ -158,7 +158,8 @@ public sealed class StrangerTests
             var leader = await ensemble.LeaderAsync();
             for (var time = 0; time < 3; time++)
             {
-                var handshake = PeerWords.HandshakeOf(relays.Heard(ensemble.QuorumPort(leader)));
+                var handshake = PeerWords.HandshakeOf(relays.Heard(ensemble.QuorumPort(leader))
+                    .First(said => said is [0, 0, 0, PeerWords.FollowerInfo, ..]));
                 using var stranger = await DialAsync(ensemble, leader, handshake);
                 await leader.UntilSaidAsync("it has reconnected, or another server has its id");
                 await load.UntilAcknowledgedAsync(Writes);
