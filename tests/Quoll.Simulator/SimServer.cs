@@ -390,6 +390,8 @@ internal sealed class SimServer
             HasSeenWrongDigest |= notice.Kind == NoticeKind.DigestMismatch;
             if (notice.Kind == NoticeKind.Looking)
                 Rules.OnLooking();
+            else if (notice.Kind == NoticeKind.Leading)
+                Rules.OnLeading();
             else if (notice.Kind == NoticeKind.RoleEnded)
                 Tenure++;
             else if (notice.Kind == NoticeKind.DigestMismatch)

@@ -127,6 +127,10 @@ internal sealed class ServerRules(Simulation simulation, SimServer server)
             CheckVote(said.Vote);
     }
 
+    /// <summary>A server whose weight is a quorum can commit transactions before it sends any NEWLEADER.</summary>
+    public void OnLeading() =>
+        simulation.Ledger.Epochs.TryAdd(Mirror.CurrentEpoch, (Role, simulation.Ledger.LastOf(Mirror.LastSynced)));
+
     /// <summary>The history that an epoch began with must be on this server's disk (I5).</summary>
     public void CheckInitialHistory(long epoch, string when)
     {

@@ -37,6 +37,9 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     /// <summary>No reply is on its way on a slow line.</summary>
     public bool IsIdle => _waiting == 0;
 
+    /// <summary>The leader has logged a later attempt to resume the session, for example a delayed one.</summary>
+    public bool IsReplaced => _peer is { HasSessionMoved: true };
+
     public long Server => server.Id;
 
     /// <summary>Null until the server has answered the ConnectRequest.</summary>

@@ -231,7 +231,10 @@ public sealed class SlowRun
     {
         Place(leader, FarDelay, nearDelay: 0);
         _world.RunUndisturbed(_simulation.Random.Next(1_000, 2_000));
-        var before = _world.Readers.ConvertAll(reader => (reader, reader.Open));
+
+        // A connection that was replaced before the stop ends with any role (docs/internals/zab.md).
+        var before = _world.Readers.FindAll(reader => reader.Open is not { IsReplaced: true })
+            .ConvertAll(reader => (reader, reader.Open));
         Stop(leader);
         _simulation.Run(4_000);
         foreach (var (reader, connection) in before.Where(each => each.Open?.Server != leader.Id))
