@@ -150,7 +150,13 @@ public sealed class Scenario
             client.Stop();
 
         // Under a rate limit, the queued requests of a vanished client renew its session for one more timeout.
+        var leader = _simulation.Ledger.Leader();
         _simulation.Run(_simulation.Traits.RateLimit > 0 ? 2 * Aftermath : Aftermath);
+
+        // After failed attempts, the handover to a preferred leader can come this late. It restarts all timeouts.
+        var last = _simulation.Ledger.Leader();
+        if (last != leader && last is not null && _simulation.Traits.PreferredLeaders.Contains(last.Id))
+            _simulation.Run(Aftermath);
         if (_simulation.Violations.Count > 0)
             return;
         foreach (var server in _simulation.Servers.Where(server => !server.ServesChanges))
