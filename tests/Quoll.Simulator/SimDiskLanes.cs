@@ -28,7 +28,7 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
     /// <summary>The factor by which the disk is slower than usual.</summary>
     public int Slowness { get; set; } = 1;
 
-    /// <summary>A further time (µs) for each fsync of the log. What arrives meanwhile waits for the next one.</summary>
+    /// <summary>A further time (µs) for each fsync of the log. Later transactions wait for the next fsync.</summary>
     public int SyncTime { get; set; }
 
     /// <summary>The disk hangs: it neither writes nor syncs.</summary>

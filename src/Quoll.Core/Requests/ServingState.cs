@@ -2,7 +2,7 @@ using Quoll.Core.Zab;
 
 namespace Quoll.Core.Requests;
 
-/// <summary>What a server does with its clients. <c>docs/internals/architecture.md</c> has the diagram.</summary>
+/// <summary>The server's mode of serving. <c>docs/internals/architecture.md</c> has the diagram.</summary>
 internal enum ServingMode
 {
     /// <summary>It closes each connection at its first frame.</summary>

@@ -34,7 +34,7 @@ internal sealed record ServerAnswer(
     [JsonIgnore]
     public string? Conflict { get; init; }
 
-    /// <summary>What a server with a role fails to do, as the end of a sentence; null if nothing is known.</summary>
+    /// <summary>The fault of a server that has a role, as the end of a sentence; null if nothing is known.</summary>
     [JsonIgnore]
     public string? Trouble { get; init; }
 

@@ -1,6 +1,6 @@
 namespace Quoll.Simulator.Slow;
 
-/// <summary>What happens in one round of a <see cref="SlowRun"/>.</summary>
+/// <summary>The condition that servers meet in one round of a <see cref="SlowRun"/>.</summary>
 public enum Hardship
 {
     /// <summary>Bulk writes fill all lines for seconds.</summary>
