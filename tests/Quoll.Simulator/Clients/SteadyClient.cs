@@ -1,5 +1,4 @@
 using Quoll.Protocol;
-using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 
 namespace Quoll.Simulator.Clients;
@@ -11,18 +10,14 @@ namespace Quoll.Simulator.Clients;
 /// <param name="simulation">The simulation.</param>
 /// <param name="timeout">The timeout (ms) that it asks for.</param>
 /// <param name="home">The only server that it knows; null if it knows all.</param>
-internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer? home) : ISimClient
+internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer? home) : ResumingClient
 {
     private readonly int _askedTimeout = timeout;
     private int _timeout = timeout;
     private int _next = simulation.Random.Next(simulation.Servers.Count);
-    private SimConnection? _connection;
-    private byte[] _password = new byte[16];
-    private long _lastZxid;
     private long? _sentAt;
     private long _readAt;
     private int _xid;
-    private bool _stopped;
 
     public SimServer? Home => home;
 
@@ -30,11 +25,6 @@ internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer
     public string Path { get; init; } = "/";
 
     public bool HasSeenNoZnode { get; private set; }
-
-    public long Session { get; private set; }
-
-    /// <summary>The connection, once it has a session; otherwise null.</summary>
-    public SimConnection? Open { get; private set; }
 
     /// <summary>The time at which the last answered request was sent.</summary>
     public long ServedAt { get; private set; }
@@ -47,51 +37,33 @@ internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer
 
     public void Begin()
     {
-        if (_stopped)
+        if (IsStopped)
             return;
-        if (_connection is not { IsAlive: true } || HasTimedOut)
+        if (Connection is not { IsAlive: true } || HasTimedOut)
             Connect();
         else if (_sentAt is null && simulation.Now >= _readAt)
             Read();
         simulation.After(simulation.Between(50_000, 150_000), Begin);
     }
 
-    public void Stop() => _stopped = true;
-
-    public void OnLost(SimConnection connection)
-    {
-        if (connection == _connection)
-            (_connection, Open) = (null, null);
-    }
-
-    public void OnFrame(byte[] frame)
-    {
-        var reader = new JuteReader(frame);
-        if (Open is null)
-            OnConnected(ConnectResponse.Read(ref reader));
-        else
-            OnReply(ReplyHeader.Read(ref reader));
-    }
-
     public override string ToString() =>
         $"session 0x{Session:x} ({_timeout} ms, knows {(home is null ? "all" : $"only {home.Id}")})";
 
-    private void OnConnected(ConnectResponse response)
+    protected override void OnConnected(ConnectResponse response)
     {
-        (Session, _password) = (response.SessionId, response.Password.ToArray()!);
         if (response.Timeout <= 0)
             return;
-        (Open, _timeout, ServedAt) = (_connection, response.Timeout, _sentAt!.Value);
+        (_timeout, ServedAt) = (response.Timeout, _sentAt!.Value);
         simulation.Say($"{this} is connected to {Open!.Server}");
         Read();
     }
 
-    private void OnReply(ReplyHeader header)
+    protected override void OnReply(ReplyHeader header)
     {
         if (header.Xid != _xid || (ErrorCode)header.Error is not (ErrorCode.Ok or ErrorCode.NoNode))
             return;
         HasSeenNoZnode |= (ErrorCode)header.Error == ErrorCode.NoNode;
-        (ServedAt, _sentAt, _lastZxid) = (_sentAt!.Value, null, header.Zxid);
+        (ServedAt, _sentAt, LastZxid) = (_sentAt!.Value, null, header.Zxid);
         _readAt = simulation.Now + simulation.Between(100_000, 1_000_000);
     }
 
@@ -103,12 +75,8 @@ internal sealed class SteadyClient(Simulation simulation, int timeout, SimServer
 
     private void Connect()
     {
-        _connection?.Close();
-        (_connection, Open, _sentAt) = (null, null, simulation.Now);
-        var server = home ?? simulation.Servers[_next++ % simulation.Servers.Count];
-        if (server.Peer is null)
-            return;
-        _connection = new SimConnection(simulation, server, this);
-        _connection.Connect(Wire.Connect(_lastZxid, _askedTimeout, Session, _password));
+        Connection?.Close();
+        _sentAt = simulation.Now;
+        ConnectTo(simulation, home ?? simulation.Servers[_next++ % simulation.Servers.Count], _askedTimeout);
     }
 }

@@ -1,5 +1,4 @@
 using Quoll.Protocol;
-using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 
 namespace Quoll.Simulator.Clients;
@@ -8,24 +7,16 @@ namespace Quoll.Simulator.Clients;
 /// A client that keeps a few changes under way, each with a value of its own. As kazoo does, it counts its requests
 /// from one on each connection, and waits for as long as the connection is open.
 /// </summary>
-internal sealed class Writer(Simulation simulation, int number, int maxPause = 40_000) : ISimClient
+internal sealed class Writer(Simulation simulation, int number, int maxPause = 40_000) : ResumingClient
 {
     private const int Timeout = 6_000;
     private const int MaxOutstanding = 4;
     private readonly Queue<Operation> _outstanding = new();
     private readonly List<Operation> _unanswered = [];
-    private SimConnection? _connection;
-    private long _session;
-    private byte[] _password = new byte[16];
-    private long _lastZxid;
     private int _xid;
     private bool _hasFarewell;
-    private bool _stopped;
 
     public List<Operation> Changes { get; } = [];
-
-    /// <summary>The connection, once it has a session; otherwise null.</summary>
-    public SimConnection? Open { get; private set; }
 
     /// <summary>The connections that a server has closed after a reply, but without a farewell.</summary>
     public List<SimConnection> Broken { get; } = [];
@@ -35,16 +26,14 @@ internal sealed class Writer(Simulation simulation, int number, int maxPause = 4
 
     public void Begin()
     {
-        if (_stopped)
+        if (IsStopped)
             return;
-        if (_connection is not { IsAlive: true })
+        if (Connection is not { IsAlive: true })
             MoveTo(simulation.Servers[simulation.Random.Next(simulation.Servers.Count)]);
         else if (Open is not null && _outstanding.Count < MaxOutstanding)
             Send(AnyOperation());
         simulation.After(simulation.Between(200, maxPause), Begin);
     }
-
-    public void Stop() => _stopped = true;
 
     /// <summary>Sends many large changes at once, if the client is connected.</summary>
     public void SendBulk(int count, int size)
@@ -56,48 +45,34 @@ internal sealed class Writer(Simulation simulation, int number, int maxPause = 4
     /// <summary>Resumes the session at a server. The one before is not told.</summary>
     public void MoveTo(SimServer server)
     {
-        _connection?.Abandon();
-        Forget();
-        if (server.Peer is null)
-            return;
-        _connection = new SimConnection(simulation, server, this);
-        _connection.Connect(Wire.Connect(_lastZxid, Timeout, _session, _password));
+        Connection?.Abandon();
+        ConnectTo(simulation, server, Timeout);
     }
 
-    public void OnLost(SimConnection connection)
+    public override void OnLost(SimConnection connection)
     {
-        if (connection != _connection)
+        if (connection != Connection)
             return;
         if (_xid > _outstanding.Count && !_hasFarewell)
             Broken.Add(connection);
         Forget();
     }
 
-    public void OnFrame(byte[] frame)
-    {
-        var reader = new JuteReader(frame);
-        if (Open is null)
-            OnConnected(ConnectResponse.Read(ref reader));
-        else
-            OnReply(ReplyHeader.Read(ref reader));
-    }
-
-    private void Forget()
+    protected override void Forget()
     {
         _unanswered.AddRange(_outstanding);
         _outstanding.Clear();
-        (_connection, Open, _xid, _hasFarewell) = (null, null, 0, false);
+        (_xid, _hasFarewell) = (0, false);
+        base.Forget();
     }
 
-    private void OnConnected(ConnectResponse response)
+    protected override void OnConnected(ConnectResponse response)
     {
-        (_session, _password) = (response.SessionId, response.Password.ToArray()!);
-        Open = response.Timeout > 0 ? _connection : null;
         _unanswered.ForEach(operation => operation.Resumed = Open?.Greeted);
         _unanswered.Clear();
     }
 
-    private void OnReply(ReplyHeader header)
+    protected override void OnReply(ReplyHeader header)
     {
         if (header is { Xid: ReservedXid.Ping, Zxid: Wire.FarewellZxid })
         {
@@ -109,7 +84,7 @@ internal sealed class Writer(Simulation simulation, int number, int maxPause = 4
         {
             (operation.Returned, operation.Zxid, operation.Error) =
                 (simulation.Now, header.Zxid, (ErrorCode)header.Error);
-            _lastZxid = Math.Max(_lastZxid, header.Zxid);
+            LastZxid = Math.Max(LastZxid, header.Zxid);
         }
         else
         {
@@ -126,11 +101,11 @@ internal sealed class Writer(Simulation simulation, int number, int maxPause = 4
 
     private void Send(Operation operation, int size = 0)
     {
-        (operation.Client, operation.Session, operation.Xid) = (number, _session, ++_xid);
+        (operation.Client, operation.Session, operation.Xid) = (number, Session, ++_xid);
         (operation.Invoked, operation.Value) = (simulation.Now, $"c{number}-{Changes.Count}".PadRight(size));
         if (operation.IsChange)
             Changes.Add(operation);
         _outstanding.Enqueue(operation);
-        _connection!.Send(Wire.Request(operation), _ => { }, server => operation.OnTaken(server, ++simulation.Taken));
+        Connection!.Send(Wire.Request(operation), _ => { }, server => operation.OnTaken(server, ++simulation.Taken));
     }
 }
