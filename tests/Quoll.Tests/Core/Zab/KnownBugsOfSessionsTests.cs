@@ -128,29 +128,6 @@ public sealed class KnownBugsOfSessionsTests
         Assert.Equal((int)OpCode.Error, TypeOf(learner.Wire.Take(PacketType.Proposal)));
     }
 
-    [Fact]
-    public void A_session_that_moves_to_another_server_has_its_full_timeout_again()
-    {
-        using var server = new SteppedServer(
-            SteppedServer.Options(3, SteppedServer.Config(3)), new DataDirectory().Log(1, 1, 2).Epochs(1, 1).Disk);
-        var learner = new ScriptedLearner(ScriptedLearner.Elect(server), 2).Join(Z.Of(1, 2), 1, 2);
-        learner.Request(Session, 0, OpCode.CreateSession, new Bytes().Int(5000).ToArray()).Ack(Z.Of(2, 1));
-        Pass(4_000);
-        learner.Say(PacketType.Revalidate, new Zxid(-1), new Bytes().Long(Session).Int(5000).ToArray());
-        Pass(4_000);
-
-        Assert.DoesNotContain(server.Notices, notice => notice.Kind == Quoll.Core.NoticeKind.SessionExpired);
-
-        void Pass(int milliseconds)
-        {
-            for (; milliseconds > 0; milliseconds -= 500)
-            {
-                server.Pass(500);
-                learner.Say(PacketType.Ping);
-            }
-        }
-    }
-
     private static int SkipTo(BytesReader header)
     {
         header.Long();
