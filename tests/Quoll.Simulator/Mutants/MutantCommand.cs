@@ -50,11 +50,8 @@ internal static class MutantCommand
     private static List<Mutant> Select(string root, string only)
     {
         var parts = only.Split(',');
-
-        // Neighbours in this order change the same project, so each build compiles only one.
         var mutants = Mutant.ReadAll(root)
             .Where(mutant => parts.Any(part => mutant.Name.Contains(part, StringComparison.Ordinal)))
-            .OrderBy(mutant => mutant.Places[0].File, StringComparer.Ordinal)
             .ToList();
         var errors = mutants.SelectMany(mutant => mutant.Misfits(root)).ToList();
         if (mutants.Count == 0)

@@ -25,9 +25,8 @@ internal sealed partial class MutantTrial(SourceCopy copy, int seeds)
     {
         foreach (var project in mutants.Select(ProjectOf).Distinct())
         {
-            if (await copy.BuildAsync(project, restores: true, stop) is { } error)
+            if (await copy.BuildOriginalAsync(project, stop) is { } error)
                 throw new InvalidOperationException($"{project} does not build without a mutant: {error}");
-            copy.KeepOriginal(project);
         }
 
         return new MutantTrial(copy, seeds);
@@ -36,15 +35,14 @@ internal sealed partial class MutantTrial(SourceCopy copy, int seeds)
     public async Task<Verdict> JudgeAsync(Mutant mutant, CancellationToken stop)
     {
         var project = ProjectOf(mutant);
-        var restore = mutant.Apply(copy.Root);
-        var error = await copy.BuildAsync(project, restores: false, stop);
-        restore();
-        if (error is not null)
+        if (await copy.BuildMutantAsync(project, mutant, stop) is { } error)
             return new Verdict(null, $"it does not build: {error}");
 
         var failure = project == UnitTests ? await FailingTestAsync(mutant, stop) : await FailingSeedAsync(mutant, stop);
         if (failure is null)
             return new Verdict(null, "no seed or test has reported a failure");
+        if (failure.Output.Lines.Find(BindingError().IsMatch) is { } line)
+            return new Verdict(null, $"it changes a declaration that another project uses: {line}");
         var control = await copy.RunOriginalAsync(project, failure.Replay, stop);
         return control.ExitCode == 0
             ? new Verdict(failure.Name, failure.Complaint)
@@ -60,30 +58,33 @@ internal sealed partial class MutantTrial(SourceCopy copy, int seeds)
     [GeneratedRegex(@"^seed (?<seed>\d+): .*, [1-9]\d* violations$")]
     private static partial Regex FailedSeed();
 
+    [GeneratedRegex("(MissingMethod|MissingField|TypeLoad)Exception")]
+    private static partial Regex BindingError();
+
     private async Task<Failure?> FailingTestAsync(Mutant mutant, CancellationToken stop)
     {
         var classes = $"{UnitTests}.{mutant.Arguments[NamesTests.Length..]}";
-        var run = await copy.RunBuiltAsync(UnitTests, $"-noColor -stopOnFail -class {classes}", stop);
+        var run = await copy.RunMutantAsync(UnitTests, $"-noColor -stopOnFail -class {classes}", stop);
         if (run.Lines.Find(FailedTest().IsMatch) is not { } line)
             return null;
         var method = FailedTest().Match(line).Groups["method"].Value;
-        return new Failure("a test", method, $"-method {method}");
+        return new Failure("a test", method, $"-method {method}", run);
     }
 
     private async Task<Failure?> FailingSeedAsync(Mutant mutant, CancellationToken stop)
     {
         foreach (var arguments in mutant.Arguments.Length > 0 ? [mutant.Arguments] : UsualRuns)
         {
-            var run = await copy.RunBuiltAsync(Simulator, $"{arguments} --runs {seeds} --brief", stop);
+            var run = await copy.RunMutantAsync(Simulator, $"{arguments} --runs {seeds} --brief", stop);
             var index = run.Lines.FindIndex(FailedSeed().IsMatch);
             if (index < 0)
                 continue;
             var replay = $"{arguments} --seed {FailedSeed().Match(run.Lines[index]).Groups["seed"].Value}";
-            return new Failure(replay, run.Lines[index + 1], replay);
+            return new Failure(replay, run.Lines[index + 1], replay, run);
         }
 
         return null;
     }
 
-    private sealed record Failure(string Name, string Complaint, string Replay);
+    private sealed record Failure(string Name, string Complaint, string Replay, ProgramOutput Output);
 }
