@@ -20,7 +20,6 @@ simulator=artifacts/bin/Quoll.Simulator/release/Quoll.Simulator
 fuzzer=artifacts/bin/Quoll.Fuzz/release/Quoll.Fuzz
 results=artifacts/nightly
 
-# The kind "datagrams" is missing, because a few of its seeds show a known limit (docs/internals/zab.md).
 simulations=(
   "--seconds 30"
   "--seconds 2 --hectic"
@@ -33,6 +32,7 @@ simulations=(
   "silence"
   "sessions"
   "elections"
+  "datagrams"
   "slow"
   "slow --only Links"
   "program each"

@@ -18,10 +18,16 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     /// <summary>The time for which a round waits for missing answers, in milliseconds.</summary>
     private const int AnswerWait = 200;
 
+    /// <summary>The time after which a round repeats its unanswered questions.</summary>
+    private const int RepeatAfter = 50;
+
     /// <summary>The pause between two rounds. The servers learn of each other in the first round, and agree in the second.</summary>
     private const int FirstPause = 50;
 
     private const int LastPause = 1_000;
+
+    /// <summary>For so long after an election begins, the pause does not grow while a quorum is running.</summary>
+    private const int BackoffDelay = 10_000;
 
     /// <summary>A voter counts as running for so long after an answer, because its next answers may be lost.</summary>
     private const int RunningFor = 2 * (AnswerWait + LastPause);
@@ -44,6 +50,8 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private Vote _vote;
     private Instant _now;
     private Instant _wakeAt;
+    private Instant _repeatAt;
+    private Instant _backoffAt;
     private Instant? _noticeAt;
     private long? _historyWanted;
     private int _pause;
@@ -80,6 +88,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         _own = new Vote(ensemble.Self, lastZxid, peerEpoch);
         _initial = _vote = ensemble.VoteCounts && mayLead ? _own : Nobody;
         _pause = FirstPause;
+        _backoffAt = now + BackoffDelay;
         _paused = false;
         Ask();
     }
@@ -119,9 +128,13 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     public void Advance(Instant now)
     {
         _now = now;
-        if (Elected is not null || _paused || now < _wakeAt)
+        if (Elected is not null || _paused)
             return;
-        if (State != ServerState.Looking)
+        if (now < _wakeAt)
+        {
+            RepeatQuestionsIfDue();
+        }
+        else if (State != ServerState.Looking)
         {
             if (NeedsLaterVotes)
                 SendQuestions();
@@ -190,6 +203,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
     private void Ask()
     {
         Round++;
+        _repeatAt = _now + RepeatAfter;
         SendQuestions();
         if (_asked.Count == 0)
             Conclude();
@@ -211,6 +225,16 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
                 xid++;
             ensemble.Peers.Ask(voter, xid);
         }
+    }
+
+    // A candidate whose answer is missing loses this server's vote, so a single lost datagram would split the votes.
+    private void RepeatQuestionsIfDue()
+    {
+        if (State != ServerState.Looking || !_asking || _now < _repeatAt)
+            return;
+        _repeatAt = _now + RepeatAfter;
+        foreach (var (xid, voter) in _asked.Where(question => !_answers.ContainsKey(question.Value)))
+            ensemble.Peers.Ask(voter, xid);
     }
 
     // All have answered, or the time is up.
@@ -296,9 +320,10 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         return ensemble.Members.IsQuorum(supporters[..count]);
     }
 
-    // Then an answer was probably lost, and a long pause would let the servers that have decided wait in vain.
-    private bool IsAgreementNear(Vote best) =>
-        _answers.Values.Any(answer => answer.Vote == best) && ensemble.Members.IsQuorum([.. Running()]);
+    // A long pause would then let the servers that have decided wait in vain, and use up the time for which an
+    // unreachable server is avoided.
+    private bool IsAgreementNear(Vote best) => ensemble.Members.IsQuorum([.. Running()])
+        && (_now < _backoffAt || _answers.Values.Any(answer => answer.Vote == best));
 
     private bool MayLead(long server) => ensemble.Members.WeightOf(server) != 0;
 

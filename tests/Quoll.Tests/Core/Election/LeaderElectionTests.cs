@@ -93,21 +93,35 @@ public sealed class LeaderElectionTests
     }
 
     [Fact]
-    public void Questions_are_repeated_at_growing_intervals_and_a_silent_server_is_reported_once()
+    public void Without_a_quorum_the_pauses_grow_and_silent_servers_are_reported_once()
     {
-        _three.Look();
-        var rounds = new List<int>();
-        for (var time = 10; time <= 6_000; time += 10)
+        Assert.Equal([250, 550, 950, 1550, 2550, 3750, 4950], RoundsWithoutAgreement(_five.Look(), 6_000));
+        Assert.Equal("3, 4, 5", Assert.Single(_five.Notices).Text);
+        Assert.Equal(NoticeKind.NoAnswer, _five.Notices[0].Kind);
+    }
+
+    [Fact]
+    public void While_a_quorum_answers_the_pauses_grow_only_after_ten_seconds_of_each_election()
+    {
+        int[] expected = [.. Enumerable.Range(1, 40).Select(round => round * 250), 10_300, 10_700, 11_300, 12_300];
+
+        Assert.Equal(expected, RoundsWithoutAgreement(_three.Look(), 13_000));
+        Assert.Equal("3", Assert.Single(_three.Notices).Text);
+        Assert.Equal(expected, RoundsWithoutAgreement(_three.Look(), 13_000));
+    }
+
+    [Fact]
+    public void An_unanswered_question_is_repeated_within_its_round()
+    {
+        var question = KeyValuePair.Create(3L, _three.Look().Hear(2, Of(2)).Asked[3]);
+        for (var repeat = 0; repeat < 3; repeat++)
         {
-            var before = _three.Election.Round;
-            _three.Hear(2, Of(2, 1)).Pass(10);
-            if (_three.Election.Round != before)
-                rounds.Add(time);
+            _three.Asked.Clear();
+            Assert.Empty(_three.Pass(40).Asked);
+            Assert.Equal(question, Assert.Single(_three.Pass(10).Asked));
         }
 
-        Assert.Equal([250, 550, 950, 1550, 2550, 3750, 4950], rounds);
-        Assert.Equal("3", Assert.Single(_three.Notices).Text);
-        Assert.Equal(NoticeKind.NoAnswer, _three.Notices[0].Kind);
+        Assert.Equal(Of(3), _three.Hear(3, Of(3)).Election.Elected);
     }
 
     [Fact]
@@ -338,6 +352,21 @@ public sealed class LeaderElectionTests
 
         Assert.Null(_three.Look().Hear(3, Of(3)).Pass(200).Election.Elected);
         Assert.Equal(Of(3), _three.Pass(3_000).Look().Hear(3, Of(3)).Pass(200).Election.Elected);
+    }
+
+    // Returns the times at which rounds begin, while only server 2 answers and insists on its shorter history.
+    private static List<int> RoundsWithoutAgreement(Questioner server, int milliseconds)
+    {
+        var rounds = new List<int>();
+        for (var time = 10; time <= milliseconds; time += 10)
+        {
+            var before = server.Election.Round;
+            server.Hear(2, Of(2, 1)).Pass(10);
+            if (server.Election.Round != before)
+                rounds.Add(time);
+        }
+
+        return rounds;
     }
 
     private static Vote Of(long leader, int counter = 5) => new(leader, Z.Of(2, counter), 2);

@@ -32,7 +32,7 @@ internal sealed class Questioner
 
     public History History { get; } = new(Has);
 
-    /// <summary>The xids of the last round's questions, by the server to which each was sent.</summary>
+    /// <summary>The xid of the last question to each server.</summary>
     public Dictionary<long, int> Asked { get; } = [];
 
     public List<ElectionAnswer> Answered { get; } = [];
@@ -80,13 +80,11 @@ internal sealed class Questioner
 
     private void Take()
     {
-        if (_lane.Effects.Exists(effect => effect.Kind == PeerEffectKind.Ask))
-            Asked.Clear();
         foreach (var effect in _lane.Effects)
         {
             var bytes = _lane.Bytes.Written.Slice(effect.Offset, effect.Length);
             if (effect.Kind == PeerEffectKind.Ask)
-                Asked.Add(effect.Server, System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(bytes));
+                Asked[effect.Server] = System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(bytes);
             else if (ElectionAnswer.TryRead(bytes, out var answer))
                 Answered.Add(answer);
         }
