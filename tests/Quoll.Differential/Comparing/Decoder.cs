@@ -13,7 +13,7 @@ internal static class Decoder
 {
     public static Line Event(Side side, int slot, byte[] payload)
     {
-        var reader = new WireReader(payload);
+        var reader = new BytesReader(payload, tolerant: true);
         var line = new Line(slot, "event", payload);
         reader.Int();
         Add(line, "zxid", side.Zxid(reader.Long()));
@@ -26,7 +26,7 @@ internal static class Decoder
 
     public static Line Reply(Side side, RequestOp op, byte[] payload)
     {
-        var reader = new WireReader(payload);
+        var reader = new BytesReader(payload, tolerant: true);
         var line = new Line(op.Slot, "reply", payload);
         Add(line, "op", Opcode.Name(op.Type));
         Add(line, "xid", reader.Int());
@@ -34,16 +34,16 @@ internal static class Decoder
         var error = reader.Int();
         Add(line, "err", error);
         if (error == 0)
-            Body(side, op, line, ref reader);
+            Body(side, op, line, reader);
         else if (op.Type is Opcode.MultiRead or Opcode.Multi && reader.Rest.Length > 0)
-            Results(side, op, line, ref reader);
+            Results(side, op, line, reader);
 
         return Finish(line, reader);
     }
 
     public static Line Handshake(Side side, ConnectOp op, byte[] password, byte[] payload)
     {
-        var reader = new WireReader(payload);
+        var reader = new BytesReader(payload, tolerant: true);
         var line = new Line(op.Slot, "session", payload);
         Add(line, "version", reader.Int());
         Add(line, "timeout", reader.Int());
@@ -65,7 +65,7 @@ internal static class Decoder
     private static string Password(ConnectOp op, byte[] sent, byte[]? answered)
     {
         if (answered is not { Length: 16 })
-            return WireReader.Show(answered);
+            return WireText.Show(answered);
 
         if (!answered.AsSpan().ContainsAnyExcept((byte)0))
             return "zeros";
@@ -73,7 +73,7 @@ internal static class Decoder
         return op.Attach == Attach.New ? "new" : answered.AsSpan().SequenceEqual(sent) ? "same" : "different";
     }
 
-    private static void Body(Side side, RequestOp op, Line line, ref WireReader reader)
+    private static void Body(Side side, RequestOp op, Line line, BytesReader reader)
     {
         switch (op.Type)
         {
@@ -85,32 +85,32 @@ internal static class Decoder
             case Opcode.CreateContainer:
             case Opcode.CreateTtl:
                 Add(line, "path", reader.Shown());
-                Stat(side, line, "", ref reader);
+                Stat(side, line, "", reader);
                 break;
             case Opcode.Exists:
             case Opcode.SetData:
             case Opcode.SetAcl:
-                Stat(side, line, "", ref reader);
+                Stat(side, line, "", reader);
                 break;
             case Opcode.GetData:
                 Add(line, "data", reader.Shown());
-                Stat(side, line, "", ref reader);
+                Stat(side, line, "", reader);
                 break;
             case Opcode.GetAcl:
-                Acls(line, ref reader);
-                Stat(side, line, "", ref reader);
+                Acls(line, reader);
+                Stat(side, line, "", reader);
                 break;
             case Opcode.GetChildren:
             case Opcode.GetEphemerals:
-                Names(line, "names", ref reader);
+                Names(line, "names", reader);
                 break;
             case Opcode.GetChildren2:
-                Names(line, "names", ref reader);
-                Stat(side, line, "", ref reader);
+                Names(line, "names", reader);
+                Stat(side, line, "", reader);
                 break;
             case Opcode.Multi:
             case Opcode.MultiRead:
-                Results(side, op, line, ref reader);
+                Results(side, op, line, reader);
                 break;
             case Opcode.GetAllChildrenNumber:
                 Add(line, "number", Count(side, op, reader.Int()));
@@ -119,7 +119,7 @@ internal static class Decoder
                 Add(line, "watchErr", reader.Int());
                 break;
             case Opcode.WhoAmI:
-                Identities(line, ref reader);
+                Identities(line, reader);
                 break;
             default:
                 break;
@@ -131,7 +131,7 @@ internal static class Decoder
         ? string.Create(CultureInfo.InvariantCulture, $"start+{number - side.BaseNodes}")
         : number.ToString(CultureInfo.InvariantCulture);
 
-    private static void Results(Side side, RequestOp op, Line line, ref WireReader reader)
+    private static void Results(Side side, RequestOp op, Line line, BytesReader reader)
     {
         for (var i = 0; !reader.Malformed; i++)
         {
@@ -143,11 +143,11 @@ internal static class Decoder
             if (done != 0)
                 return;
 
-            Result(side, op, line, (at, type), ref reader);
+            Result(side, op, line, (at, type), reader);
         }
     }
 
-    private static void Result(Side side, RequestOp op, Line line, (string Name, int Type) at, ref WireReader reader)
+    private static void Result(Side side, RequestOp op, Line line, (string Name, int Type) at, BytesReader reader)
     {
         switch (at.Type)
         {
@@ -159,24 +159,24 @@ internal static class Decoder
                 break;
             case Opcode.Create2:
                 Add(line, at.Name + "path", reader.Shown());
-                Stat(side, line, at.Name, ref reader);
+                Stat(side, line, at.Name, reader);
                 break;
             case Opcode.SetData:
-                Stat(side, line, at.Name, ref reader);
+                Stat(side, line, at.Name, reader);
                 break;
             case Opcode.GetData when op.Type == Opcode.MultiRead:
                 Add(line, at.Name + "data", reader.Shown());
-                Stat(side, line, at.Name, ref reader);
+                Stat(side, line, at.Name, reader);
                 break;
             case Opcode.GetChildren when op.Type == Opcode.MultiRead:
-                Names(line, at.Name + "names", ref reader);
+                Names(line, at.Name + "names", reader);
                 break;
             default:
                 break;
         }
     }
 
-    private static void Stat(Side side, Line line, string prefix, ref WireReader reader)
+    private static void Stat(Side side, Line line, string prefix, BytesReader reader)
     {
         var (czxid, mzxid, ctime, mtime) = (reader.Long(), reader.Long(), reader.Long(), reader.Long());
         Add(line, prefix + "czxid", side.Zxid(czxid));
@@ -195,7 +195,7 @@ internal static class Decoder
     }
 
     // Apache's server returns these lists in the order of a hash table, so they are compared as sets.
-    private static void Names(Line line, string name, ref WireReader reader)
+    private static void Names(Line line, string name, BytesReader reader)
     {
         var count = reader.Int();
         var names = new List<string>();
@@ -206,7 +206,7 @@ internal static class Decoder
         Add(line, name, string.Create(CultureInfo.InvariantCulture, $"{count}[{string.Join(',', names)}]"));
     }
 
-    private static void Identities(Line line, ref WireReader reader)
+    private static void Identities(Line line, BytesReader reader)
     {
         var count = reader.Int();
         var ids = new List<string>();
@@ -218,7 +218,7 @@ internal static class Decoder
     }
 
     // A server expands an "auth" entry to ids from a hash set. So runs of "digest" entries with equal permissions are sorted.
-    private static void Acls(Line line, ref WireReader reader)
+    private static void Acls(Line line, BytesReader reader)
     {
         var count = reader.Int();
         var entries = new List<(string Group, string Text)>();
@@ -243,7 +243,7 @@ internal static class Decoder
         Add(line, "acl", string.Create(CultureInfo.InvariantCulture, $"{count}[{string.Join(',', entries.Select(e => e.Text))}]"));
     }
 
-    private static Line Finish(Line line, WireReader reader)
+    private static Line Finish(Line line, BytesReader reader)
     {
         if (reader.Malformed)
             Add(line, "malformed", Convert.ToHexStringLower(line.Raw));

@@ -164,14 +164,8 @@ internal sealed class RequestMaker(Palette palette)
         return [.. parts];
     }
 
-    private static SilentPart Header(int type, byte done, int error, string label)
-    {
-        var writer = new WireWriter();
-        writer.Int(type);
-        writer.Byte(done);
-        writer.Int(error);
-        return new SilentPart(writer.ToArray(), label);
-    }
+    private static SilentPart Header(int type, byte done, int error, string label) =>
+        new(new Bytes().Int(type).Byte(done).Int(error).ToArray(), label);
 
     /// <summary>Also returns whether the server refuses the request and closes the connection.</summary>
     public (int Type, Part[] Body) Auth(out bool refused)
@@ -186,7 +180,7 @@ internal sealed class RequestMaker(Palette palette)
             _ => (palette.Pick<string?>("unknown", "world", "auth", "", null, "sasl", "digest\udcff", "\udcff"), "alice:one"),
         };
 
-        var bytes = auth is null ? null : WireWriter.Encode(auth);
+        var bytes = auth is null ? null : WireText.Encode(auth);
         return (Opcode.Auth, [new IntPart("type", palette.Pick(0, 0, 7)), new TextPart("", scheme), new BytesPart("auth", bytes)]);
     }
 

@@ -37,15 +37,13 @@ internal sealed record RequestOp(int Slot, int Batch, int Xid, int Type, IReadOn
 
     public byte[] Encode(Side side)
     {
-        var writer = new WireWriter();
-        writer.Int(Xid);
-        writer.Int(Type);
+        var writer = new Bytes().Int(Xid).Int(Type);
         foreach (var part in Body)
             part.Write(writer, side);
 
         writer.Raw(new byte[Extra]);
         var payload = writer.ToArray();
-        return WireWriter.Frame(payload.AsSpan(0, Math.Max(8, payload.Length - Cut)));
+        return new Bytes().Raw(payload.AsSpan(0, Math.Max(8, payload.Length - Cut))).ToFrame();
     }
 }
 

@@ -14,21 +14,21 @@ internal abstract record Part(string Name)
 
     protected abstract string Shown { get; }
 
-    public abstract void Write(WireWriter writer, Side side);
+    public abstract void Write(Bytes writer, Side side);
 }
 
 internal sealed record IntPart(string Name, int Value) : Part(Name)
 {
     protected override string Shown => Value.ToString(CultureInfo.InvariantCulture);
 
-    public override void Write(WireWriter writer, Side side) => writer.Int(Value);
+    public override void Write(Bytes writer, Side side) => writer.Int(Value);
 }
 
 internal sealed record LongPart(string Name, long Value) : Part(Name)
 {
     protected override string Shown => Value.ToString(CultureInfo.InvariantCulture);
 
-    public override void Write(WireWriter writer, Side side) => writer.Long(Value);
+    public override void Write(Bytes writer, Side side) => writer.Long(Value);
 }
 
 /// <summary>A zxid relative to the start of the sequence, because the servers' zxids differ.</summary>
@@ -36,29 +36,31 @@ internal sealed record ZxidPart(string Name, long Offset) : Part(Name)
 {
     protected override string Shown => "base+" + Offset.ToString(CultureInfo.InvariantCulture);
 
-    public override void Write(WireWriter writer, Side side) => writer.Long(side.BaseZxid + Offset);
+    public override void Write(Bytes writer, Side side) => writer.Long(side.BaseZxid + Offset);
 }
 
 internal sealed record BytePart(string Name, byte Value) : Part(Name)
 {
     protected override string Shown => Value.ToString(CultureInfo.InvariantCulture);
 
-    public override void Write(WireWriter writer, Side side) => writer.Byte(Value);
+    public override void Write(Bytes writer, Side side) => writer.Byte(Value);
 }
 
 internal sealed record TextPart(string Name, string? Value) : Part(Name)
 {
-    protected override string Shown => WireReader.Show(Value is null ? null : WireWriter.Encode(Value));
+    protected override string Shown => WireText.Show(Value is null ? null : WireText.Encode(Value));
 
-    public override void Write(WireWriter writer, Side side) =>
-        writer.Text(Value?.Replace(Root.ToString(), side.Root, StringComparison.Ordinal));
+    public override void Write(Bytes writer, Side side) =>
+        writer.Buffer(Value is null
+            ? null
+            : WireText.Encode(Value.Replace(Root.ToString(), side.Root, StringComparison.Ordinal)));
 }
 
 internal sealed record BytesPart(string Name, byte[]? Value) : Part(Name)
 {
-    protected override string Shown => WireReader.Show(Value);
+    protected override string Shown => WireText.Show(Value);
 
-    public override void Write(WireWriter writer, Side side) => writer.Buffer(Value);
+    public override void Write(Bytes writer, Side side) => writer.Buffer(Value);
 }
 
 /// <summary>Bytes that a report shows only as a label, such as the headers inside a multi.</summary>
@@ -66,5 +68,5 @@ internal sealed record SilentPart(byte[] Value, string Label) : Part("")
 {
     protected override string Shown => Label;
 
-    public override void Write(WireWriter writer, Side side) => writer.Raw(Value);
+    public override void Write(Bytes writer, Side side) => writer.Raw(Value);
 }

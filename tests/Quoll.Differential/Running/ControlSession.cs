@@ -47,7 +47,7 @@ internal sealed class ControlSession(Side side, DifferentialOptions options)
             throw new ServerUnusableException($"{side.Name} ({side.Endpoint}) does not let the tester create {side.Root}: error {made}");
 
         var (_, _, counted) = await AskAsync(Opcode.GetAllChildrenNumber, new TextPart("", "/"));
-        side.BaseNodes = new WireReader(counted.AsSpan(Math.Min(16, counted.Length))).Int();
+        side.BaseNodes = new BytesReader(counted[Math.Min(16, counted.Length)..], tolerant: true).Int();
         var (_, zxid, _) = await AskAsync(Opcode.Ping);
         side.BaseZxid = zxid;
         return made == 0;
@@ -74,7 +74,7 @@ internal sealed class ControlSession(Side side, DifferentialOptions options)
     public async Task<NodeVersions> VersionsAsync(string path)
     {
         var (error, _, payload) = await AskAsync(Opcode.Exists, new TextPart("", path), new BytePart("", 0));
-        var reader = new WireReader(payload.AsSpan(error == 0 ? 16 + 32 : payload.Length));
+        var reader = new BytesReader(error == 0 ? payload[(16 + 32)..] : [], tolerant: true);
         return new NodeVersions(reader.Int(), reader.Int(), reader.Int());
     }
 
@@ -113,7 +113,7 @@ internal sealed class ControlSession(Side side, DifferentialOptions options)
 
     public static string[] Names(byte[] reply)
     {
-        var reader = new WireReader(reply.AsSpan(Math.Min(16, reply.Length)));
+        var reader = new BytesReader(reply[Math.Min(16, reply.Length)..], tolerant: true);
         var count = reader.Int();
         var names = new List<string>();
         for (var i = 0; i < count && !reader.Malformed; i++)
@@ -129,14 +129,15 @@ internal sealed class ControlSession(Side side, DifferentialOptions options)
     private async Task<(int Error, long Zxid, byte[] Payload)> AskAsync(int type, params Part[] body)
     {
         var connection = side.Control.Connection ?? throw new ServerUnusableException($"{side.Name} closed the tester's session");
-        await connection.SendAsync(new RequestOp(Slot, 0, type == Opcode.Ping ? Opcode.PingXid : 1, type, body).Encode(side));
+        await connection.SendInVainAsync(
+            new RequestOp(Slot, 0, type == Opcode.Ping ? Opcode.PingXid : 1, type, body).Encode(side));
         while (true)
         {
-            var (arrival, payload) = await connection.ReadAsync(options.Timeout);
+            var (arrival, payload) = await connection.NextAsync(options.Timeout);
             if (arrival != Arrival.Frame || payload.Length < 16)
                 throw new ServerUnusableException($"{side.Name} ({side.Endpoint}) did not answer {Opcode.Name(type)}: {arrival}");
 
-            var reader = new WireReader(payload);
+            var reader = new BytesReader(payload, tolerant: true);
             var (xid, zxid, error) = (reader.Int(), reader.Long(), reader.Int());
             if (xid != Opcode.NotificationXid)
                 return (error, zxid, payload);

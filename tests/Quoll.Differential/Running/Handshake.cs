@@ -23,15 +23,15 @@ internal sealed class Handshake(Side side, TimeSpan timeout)
         }
 
         var (id, password) = Target(op, slot);
-        if (await RawConnection.OpenAsync(side.Endpoint) is not { } connection)
+        if (await Arrivals.TryDialAsync(side.Endpoint) is not { } connection)
         {
             lines.Add(new Line(op.Slot, "unreachable", []));
             old?.Dispose();
             return;
         }
 
-        await connection.SendAsync(Request(op, id, password));
-        var (arrival, payload) = await connection.ReadAsync(timeout);
+        await connection.SendInVainAsync(Request(op, id, password));
+        var (arrival, payload) = await connection.NextAsync(timeout);
         if (arrival == Arrival.Frame)
         {
             lines.Add(Decoder.Handshake(side, op, password, payload));
@@ -65,32 +65,28 @@ internal sealed class Handshake(Side side, TimeSpan timeout)
 
     private static byte[] Request(ConnectOp op, long id, byte[] password)
     {
-        var writer = new WireWriter();
-        writer.Int(op.Version);
-        writer.Long(op.LastZxidSeen);
-        writer.Int(op.Timeout);
-        writer.Long(id);
+        var writer = new Bytes().Int(op.Version).Long(op.LastZxidSeen).Int(op.Timeout).Long(id);
         writer.Buffer(op is { Attach: Attach.New, PasswordLength: < 0 } ? null : password);
         if (op.ReadOnly is { } readOnly)
             writer.Byte(readOnly);
 
         var payload = writer.ToArray();
-        return WireWriter.Frame(payload.AsSpan(0, payload.Length - op.Cut));
+        return new Bytes().Raw(payload.AsSpan(0, payload.Length - op.Cut)).ToFrame();
     }
 
     // A reattach makes the server close the old connection; a new session does not.
-    private async Task PingOldAsync(int slot, RawConnection old, List<Line> lines)
+    private async Task PingOldAsync(int slot, RawClient old, List<Line> lines)
     {
-        await old.SendAsync(RequestOp.Bare(slot, Opcode.PingXid, Opcode.Ping).Encode(side));
+        await old.SendInVainAsync(RequestOp.Bare(slot, Opcode.PingXid, Opcode.Ping).Encode(side));
         await WatchAsync(slot, old, "old", lines);
     }
 
-    private async Task WatchAsync(int slot, RawConnection old, string name, List<Line> lines)
+    private async Task WatchAsync(int slot, RawClient old, string name, List<Line> lines)
     {
         while (true)
         {
-            var (arrival, payload) = await old.ReadAsync(timeout);
-            if (arrival == Arrival.Frame && new WireReader(payload).Int() == Opcode.NotificationXid)
+            var (arrival, payload) = await old.NextAsync(timeout);
+            if (arrival == Arrival.Frame && new BytesReader(payload, tolerant: true).Int() == Opcode.NotificationXid)
             {
                 lines.Add(Decoder.Event(side, slot, payload));
                 continue;
@@ -101,7 +97,7 @@ internal sealed class Handshake(Side side, TimeSpan timeout)
             // Closes a connection that is still alive, and waits for the server: its watches must not outlive this step.
             old.FinishSending();
             while (arrival == Arrival.Frame)
-                arrival = (await old.ReadAsync(timeout)).Arrival;
+                arrival = (await old.NextAsync(timeout)).Arrival;
 
             old.Dispose();
             return;

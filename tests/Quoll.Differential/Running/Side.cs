@@ -5,7 +5,7 @@ namespace Quoll.Differential.Running;
 /// <summary>The tester's state of one session slot on one server.</summary>
 internal sealed class SlotState
 {
-    public RawConnection? Connection { get; set; }
+    public RawClient? Connection { get; set; }
 
     public long SessionId { get; set; }
 

@@ -45,7 +45,7 @@ internal sealed class SideRunner(Side side, TimeSpan timeout, bool ensemble)
         var state = side[slot];
         while (state.Connection is { } connection)
         {
-            var (arrival, payload) = await connection.ReadAsync(timeout);
+            var (arrival, payload) = await connection.NextAsync(timeout);
             if (arrival == Arrival.Frame)
                 lines.Add(Unasked(slot, payload));
             else
@@ -62,10 +62,10 @@ internal sealed class SideRunner(Side side, TimeSpan timeout, bool ensemble)
             return;
         }
 
-        await connection.SendAsync([.. ops.SelectMany(op => op.Encode(side))]);
+        await connection.SendInVainAsync(ops.SelectMany(op => op.Encode(side)).ToArray());
         for (var answered = 0; answered < ops.Count;)
         {
-            var (arrival, payload) = await connection.ReadAsync(timeout);
+            var (arrival, payload) = await connection.NextAsync(timeout);
             if (arrival != Arrival.Frame)
             {
                 Drop(slot, arrival, lines);
@@ -127,7 +127,7 @@ internal sealed class SideRunner(Side side, TimeSpan timeout, bool ensemble)
             return;
         }
 
-        await connection.SendAsync(op.Bytes);
+        await connection.SendInVainAsync(op.Bytes);
         await DrainAsync(op.Slot, lines);
     }
 
@@ -140,9 +140,10 @@ internal sealed class SideRunner(Side side, TimeSpan timeout, bool ensemble)
 
             // On a follower a ping alone may overtake a commit; a sync may not.
             if (ensemble)
-                await connection.SendAsync(new RequestOp(slot, 0, int.MaxValue, Opcode.Sync, [new TextPart("path", "/")]).Encode(side));
+                await connection.SendInVainAsync(
+                    new RequestOp(slot, 0, int.MaxValue, Opcode.Sync, [new TextPart("path", "/")]).Encode(side));
 
-            await connection.SendAsync(RequestOp.Bare(slot, Opcode.PingXid, Opcode.Ping).Encode(side));
+            await connection.SendInVainAsync(RequestOp.Bare(slot, Opcode.PingXid, Opcode.Ping).Encode(side));
         }
 
         foreach (var slot in slots)
@@ -153,14 +154,14 @@ internal sealed class SideRunner(Side side, TimeSpan timeout, bool ensemble)
     {
         while (side[slot].Connection is { } connection)
         {
-            var (arrival, payload) = await connection.ReadAsync(timeout);
+            var (arrival, payload) = await connection.NextAsync(timeout);
             if (arrival != Arrival.Frame)
             {
                 Drop(slot, arrival, lines);
                 return;
             }
 
-            var xid = new WireReader(payload).Int();
+            var xid = new BytesReader(payload, tolerant: true).Int();
             if (xid == Opcode.PingXid)
                 return;
 
@@ -180,5 +181,6 @@ internal sealed class SideRunner(Side side, TimeSpan timeout, bool ensemble)
         side[slot].Connection = null;
     }
 
-    private static bool IsEvent(byte[] payload) => new WireReader(payload).Int() == Opcode.NotificationXid;
+    private static bool IsEvent(byte[] payload) =>
+        new BytesReader(payload, tolerant: true).Int() == Opcode.NotificationXid;
 }

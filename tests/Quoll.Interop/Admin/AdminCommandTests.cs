@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Admin;

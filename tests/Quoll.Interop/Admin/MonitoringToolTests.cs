@@ -1,4 +1,3 @@
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Admin;

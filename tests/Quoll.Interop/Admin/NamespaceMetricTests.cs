@@ -1,19 +1,12 @@
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Admin;
 
 /// <summary>Reads and writes by namespace, beside Apache's server.</summary>
 public sealed class NamespaceMetricTests
 {
-    private const int Exists = 3;
-    private const int GetData = 4;
-    private const int GetAcl = 6;
-    private const int SetAcl = 7;
-    private const int GetChildren = 8;
-    private const int GetChildren2 = 12;
-    private const int MultiRead = 22;
-    private static readonly int[] Reads = [Exists, GetData, GetChildren, GetChildren2];
+    private static readonly OpCode[] Reads = [OpCode.Exists, OpCode.GetData, OpCode.GetChildren, OpCode.GetChildren2];
     private static readonly string[] Paths = ["/", "/team-a.b", "/app", "/app/größe", "/app/none", "/none"];
 
     [Fact, Trait("server", "Quoll")]
@@ -33,8 +26,7 @@ public sealed class NamespaceMetricTests
         for (var i = 0; i < 110; i++)
             await session.CreateAsync($"/team:{i}", "");
         var open = await LinesAsync(server);
-        await session.AskAsync(
-            SetAcl, body => body.String("/").Int(1).Int(31).String("ip").String("127.0.0.1").Int(-1));
+        await session.AskAsync(Ask.SetAcl("/", -1, new AclLine(31, "ip", "127.0.0.1")));
         var closed = await LinesAsync(server);
 
         var (name, sums) = kind == ServerKind.Quoll ? ("team_x003A_0", (100, 1)) : ("team:0", (110, 110));
@@ -58,12 +50,9 @@ public sealed class NamespaceMetricTests
         foreach (var path in Paths)
         {
             foreach (var type in Reads)
-                await session.AskAsync(type, body => body.String(path).Bool(false));
-            await session.AskAsync(GetAcl, body => body.String(path));
-            await session.AskAsync(MultiRead, body => body
-                .Int(GetData).Bool(false).Int(-1).String(path).Bool(false)
-                .Int(GetChildren).Bool(false).Int(-1).String(path).Bool(false)
-                .Int(-1).Bool(true).Int(-1));
+                await session.AskAsync(Ask.Read(type, path));
+            await session.AskAsync(Ask.GetAcl(path));
+            await session.AskAsync(Ask.MultiRead(Ask.GetData(path), Ask.GetChildren(path)));
         }
 
         await session.DeleteAsync("/app/größe");

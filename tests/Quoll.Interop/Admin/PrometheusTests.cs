@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Quoll.Interop.Clients;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;

@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Audit;
 
 public sealed partial class AuditTests : IDisposable
 {
-    private const int NoNode = -101;
     private const int Requests = 640;   // 64 MB: the queue takes 16 MB, and the kernel's buffers up to 36 MB
 
     // Apache's server, with the audit log that its logback.xml describes. Our usual command has another logging library in its class path.
@@ -61,7 +60,7 @@ public sealed partial class AuditTests : IDisposable
         Assert.StartsWith("Zookeeper version", await server.AskAsync("srvr"), StringComparison.Ordinal);
 
         var read = ReadAllAsync(pipe, Requests);
-        Assert.All(await Task.WhenAll(await sending), reply => Assert.Equal(NoNode, reply.Error));
+        Assert.All(await Task.WhenAll(await sending), reply => Assert.Equal(ErrorCode.NoNode, reply.Error));
         await read;
     }
 

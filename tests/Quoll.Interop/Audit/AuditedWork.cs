@@ -1,5 +1,4 @@
-using System.Text;
-using Quoll.Interop.Crash;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Audit;
 
@@ -9,7 +8,6 @@ internal sealed class AuditedWork(RawSession session)
     private const int Ephemeral = 1;
     private const int PersistentSequential = 2;
     private const int EphemeralSequential = 3;
-    private const int Container = 4;
 
     public async Task RunAsync()
     {
@@ -18,8 +16,8 @@ internal sealed class AuditedWork(RawSession session)
         await ChangeAsync();
         await session.CreateBothAsync("/m", "/m/a");
         await session.CreateBothAsync("/new", "/new");
-        await session.AskAsync(14, body => Part(Part(Part(body, 1, create => Create(create, "/m/s", PersistentSequential)),
-            2, delete => delete.String("/m/a").Int(-1)), 13, check => check.String("/m").Int(0)).Int(-1).Bool(true).Int(-1));
+        await session.AskAsync(Ask.Multi(
+            Ask.Create("/m/s", "", CreateMode.PersistentSequential), Ask.Delete("/m/a"), Ask.Check("/m", 0)));
         await session.CloseAsync();
     }
 
@@ -38,8 +36,8 @@ internal sealed class AuditedWork(RawSession session)
         await session.CreateAsync("/a/é\\=,", "", PersistentSequential);
         await session.CreateAsync("/a/e", "", EphemeralSequential);
         await session.CreateAsync("/none/a", "", Ephemeral);
-        await session.AskAsync(19, body => Create(body, "/c", Container));
-        await session.AskAsync(15, body => Create(body, "/c/2", 0));
+        await session.AskAsync(Ask.CreateContainer("/c"));
+        await session.AskAsync(Ask.Create2("/c/2"));
     }
 
     private async Task ChangeAsync()
@@ -49,26 +47,15 @@ internal sealed class AuditedWork(RawSession session)
         await session.DeleteAsync("/c/2");
         await session.DeleteAsync("/a");
         await session.SyncAsync();
-        await session.AskAsync(7, body => body.String("/a").Int(3)
-            .Int(31).String("world").String("anyone")
-            .Int(3).String("digest").String("bob:ikIaKsbtGweaHnb/jKn7OHqbunM=")
-            .Int(20).String("ip").String("127.0.0.1").Int(-1));
-        await session.AskAsync(7, body => body.String("/none").Int(1).Int(9).String("auth").String("").Int(-1));
-        await session.AskAsync(16, body => body.String("").String("9").String("").Long(-1));
+        await session.AskAsync(Ask.SetAcl(
+            "/a", -1, AclLine.Open, new(3, "digest", "bob:ikIaKsbtGweaHnb/jKn7OHqbunM="), new(20, "ip", "127.0.0.1")));
+        await session.AskAsync(Ask.SetAcl("/none", -1, new AclLine(9, "auth", "")));
+        await session.AskAsync(Ask.Reconfig(joining: "", leaving: "9", members: ""));
     }
 
     private async Task LogInAsync(int users)
     {
         for (var user = 0; user < users; user++)
-            await session.AskAsync(100, body => body.Int(0).String("digest").Buffer(Encoding.UTF8.GetBytes($"user{user}:pw")));
+            await session.AskAsync(Ask.AddAuth("digest", $"user{user}:pw"));
     }
-
-    private static JuteBuilder Part(JuteBuilder multi, int type, Action<JuteBuilder> body)
-    {
-        multi.Int(type).Bool(false).Int(-1);
-        body(multi);
-        return multi;
-    }
-
-    private static void Create(JuteBuilder body, string path, int flags) => body.String(path).Buffer([]).OpenAcl().Int(flags);
 }

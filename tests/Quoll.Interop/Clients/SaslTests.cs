@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Quoll.Client;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Protocol;
@@ -120,7 +119,7 @@ public sealed class SaslTests : IDisposable
             ServerKind.Quoll, "sessionRequireClientSASLAuth=true", "nio.sessionlessCnxnTimeout=1000", "maxSessionTimeout=60000");
         await using var bob = await ConnectAsync(server, "bob", "bobsecret");
         var clock = Stopwatch.StartNew();
-        using var silent = await WireClient.OpenAsync(server.Port, timeout: 60_000);
+        using var silent = await RawClient.OpenAsync(server.Port, timeout: 60_000);
 
         Assert.Equal(0, await silent.ReadToEndAsync());
 

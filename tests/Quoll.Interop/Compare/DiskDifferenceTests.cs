@@ -1,7 +1,6 @@
 using Quoll.Interop.Config;
-using Quoll.Interop.Crash;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 using Quoll.Protocol.Checksums;
 using static Quoll.Interop.Compare.Starts;
 
@@ -11,7 +10,6 @@ namespace Quoll.Interop.Compare;
 public sealed class DiskDifferenceTests
 {
     private const int Create = 1;
-    private const int Multi = 14;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -63,15 +61,15 @@ public sealed class DiskDifferenceTests
     {
         const int DiskFailed = 5;
         await using var server = await ServerProcess.StartAsync(kind);
-        using var client = await WireClient.OpenAsync(server.Port);
-        Assert.Equal(0, (await client.CreateAsync("/a", [])).Error);
+        using var client = await RawClient.OpenAsync(server.Port);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/a", [])).Error);
 
         File.Delete(Path.Combine(server.VersionDirectory, "log.1"));
 
         if (kind == ServerKind.Quoll)
             Assert.Equal(DiskFailed, await server.EndAsync());
         else
-            Assert.Equal(0, (await client.CreateAsync("/b", [])).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/b", [])).Error);
         await server.StopAsync();
         Assert.Equal(kind == ServerKind.Quoll, await StartsWithAsync(server, "/a"));
     }
@@ -104,10 +102,10 @@ public sealed class DiskDifferenceTests
     public async Task Only_Quoll_purges_by_default(ServerKind kind)
     {
         await using var server = await ServerProcess.StartAsync(kind, "snapCount=2", "preAllocSize=64");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await Deadline.UntilAsync(Observations.WaitTimeout, "a sixth snapshot", async () =>
         {
-            Assert.Equal(0, (await client.CreateAsync("/n", [], flags: 2)).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/n", [], flags: 2)).Error);
             return Directory.GetFiles(server.VersionDirectory, "snapshot.*").Length > 5;
         });
 
@@ -145,35 +143,29 @@ public sealed class DiskDifferenceTests
         const int TypeBeforePath = 12;
         const int Create2 = 15;
         await using var server = await ServerProcess.StartAsync(kind, "preAllocSize=64");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
-        await client.CallAsync(Multi, body => body
-            .Int(Create2).Bool(false).Int(-1).String("/part").Int(0).OpenAcl().Int(0).Int(-1).Bool(true).Int(-1));
+        await client.CallAsync(Ask.Multi(Ask.Create2("/part")));
 
         server.Kill();
         var (_, bytes, path) = await FindInLogAsync(server, "/part");
-        var logged = new JuteParser(bytes.AsSpan(path - TypeBeforePath)).Int();
+        var logged = new BytesReader(bytes[(path - TypeBeforePath)..]).Int();
         Assert.Equal(kind == ServerKind.Apache && ApacheRelease.Is39 ? Create2 : Create, logged);
     }
 
     [Theory, EachServer]
     public async Task Only_Apache_logs_a_transaction_that_it_cannot_read(ServerKind kind)
     {
-        const int MarshallingError = -5;
         await using var server = await ServerProcess.StartAsync(kind);
-        using var client = await WireClient.OpenAsync(server.Port);
-        Assert.Equal(0, await Observations.LogInAsync(client, new string('a', 15_000) + ":secret"));
+        using var client = await RawClient.OpenAsync(server.Port);
+        Assert.Equal(ErrorCode.Ok, await Observations.LogInAsync(client, new string('a', 15_000) + ":secret"));
 
         // The server writes the user's name into each ACL.
-        var reply = await client.CallAsync(Multi, body =>
-        {
-            for (var i = 0; i < 200; i++)
-                body.Int(Create).Bool(false).Int(-1).String($"/{i}").Int(0).Int(1).Int(31).String("auth").Int(0).Int(0);
-            return body.Int(-1).Bool(true).Int(-1);
-        });
+        var parts = Enumerable.Range(0, 200).Select(i => Ask.Create($"/{i}", acl: new AclLine(31, "auth", "")));
+        var reply = await client.CallAsync(Ask.Multi([.. parts]));
 
         server.Kill();
-        Assert.Equal(kind == ServerKind.Quoll ? MarshallingError : 0, reply.Error);
+        Assert.Equal(kind == ServerKind.Quoll ? ErrorCode.MarshallingError : ErrorCode.Ok, reply.Error);
         if (kind == ServerKind.Quoll)
             Assert.False(await StartsWithAsync(server, "/0"));
         else
@@ -186,14 +178,14 @@ public sealed class DiskDifferenceTests
         const int StatLength = 60;
         const long OpenAcl = -1;
         await using var server = ServerProcess.Create(kind);
-        var snapshot = new JuteBuilder().Raw("ZKSN"u8).Int(2).Long(-1).Int(0).Int(0);
+        var snapshot = new Bytes().Raw("ZKSN"u8).Int(2).Long(-1).Int(0).Int(0);
         foreach (var path in (string[])["", "/zookeeper", "/zookeeper/quota", "/a", "/a"])
             snapshot.String(path).Buffer([]).Long(OpenAcl).Raw(new byte[StatLength]);
-        snapshot.String("/").Long(Adler32.Append(1, snapshot.ToPayload())).String("/");
+        snapshot.String("/").Long(Adler32.Append(1, snapshot.ToArray())).String("/");
 
         Directory.CreateDirectory(server.VersionDirectory);
         var file = Path.Combine(server.VersionDirectory, "snapshot.5");
-        await File.WriteAllBytesAsync(file, snapshot.ToPayload(), Cancel);
+        await File.WriteAllBytesAsync(file, snapshot.ToArray(), Cancel);
 
         if (kind == ServerKind.Quoll)
             await AssertRefusesAsync(server, "/a occurs twice");
@@ -206,16 +198,16 @@ public sealed class DiskDifferenceTests
     {
         var log = Path.Combine(server.VersionDirectory, "log.1");
         var bytes = await File.ReadAllBytesAsync(log, Cancel);
-        var found = bytes.AsSpan().IndexOf(new JuteBuilder().String(path).ToPayload());
+        var found = bytes.AsSpan().IndexOf(new Bytes().String(path).ToArray());
         Assert.True(found > 0, $"{log} lacks {path}");
         return (log, bytes, found + sizeof(int));
     }
 
     private static async Task WriteAndKillAsync(ServerProcess server)
     {
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         foreach (var path in (string[])["/a", "/b", "/c"])
-            Assert.Equal(0, (await client.CreateAsync(path, new byte[2_000])).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync(path, new byte[2_000])).Error);
         server.Kill();
     }
 }

@@ -1,7 +1,7 @@
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Members;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Compare;
 
@@ -26,15 +26,14 @@ public sealed class EnsembleDifferenceTests
     [Fact]
     public async Task Only_Apaches_leader_answers_syncs_and_reads_without_its_quorum()
     {
-        const int Sync = 9;
         await using var apache = await StartWithLongSyncLimitAsync(ServerKind.Apache, 2);
         await using var quoll = await StartWithLongSyncLimitAsync(ServerKind.Quoll, 2);
         using var theirs = await ConnectToLeaderAndSuspendFollowerAsync(apache, timeout: 600_000);
         using var ours = await ConnectToLeaderAndSuspendFollowerAsync(quoll, timeout: 20_000);
 
-        await Assert.ThrowsAsync<IOException>(() => ours.CallAsync(Sync, body => body.String("/")));
+        await Assert.ThrowsAsync<EndOfStreamException>(() => ours.CallAsync(Ask.Sync("/")));
 
-        Assert.Equal(0, (await theirs.CallAsync(Sync, body => body.String("/"))).Error);
+        await theirs.DoAsync(Ask.Sync("/"));
         Assert.True(await theirs.ExistsAsync("/"));
     }
 
@@ -86,19 +85,19 @@ public sealed class EnsembleDifferenceTests
         return [.. ensemble.Servers.Except([leader])];
     }
 
-    private static async Task<WireClient> ConnectToLeaderAndSuspendFollowerAsync(EnsembleRun ensemble, int timeout)
+    private static async Task<RawClient> ConnectToLeaderAndSuspendFollowerAsync(EnsembleRun ensemble, int timeout)
     {
         var leader = await ensemble.LeaderAsync();
-        var client = await WireClient.OpenAsync(leader.Port, timeout);
+        var client = await RawClient.OpenAsync(leader.Port, timeout);
         ensemble.Servers.Single(server => server != leader).Suspend();
         return client;
     }
 
     private static async Task<long> EpochOfCreateAsync(ServerProcess server, string path)
     {
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         var reply = await client.CreateAsync(path, []);
-        Assert.Equal(0, reply.Error);
+        Assert.Equal(ErrorCode.Ok, reply.Error);
         return reply.Zxid >> 32;
     }
 }

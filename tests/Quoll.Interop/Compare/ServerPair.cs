@@ -1,4 +1,3 @@
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Compare;
@@ -14,10 +13,10 @@ public sealed class ServerPair : IAsyncDisposable
             await server.DisposeAsync();
     }
 
-    internal async Task<WireClient> OpenAsync(ServerKind kind)
+    internal async Task<RawClient> OpenAsync(ServerKind kind)
     {
         if (!_servers.TryGetValue(kind, out var server))
             _servers[kind] = server = await ServerProcess.StartAsync(kind, "maxSessionTimeout=60000");
-        return await WireClient.OpenAsync(server.Port);
+        return await RawClient.OpenAsync(server.Port);
     }
 }

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using Quoll.Interop.Config;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
 
@@ -19,9 +18,9 @@ public sealed class SettingSourceTests
         });
         server.Configure(["jute.maxbuffer=4096", "preAllocSize=64M", "ssl.client.enable=true", "logLevel=INFO"]);
         await server.StartAsync();
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
-        Assert.Equal((int)ErrorCode.NoNode, (await client.GetAsync("/" + new string('a', 50_000))).Error);
+        Assert.Equal(ErrorCode.NoNode, (await client.GetAsync("/" + new string('a', 50_000))).Error);
         var settings = (await server.AskAsync("conf")).Split('\n');
         Assert.Equal(kind == ServerKind.Quoll, settings.Contains("maxSessionTimeout=77777"));
         if (kind == ServerKind.Quoll)
@@ -36,13 +35,12 @@ public sealed class SettingSourceTests
             var hash = Convert.ToBase64String(CryptographicOperations.HashData(new HashAlgorithmName(name), "a:b"u8));
             var setting = $"DigestAuthenticationProvider.digestAlg={name}";
             await using var server = await ServerProcess.StartAsync(kind, setting);
-            using var client = await WireClient.OpenAsync(server.Port);
-            await client.CallAsync(1, body => body
-                .String("/own").Int(0).Int(1).Int(31).String("digest").String($"a:{hash}").Int(0));
+            using var client = await RawClient.OpenAsync(server.Port);
+            await client.CallAsync(Ask.Create("/own", acl: new AclLine(31, "digest", $"a:{hash}")));
 
-            Assert.Equal((int)ErrorCode.NoAuth, (await client.GetAsync("/own")).Error);
+            Assert.Equal(ErrorCode.NoAuth, (await client.GetAsync("/own")).Error);
             await Observations.LogInAsync(client, "a:b");
-            Assert.Equal(0, (await client.GetAsync("/own")).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.GetAsync("/own")).Error);
         }
     }
 }

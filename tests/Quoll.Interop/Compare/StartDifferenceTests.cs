@@ -3,9 +3,9 @@ using System.Net.Sockets;
 using Quoll.Interop.Admin;
 using Quoll.Interop.Config;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 using static Quoll.Interop.Compare.Starts;
 
 namespace Quoll.Interop.Compare;
@@ -47,14 +47,12 @@ public sealed class StartDifferenceTests
     public async Task Only_Quoll_reads_a_key_with_a_prefix_but_neither_skips_ACLs_for_it(ServerKind kind)
     {
         const int AllButRead = 30;
-        const int NoAuth = -102;
         await using var server = await ServerProcess.StartAsync(
             kind, "zookeeper.skipACL=yes", "zookeeper.maxSessionTimeout=77777");
-        using var client = await WireClient.OpenAsync(server.Port);
-        await client.CallAsync(1, body => body
-            .String("/closed").Int(0).Int(1).Int(AllButRead).String("world").String("anyone").Int(0));
+        using var client = await RawClient.OpenAsync(server.Port);
+        await client.CallAsync(Ask.Create("/closed", acl: new AclLine(AllButRead, "world", "anyone")));
 
-        Assert.Equal(NoAuth, (await client.GetAsync("/closed")).Error);
+        Assert.Equal(ErrorCode.NoAuth, (await client.GetAsync("/closed")).Error);
         var settings = (await server.AskAsync("conf")).Split('\n');
         Assert.Equal(kind == ServerKind.Quoll, settings.Contains("maxSessionTimeout=77777"));
     }
@@ -102,9 +100,9 @@ public sealed class StartDifferenceTests
         await using var server = await ServerProcess.StartAsync(
             kind, "admin.enableServer=true", "admin.serverAddress=127.0.0.1", $"admin.serverPort={port}",
             "enforce.auth.enabled=true", "enforce.auth.schemes=digest", "maxSessionTimeout=60000");
-        using var client = await WireClient.OpenAsync(server.Port);
-        Assert.Equal(0, await Observations.LogInAsync(client, "ann:secret"));
-        Assert.Equal(0, (await client.CreateAsync("/private", [], flags: 1)).Error);
+        using var client = await RawClient.OpenAsync(server.Port);
+        Assert.Equal(ErrorCode.Ok, await Observations.LogInAsync(client, "ann:secret"));
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/private", [], flags: 1)).Error);
         using var web = new WebCaller(port);
 
         var (status, text) = await web.AskAsync("/commands/dump");

@@ -1,4 +1,3 @@
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Compare;
@@ -10,7 +9,7 @@ internal static class Starts
     public static async Task<bool> StartsWithAsync(ServerProcess server, string path)
     {
         await server.StartAsync();
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         return await client.ExistsAsync(path);
     }
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using Quoll.Client;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
 using static Quoll.Interop.Config.Observations;
@@ -22,7 +21,7 @@ public sealed class DataKeyTests
     {
         using var logs = new TempDirectory();
         await using var server = await StartAsync($"dataLogDir={logs.Path}", "preAllocSize=24576", "snapshot.compression.method=gz");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
         Assert.Equal(24 << 20, new FileInfo(Assert.Single(Directory.GetFiles(logs.File("version-2"), "log.*"))).Length);
         Assert.Empty(Files(server, "log.*"));
@@ -50,7 +49,7 @@ public sealed class DataKeyTests
     public async Task The_files_lack_the_parts_that_are_turned_off(string settings, int marksInSnapshot, int pathsInLog)
     {
         await using var server = await StartAsync(settings.Split(' '));
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await client.CreateAsync("/ephemeral", [], flags: 1);
         await client.EndSessionAsync();
         await server.StopAsync();
@@ -112,9 +111,9 @@ public sealed class DataKeyTests
 
         // Without the key, it would be an ephemeral znode, which can have no children.
         await RestartAsync(server, "digest.enabled=false", "emulate353TTLNodes=true", "znode.container.checkIntervalMs=2000000000");
-        using (var witness = await WireClient.OpenAsync(server.Port))
+        using (var witness = await RawClient.OpenAsync(server.Port))
         {
-            Assert.Equal(0, (await witness.CreateAsync("/old/child", [], flags: 1)).Error);
+            Assert.Equal(ErrorCode.Ok, (await witness.CreateAsync("/old/child", [], flags: 1)).Error);
             await witness.EndSessionAsync();
         }
 
@@ -132,11 +131,11 @@ public sealed class DataKeyTests
 
     private static async Task WriteUntilAsync(ServerProcess server, string what, Func<bool> holds)
     {
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await Deadline.UntilAsync(WaitTimeout, what, async () =>
         {
             for (var i = 0; i < 5; i++)
-                Assert.Equal(0, (await client.CallAsync(5, body => body.String("/").Buffer(new byte[2000]).Int(-1))).Error);
+                await client.DoAsync(Ask.SetData("/", new byte[2000]));
             return holds();
         }, () => server.Output);
         await client.EndSessionAsync();

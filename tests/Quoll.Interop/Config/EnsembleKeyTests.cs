@@ -1,5 +1,4 @@
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Serve;
 using Quoll.Interop.Servers;
 using static Quoll.Interop.Config.Observations;
@@ -62,7 +61,7 @@ public sealed class EnsembleKeyTests
         await AssertLastsAsync(5000, async () =>
         {
             // For a new session, the follower hears from the leader.
-            using var client = await WireClient.OpenAsync(follower.Port);
+            using var client = await RawClient.OpenAsync(follower.Port);
             var before = Losses();
             leader.Suspend();
             await follower.UntilAsync("it has lost its leader", () => Losses() > before);

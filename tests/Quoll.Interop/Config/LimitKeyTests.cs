@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Quoll.Interop.Disk;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
 using static Quoll.Interop.Config.Observations;
@@ -14,7 +13,7 @@ public sealed partial class LimitKeyTests : IDisposable
 {
     private const string Weighted = "connection_throttle_weight_enabled=true ";
     private readonly TempDirectory _files = new();
-    private readonly List<WireClient> _clients = [];
+    private readonly List<RawClient> _clients = [];
 
     private string Fault => _files.File("fault");
 
@@ -31,8 +30,8 @@ public sealed partial class LimitKeyTests : IDisposable
     public async Task A_session_gets_a_timeout_within_the_limits(string settings, int shortest, int longest)
     {
         await using var server = await StartAsync(settings.Split(' '));
-        using var hasty = await WireClient.OpenAsync(server.Port, timeout: 1);
-        using var patient = await WireClient.OpenAsync(server.Port, timeout: 1_000_000);
+        using var hasty = await RawClient.OpenAsync(server.Port, timeout: 1);
+        using var patient = await RawClient.OpenAsync(server.Port, timeout: 1_000_000);
 
         Assert.Equal((shortest, longest), (hasty.Timeout, patient.Timeout));
     }
@@ -85,16 +84,15 @@ public sealed partial class LimitKeyTests : IDisposable
     public async Task A_request_and_its_record_have_limits_of_their_own()
     {
         await using var server = await StartAsync("jute.maxbuffer=4096", "jute.maxbuffer.extrasize=1024");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await LogInAsync(client, $"{new string('a', 3000)}:secret");
 
-        Assert.Equal(0, await CreateAsync("/fits", 1500));
-        Assert.Equal((int)ErrorCode.MarshallingError, await CreateAsync("/long-record", 3000));
-        await Assert.ThrowsAsync<IOException>(() => client.CreateAsync("/long-request", new byte[4096]));
+        Assert.Equal(ErrorCode.Ok, await CreateAsync("/fits", 1500));
+        Assert.Equal(ErrorCode.MarshallingError, await CreateAsync("/long-record", 3000));
+        await Assert.ThrowsAsync<EndOfStreamException>(() => client.CreateAsync("/long-request", new byte[4096]));
 
-        async Task<int> CreateAsync(string path, int bytes) =>
-            (await client.CallAsync(1, body => body.String(path).Buffer(new byte[bytes]).Int(1).Int(31).String("auth").String("").Int(0)))
-            .Error;
+        async Task<ErrorCode> CreateAsync(string path, int bytes) =>
+            (await client.CallAsync(Ask.Create(path, new byte[bytes], acl: new AclLine(31, "auth", "")))).Error;
     }
 
     [Fact]
@@ -102,7 +100,7 @@ public sealed partial class LimitKeyTests : IDisposable
     public async Task The_server_stops_reading_requests_at_the_limit()
     {
         await using var server = await StartOnFaultyDiskAsync("globalOutstandingLimit=5");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await File.WriteAllTextAsync(Fault, "sync-hangs");
 
         await CreateAtOnceAsync(client, 50);
@@ -111,7 +109,7 @@ public sealed partial class LimitKeyTests : IDisposable
         Assert.InRange(await OutstandingAsync(server), 5, 6);
         File.Delete(Fault);
         for (var i = 0; i < 50; i++)
-            Assert.Equal(0, (await client.ReadReplyAsync()).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
     }
 
     /// <summary>Each sync takes 150 ms.</summary>
@@ -121,13 +119,13 @@ public sealed partial class LimitKeyTests : IDisposable
     {
         await using var server = await StartOnFaultyDiskAsync(
             "request_throttle_max_requests=1", "throttled_op_wait_time=10", "fsync.warningthresholdms=100");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await File.WriteAllTextAsync(Fault, "sync-slow");
 
         await CreateAtOnceAsync(client, 2);
 
-        Assert.Equal(0, (await client.ReadReplyAsync()).Error);
-        Assert.Equal((int)ErrorCode.ThrottledOp, (await client.ReadReplyAsync()).Error);
+        Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
+        Assert.Equal(ErrorCode.ThrottledOp, (await client.ReadReplyAsync()).Error);
         await server.UntilSaidAsync("syncing the log took");
     }
 
@@ -136,14 +134,14 @@ public sealed partial class LimitKeyTests : IDisposable
     public async Task Without_syncs_a_change_is_confirmed_although_no_sync_would_return()
     {
         await using var server = await StartOnFaultyDiskAsync("forceSync=no");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await File.WriteAllTextAsync(Fault, "sync-hangs");
 
-        Assert.Equal(0, (await client.CreateAsync("/unsynced", [])).Error);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/unsynced", [])).Error);
     }
 
-    private static Task CreateAtOnceAsync(WireClient client, int count) => client.SendAsync(
-        Enumerable.Range(0, count).SelectMany(i => client.Frame(1, body => body.String($"/{i}").Buffer([]).OpenAcl().Int(0))).ToArray());
+    private static Task CreateAtOnceAsync(RawClient client, int count) => client.SendAsync(
+        Enumerable.Range(0, count).SelectMany(i => client.Frame(Ask.Create($"/{i}"))).ToArray());
 
     private static async Task<int> OutstandingAsync(ServerProcess server) =>
         int.Parse(Outstanding().Match(await server.AskAsync("srvr")).Groups[1].Value, CultureInfo.InvariantCulture);
@@ -157,7 +155,7 @@ public sealed partial class LimitKeyTests : IDisposable
     private Task UntilAdmittedAsync(ServerProcess server, int sessions) => Deadline.UntilAsync(
         WaitTimeout, $"{sessions} sessions", async () => await AdmitsAsync(server, resumes: null) && _clients.Count == sessions);
 
-    private async Task<int> CountAdmittedAsync(ServerProcess server, WireClient? resumes)
+    private async Task<int> CountAdmittedAsync(ServerProcess server, RawClient? resumes)
     {
         var count = 0;
         while (count < 30 && await AdmitsAsync(server, resumes))
@@ -165,7 +163,7 @@ public sealed partial class LimitKeyTests : IDisposable
         return count;
     }
 
-    private async Task<bool> AdmitsAsync(ServerProcess server, WireClient? resumes)
+    private async Task<bool> AdmitsAsync(ServerProcess server, RawClient? resumes)
     {
         if (await TryOpenAsync(server, resumes) is not { } client)
             return false;

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Quoll.Client;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Serve;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
@@ -15,7 +14,6 @@ namespace Quoll.Interop.Config;
 public sealed class LoginKeyTests : IDisposable
 {
     private const string Module = "org.apache.zookeeper.server.auth.DigestLoginModule required";
-    private const int Sasl = 102;
     private readonly TempDirectory _files = new();
 
     public void Dispose() => _files.Dispose();
@@ -40,10 +38,10 @@ public sealed class LoginKeyTests : IDisposable
     public async Task A_client_whose_login_failed_may_stay()
     {
         await using var server = await StartAsync(Jaas($$"""Server { {{Module}} user_bob="b"; };"""), "allowSaslFailedClients=true");
-        using var client = await WireClient.OpenAsync(server.Port);
-        await client.CallAsync(Sasl, body => body.Buffer([]));
+        using var client = await RawClient.OpenAsync(server.Port);
+        await client.CallAsync(new Ask(OpCode.Sasl, new Bytes().Buffer([])));
 
-        Assert.Equal(0, (await client.CallAsync(Sasl, body => body.String("username=\"bob\""))).Error);
+        await client.DoAsync(new Ask(OpCode.Sasl, new Bytes().String("username=\"bob\"")));
 
         await server.UntilSaidAsync("failed to log in by sasl");
         Assert.True(await client.ExistsAsync("/"));
@@ -91,9 +89,9 @@ public sealed class LoginKeyTests : IDisposable
     public async Task The_scheme_digest_can_be_turned_off()
     {
         await using var server = await StartAsync("DigestAuthenticationProvider.enabled=false");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
-        Assert.Equal((int)ErrorCode.AuthFailed, await LogInAsync(client, $"super:{ServerProcess.SuperPassword}"));
+        Assert.Equal(ErrorCode.AuthFailed, await LogInAsync(client, $"super:{ServerProcess.SuperPassword}"));
     }
 
     [Fact]
@@ -101,12 +99,12 @@ public sealed class LoginKeyTests : IDisposable
     public async Task Only_clients_with_an_identity_of_the_demanded_scheme_are_served()
     {
         await using var server = await StartAsync("enforce.auth.enabled=true", "enforce.auth.schemes=digest");
-        using var stranger = await WireClient.OpenAsync(server.Port);
-        using var ann = await WireClient.OpenAsync(server.Port);
+        using var stranger = await RawClient.OpenAsync(server.Port);
+        using var ann = await RawClient.OpenAsync(server.Port);
         await LogInAsync(ann, "ann:secret");
 
-        Assert.Equal((int)ErrorCode.SessionClosedRequireSaslAuth, (await stranger.GetAsync("/")).Error);
-        Assert.Equal(0, (await ann.GetAsync("/")).Error);
+        Assert.Equal(ErrorCode.SessionClosedRequireSaslAuth, (await stranger.GetAsync("/")).Error);
+        Assert.Equal(ErrorCode.Ok, (await ann.GetAsync("/")).Error);
     }
 
     [Fact]
@@ -116,15 +114,15 @@ public sealed class LoginKeyTests : IDisposable
         await File.WriteAllLinesAsync(_files.File("secret"), ["at least sixteen characters"]);
         string[] settings = [.. LastingSessions, $"sessionSecretFile={_files.File("secret")}"];
         await using var server = await StartAsync(LastingSessions);
-        using var old = await WireClient.OpenAsync(server.Port);
+        using var old = await RawClient.OpenAsync(server.Port);
 
         await RestartAsync(server, [.. settings, "sessionSecretUse=give"]);
-        using var given = await WireClient.OpenAsync(server.Port, resumes: old);
+        using var given = await RawClient.OpenAsync(server.Port, resumes: old);
         Assert.Equal(old.SessionId, given.SessionId);
 
         await RestartAsync(server, settings);
-        using var refused = await WireClient.OpenAsync(server.Port, resumes: old);
-        using var resumed = await WireClient.OpenAsync(server.Port, resumes: given);
+        using var refused = await RawClient.OpenAsync(server.Port, resumes: old);
+        using var resumed = await RawClient.OpenAsync(server.Port, resumes: given);
         Assert.Equal((0, old.SessionId), (refused.SessionId, resumed.SessionId));
     }
 
@@ -133,7 +131,7 @@ public sealed class LoginKeyTests : IDisposable
     public async Task The_audit_log_can_be_JSON()
     {
         await using var server = await StartAsync("audit.enable=true", "audit.format=json");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await client.CreateAsync("/audited", []);
         await server.StopAsync();
 

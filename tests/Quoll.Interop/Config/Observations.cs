@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Config;
 
@@ -41,11 +41,11 @@ internal static class Observations
     }
 
     /// <summary>Returns null if the server closes the connection instead of answering.</summary>
-    public static async Task<WireClient?> TryOpenAsync(ServerProcess server, WireClient? resumes = null)
+    public static async Task<RawClient?> TryOpenAsync(ServerProcess server, RawClient? resumes = null)
     {
         try
         {
-            return await WireClient.OpenAsync(server.Port, resumes: resumes);
+            return await RawClient.OpenAsync(server.Port, resumes: resumes);
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -54,8 +54,8 @@ internal static class Observations
     }
 
     /// <summary>Returns the error of a login by the scheme <c>digest</c>.</summary>
-    public static async Task<int> LogInAsync(WireClient client, string userAndPassword) =>
-        (await client.CallAsync(100, body => body.Int(0).String("digest").String(userAndPassword))).Error;
+    public static async Task<ErrorCode> LogInAsync(RawClient client, string userAndPassword) =>
+        (await client.CallAsync(Ask.AddAuth("digest", userAndPassword))).Error;
 
     /// <summary>Returns the system's lines about TCP sockets, by the options and the filter of <c>ss</c>.</summary>
     public static async Task<IReadOnlyList<string>> SocketsAsync(string arguments)

@@ -1,6 +1,5 @@
 using System.Net;
 using Quoll.Interop.Admin;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
 using static Quoll.Interop.Config.Observations;
@@ -112,7 +111,7 @@ public sealed class PortKeyTests : IDisposable
         var threads = Environment.ProcessorCount + 2;
         await using var server = await StartAsync(
             "4lw.commands.whitelist=ruok", "clientTcpKeepAlive=true", $"nio.numSelectorThreads={threads}");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
         await UntilKeptAliveAsync($"sport = :{server.Port}");
         await server.UntilAsync($"{threads} threads wait for sockets", () => server.Threads(".NET Sockets") == threads);
@@ -124,7 +123,7 @@ public sealed class PortKeyTests : IDisposable
 
     private static async Task UntilClosedAsync(int port, byte[] said)
     {
-        using var caller = await WireClient.DialAsync(port);
+        using var caller = await RawClient.DialAsync(port);
         await caller.SendInVainAsync(said);
         await caller.ReadToEndAsync();
     }

@@ -4,10 +4,10 @@ using System.Security.Cryptography.X509Certificates;
 using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Security;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Protocol;
 using static Quoll.Interop.Config.Observations;
 
 namespace Quoll.Interop.Config;
@@ -23,7 +23,7 @@ public sealed class RateLimitKeyTests
     public async Task Single_reads_and_pipelines_are_delayed_and_all_succeed(Transport transport)
     {
         await using var server = await transport.StartAsync($"{Rate}=500", "nio.numSelectorThreads=2");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
         await AssertLastsAsync(2_000, async () =>
         {
@@ -39,7 +39,7 @@ public sealed class RateLimitKeyTests
     public async Task The_mode_log_names_the_client_and_delays_nothing()
     {
         await using var server = await StartAsync($"{Rate}=1", "rateLimit.mode=log");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
         await SendReadsAsync(client, 1_000);
 
@@ -51,7 +51,7 @@ public sealed class RateLimitKeyTests
     public async Task Top_and_doctor_report_requests_above_the_limit()
     {
         await using var server = await StartAsync($"{Rate}=1", "rateLimit.mode=log");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         var shell = new QuollShell(server.Address);
         await shell.DoAsync("status");
 
@@ -66,7 +66,7 @@ public sealed class RateLimitKeyTests
     public async Task Top_names_the_limit_as_the_reason_for_waiting()
     {
         await using var server = await StartAsync($"{Rate}=1");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         var shell = new QuollShell(server.Address);
         await shell.DoAsync("status");
 
@@ -119,9 +119,9 @@ public sealed class RateLimitKeyTests
     public async Task A_stop_answers_exactly_the_changes_that_it_has_made(Transport transport)
     {
         await using var server = await transport.StartAsync($"{Rate}=1");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         for (var change = 0; change < 1_000; change++)
-            await client.SendAsync(client.Frame((int)Protocol.OpCode.SetData, body => body.String("/").Int(0).Int(-1)));
+            await client.SendAsync(Ask.SetData("/", []));
         await server.UntilSaidAsync("the server delays its requests");
 
         var stop = server.StopAsync();
@@ -141,8 +141,8 @@ public sealed class RateLimitKeyTests
     public async Task Queued_requests_do_not_keep_the_session_of_a_dead_process_or_machine(Transport transport)
     {
         await using var server = await transport.StartAsync($"{Rate}=1");
-        using var killed = await WireClient.OpenAsync(server.Port, timeout: 3_000);
-        using var cutOff = await WireClient.OpenAsync(server.Port, timeout: 3_000);
+        using var killed = await RawClient.OpenAsync(server.Port, timeout: 3_000);
+        using var cutOff = await RawClient.OpenAsync(server.Port, timeout: 3_000);
         await SendReadsAsync(killed, 1_000);
         await SendReadsAsync(cutOff, 1_000);
         await ReceiveAsync(cutOff, 3);
@@ -155,7 +155,7 @@ public sealed class RateLimitKeyTests
     }
 
     // Attaches a packet filter to the client's socket. Its one instruction is "return 0".
-    private static void DropAllPackets(WireClient client)
+    private static void DropAllPackets(RawClient client)
     {
         const int SocketLevel = 1, AttachFilter = 26, ReturnZero = 6;
         var code = GC.AllocateArray<long>(1, pinned: true);
@@ -165,13 +165,13 @@ public sealed class RateLimitKeyTests
         GC.KeepAlive(code);
     }
 
-    private static Task SendReadsAsync(WireClient client, int count) => client.SendAsync(Enumerable.Range(0, count)
-        .SelectMany(_ => client.Frame((int)Protocol.OpCode.Exists, body => body.String("/").Bool(false))).ToArray());
+    private static Task SendReadsAsync(RawClient client, int count) => client.SendAsync(Enumerable.Range(0, count)
+        .SelectMany(_ => client.Frame(Ask.Exists("/"))).ToArray());
 
-    private static async Task ReceiveAsync(WireClient client, int count)
+    private static async Task ReceiveAsync(RawClient client, int count)
     {
         for (var reply = 0; reply < count; reply++)
-            Assert.Equal(0, (await client.ReadReplyAsync()).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
     }
 
     private static ValueTask<ZooKeeperClient> ConnectAsync(int port, string key) =>

@@ -3,7 +3,6 @@ using Quoll.Client;
 using Quoll.Interop.Admin;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Protocol;
@@ -24,7 +23,7 @@ public sealed class ReloadTests : IDisposable
     public async Task Limits_and_the_whitelist_change_while_clients_stay_connected()
     {
         await using var server = await StartAsync(["4lw.commands.whitelist=srvr", .. LastingSessions]);
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
         var said = await ReloadAsync(server, "4lw.commands.whitelist=conf", "minSessionTimeout=444444", "tickTime=9");
 
@@ -36,11 +35,11 @@ public sealed class ReloadTests : IDisposable
         ];
         Assert.Equal(expected, said);
         Assert.Matches("tickTime=500\n.*\nminSessionTimeout=444444\n", await server.AskAsync("conf"));
-        using var later = await WireClient.OpenAsync(server.Port);
+        using var later = await RawClient.OpenAsync(server.Port);
         Assert.Equal(444_444, later.Timeout);
         Assert.Contains(expected[^1], await ReloadAsync(server, "maxClientCnxns=1", "treeSizeLimitInKb=50"));
         Assert.Null(await TryOpenAsync(server));
-        Assert.Equal((int)ErrorCode.SystemError, (await client.CreateAsync("/a", new byte[100_000])).Error);
+        Assert.Equal(ErrorCode.SystemError, (await client.CreateAsync("/a", new byte[100_000])).Error);
         Assert.Empty(Directory.GetFiles(server.VersionDirectory, "quoll.reload*"));
     }
 
@@ -85,7 +84,7 @@ public sealed class ReloadTests : IDisposable
         server.HangUp();
 
         await server.UntilSaidAsync("changed: logLevel: Critical -> Debug");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await server.UntilSaidAsync($"session 0x{client.SessionId:x} created");
     }
 
@@ -119,7 +118,7 @@ public sealed class ReloadTests : IDisposable
         await using var server = await StartAsync(
             [Jaas("secret"), "admin.enableServer=true", $"admin.serverPort={port}", .. LastingSessions]);
         using var web = new WebCaller(port);
-        using var super = await WireClient.OpenAsync(server.Port);
+        using var super = await RawClient.OpenAsync(server.Port);
         await LogInAsync(super, "super:secret");
         await using var ann = await ConnectAsync(server, "ann", "secret");
         await using var bob = await ConnectAsync(server, "bob", "secret");
@@ -149,7 +148,7 @@ public sealed class ReloadTests : IDisposable
     public async Task Purging_begins_when_a_reload_turns_it_on()
     {
         await using var server = await StartAsync("autopurge.purgeInterval=0", "snapCount=2");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
         await Deadline.UntilAsync(WaitTimeout, "eight snapshots", async () =>
             (await client.CreateAsync("/n", [], flags: 2)).Error == 0 && Snapshots() >= 8);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Crash;
 
@@ -9,7 +10,7 @@ internal static class CrashAudit
     public static async Task RunAsync(IPEndPoint at, RawSession session, Ledger ledger)
     {
         // Another server of the ensemble may have acknowledged the writes.
-        Assert.Equal(0, (await session.SyncAsync()).Error);
+        Assert.Equal(ErrorCode.Ok, (await session.SyncAsync()).Error);
 
         // Must come first, before a session can expire.
         await CheckEphemeralsAsync(at, session, ledger);
@@ -34,7 +35,7 @@ internal static class CrashAudit
             Assert.Equal(owner.Id, back.Id);
             ledger.ExpectDeletion(path);
             var closed = await back.CloseAsync();
-            Assert.Equal(0, closed.Error);
+            Assert.Equal(ErrorCode.Ok, closed.Error);
             ledger.NoteDeleted(path, closed.Zxid);
         }
 
@@ -44,7 +45,7 @@ internal static class CrashAudit
     private static async Task CheckZxidsGoOnAsync(RawSession session, Ledger ledger)
     {
         var reply = await session.SetAsync("/crash", "back", -1);
-        Assert.Equal(0, reply.Error);
+        Assert.Equal(ErrorCode.Ok, reply.Error);
         Assert.True(reply.Zxid > ledger.HighestZxid, $"zxid {reply.Zxid:x} after {ledger.HighestZxid:x} was acknowledged");
         var crash = await session.GetAsync("/crash");
         Assert.Equal(reply.Zxid, crash!.ModifiedAt);

@@ -1,4 +1,5 @@
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Crash;
 
@@ -26,7 +27,7 @@ internal sealed class CrashLoad : IAsyncDisposable
         foreach (var path in parents.Concat(Enumerable.Range(0, loaders).Select(Loader.CounterPath)))
         {
             var reply = await session.CreateAsync(path, "0");
-            Assert.Equal(0, reply.Error);
+            Assert.Equal(ErrorCode.Ok, reply.Error);
             ledger.NoteCreated(path, reply.Zxid);
         }
     }
@@ -105,7 +106,7 @@ internal sealed class CrashLoad : IAsyncDisposable
         var at = _servers[number % _servers.Count].EndPoint;
         var session = await RawSession.OpenAsync(at);
         _sessions.Add(session);
-        Assert.Equal(0, (await session.SyncAsync()).Error);
+        Assert.Equal(ErrorCode.Ok, (await session.SyncAsync()).Error);
         var counter = Loader.CounterPath(number);
         var counted = (await session.GetAsync(counter))!.Version;
         await StayAsync(session, $"{Loader.Ephemerals}/stays-{name}");
@@ -119,7 +120,7 @@ internal sealed class CrashLoad : IAsyncDisposable
     private async Task StayAsync(RawSession session, string path)
     {
         var reply = await session.CreateAsync(path, path, flags: 1);
-        Assert.Equal(0, reply.Error);
+        Assert.Equal(ErrorCode.Ok, reply.Error);
         _ledger.NoteEphemeral(path, session, reply.Zxid);
     }
 }

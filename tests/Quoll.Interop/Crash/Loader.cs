@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Crash;
 
@@ -13,7 +14,6 @@ internal sealed record LoaderTask(string Name, string Counter, int Value, string
 /// <summary>A connection that writes until the server dies, at full speed unless the ledger is far ahead.</summary>
 internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, LoaderTask task, SessionWaitTimeout? timeout = null)
 {
-    private const int BadVersion = -103;
     public const string Singles = "/crash/singles";
     public const string Sequential = "/crash/sequential";
     public const string Pairs = "/crash/pairs";
@@ -94,7 +94,7 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
     private async Task CreateSequentialAsync(string data, bool deletesIt)
     {
         var reply = await DoAsync(Sequential, () => session.CreateAsync($"{Sequential}/n-", data, flags: 2));
-        var path = new JuteParser(reply.Body.Span).String();
+        var path = reply.Read().String();
         ledger.NoteSequential(path, reply.Zxid);
         if (deletesIt)
             await DeleteAsync(path);
@@ -112,7 +112,7 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
         var reply = await DoAsync(one, () => session.CreateBothAsync(one, other));
 
         // A failed multi has no error in its header, but in its results: their type is -1, and 1 for a successful create.
-        Assert.Equal(1, new JuteParser(reply.Body.Span).Int());
+        Assert.Equal(1, reply.Read().Int());
         ledger.NotePair(one, other, reply.Zxid);
     }
 
@@ -142,7 +142,7 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
         var before = ledger.HighestZxid;
         var next = state.Version + 1;
         var reply = await session.SetAsync(shared, next.ToString(CultureInfo.InvariantCulture), state.Version);
-        if (reply.Error == BadVersion)
+        if (reply.Error == ErrorCode.BadVersion)
             return;
         AssertDone(reply, shared, before);
         ledger.NoteCounter(shared, next, reply.Zxid);

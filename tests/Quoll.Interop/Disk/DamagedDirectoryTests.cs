@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Serve;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Disk;
 
@@ -174,7 +174,7 @@ public sealed class DamagedDirectoryTests
     }
 
     private static async Task CreateAsync(RawSession session, string path) =>
-        Assert.Equal(0, (await session.CreateAsync(path, "some data")).Error);
+        Assert.Equal(ErrorCode.Ok, (await session.CreateAsync(path, "some data")).Error);
 
     private static string NewestOf(ServerProcess server, string pattern) =>
         Directory.GetFiles(server.VersionDirectory, pattern).MaxBy(ZxidOf)!;

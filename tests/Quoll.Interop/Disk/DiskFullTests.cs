@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Disk;
 
@@ -9,7 +9,6 @@ namespace Quoll.Interop.Disk;
 [Trait("server", "Quoll")]
 public sealed class DiskFullTests
 {
-    private const int SystemError = -1;
     private const int ShortTimeoutMs = 2000;
     private const int DataLength = 25_000;
 
@@ -35,7 +34,7 @@ public sealed class DiskFullTests
         await CheckWhileFullAsync(server, disk, session, brief, there);
 
         // A client must be able to close its session even if the disk is full.
-        Assert.Equal(0, (await leaving.CloseAsync()).Error);
+        Assert.Equal(ErrorCode.Ok, (await leaving.CloseAsync()).Error);
         Assert.Null(await session.GetAsync("/leaving"));
 
         // Sessions do not expire while the disk is full. As soon as there is space, silent ones do.
@@ -72,7 +71,8 @@ public sealed class DiskFullTests
         using var back = await RawSession.ResumeAsync(server.Port, session);
         Assert.NotNull(await back.GetAsync("/kept"));
         await Deadline.UntilAsync(
-            WaitTimeout, "changes are refused", async () => (await back.SetAsync("/kept", "no", -1)).Error == SystemError,
+            WaitTimeout, "changes are refused",
+            async () => (await back.SetAsync("/kept", "no", -1)).Error == ErrorCode.SystemError,
             () => server.Output);
         await Assert.ThrowsAnyAsync<IOException>(() => RawSession.OpenAsync(server.Port));
 
@@ -108,7 +108,7 @@ public sealed class DiskFullTests
             disk.GiveRoom();
             var all = Task.WhenAll(writes.Select(write => write.Reply));
             var replies = await all.WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
-            Assert.All(replies, reply => Assert.True(reply.Error is 0 or SystemError));
+            Assert.All(replies, reply => Assert.True(reply.Error is 0 or ErrorCode.SystemError));
             await UntilSaidAsync(server, "has space again");
             server.Kill();
             await server.StartAsync();
@@ -132,9 +132,9 @@ public sealed class DiskFullTests
             Assert.True(clock.Elapsed < WaitTimeout, $"the server still accepts changes after {count}\n{server.Output}");
             var reply = await session.CreateAsync($"/full/{count}", data);
             Assert.NotNull(await brief.GetAsync("/brief"));
-            if (reply.Error == SystemError)
+            if (reply.Error == ErrorCode.SystemError)
                 return;
-            Assert.Equal(0, reply.Error);
+            Assert.Equal(ErrorCode.Ok, reply.Error);
             there.Add(count.ToString(CultureInfo.InvariantCulture));
         }
     }
@@ -150,9 +150,9 @@ public sealed class DiskFullTests
         }
 
         Assert.Equal(DataLength, (await session.GetAsync($"/full/{there[^1]}"))!.Data.Length);
-        Assert.Equal(SystemError, (await session.CreateAsync("/full/refused", "x")).Error);
-        Assert.Equal(SystemError, (await session.SetAsync("/full", "x", -1)).Error);
-        Assert.Equal(SystemError, (await session.DeleteAsync($"/full/{there[0]}")).Error);
+        Assert.Equal(ErrorCode.SystemError, (await session.CreateAsync("/full/refused", "x")).Error);
+        Assert.Equal(ErrorCode.SystemError, (await session.SetAsync("/full", "x", -1)).Error);
+        Assert.Equal(ErrorCode.SystemError, (await session.DeleteAsync($"/full/{there[0]}")).Error);
         await Assert.ThrowsAnyAsync<IOException>(() => RawSession.OpenAsync(server.Port));
         Assert.Contains("Mode: standalone", await server.AskAsync("srvr"), StringComparison.Ordinal);
 
@@ -189,5 +189,5 @@ public sealed class DiskFullTests
         () => server.Output);
 
     private static async Task CreateAsync(RawSession session, string path, int flags) =>
-        Assert.Equal(0, (await session.CreateAsync(path, "x", flags)).Error);
+        Assert.Equal(ErrorCode.Ok, (await session.CreateAsync(path, "x", flags)).Error);
 }

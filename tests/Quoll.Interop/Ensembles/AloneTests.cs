@@ -1,6 +1,6 @@
 using Quoll.Interop.Clients;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -32,7 +32,7 @@ public sealed class AloneTests
         {
             var left = ensemble.Servers[0];
             using (var session = await RawSession.OpenAsync(left.EndPoint))
-                Assert.Equal(0, (await session.CreateAsync("/kept", "kept")).Error);
+                Assert.Equal(ErrorCode.Ok, (await session.CreateAsync("/kept", "kept")).Error);
             ensemble.Servers[1].Kill();
             ensemble.Servers[2].Kill();
             await Deadline.UntilAsync(WaitTimeout, "it is read-only", async () => await AskAsync(left, "isro") == "ro", () => left.Output);
@@ -46,7 +46,7 @@ public sealed class AloneTests
             await ensemble.AgreeAsync();
             Assert.Equal("rw", await left.AskAsync("isro"));
             using var writer = await RawSession.OpenAsync(left.EndPoint);
-            Assert.Equal(0, (await writer.SetAsync("/kept", "changed", 0)).Error);
+            Assert.Equal(ErrorCode.Ok, (await writer.SetAsync("/kept", "changed", 0)).Error);
         });
     }
 
@@ -69,19 +69,19 @@ public sealed class AloneTests
             {
                 var path = $"/{ensemble.NumberOf(server)}";
                 using var session = await RawSession.OpenAsync(server.EndPoint);
-                Assert.Equal(0, (await session.CreateAsync(path, "")).Error);
+                Assert.Equal(ErrorCode.Ok, (await session.CreateAsync(path, "")).Error);
                 Assert.Equal((1, 0), await SessionsAsync(server));
-                Assert.Equal(0, (await session.CreateAsync($"{path}/mine", "", Ephemeral)).Error);
+                Assert.Equal(ErrorCode.Ok, (await session.CreateAsync($"{path}/mine", "", Ephemeral)).Error);
                 Assert.Equal((0, 1), await SessionsAsync(server));
                 foreach (var other in ensemble.Servers)
                 {
                     using var reader = await RawSession.OpenAsync(other.EndPoint);
-                    Assert.Equal(0, (await reader.SyncAsync()).Error);
+                    Assert.Equal(ErrorCode.Ok, (await reader.SyncAsync()).Error);
                     Assert.NotNull(await reader.GetAsync($"{path}/mine"));
-                    Assert.Equal(0, (await reader.CloseAsync()).Error);
+                    Assert.Equal(ErrorCode.Ok, (await reader.CloseAsync()).Error);
                 }
 
-                Assert.Equal(0, (await session.CloseAsync()).Error);
+                Assert.Equal(ErrorCode.Ok, (await session.CloseAsync()).Error);
             }
 
             await ensemble.AssertAllTheSameAsync();

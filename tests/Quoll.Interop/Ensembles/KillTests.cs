@@ -1,6 +1,6 @@
 using Quoll.Interop.Config;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -81,7 +81,7 @@ public sealed class KillTests
             var old = await ensemble.LeaderAsync();
             var others = ensemble.Servers.Where(server => server != old).ToList();
             using var before = await RawSession.OpenAsync(old.EndPoint);
-            Assert.Equal(0, (await before.CreateAsync("/before", "0")).Error);
+            Assert.Equal(ErrorCode.Ok, (await before.CreateAsync("/before", "0")).Error);
             old.Suspend();
 
             // These wait in its socket when it continues: a create, a write that requires an outdated version, and an unconditional write.
@@ -89,7 +89,7 @@ public sealed class KillTests
                 [before.CreateAsync("/stale", ""), before.SetAsync("/before", "stale", 0), before.SetAsync("/before", "stale", -1)];
             await ensemble.AgreeAsync(others);
             using (var session = await RawSession.OpenAsync(others[0].EndPoint))
-                Assert.Equal(0, (await session.SetAsync("/before", "newer", 0)).Error);
+                Assert.Equal(ErrorCode.Ok, (await session.SetAsync("/before", "newer", 0)).Error);
             await load.UntilAcknowledgedAsync(Writes);
             old.Resume();
 
@@ -98,7 +98,7 @@ public sealed class KillTests
             await ensemble.AgreeAsync();
             await load.UntilAcknowledgedAsync(Writes);
             using var after = await RawSession.OpenAsync(old.EndPoint);
-            Assert.Equal(0, (await after.SyncAsync()).Error);
+            Assert.Equal(ErrorCode.Ok, (await after.SyncAsync()).Error);
             Assert.Equal(("newer", 1), await after.GetAsync("/before") is { } state ? (state.Data, state.Version) : default);
             Assert.Null(await after.GetAsync("/stale"));
             await load.FinishAsync();
@@ -108,26 +108,25 @@ public sealed class KillTests
     [Fact]
     public async Task A_suspended_leader_that_keeps_its_connections_answers_only_through_its_successor()
     {
-        const int BadVersion = -103;
         await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3, "maxSessionTimeout=600000"));
         var old = await ensemble.LeaderAsync();
         var others = ensemble.Servers.Where(server => server != old).ToList();
         using var before = await RawSession.OpenAsync(old.Port, 600_000);
         using var mortal = await RawSession.OpenAsync(old.Port, 5_000);
-        Assert.Equal(0, (await mortal.CreateAsync("/mortal", "", flags: 1)).Error);
-        Assert.Equal(0, (await before.CreateAsync("/a", "0")).Error);
+        Assert.Equal(ErrorCode.Ok, (await mortal.CreateAsync("/mortal", "", flags: 1)).Error);
+        Assert.Equal(ErrorCode.Ok, (await before.CreateAsync("/a", "0")).Error);
         old.Suspend();
         var stale = before.SetAsync("/a", "stale", 0);
         await ensemble.AgreeAsync(others);
         using var session = await RawSession.OpenAsync(others[0].EndPoint);
-        Assert.Equal(0, (await session.SetAsync("/a", "newer", 0)).Error);
+        Assert.Equal(ErrorCode.Ok, (await session.SetAsync("/a", "newer", 0)).Error);
 
         // No session expires within the old leader's lease. After it, that server holds requests and logs nothing.
         await Deadline.UntilAsync(
             Observations.WaitTimeout, "the session expires", async () => await session.GetAsync("/mortal") is null);
         old.Resume();
 
-        await ensemble.ExplainAsync(async () => Assert.Equal(BadVersion, (await stale).Error));
+        await ensemble.ExplainAsync(async () => Assert.Equal(ErrorCode.BadVersion, (await stale).Error));
         await ensemble.AgreeAsync();
         using var after = await RawSession.OpenAsync(old.EndPoint);
         Assert.Equal("newer", (await after.GetAsync("/a"))?.Data);

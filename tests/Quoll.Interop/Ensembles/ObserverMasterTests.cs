@@ -1,5 +1,5 @@
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -35,13 +35,13 @@ public sealed class ObserverMasterTests
             await using var load = await RoamingLoad.BeginAsync(ensemble, Clients);
             await load.UntilAcknowledgedAsync(Writes);
             using var session = await RawSession.OpenAsync(observer.EndPoint);
-            Assert.Equal(0, (await session.CreateAsync("/mine", "", flags: 1)).Error);
-            Assert.Equal(0, (await session.SyncAsync()).Error);
+            Assert.Equal(ErrorCode.Ok, (await session.CreateAsync("/mine", "", flags: 1)).Error);
+            Assert.Equal(ErrorCode.Ok, (await session.SyncAsync()).Error);
             using var there = await MoveAsync(session, ensemble.Servers[0]);
-            Assert.Equal(0, (await there.SetAsync("/mine", "there", -1)).Error);
+            Assert.Equal(ErrorCode.Ok, (await there.SetAsync("/mine", "there", -1)).Error);
             using var here = await MoveAsync(there, observer);
             Assert.Equal("there", (await here.GetAsync("/mine"))!.Data);
-            Assert.Equal(0, (await here.CloseAsync()).Error);
+            Assert.Equal(ErrorCode.Ok, (await here.CloseAsync()).Error);
 
             var lost = await ensemble.MasterOfAsync(observer);
             Assert.Contains(lost, ensemble.Servers.Take(3).Where(server => server != leader));

@@ -1,7 +1,3 @@
-using System.Net.Sockets;
-using Quoll.Interop.Crash;
-using Quoll.Interop.Faults;
-
 namespace Quoll.Interop.Ensembles;
 
 /// <summary>Messages between servers, built independently of the server's codec.</summary>
@@ -11,24 +7,23 @@ internal static class PeerWords
     public const int FollowerInfo = 11;
     public const int LeaderInfo = 17;
     public const int AckEpoch = 18;
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     public static byte[] Packet(int type, long zxid, byte[] data) =>
-        new JuteBuilder().Int(type).Long(zxid).Buffer(data).Int(-1).ToPayload();
+        new Bytes().Int(type).Long(zxid).Buffer(data).Int(-1).ToArray();
 
     public static byte[] Introduction(long server, long acceptedEpoch) =>
-        Packet(FollowerInfo, acceptedEpoch << 32, new JuteBuilder().Long(server).Int(0x10000).Long(0).ToPayload());
+        Packet(FollowerInfo, acceptedEpoch << 32, new Bytes().Long(server).Int(0x10000).Long(0).ToArray());
 
     /// <summary>A learner's promise to follow an epoch, with the last zxid and the epoch of its history.</summary>
     public static byte[] Promise(long lastZxid, int currentEpoch) =>
-        Packet(AckEpoch, lastZxid, new JuteBuilder().Int(currentEpoch).ToPayload());
+        Packet(AckEpoch, lastZxid, new Bytes().Int(currentEpoch).ToArray());
 
     /// <summary>The first message on an election port.</summary>
     public static byte[] Greeting(long server) => Greeting(server, "127.0.0.1:3888");
 
     /// <summary>The same with another address at which the sender wants to be called back.</summary>
     public static byte[] Greeting(long server, string address) =>
-        new JuteBuilder().Long(-65536).Long(server).String(address).ToPayload();
+        new Bytes().Long(-65536).Long(server).String(address).ToArray();
 
     /// <summary>
     /// The handshake at the start of what a learner has said: its introduction, its promise, and that it is in sync. After that come
@@ -36,7 +31,7 @@ internal static class PeerWords
     /// </summary>
     public static byte[] HandshakeOf(byte[] said)
     {
-        var parser = new JuteParser(said);
+        var parser = new BytesReader(said);
         int type;
         do
         {
@@ -46,23 +41,15 @@ internal static class PeerWords
             Assert.Equal(-1, parser.Int());
         }
         while (type != Ack);
-        return said[..^parser.Rest];
+        return said[..^parser.Left];
     }
 
     /// <summary>Reads the leader's epoch.</summary>
-    public static async Task<long> ReadEpochAsync(WireClient leader)
+    public static async Task<long> ReadEpochAsync(RawClient leader)
     {
-        using var timeout = new CancellationTokenSource(WaitTimeout);
-        var packet = new byte[4 + 8 + 4 + 4 + 4];
-        await using var stream = new NetworkStream(leader.Socket);
-        await stream.ReadExactlyAsync(packet, timeout.Token);
-        return Epoch(packet);
-
-        static long Epoch(byte[] packet)
-        {
-            var parser = new JuteParser(packet);
-            Assert.Equal(LeaderInfo, parser.Int());
-            return parser.Long() >> 32;
-        }
+        var bytes = await leader.ReadBytesAsync(4 + 8 + 4 + 4 + 4) ?? throw new EndOfStreamException();
+        var packet = new BytesReader(bytes);
+        Assert.Equal(LeaderInfo, packet.Int());
+        return packet.Long() >> 32;
     }
 }

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Quoll.Client;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using static Quoll.Interop.Ensembles.MachineSet;
@@ -23,7 +22,7 @@ public sealed class RestartTests
         await using var ensemble = await EnsembleRun.StartAsync(
             new EnsemblePlan(kind, kind, kind) { Settings = [setting] });
         var leader = await ensemble.LeaderAsync();
-        using var client = await WireClient.OpenAsync(ensemble.Servers.First(server => server != leader).Port);
+        using var client = await RawClient.OpenAsync(ensemble.Servers.First(server => server != leader).Port);
 
         leader.Kill();
         await ensemble.AgreeAsync();
@@ -44,10 +43,10 @@ public sealed class RestartTests
         await using var ensemble = await EnsembleRun.StartAsync(
             new EnsemblePlan(kind, kind, kind) { Settings = [setting, "syncLimit=100"], Environment = _ => faults });
         var leader = await ensemble.LeaderAsync();
-        using var first = await WireClient.OpenAsync(leader.Port);
+        using var first = await RawClient.OpenAsync(leader.Port);
         await File.WriteAllTextAsync(trigger, "sync-hangs", Stop);
 
-        var resuming = WireClient.OpenAsync(leader.Port, resumes: first);
+        var resuming = RawClient.OpenAsync(leader.Port, resumes: first);
         await (waits ? leader.UntilSaidAsync($"the disk of {leader.VersionDirectory} hangs") : resuming);
 
         Assert.Equal(waits, !resuming.IsCompleted);
@@ -95,10 +94,10 @@ public sealed class RestartTests
         var (apache, shell) = (ensemble.Servers[0], new QuollShell(ensemble.Addresses));
         await ensemble.ExplainAsync(async () =>
         {
-            using var first = await WireClient.OpenAsync(ensemble.Servers[2].Port);
-            using var second = await WireClient.OpenAsync(apache.Port, resumes: first);
+            using var first = await RawClient.OpenAsync(ensemble.Servers[2].Port);
+            using var second = await RawClient.OpenAsync(apache.Port, resumes: first);
             Assert.True(await WorksAsync(second));
-            using var third = await WireClient.OpenAsync(ensemble.Servers[1].Port, resumes: second);
+            using var third = await RawClient.OpenAsync(ensemble.Servers[1].Port, resumes: second);
 
             var (code, printed) = await shell.RunAsync(["leader", "1", .. Super]);
             Assert.Equal(1, code);
@@ -118,13 +117,13 @@ public sealed class RestartTests
         var admin = LoopbackPorts.Free();
         await using var server = await StartWithAdminAsync(admin);
         using var http = new HttpClient();
-        using var client = await WireClient.OpenAsync(server.Port);
-        await client.PingAsync();
+        using var client = await RawClient.OpenAsync(server.Port);
+        await client.CallAsync(Ask.Ping);
 
         var stopping = server.StopAsync();
         Assert.Equal(-2, (await client.ReadReplyAsync()).Zxid);
         Assert.Null(await client.ReadFrameAsync());
-        await client.SendAsync(client.Frame(1, body => body.String("/late").Buffer([]).OpenAcl().Int(0)));
+        await client.SendAsync(Ask.Create("/late"));
         var readiness = await TryGetAsync(http, $"http://127.0.0.1:{admin}/readyz");
         client.Dispose();
 
@@ -206,8 +205,8 @@ public sealed class RestartTests
     {
         await using var ensemble = await EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]);
         var full = ensemble.Servers[0];
-        using var first = await WireClient.OpenAsync(full.Port);
-        using var second = await WireClient.OpenAsync(full.Port);
+        using var first = await RawClient.OpenAsync(full.Port);
+        using var second = await RawClient.OpenAsync(full.Port);
         var twice = new QuollShell($"{full.Address},localhost:{full.Port}");
         Assert.Equal(2, (await twice.RunAsync(["balance", .. Super])).Code);
 
@@ -225,8 +224,8 @@ public sealed class RestartTests
     {
         var admin = LoopbackPorts.Free();
         await using var server = await StartWithAdminAsync(admin);
-        using var first = await WireClient.OpenAsync(server.Port);
-        using var second = await WireClient.OpenAsync(server.Port);
+        using var first = await RawClient.OpenAsync(server.Port);
+        using var second = await RawClient.OpenAsync(server.Port);
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await ShedAsync(admin, """{"percentage": 100}""", null)).Status);
         foreach (var wrong in (string[])["", "{", "[]", "{}", """{"percentage": 101}""", """{"percentage": "all"}"""])
@@ -245,12 +244,12 @@ public sealed class RestartTests
         return server;
     }
 
-    private static async Task<bool> WorksAsync(WireClient client)
+    private static async Task<bool> WorksAsync(RawClient client)
     {
-        await client.SendInVainAsync(client.Frame(5, body => body.String("/").Buffer([]).Int(-1)));
+        await client.SendInVainAsync(client.Frame(Ask.SetData("/", [])));
         while (await client.ReadFrameAsync() is { } frame)
         {
-            if (new Crash.JuteParser(frame).Int() > 0)
+            if (new BytesReader(frame).Int() > 0)
                 return true;
         }
 

@@ -1,13 +1,13 @@
 using System.Globalization;
 using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Ensembles;
 
 /// <summary>A client that writes to an ensemble. If its server is gone or silent, it resumes its session at another one.</summary>
 internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger, int number, Random random)
 {
-    private const int NodeExists = -110;
     private const int Attempts = 200;
     private static readonly SessionWaitTimeout WaitTimeout = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2.5));
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -116,7 +116,7 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
     {
         var reply = await _session!.CreateAsync(_ephemeral, _ephemeral, flags: 1);
         RawSession.ThrowIfGone(reply);
-        Assert.True(reply.Error is 0 or NodeExists, $"{_ephemeral}: error {reply.Error}");
+        Assert.True(reply.Error is 0 or ErrorCode.NodeExists, $"{_ephemeral}: error {reply.Error}");
         var zxid = reply.Error == 0 ? reply.Zxid : (await _session.GetAsync(_ephemeral))!.CreatedAt;
         ledger.NoteEphemeral(_ephemeral, _session, zxid);
         _ephemeralIsKnown = true;
@@ -134,6 +134,6 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
     private static void Done(Reply reply)
     {
         RawSession.ThrowIfGone(reply);
-        Assert.Equal(0, reply.Error);
+        Assert.Equal(ErrorCode.Ok, reply.Error);
     }
 }

@@ -1,5 +1,6 @@
 using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -55,7 +56,7 @@ internal sealed class RoamingLoad : IAsyncDisposable
         foreach (var server in _ensemble.Servers)
         {
             using var session = await RawSession.OpenAsync(server.EndPoint);
-            Assert.Equal(0, (await session.SyncAsync()).Error);
+            Assert.Equal(ErrorCode.Ok, (await session.SyncAsync()).Error);
 
             // Includes the ephemerals of sessions that expired while no client used them.
             await Deadline.UntilAsync(

@@ -1,6 +1,6 @@
 using Quoll.Interop.Clients;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -45,7 +45,8 @@ public sealed class SlowTests
             using (var session = await RawSession.OpenAsync(leader.EndPoint))
             {
                 for (var number = 0; number < 6; number++)
-                    Assert.Equal(0, (await session.CreateAsync($"/large-{number}", new string('x', Large))).Error);
+                    Assert.Equal(
+                        ErrorCode.Ok, (await session.CreateAsync($"/large-{number}", new string('x', Large))).Error);
             }
 
             relays.BytesPerSecond = 1_000_000;

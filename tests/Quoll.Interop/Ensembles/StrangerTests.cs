@@ -1,8 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Quoll.Interop.Crash;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Ensembles;
@@ -33,14 +31,14 @@ public sealed class StrangerTests
             (PeerWords.Packet(99, 0, []), NotRead),
             (PeerWords.Packet(PeerWords.Ack, 1L << 32, []), NotRead),
             (PeerWords.Packet(PeerWords.FollowerInfo, 0, [1, 2, 3]), "its first packet can't be read"),
-            (new JuteBuilder().Int(PeerWords.FollowerInfo).Long(0).Raw(HugeLength).ToPayload(), "a packet with 2147483647 bytes"),
-            (new JuteBuilder().Int(PeerWords.FollowerInfo).Long(0).Int(-2).ToPayload(), "a packet with -2 bytes"),
+            (new Bytes().Int(PeerWords.FollowerInfo).Long(0).Raw(HugeLength).ToArray(), "a packet with 2147483647 bytes"),
+            (new Bytes().Int(PeerWords.FollowerInfo).Long(0).Int(-2).ToArray(), "a packet with -2 bytes"),
             (PeerWords.Introduction(1, 0)[..20], "it sent no packet in time"),
             ([], "it sent no packet in time"),
         ];
         foreach (var (said, why) in all)
         {
-            using var stranger = await WireClient.DialAsync(ensemble.QuorumPort(leader).Port);
+            using var stranger = await RawClient.DialAsync(ensemble.QuorumPort(leader).Port);
             await stranger.SendInVainAsync(said);
             await stranger.ReadToEndAsync();
             await UntilSaidOfAsync(leader, stranger, why);
@@ -54,7 +52,7 @@ public sealed class StrangerTests
         (byte[] Said, string Why)[] all =
         [
             (Noise(), "its first bytes are not those of a ZooKeeper server"),
-            (new JuteBuilder().Long(-65536).Long(9).Raw(HugeLength).ToPayload(), "its first bytes are not those of a ZooKeeper server"),
+            (new Bytes().Long(-65536).Long(9).Raw(HugeLength).ToArray(), "its first bytes are not those of a ZooKeeper server"),
             (Question, "sent a message of"),
             ([.. PeerWords.Greeting(9), .. HugeLength], "server 9 sent a message of 2147483647 bytes"),
             (PeerWords.Greeting(9)[..12], "it did not send an initial message in time"),
@@ -64,7 +62,7 @@ public sealed class StrangerTests
         {
             foreach (var (said, why) in all)
             {
-                using var stranger = await WireClient.DialAsync(ensemble.ElectionPort(server).Port);
+                using var stranger = await RawClient.DialAsync(ensemble.ElectionPort(server).Port);
                 await stranger.SendInVainAsync(said);
                 await stranger.ReadToEndAsync();
                 await UntilSaidOfAsync(server, stranger, why);
@@ -93,12 +91,12 @@ public sealed class StrangerTests
         }
 
         // Until the server has noticed that those connections are closed, it refuses some of these before it reads their numbers.
-        var servers = new List<WireClient>();
+        var servers = new List<RawClient>();
         await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "it refuses the 65th server that is not in the list", async () =>
         {
             for (var i = 0; i < 10; i++)
             {
-                servers.Add(await WireClient.DialAsync(ensemble.ElectionPort(leader).Port));
+                servers.Add(await RawClient.DialAsync(ensemble.ElectionPort(leader).Port));
                 await servers[^1].SendInVainAsync(PeerWords.Greeting(100 + servers.Count));
             }
 
@@ -135,11 +133,11 @@ public sealed class StrangerTests
         await UntilSaidOfAsync(leader, fourth, $"server {connected} says that it has promised epoch {int.MaxValue}");
 
         // On the election port: this server's own id, and that of a connected server.
-        using var fifth = await WireClient.DialAsync(ensemble.ElectionPort(leader).Port);
+        using var fifth = await RawClient.DialAsync(ensemble.ElectionPort(leader).Port);
         await fifth.SendAsync(PeerWords.Greeting(own));
         await fifth.ReadToEndAsync();
         await UntilSaidOfAsync(leader, fifth, $"it says it is server {own}, which is this one");
-        using var sixth = await WireClient.DialAsync(ensemble.ElectionPort(ensemble.Servers[0]).Port);
+        using var sixth = await RawClient.DialAsync(ensemble.ElectionPort(ensemble.Servers[0]).Port);
         await sixth.SendAsync(PeerWords.Greeting(3));
         await ensemble.Servers[0].UntilSaidAsync("server 3 has connected for elections again, from");
         await ensemble.AgreeAsync();
@@ -183,19 +181,19 @@ public sealed class StrangerTests
         });
     }
 
-    private static async Task<WireClient> DialAsync(EnsembleRun ensemble, ServerProcess server, byte[] said)
+    private static async Task<RawClient> DialAsync(EnsembleRun ensemble, ServerProcess server, byte[] said)
     {
-        var client = await WireClient.DialAsync(ensemble.QuorumPort(server).Port);
+        var client = await RawClient.DialAsync(ensemble.QuorumPort(server).Port);
         await client.SendAsync(said);
         return client;
     }
 
     // A refused connection may fail before it is established.
-    private static async Task<WireClient?> TryDialAsync(int port)
+    private static async Task<RawClient?> TryDialAsync(int port)
     {
         try
         {
-            return await WireClient.DialAsync(port);
+            return await RawClient.DialAsync(port);
         }
         catch (SocketException)
         {
@@ -203,7 +201,7 @@ public sealed class StrangerTests
         }
     }
 
-    private static Task UntilSaidOfAsync(ServerProcess server, WireClient stranger, string why)
+    private static Task UntilSaidOfAsync(ServerProcess server, RawClient stranger, string why)
     {
         var port = $":{stranger.LocalPort}";
         return server.UntilAsync(

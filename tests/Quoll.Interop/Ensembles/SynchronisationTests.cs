@@ -1,5 +1,5 @@
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -85,16 +85,16 @@ public sealed class SynchronisationTests
             Assert.Contains("Mode: observer", await observer.AskAsync("srvr"), StringComparison.Ordinal);
             await WriteAsync(observer, "/through-the-observer");
             using var session = await RawSession.OpenAsync(observer.EndPoint);
-            Assert.Equal(0, (await session.CreateAsync("/mine", "", flags: 1)).Error);
+            Assert.Equal(ErrorCode.Ok, (await session.CreateAsync("/mine", "", flags: 1)).Error);
             var current = session;
             foreach (var next in (ServerProcess[])[ensemble.Servers[0], ensemble.Servers[1], ensemble.Servers[2], observer])
             {
                 var moved = await MoveAsync(current, next);
                 current.Dispose();
                 current = moved;
-                Assert.Equal(0, (await current.SyncAsync()).Error);
+                Assert.Equal(ErrorCode.Ok, (await current.SyncAsync()).Error);
                 Assert.NotNull(await current.GetAsync("/mine"));
-                Assert.Equal(0, (await current.SetAsync("/mine", next.Address, -1)).Error);
+                Assert.Equal(ErrorCode.Ok, (await current.SetAsync("/mine", next.Address, -1)).Error);
             }
 
             // The leader dies. When there is a new one, the session continues at the observer.
@@ -103,7 +103,7 @@ public sealed class SynchronisationTests
             await ensemble.AgreeAsync();
             using var last = await MoveAsync(current, observer);
             Assert.NotNull(await last.GetAsync("/mine"));
-            Assert.Equal(0, (await last.CloseAsync()).Error);
+            Assert.Equal(ErrorCode.Ok, (await last.CloseAsync()).Error);
             await ensemble.AssertAllTheSameAsync();
             using var other = await RawSession.OpenAsync(ensemble.Servers[0].Port);
             Assert.Null(await other.GetAsync("/mine"));
@@ -152,10 +152,11 @@ public sealed class SynchronisationTests
                 using var one = await RawSession.OpenAsync(server.EndPoint);
                 using var other = await RawSession.OpenAsync(server.EndPoint);
                 var path = $"/{ensemble.NumberOf(server)}";
-                Assert.Equal(0, (await one.CreateAsync(path, "")).Error);
+                Assert.Equal(ErrorCode.Ok, (await one.CreateAsync(path, "")).Error);
                 var asked = Enumerable.Range(0, Writes)
                     .SelectMany(i => (Task<Reply>[])[one.SyncAsync(), other.SetAsync(path, $"{i}", -1)]).ToList();
-                Assert.All(await Task.WhenAll(asked).WaitAsync(WaitTimeout), reply => Assert.Equal(0, reply.Error));
+                Assert.All(
+                    await Task.WhenAll(asked).WaitAsync(WaitTimeout), reply => Assert.Equal(ErrorCode.Ok, reply.Error));
                 using var third = await RawSession.OpenAsync(server.EndPoint);
                 Assert.Equal($"{Writes - 1}", (await third.GetAsync(path))!.Data);
             }
@@ -165,9 +166,9 @@ public sealed class SynchronisationTests
     private static async Task WriteAsync(ServerProcess server, string path)
     {
         using var session = await RawSession.OpenAsync(server.EndPoint);
-        Assert.Equal(0, (await session.CreateAsync(path, path)).Error);
+        Assert.Equal(ErrorCode.Ok, (await session.CreateAsync(path, path)).Error);
         var writes = Enumerable.Range(0, 100).Select(i => session.CreateAsync($"{path}/{i}", "x")).ToList();
-        Assert.All(await Task.WhenAll(writes), reply => Assert.Equal(0, reply.Error));
+        Assert.All(await Task.WhenAll(writes), reply => Assert.Equal(ErrorCode.Ok, reply.Error));
     }
 
     // A server that lags behind the session's last zxid refuses the session, and the client retries.

@@ -1,4 +1,5 @@
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -164,8 +165,8 @@ public sealed class WrongServerTests
     {
         Directory.Delete(server.VersionDirectory, recursive: true);
         await using var foreign = await ServerProcess.StartAsync(ServerKind.Quoll);
-        using (var session = await Crash.RawSession.OpenAsync(foreign.EndPoint))
-            Assert.Equal(0, (await session.CreateAsync("/foreign", "")).Error);
+        using (var session = await RawSession.OpenAsync(foreign.EndPoint))
+            Assert.Equal(ErrorCode.Ok, (await session.CreateAsync("/foreign", "")).Error);
         await foreign.StopAsync();
         Directory.CreateDirectory(server.VersionDirectory);
         foreach (var file in Directory.GetFiles(foreign.VersionDirectory))

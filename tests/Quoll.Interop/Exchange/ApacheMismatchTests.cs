@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Exchange;
 
@@ -70,7 +70,7 @@ public sealed class ApacheMismatchTests
         using (var session = await RawSession.OpenAsync(server.EndPoint))
         {
             foreach (var path in (string[])["/a", "/b", "/c"])
-                Assert.Equal(0, (await session.CreateAsync(path, "")).Error);
+                Assert.Equal(ErrorCode.Ok, (await session.CreateAsync(path, "")).Error);
             server.Kill();
         }
 

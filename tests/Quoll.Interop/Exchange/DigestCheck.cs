@@ -2,8 +2,8 @@ using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
 using System.Text.RegularExpressions;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Exchange;
 
@@ -23,22 +23,22 @@ internal static partial class DigestCheck
         do
         {
             written = await session.SetAsync("/filler", $"{session.Order.LastZxid}", -1);
-            Assert.Equal(0, written.Error);
+            Assert.Equal(ErrorCode.Ok, written.Error);
         }
         while (written.Zxid % StoredEvery != 0);
 
         var stored = await server.AskAsync("hash");
         var paths = (await TreeDump.PathsAsync(session)).FindAll(path => !path.StartsWith("/zookeeper/", StringComparison.Ordinal));
-        var digest = paths.Zip(await session.ReadManyAsync(MultiRead.Data, paths), DigestOf).Sum();
+        var digest = paths.Zip(await session.ReadManyAsync(OpCode.GetData, paths), DigestOf).Sum();
         Assert.Contains($"{written.Zxid:x}: {digest}", stored.Split('\n'));
-        Assert.Equal(0, (await session.CloseAsync()).Error);
+        Assert.Equal(ErrorCode.Ok, (await session.CloseAsync()).Error);
     }
 
     // The CRC-32 of the path, the data and the stat.
     private static long DigestOf(string path, Reply read)
     {
-        Assert.Equal(0, read.Error);
-        var parser = new JuteParser(read.Body.Span);
+        Assert.Equal(ErrorCode.Ok, read.Error);
+        var parser = read.Read();
         var data = parser.Buffer();
         var (czxid, mzxid, ctime, mtime) = (parser.Long(), parser.Long(), parser.Long(), parser.Long());
         var (version, cversion, aversion, owner) = (parser.Int(), parser.Int(), parser.Int(), parser.Long());
@@ -46,9 +46,9 @@ internal static partial class DigestCheck
 
         // The server stores how many children were ever created; the cversion that it reports also counts deletions.
         var creations = (cversion + children) / 2;
-        return Crc32.HashToUInt32(new JuteBuilder().Raw(Encoding.UTF8.GetBytes(path == "/" ? "" : path)).Raw(data)
+        return Crc32.HashToUInt32(new Bytes().Raw(Encoding.UTF8.GetBytes(path == "/" ? "" : path)).Raw(data)
             .Long(czxid).Long(mzxid).Long(pzxid).Long(ctime).Long(mtime)
-            .Int(version).Int(creations).Int(aversion).Long(StoredOwner(path) ?? owner).ToPayload());
+            .Int(version).Int(creations).Int(aversion).Long(StoredOwner(path) ?? owner).ToArray());
     }
 
     // The server does not report the owner of containers and of znodes with a TTL, so the tests put it into their names.

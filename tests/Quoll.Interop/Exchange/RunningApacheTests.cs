@@ -1,9 +1,9 @@
-using Quoll.Interop.Crash;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Packages;
 using Quoll.Interop.Serve;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Exchange;
 
@@ -149,7 +149,7 @@ public sealed class RunningApacheTests
 
         async Task WriteAsync()
         {
-            Assert.Equal(0, (await session.CreateAsync($"/n{confirmed.Count}", "")).Error);
+            Assert.Equal(ErrorCode.Ok, (await session.CreateAsync($"/n{confirmed.Count}", "")).Error);
             confirmed.Add($"n{confirmed.Count}");
         }
     }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Exchange;
 
@@ -9,8 +9,6 @@ namespace Quoll.Interop.Exchange;
 internal static class TreeDump
 {
     private const int AtOnce = 200;
-    private const int GetAcl = 6;
-    private const int NoNode = -101;
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
@@ -34,7 +32,7 @@ internal static class TreeDump
 
     /// <summary>Gives a session all permissions.</summary>
     public static async Task LogInAsSuperAsync(RawSession session) =>
-        Done(await session.AskAsync(100, body => body.Int(0).String("digest").String($"super:{ServerProcess.SuperPassword}")));
+        Done(await session.AskAsync(Ask.AddAuth("digest", $"super:{ServerProcess.SuperPassword}")));
 
     /// <summary>Returns all paths, parents before their children.</summary>
     public static async Task<List<string>> PathsAsync(RawSession session)
@@ -43,7 +41,7 @@ internal static class TreeDump
         for (List<string> level = ["/"]; level.Count > 0;)
         {
             paths.AddRange(level);
-            var children = await ReadManyAsync(session, MultiRead.Children, level);
+            var children = await ReadManyAsync(session, OpCode.GetChildren, level);
             level = [.. level.SelectMany((parent, i) => Names(children[i]).Select(name => $"{parent.TrimEnd('/')}/{name}"))];
         }
 
@@ -55,16 +53,16 @@ internal static class TreeDump
         using var session = await RawSession.OpenAsync(server.EndPoint);
         await LogInAsSuperAsync(session);
         var paths = (await PathsAsync(session)).Except(leftOut).ToList();
-        var data = await ReadManyAsync(session, MultiRead.Data, paths);
+        var data = await ReadManyAsync(session, OpCode.GetData, paths);
         var acls = new List<Reply>();
         foreach (var some in paths.Chunk(AtOnce))
-            acls.AddRange(await session.AskEachAsync(GetAcl, some));
+            acls.AddRange(await session.AskEachAsync(some.Select(Ask.GetAcl)));
         acls.ForEach(Done);
         Done(await session.CloseAsync());
         return [.. paths.Select((path, i) => $"{path} {Describe(data[i], acls[i])}")];
     }
 
-    private static async Task<List<Reply>> ReadManyAsync(RawSession session, int type, List<string> paths)
+    private static async Task<List<Reply>> ReadManyAsync(RawSession session, OpCode type, List<string> paths)
     {
         var answers = await session.ReadManyAsync(type, paths);
         answers.ForEach(Done);
@@ -74,24 +72,16 @@ internal static class TreeDump
     private static void Done(Reply reply)
     {
         RawSession.ThrowIfGone(reply);
-        if (reply.Error == NoNode)
+        if (reply.Error == ErrorCode.NoNode)
             throw new IOException("a znode was deleted while the tree was read");
-        Assert.Equal(0, reply.Error);
+        Assert.Equal(ErrorCode.Ok, reply.Error);
     }
 
-    private static string[] Names(Reply reply)
-    {
-        var parser = new JuteParser(reply.Body.Span);
-        var names = new string[parser.Int()];
-        for (var i = 0; i < names.Length; i++)
-            names[i] = parser.String();
-        Array.Sort(names, StringComparer.Ordinal);
-        return names;
-    }
+    private static IEnumerable<string> Names(Reply reply) => reply.Read().Strings().Order(StringComparer.Ordinal);
 
     private static string Describe(Reply read, Reply acl)
     {
-        var parser = new JuteParser(read.Body.Span);
+        var parser = read.Read();
         var length = parser.Int();
         var data = length < 0 ? "null" : $"{length}:{Convert.ToHexString(SHA256.HashData(parser.Raw(length)))[..16]}";
         return string.Create(
@@ -101,16 +91,6 @@ internal static class TreeDump
             + $"dataLength={parser.Int()} numChildren={parser.Int()} pzxid={parser.Long()}");
     }
 
-    private static string Entries(Reply acl)
-    {
-        var parser = new JuteParser(acl.Body.Span);
-        var entries = new string[parser.Int()];
-        for (var i = 0; i < entries.Length; i++)
-        {
-            var permissions = parser.Int();
-            entries[i] = $"{parser.String()}:{parser.String()}:{permissions}";
-        }
-
-        return string.Join(' ', entries);
-    }
+    private static string Entries(Reply acl) =>
+        string.Join(' ', acl.Read().Acl().Select(line => $"{line.Scheme}:{line.Id}:{line.Permissions}"));
 }

@@ -1,6 +1,6 @@
 using System.Text;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -29,7 +29,7 @@ public sealed class BadFrameTests
         using var witness = await Witness.OpenAsync(server);
         foreach (var (what, bytes) in NoFrames)
         {
-            using var client = await WireClient.DialAsync(server.Port);
+            using var client = await RawClient.DialAsync(server.Port);
             await client.SendInVainAsync(bytes);
             Assert.True(await client.ReadToEndAsync() == 0, $"{what} was answered");
             await witness.CheckAsync();
@@ -43,9 +43,9 @@ public sealed class BadFrameTests
         using var witness = await Witness.OpenAsync(server);
         foreach (var (_, bytes) in NoFrames)
         {
-            using var client = await WireClient.OpenAsync(server.Port);
-            var read = client.Frame(type: 3, body => body.String("/").Bool(false));
-            await client.SendInVainAsync(new JuteBuilder().Raw(read).Raw(bytes).ToPayload());
+            using var client = await RawClient.OpenAsync(server.Port);
+            var read = client.Frame(Ask.Exists("/"));
+            await client.SendInVainAsync(new Bytes().Raw(read).Raw(bytes).ToArray());
             await client.ReadToEndAsync();
             await witness.CheckAsync();
         }
@@ -56,13 +56,13 @@ public sealed class BadFrameTests
     {
         await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
-        var client = await WireClient.OpenAsync(server.Port, timeout: 10_000);
-        Assert.Equal(0, (await client.CreateAsync("/mine", [], flags: 1)).Error);
+        var client = await RawClient.OpenAsync(server.Port, timeout: 10_000);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/mine", [], flags: 1)).Error);
         foreach (var (what, bytes) in NoFrames.Append(("a four-letter word", "ruok"u8.ToArray())))
         {
             await client.SendInVainAsync(bytes);
             Assert.True(await client.ReadToEndAsync() == 0, $"{what} was answered");
-            var next = await WireClient.OpenAsync(server.Port, timeout: 10_000, resumes: client);
+            var next = await RawClient.OpenAsync(server.Port, timeout: 10_000, resumes: client);
             client.Dispose();
             Assert.True(next.SessionId == client.SessionId, $"{what} ended the session");
             client = next;
@@ -78,18 +78,18 @@ public sealed class BadFrameTests
     {
         await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
-        var whole = WireClient.ConnectRequest();
+        var whole = Ask.Connect().ToFrame();
 
         // The last byte is the read-only flag, which old clients do not send.
         for (var length = 0; length < whole.Length - 1; length++)
         {
             // First with the length of the whole request, and an early end of the stream; then with the length of the truncated one.
-            using var broken = await WireClient.DialAsync(server.Port);
+            using var broken = await RawClient.DialAsync(server.Port);
             await broken.SendAsync(whole.AsMemory(0, length));
             broken.FinishSending();
             Assert.Equal(0, await broken.ReadToEndAsync());
 
-            using var shorter = await WireClient.DialAsync(server.Port);
+            using var shorter = await RawClient.DialAsync(server.Port);
             await shorter.SendInVainAsync(Frame(whole.AsSpan(4, Math.Max(0, length - 4))));
             Assert.Equal(0, await shorter.ReadToEndAsync());
         }
@@ -102,11 +102,11 @@ public sealed class BadFrameTests
     {
         await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
-        using var first = await WireClient.OpenAsync(server.Port);
-        var whole = first.Frame(1, body => body.String("/never").Buffer([1, 2, 3]).OpenAcl().Int(0));
+        using var first = await RawClient.OpenAsync(server.Port);
+        var whole = first.Frame(Ask.Create("/never", [1, 2, 3]));
         for (var length = 1; length < whole.Length; length++)
         {
-            using var client = await WireClient.OpenAsync(server.Port);
+            using var client = await RawClient.OpenAsync(server.Port);
             await client.SendAsync(whole.AsMemory(0, length));
             client.FinishSending();
             Assert.Equal(0, await client.ReadToEndAsync());
@@ -121,20 +121,20 @@ public sealed class BadFrameTests
     {
         await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
-        using var client = await WireClient.OpenAsync(server.Port);
-        var around = client.Frame(1, body => body.String("/large").Buffer([]).OpenAcl().Int(0)).Length - 4;
+        using var client = await RawClient.OpenAsync(server.Port);
+        var around = client.Frame(Ask.Create("/large")).Length - 4;
 
-        Assert.Equal(0, (await client.CreateAsync("/large", new byte[MaxFrameSize - around])).Error);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/large", new byte[MaxFrameSize - around])).Error);
         Assert.Equal(MaxFrameSize - around, (await client.GetAsync("/large")).Body.Length - 4 - 68);
 
         var tooLarge = new byte[MaxFrameSize - around + 1];
-        await client.SendInVainAsync(client.Frame(1, body => body.String("/larga").Buffer(tooLarge).OpenAcl().Int(0)));
+        await client.SendInVainAsync(client.Frame(Ask.Create("/larga", tooLarge)));
         Assert.Equal(0, await client.ReadToEndAsync());
         Assert.Null(await witness.Session.GetAsync("/larga"));
         await witness.CheckAsync();
     }
 
-    private static byte[] Frame(ReadOnlySpan<byte> payload) => new Crash.JuteBuilder().Buffer(payload).ToPayload();
+    private static byte[] Frame(ReadOnlySpan<byte> payload) => new Bytes().Raw(payload).ToFrame();
 
     // A record of type 22 (handshake), version 3.1, without valid content.
     private static byte[] ClientHello() => [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3, .. new byte[500]];

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -19,22 +19,22 @@ public sealed class ClockTests
     {
         using var clock = await ServerClock.CreateAsync();
         await using var server = await ServerProcess.StartAsync(kind, clock.Variables(), Settings);
-        using var alive = await WireClient.OpenAsync(server.Port, TimeoutMs);
-        Assert.Equal(0, (await alive.CreateAsync("/alive", [], Ephemeral)).Error);
-        Assert.Equal(0, (await alive.CreateAsync("/node", [])).Error);
+        using var alive = await RawClient.OpenAsync(server.Port, TimeoutMs);
+        Assert.Equal(ErrorCode.Ok, (await alive.CreateAsync("/alive", [], Ephemeral)).Error);
+        Assert.Equal(ErrorCode.Ok, (await alive.CreateAsync("/node", [])).Error);
         var last = await StateAsync(alive, "/node");
         clock.AssertIsNow(last.Created);
         foreach (var shift in (TimeSpan[])[Hour, -Hour, TimeSpan.Zero])
         {
-            using var silent = await WireClient.OpenAsync(server.Port, TimeoutMs);
-            Assert.Equal(0, (await silent.CreateAsync("/silent", [], Ephemeral)).Error);
+            using var silent = await RawClient.OpenAsync(server.Port, TimeoutMs);
+            Assert.Equal(ErrorCode.Ok, (await silent.CreateAsync("/silent", [], Ephemeral)).Error);
             var since = Stopwatch.StartNew();
             clock.Set(shift);
 
             await UntilGoneAsync(alive, "/silent", server);
             Assert.InRange(since.ElapsedMilliseconds, silent.Timeout - 200, long.MaxValue);
 
-            Assert.Equal(0, (await alive.CallAsync(5, body => body.String("/node").Buffer([1]).Int(-1))).Error);
+            await alive.DoAsync(Ask.SetData("/node", [1]));
             var state = await StateAsync(alive, "/node");
             clock.AssertIsNow(state.Modified);
             Assert.True(state.Mzxid > last.Mzxid);
@@ -51,7 +51,7 @@ public sealed class ClockTests
     {
         using var clock = await ServerClock.CreateAsync();
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, clock.Variables(), Settings);
-        using var client = await WireClient.OpenAsync(server.Port, TimeoutMs);
+        using var client = await RawClient.OpenAsync(server.Port, TimeoutMs);
         await CreateTtlAsync(client, "/half", TimeSpan.FromMinutes(30));
         await CreateTtlAsync(client, "/day", TimeSpan.FromDays(1));
         await ReapAsync(client, server);
@@ -71,31 +71,23 @@ public sealed class ClockTests
     }
 
     // Waits until the server has deleted a new container: by then it has checked all older znodes, too.
-    private static async Task ReapAsync(WireClient client, ServerProcess server)
+    private static async Task ReapAsync(RawClient client, ServerProcess server)
     {
-        Assert.Equal(0, (await client.CallAsync(19, body => body.String("/box").Buffer([]).OpenAcl().Int(4))).Error);
-        Assert.Equal(0, (await client.CreateAsync("/box/child", [])).Error);
-        Assert.Equal(0, (await client.CallAsync(2, body => body.String("/box/child").Int(-1))).Error);
+        await client.DoAsync(Ask.CreateContainer("/box"));
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/box/child", [])).Error);
+        await client.DoAsync(Ask.Delete("/box/child", -1));
         await UntilGoneAsync(client, "/box", server);
     }
 
-    private static async Task CreateTtlAsync(WireClient client, string path, TimeSpan ttl) => Assert.Equal(
-        0, (await client.CallAsync(21, body => body.String(path).Buffer([]).OpenAcl().Int(5).Long((long)ttl.TotalMilliseconds))).Error);
+    private static async Task CreateTtlAsync(RawClient client, string path, TimeSpan ttl) =>
+        await client.DoAsync(Ask.CreateTtl(path, (long)ttl.TotalMilliseconds));
 
-    private static Task UntilGoneAsync(WireClient client, string path, ServerProcess server) => Deadline.UntilAsync(
+    private static Task UntilGoneAsync(RawClient client, string path, ServerProcess server) => Deadline.UntilAsync(
         WaitTimeout, $"{path} is gone", async () => !await client.ExistsAsync(path), () => server.Output);
 
-    private static async Task<(long Mzxid, long Created, long Modified)> StateAsync(WireClient client, string path)
+    private static async Task<(long Mzxid, long Created, long Modified)> StateAsync(RawClient client, string path)
     {
-        var reply = await client.CallAsync(3, body => body.String(path).Bool(false));
-        Assert.Equal(0, reply.Error);
-        return Read(reply.Body.Span);
-
-        static (long, long, long) Read(ReadOnlySpan<byte> body)
-        {
-            var parser = new JuteParser(body);
-            parser.Long();
-            return (parser.Long(), parser.Long(), parser.Long());
-        }
+        var stat = (await client.DoAsync(Ask.Exists(path))).Read().Stat();
+        return (stat.Mzxid, stat.Ctime, stat.Mtime);
     }
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -19,14 +19,14 @@ public sealed class LargeTests
     {
         await using var server = await ServerProcess.StartAsync(kind, "forceSync=no");
         using var witness = await Witness.OpenAsync(server);
-        using var client = await WireClient.OpenAsync(server.Port);
-        Assert.Equal(0, (await client.CreateAsync("/many", [])).Error);
+        using var client = await RawClient.OpenAsync(server.Port);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/many", [])).Error);
         await CreateManyAsync(client, "/many", Children, flags: 0);
 
         foreach (var opcode in (int[])[8, 12])
         {
-            var reply = await client.CallAsync(opcode, body => body.String("/many").Bool(false));
-            Assert.Equal((0, Children), (reply.Error, new JuteParser(reply.Body.Span).Int()));
+            var reply = await client.CallAsync(Ask.Read((OpCode)opcode, "/many"));
+            Assert.Equal((ErrorCode.Ok, Children), (reply.Error, reply.Read().Int()));
             Assert.InRange(reply.Body.Length, Children * (4 + NameLength), int.MaxValue);
         }
 
@@ -41,17 +41,17 @@ public sealed class LargeTests
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "tickTime=500", "minSessionTimeout=1000");
         using var witness = await Witness.OpenAsync(server);
-        using var watcher = await WireClient.OpenAsync(server.Port);
-        var owner = await WireClient.OpenAsync(server.Port, timeout: expires ? 2000 : 10_000);
-        Assert.Equal(0, (await watcher.CreateAsync("/crowd", [])).Error);
+        using var watcher = await RawClient.OpenAsync(server.Port);
+        var owner = await RawClient.OpenAsync(server.Port, timeout: expires ? 2000 : 10_000);
+        Assert.Equal(ErrorCode.Ok, (await watcher.CreateAsync("/crowd", [])).Error);
         await CreateManyAsync(owner, "/crowd", Ephemerals, flags: 1);
-        Assert.Equal(0, (await watcher.CallAsync(106, body => body.String("/crowd").Int(1))).Error);
+        await watcher.DoAsync(Ask.AddWatch("/crowd", 1));
 
         if (!expires)
             await owner.EndSessionAsync();
 
         for (var events = 0; events < Ephemerals; events++)
-            Assert.Equal(-1, new JuteParser(await watcher.ReadFrameAsync() ?? throw new IOException("closed")).Int());
+            Assert.Equal(-1, new BytesReader(await watcher.ReadFrameAsync() ?? throw new IOException("closed")).Int());
 
         Assert.Empty(await witness.Session.ChildrenAsync("/crowd"));
         await witness.CheckAsync();
@@ -77,18 +77,18 @@ public sealed class LargeTests
         Assert.Equal("1", (await session.GetAsync("/witness"))!.Data);
     }
 
-    private static async Task CreateManyAsync(WireClient client, string parent, int count, int flags)
+    private static async Task CreateManyAsync(RawClient client, string parent, int count, int flags)
     {
         foreach (var some in Enumerable.Range(0, count).Chunk(500))
         {
             await client.SendAsync(some.SelectMany(number => Create(client, $"{parent}/{Name(number)}", flags)).ToArray());
             foreach (var _ in some)
-                Assert.Equal(0, (await client.ReadReplyAsync()).Error);
+                Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
         }
     }
 
-    private static byte[] Create(WireClient client, string path, int flags) =>
-        client.Frame(1, body => body.String(path).Buffer([]).OpenAcl().Int(flags));
+    private static byte[] Create(RawClient client, string path, int flags) =>
+        client.Frame(Ask.Create(path, [], (CreateMode)flags));
 
     private static string Name(int number) => number.ToString(CultureInfo.InvariantCulture).PadLeft(NameLength, 'n');
 }

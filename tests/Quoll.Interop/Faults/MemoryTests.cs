@@ -1,5 +1,5 @@
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -10,15 +10,13 @@ namespace Quoll.Interop.Faults;
 [Collection(nameof(Undisturbed))]
 public sealed class MemoryTests
 {
-    private const int SystemError = -1;
-    private const int MarshallingError = -5;
     private static readonly Dictionary<string, string> SmallHeap = new() { ["DOTNET_GCHeapHardLimit"] = "6000000" };
 
     [Theory, EachTransport]
     public async Task A_queue_grows_to_the_limit_and_can_then_be_listed_restarted_and_emptied(Transport transport)
     {
         await using var server = await StartAsync(transport);
-        using var writer = await WireClient.OpenAsync(server.Port, timeout: 600_000);
+        using var writer = await RawClient.OpenAsync(server.Port, timeout: 600_000);
         await writer.CreateAsync("/queue", []);
         var count = await FillAsync(writer, $"/queue/{new string('n', 90)}");
         await server.UntilSaidAsync("the largest subtree is /queue,");
@@ -26,28 +24,28 @@ public sealed class MemoryTests
         Assert.Equal(0, await server.StopAsync());
         await server.StartAsync();
 
-        var lists = await AskAllAsync(server, 30, 8, body => body.String("/queue").Bool(false));
-        Assert.All(lists, list => Assert.Equal((0, 4 + (104 * count)), list));
+        var lists = await AskAllAsync(server, 30, Ask.GetChildren("/queue"));
+        Assert.All(lists, list => Assert.Equal((ErrorCode.Ok, 4 + (104 * count)), list));
 
-        using var resumed = await WireClient.OpenAsync(server.Port, resumes: writer);
+        using var resumed = await RawClient.OpenAsync(server.Port, resumes: writer);
         await resumed.EndSessionAsync();
-        using var next = await WireClient.OpenAsync(server.Port);
-        Assert.Equal(0, (await next.CreateAsync("/more", new byte[1_000_000])).Error);
+        using var next = await RawClient.OpenAsync(server.Port);
+        Assert.Equal(ErrorCode.Ok, (await next.CreateAsync("/more", new byte[1_000_000])).Error);
     }
 
     [Theory, EachTransport]
     public async Task Large_answers_take_turns_also_behind_a_client_that_never_reads(Transport transport)
     {
         await using var server = await StartAsync(transport);
-        using var deaf = await WireClient.OpenAsync(server.Port, timeout: 600_000, receiveBuffer: 4096);
+        using var deaf = await RawClient.OpenAsync(server.Port, timeout: 600_000, receiveBuffer: 4096);
         await deaf.CreateAsync("/large", new byte[1_000_000]);
-        Assert.Equal(MarshallingError, (await deaf.CallAsync(22, MultiRead(200))).Error);
-        await deaf.SendAsync(deaf.Frame(22, MultiRead(15)));
+        Assert.Equal(ErrorCode.MarshallingError, (await deaf.CallAsync(MultiRead(200))).Error);
+        await deaf.SendAsync(MultiRead(15));
         await server.UntilAsync("the answer is under way", () => deaf.Socket.Available > 0);
 
-        var answers = await AskAllAsync(server, 40, 22, MultiRead(3));
+        var answers = await AskAllAsync(server, 40, MultiRead(3));
 
-        Assert.All(answers, answer => Assert.Equal((0, 3_000_252), answer));
+        Assert.All(answers, answer => Assert.Equal((ErrorCode.Ok, 3_000_252), answer));
         await server.UntilSaidAsync($"session 0x{deaf.SessionId:x}: the client does not read");
     }
 
@@ -56,17 +54,17 @@ public sealed class MemoryTests
     {
         await using var server = await StartAsync(transport);
         using var witness = await Witness.OpenAsync(server);
-        var (watched, deaf) = ("/" + new string('w', 200_000), new List<WireClient>());
+        var (watched, deaf) = ("/" + new string('w', 200_000), new List<RawClient>());
         await witness.MakeAsync(watched);
         for (var i = 0; i < 20; i++)
         {
-            deaf.Add(await WireClient.OpenAsync(server.Port, timeout: 600_000, receiveBuffer: 4096));
-            await deaf[i].CallAsync(106, body => body.String(watched).Int(0));
+            deaf.Add(await RawClient.OpenAsync(server.Port, timeout: 600_000, receiveBuffer: 4096));
+            await deaf[i].CallAsync(Ask.AddWatch(watched, 0));
         }
 
         // Each client alone would stay below its own limit.
         for (var change = 0; change < 70; change++)
-            Assert.Equal(0, (await witness.Session.SetAsync(watched, "", -1)).Error);
+            Assert.Equal(ErrorCode.Ok, (await witness.Session.SetAsync(watched, "", -1)).Error);
 
         await server.UntilSaidAsync("the client does not read");
         await witness.CheckAsync();
@@ -80,7 +78,7 @@ public sealed class MemoryTests
         var created = new int[3];
         for (var start = 0; start < created.Length; start++)
         {
-            using var client = await WireClient.OpenAsync(server.Port);
+            using var client = await RawClient.OpenAsync(server.Port);
             while ((await client.CreateAsync($"/{start}-{created[start]}", new byte[500_000])).Error == 0)
                 created[start]++;
             if (start > 0)
@@ -95,30 +93,28 @@ public sealed class MemoryTests
     }
 
     [Theory]
-    [InlineData(ServerKind.Quoll, SystemError)]
-    [InlineData(ServerKind.Apache, 0)]
+    [InlineData(ServerKind.Quoll, ErrorCode.SystemError)]
+    [InlineData(ServerKind.Apache, ErrorCode.Ok)]
     [Keys("treeSizeLimitInKb")]
-    public async Task Only_Quoll_has_a_limit_for_the_tree(ServerKind kind, int error)
+    public async Task Only_Quoll_has_a_limit_for_the_tree(ServerKind kind, ErrorCode error)
     {
         await using var server = await ServerProcess.StartAsync(kind, "treeSizeLimitInKb=100");
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
-        Assert.Equal(0, (await client.CreateAsync("/first", new byte[60_000])).Error);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/first", new byte[60_000])).Error);
         Assert.Equal(error, (await client.CreateAsync("/second", new byte[60_000])).Error);
     }
 
     private static Task<ServerProcess> StartAsync(Transport transport) => ServerProcess.StartAsync(
         transport.Kind, SmallHeap, transport.Setting, "forceSync=no", "maxSessionTimeout=600000", "snapCount=20000");
 
-    private static Func<JuteBuilder, JuteBuilder> MultiRead(int parts) => body => Enumerable.Range(0, parts)
-        .Aggregate(body, (list, _) => list.Int(4).Bool(false).Int(-1).String("/large").Bool(false))
-        .Int(-1).Bool(true).Int(-1);
+    private static Ask MultiRead(int parts) => Ask.MultiRead([.. Enumerable.Repeat(Ask.GetData("/large"), parts)]);
 
     // Creates sequential ephemerals until the server refuses, and returns their number.
-    private static async Task<int> FillAsync(WireClient client, string path)
+    private static async Task<int> FillAsync(RawClient client, string path)
     {
-        var create = client.Frame(1, body => body.String(path).Buffer([]).OpenAcl().Int(3));
-        var errors = new List<int>();
+        var create = client.Frame(Ask.Create(path, [], CreateMode.EphemeralSequential));
+        var errors = new List<ErrorCode>();
         byte[] creates = [.. Enumerable.Repeat(create, 500).SelectMany(bytes => bytes)];
         while (errors.LastOrDefault() == 0)
         {
@@ -127,16 +123,15 @@ public sealed class MemoryTests
                 errors.Add((await client.ReadReplyAsync()).Error);
         }
 
-        Assert.Equal([0, SystemError], errors.Distinct());
+        Assert.Equal([ErrorCode.Ok, ErrorCode.SystemError], errors.Distinct());
         return errors.Count(error => error == 0);
     }
 
-    private static Task<(int Error, int Length)[]> AskAllAsync(
-        ServerProcess server, int clients, int type, Func<JuteBuilder, JuteBuilder> body) =>
+    private static Task<(ErrorCode Error, int Length)[]> AskAllAsync(ServerProcess server, int clients, Ask ask) =>
         Task.WhenAll(Enumerable.Range(0, clients).Select(async _ =>
         {
-            using var client = await WireClient.OpenAsync(server.Port, timeout: 600_000);
-            var reply = await client.CallAsync(type, body);
+            using var client = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+            var reply = await client.CallAsync(ask);
             return (reply.Error, reply.Body.Length);
         }));
 }

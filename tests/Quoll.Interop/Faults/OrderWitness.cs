@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Quoll.Interop.Crash;
 
 namespace Quoll.Interop.Faults;
 
@@ -20,7 +19,7 @@ internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
     private readonly Queue<(int Xid, int Type, int Znode, long Value, bool Watches)> _sent = new();
     private readonly Dictionary<int, long> _watched = [];   // the change that the client had seen when it set the watch
     private readonly long[] _seen = new long[znodes];
-    private WireClient? _connection;
+    private RawClient? _connection;
     private BufferedStream? _input;
     private long _value;
     private long _zxid;
@@ -53,7 +52,7 @@ internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
     private async Task ConnectAsync()
     {
         var old = _connection;
-        _connection = await WireClient.OpenAsync(port, resumes: _random.Next(2) == 0 ? old : null);
+        _connection = await RawClient.OpenAsync(port, resumes: _random.Next(2) == 0 ? old : null);
         _input = new BufferedStream(new System.Net.Sockets.NetworkStream(_connection.Socket), 64 * 1024);
         _watched.Clear();
         old?.Dispose();
@@ -61,14 +60,14 @@ internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
 
     private async Task SendAsync()
     {
-        var batch = new JuteBuilder();
+        var batch = new Bytes();
         var writes = _random.Next(3) == 0;
         for (var count = _random.Next(1, AtOnce); count > 0; count--)
         {
             var type = writes && _random.Next(4) == 0 ? Set : _random.Next(10) == 0 ? Children : Get;
             var znode = type == Set || _random.Next(3) == 0 ? own : _random.Next(znodes);
             var watches = type == Get && _random.Next(8) == 0;
-            var request = new JuteBuilder().Int(++_xid).Int(type).String(type == Children ? "/order" : PathOf(znode));
+            var request = new Bytes().Int(++_xid).Int(type).String(type == Children ? "/order" : PathOf(znode));
             if (type == Set)
                 request.Buffer(BitConverter.GetBytes(++_value)).Int(-1);
             else
@@ -77,7 +76,7 @@ internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
             _sent.Enqueue((_xid, type, znode, _value, watches));
         }
 
-        await _connection!.SendAsync(batch.ToPayload());
+        await _connection!.SendAsync(batch.ToArray());
     }
 
     private async Task<byte[]> ReadFrameAsync()
@@ -91,7 +90,7 @@ internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
 
     private void Check(byte[] frame)
     {
-        var answer = new JuteParser(frame);
+        var answer = new BytesReader(frame);
         var (xid, zxid, error) = (answer.Int(), answer.Long(), answer.Int());
         if (xid == -1)
         {
@@ -107,10 +106,10 @@ internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
         _zxid = zxid;
         Answers++;
         if (sent.Type == Get)
-            CheckData(sent.Znode, sent.Value, sent.Watches, ref answer);
+            CheckData(sent.Znode, sent.Value, sent.Watches, answer);
     }
 
-    private void CheckData(int znode, long value, bool watches, ref JuteParser answer)
+    private void CheckData(int znode, long value, bool watches, BytesReader answer)
     {
         var data = BitConverter.ToInt64(answer.Buffer());
         answer.Long();

@@ -18,7 +18,7 @@ public sealed class ParallelReadTests
     public async Task Every_client_sees_its_own_changes_in_order_and_no_new_data_before_its_event(Transport transport)
     {
         await using var server = await transport.StartAsync("nio.numSelectorThreads=4", "forceSync=no");
-        using (var first = await WireClient.OpenAsync(server.Port))
+        using (var first = await RawClient.OpenAsync(server.Port))
         {
             await first.CreateAsync("/order", []);
             for (var znode = 0; znode < Clients; znode++)

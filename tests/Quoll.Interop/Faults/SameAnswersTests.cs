@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -25,15 +25,15 @@ public sealed class SameAnswersTests
 
     private static readonly byte[][] Bodies =
     [
-        new JuteBuilder().String("/").ToPayload(),
-        new JuteBuilder().String("/none").Bool(true).ToPayload(),
-        new JuteBuilder().String("/none").Int(7).ToPayload(),
-        new JuteBuilder().String("/none").Buffer([1, 2, 3]).Int(-1).ToPayload(),
-        new JuteBuilder().String("/none").OpenAcl().Int(-1).ToPayload(),
-        new JuteBuilder().Int(4).Bool(false).Int(-1).String("/").Bool(false).Int(-1).Bool(true).Int(-1).ToPayload(),
-        new JuteBuilder().Int(5).Bool(false).Int(-1).String("/nobody").Buffer([]).Int(-1).Int(-1).Bool(true).Int(-1).ToPayload(),
-        new JuteBuilder().Long(0).Int(1).String("/none").Int(0).Int(1).String("/").ToPayload(),
-        new JuteBuilder().Int(0).String("digest").Buffer([0xff, (byte)':']).ToPayload(),
+        new Bytes().String("/").ToArray(),
+        new Bytes().String("/none").Bool(true).ToArray(),
+        new Bytes().String("/none").Int(7).ToArray(),
+        new Bytes().String("/none").Buffer([1, 2, 3]).Int(-1).ToArray(),
+        new Bytes().String("/none").Acl(AclLine.Open).Int(-1).ToArray(),
+        new Bytes().Int(4).Bool(false).Int(-1).String("/").Bool(false).Int(-1).Bool(true).Int(-1).ToArray(),
+        new Bytes().Int(5).Bool(false).Int(-1).String("/nobody").Buffer([]).Int(-1).Int(-1).Bool(true).Int(-1).ToArray(),
+        new Bytes().Long(0).Int(1).String("/none").Int(0).Int(1).String("/").ToArray(),
+        new Bytes().Int(0).String("digest").Buffer([0xff, (byte)':']).ToArray(),
         [.. Enumerable.Repeat((byte)0xff, 40)],
         new byte[40],
         [0, 0, 0, 100, 1],
@@ -99,12 +99,12 @@ public sealed class SameAnswersTests
     public async Task Paths_with_invalid_text_name_no_znode() =>
         await CompareAsync(Broken(), Exists, (body, path) => body.Buffer(path).Bool(false));
 
-    private static async Task CompareAsync(IEnumerable<byte[]> paths, int opcode, Func<JuteBuilder, byte[], JuteBuilder> body)
+    private static async Task CompareAsync(IEnumerable<byte[]> paths, int opcode, Func<Bytes, byte[], Bytes> body)
     {
         await using var apache = await ServerProcess.StartAsync(ServerKind.Apache, "forceSync=no");
         await using var quoll = await ServerProcess.StartAsync(ServerKind.Quoll, "forceSync=no");
-        using var left = await WireClient.OpenAsync(apache.Port);
-        using var right = await WireClient.OpenAsync(quoll.Port);
+        using var left = await RawClient.OpenAsync(apache.Port);
+        using var right = await RawClient.OpenAsync(quoll.Port);
         var differences = new List<string>();
         foreach (var some in paths.Chunk(AtOnce))
         {
@@ -121,14 +121,15 @@ public sealed class SameAnswersTests
 
     // Errors and bodies are compared; zxids are each server's own.
     private static async Task<string[]> AskAsync(
-        WireClient client, byte[][] paths, int opcode, Func<JuteBuilder, byte[], JuteBuilder> body)
+        RawClient client, byte[][] paths, int opcode, Func<Bytes, byte[], Bytes> body)
     {
-        await client.SendAsync(paths.SelectMany(path => client.Frame(opcode, request => body(request, path))).ToArray());
+        await client.SendAsync(
+            paths.SelectMany(path => client.Frame(new Ask((OpCode)opcode, body(new Bytes(), path)))).ToArray());
         var answers = new string[paths.Length];
         for (var i = 0; i < answers.Length; i++)
         {
             var reply = await client.ReadReplyAsync();
-            answers[i] = $"{reply.Error} {Convert.ToHexString(reply.Body.Span)}";
+            answers[i] = $"{(int)reply.Error} {Convert.ToHexString(reply.Body)}";
         }
 
         return answers;
@@ -136,8 +137,8 @@ public sealed class SameAnswersTests
 
     private static async Task<string> AnswerToAsync(ServerProcess server, int opcode, byte[] body)
     {
-        using var client = await WireClient.OpenAsync(server.Port);
-        await client.SendAsync(client.Frame(opcode, request => request.Raw(body)));
+        using var client = await RawClient.OpenAsync(server.Port);
+        await client.SendAsync(new Ask((OpCode)opcode, body));
         if (await client.ReadFrameAsync() is not { } frame)
             return "closed";
 
@@ -147,11 +148,11 @@ public sealed class SameAnswersTests
     }
 
     // An open connection replies to every request. One that is being closed may still reply to a few.
-    private static async Task<bool> IsOpenAsync(WireClient client)
+    private static async Task<bool> IsOpenAsync(RawClient client)
     {
         for (var question = 0; question < 10; question++)
         {
-            await client.SendInVainAsync(client.Frame(Exists, body => body.String("/").Bool(false)));
+            await client.SendInVainAsync(client.Frame(Ask.Exists("/")));
             if (await client.ReadFrameAsync() is null)
                 return false;
         }

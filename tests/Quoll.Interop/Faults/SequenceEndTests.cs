@@ -1,14 +1,13 @@
 using System.Buffers.Binary;
 using System.Text;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
 /// <summary>The counter of sequential names at the end of its range. It is an int, as in Apache's server.</summary>
 public sealed class SequenceEndTests
 {
-    private const int NodeExists = -110;
     private const int Sequential = 2;
     private const int Last = int.MaxValue;
 
@@ -17,61 +16,57 @@ public sealed class SequenceEndTests
     {
         await using var server = await ServerProcess.StartAsync(kind, "digest.enabled=false");
         await RaiseCounterAsync(server, Last - 2);
-        using var client = await WireClient.OpenAsync(server.Port);
+        using var client = await RawClient.OpenAsync(server.Port);
 
         Assert.Equal("/p/n2147483645", await CreatedAsync(client, "/p/n"));
         Assert.Equal("/p/n2147483646", await CreatedAsync(client, "/p/n"));
         Assert.Equal("/p/n2147483647", await CreatedAsync(client, "/p/n"));
 
         // The parent keeps its counter, because the next number would be smaller.
-        Assert.Equal($"error {NodeExists}", await CreatedAsync(client, "/p/n"));
+        Assert.Equal($"error {ErrorCode.NodeExists}", await CreatedAsync(client, "/p/n"));
         Assert.Equal("/p/m2147483647", await CreatedAsync(client, "/p/m"));
 
         // Within one transaction the counter does continue.
-        var both = await client.CallAsync(14, body => End(Part(Part(body, "/p/q"), "/p/q")));
-        Assert.Equal(0, both.Error);
+        var part = Ask.Create("/p/q", "", CreateMode.PersistentSequential);
+        var both = await client.CallAsync(Ask.Multi(part, part));
+        Assert.Equal(ErrorCode.Ok, both.Error);
         Assert.Equal(["/p/q2147483647", "/p/q-2147483648"], PathsOf(both));
-        Assert.Equal($"error {NodeExists}", await CreatedAsync(client, "/p/q"));
+        Assert.Equal($"error {ErrorCode.NodeExists}", await CreatedAsync(client, "/p/q"));
         var before = await StatAsync(client);
 
         // After a restart the log results in the same state.
         await server.StopAsync();
         await server.StartAsync();
-        using var later = await WireClient.OpenAsync(server.Port);
+        using var later = await RawClient.OpenAsync(server.Port);
         Assert.Equal(before, await StatAsync(later));
-        Assert.Equal($"error {NodeExists}", await CreatedAsync(later, "/p/n"));
+        Assert.Equal($"error {ErrorCode.NodeExists}", await CreatedAsync(later, "/p/n"));
         Assert.Equal("/p/o2147483647", await CreatedAsync(later, "/p/o"));
     }
 
-    private static async Task<string> CreatedAsync(WireClient client, string path)
+    private static async Task<string> CreatedAsync(RawClient client, string path)
     {
         var reply = await client.CreateAsync(path, [], Sequential);
-        return reply.Error == 0 ? new JuteParser(reply.Body.Span).String() : $"error {reply.Error}";
+        return reply.Error == 0 ? reply.Read().String() : $"error {reply.Error}";
     }
-
-    private static JuteBuilder Part(JuteBuilder body, string path) =>
-        body.Int(1).Bool(false).Int(-1).String(path).Buffer([]).OpenAcl().Int(Sequential);
-
-    private static JuteBuilder End(JuteBuilder body) => body.Int(-1).Bool(true).Int(-1);
 
     private static string[] PathsOf(Reply reply)
     {
-        var parser = new JuteParser(reply.Body.Span[9..]);
+        var parser = new BytesReader(reply.Body[9..]);
         var first = parser.String();
-        parser = new JuteParser(reply.Body.Span[(9 + 4 + first.Length + 9)..]);
+        parser = new BytesReader(reply.Body[(9 + 4 + first.Length + 9)..]);
         return [first, parser.String()];
     }
 
-    private static async Task<string> StatAsync(WireClient client) =>
-        Convert.ToHexString((await client.CallAsync(3, body => body.String("/p").Bool(false))).Body.Span);
+    private static async Task<string> StatAsync(RawClient client) =>
+        Convert.ToHexString((await client.CallAsync(Ask.Exists("/p"))).Body);
 
     // Two billion creations would take too long. Each creation in the log has the parent's new counter, so change it there.
     private static async Task RaiseCounterAsync(ServerProcess server, int counter)
     {
-        using (var client = await WireClient.OpenAsync(server.Port))
+        using (var client = await RawClient.OpenAsync(server.Port))
         {
-            Assert.Equal(0, (await client.CreateAsync("/p", [])).Error);
-            Assert.Equal(0, (await client.CreateAsync("/p/first", [])).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/p", [])).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/p/first", [])).Error);
         }
 
         await server.StopAsync();

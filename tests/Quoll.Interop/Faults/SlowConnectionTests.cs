@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -24,20 +25,20 @@ public sealed class SlowConnectionTests
     {
         await using var server = await transport.StartAsync();
         using var witness = await Witness.OpenAsync(server);
-        using var client = await WireClient.DialAsync(server.Port);
-        await DripAsync(client, WireClient.ConnectRequest());
+        using var client = await RawClient.DialAsync(server.Port);
+        await DripAsync(client, Ask.Connect().ToFrame());
         Assert.Equal(37, (await client.ReadFrameAsync())!.Length);
 
-        await DripAsync(client, client.Frame(1, body => body.String("/slow").Buffer([1, 2, 3]).OpenAcl().Int(0)));
-        Assert.Equal(0, (await client.ReadReplyAsync()).Error);
+        await DripAsync(client, client.Frame(Ask.Create("/slow", [1, 2, 3])));
+        Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
 
         // The header of a request; then requests of others; then its body, together with the next request.
-        var one = client.Frame(5, body => body.String("/slow").Buffer([4]).Int(-1));
+        var one = client.Frame(Ask.SetData("/slow", [4]));
         await client.SendAsync(one.AsMemory(0, 12));
         await witness.CheckAsync();
-        await client.SendAsync(one.Concat(client.Frame(4, body => body.String("/slow").Bool(false))).Skip(12).ToArray());
-        Assert.Equal(0, (await client.ReadReplyAsync()).Error);
-        Assert.Equal([0, 0, 0, 1, 4], (await client.ReadReplyAsync()).Body.ToArray()[..5]);
+        await client.SendAsync(one.Concat(client.Frame(Ask.GetData("/slow"))).Skip(12).ToArray());
+        Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
+        Assert.Equal([0, 0, 0, 1, 4], (await client.ReadReplyAsync()).Body[..5]);
     }
 
     [Theory, EachTransport(WithApache = true)]
@@ -45,11 +46,11 @@ public sealed class SlowConnectionTests
     {
         await using var server = await transport.StartAsync(Sessionless);
         using var witness = await Witness.OpenAsync(server);
-        var request = WireClient.ConnectRequest();
-        var crowd = new List<WireClient>();
+        var request = Ask.Connect().ToFrame();
+        var crowd = new List<RawClient>();
         for (var i = 0; i < Crowd; i++)
         {
-            var client = await WireClient.DialAsync(server.Port);
+            var client = await RawClient.DialAsync(server.Port);
             crowd.Add(client);
             await client.SendInVainAsync(request.AsMemory(0, i % (request.Length - 1)));
             if (i % 10 == 0)
@@ -76,8 +77,8 @@ public sealed class SlowConnectionTests
     private static async Task UntilClosedAsync(ServerProcess server, int said)
     {
         var clock = Stopwatch.StartNew();
-        using var client = await WireClient.DialAsync(server.Port);
-        await client.SendAsync(WireClient.ConnectRequest().AsMemory(0, said));
+        using var client = await RawClient.DialAsync(server.Port);
+        await client.SendAsync(Ask.Connect().ToFrame().AsMemory(0, said));
 
         Assert.Equal(0, await client.ReadToEndAsync());
 
@@ -85,14 +86,14 @@ public sealed class SlowConnectionTests
         Assert.InRange(clock.ElapsedMilliseconds, SessionlessMs - 100, long.MaxValue);
     }
 
-    private static async Task ExpiresAsync(Transport transport, Func<WireClient, bool> leave)
+    private static async Task ExpiresAsync(Transport transport, Func<RawClient, bool> leave)
     {
         await using var server = await transport.StartAsync("tickTime=250", "minSessionTimeout=500");
         using var witness = await Witness.OpenAsync(server);
-        using var client = await WireClient.OpenAsync(server.Port, timeout: 1000);
-        using var stays = await WireClient.OpenAsync(server.Port, timeout: 1000);
-        Assert.Equal(0, (await stays.CreateAsync("/stays", [], flags: 1)).Error);
-        Assert.Equal(0, (await client.CreateAsync("/goes", [], flags: 1)).Error);
+        using var client = await RawClient.OpenAsync(server.Port, timeout: 1000);
+        using var stays = await RawClient.OpenAsync(server.Port, timeout: 1000);
+        Assert.Equal(ErrorCode.Ok, (await stays.CreateAsync("/stays", [], flags: 1)).Error);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/goes", [], flags: 1)).Error);
         var clock = Stopwatch.StartNew();
         if (!leave(client))
             Assert.Skip("closing a socket without notifying the server needs CAP_NET_ADMIN");
@@ -102,7 +103,7 @@ public sealed class SlowConnectionTests
             "/goes is gone",
             async () =>
             {
-                Assert.Equal(0, (await stays.PingAsync()).Error);
+                await stays.DoAsync(Ask.Ping);
                 return await witness.Session.GetAsync("/goes") is null;
             },
             () => server.Output);
@@ -112,7 +113,7 @@ public sealed class SlowConnectionTests
         await witness.CheckAsync();
     }
 
-    private static async Task DripAsync(WireClient client, byte[] bytes)
+    private static async Task DripAsync(RawClient client, byte[] bytes)
     {
         foreach (var one in bytes)
             await client.SendAsync(new[] { one });

@@ -1,4 +1,5 @@
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -24,19 +25,19 @@ public sealed class SlowReaderTests
         await witness.MakeAsync(watched);
         var sockets = server.OpenSockets();
         var before = server.ResidentBytes();
-        var deaf = new List<WireClient>();
+        var deaf = new List<RawClient>();
         for (var i = 0; i < 4; i++)
         {
-            var client = await WireClient.OpenAsync(server.Port, receiveBuffer: TinyWindow);
+            var client = await RawClient.OpenAsync(server.Port, receiveBuffer: TinyWindow);
             deaf.Add(client);
-            Assert.Equal(0, (await client.CallAsync(106, body => body.String(watched).Int(0))).Error);
+            await client.DoAsync(Ask.AddWatch(watched, 0));
         }
 
         // An event is as long as its path. The socket buffers hold some megabytes, and the server up to sixteen for each connection.
         for (var change = 0; change < 120; change++)
         {
             var reply = await witness.Session.SetAsync(watched, "", -1);
-            Assert.Equal(0, reply.Error);
+            Assert.Equal(ErrorCode.Ok, reply.Error);
             if (change % 20 == 0)
                 await witness.CheckAsync();
         }
@@ -57,12 +58,12 @@ public sealed class SlowReaderTests
         await witness.MakeAsync("/large", Large);
         var sockets = server.OpenSockets();
         var before = server.ResidentBytes();
-        var deaf = new List<WireClient>();
+        var deaf = new List<RawClient>();
         for (var i = 0; i < 4; i++)
         {
-            var client = await WireClient.OpenAsync(server.Port, timeout: 2000, receiveBuffer: TinyWindow);
+            var client = await RawClient.OpenAsync(server.Port, timeout: 2000, receiveBuffer: TinyWindow);
             deaf.Add(client);
-            var ask = client.Frame(4, body => body.String("/large").Bool(false));
+            var ask = client.Frame(Ask.GetData("/large"));
             await client.SendAsync(Enumerable.Repeat(ask, 1000).SelectMany(bytes => bytes).ToArray());
             await witness.CheckAsync();
         }
@@ -87,14 +88,14 @@ public sealed class SlowReaderTests
         using var witness = await Witness.OpenAsync(server);
         await witness.MakeAsync("/data", bytes);
         var sockets = server.OpenSockets();
-        var deaf = new List<WireClient>();
+        var deaf = new List<RawClient>();
         for (var i = 0; i < 8; i++)
         {
-            var client = await WireClient.OpenAsync(server.Port, timeout: 2000, receiveBuffer: TinyWindow);
+            var client = await RawClient.OpenAsync(server.Port, timeout: 2000, receiveBuffer: TinyWindow);
             deaf.Add(client);
-            var ask = client.Frame(4, body => body.String("/data").Bool(false));
+            var ask = client.Frame(Ask.GetData("/data"));
             var asks = Enumerable.Repeat(ask, 1 + (i * 10)).SelectMany(frame => frame);
-            await client.SendAsync(asks.Concat(client.Frame(-11, body => body)).ToArray());
+            await client.SendAsync(asks.Concat(client.Frame(Ask.Close)).ToArray());
         }
 
         await UntilClosedAsync(server, witness, sockets);
@@ -108,10 +109,10 @@ public sealed class SlowReaderTests
         await using var server = await transport.StartAsync("nio.sessionlessCnxnTimeout=600000");
         using var witness = await Witness.OpenAsync(server);
         await witness.MakeAsync("/large", Large);
-        using var client = await WireClient.OpenAsync(server.Port, receiveBuffer: TinyWindow);
-        Assert.Equal(0, (await client.CreateAsync("/mine", [], flags: 1)).Error);
-        var asks = Enumerable.Repeat(client.Frame(4, body => body.String("/large").Bool(false)), 2).SelectMany(frame => frame);
-        await client.SendAsync(asks.Concat(client.Frame(-11, body => body)).ToArray());
+        using var client = await RawClient.OpenAsync(server.Port, receiveBuffer: TinyWindow);
+        Assert.Equal(ErrorCode.Ok, (await client.CreateAsync("/mine", [], flags: 1)).Error);
+        var asks = Enumerable.Repeat(client.Frame(Ask.GetData("/large")), 2).SelectMany(frame => frame);
+        await client.SendAsync(asks.Concat(client.Frame(Ask.Close)).ToArray());
         await witness.UntilGoneAsync("/mine", server);
 
         Assert.Equal(0, await server.StopAsync());

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -40,7 +40,7 @@ public sealed class StoppedServerTests
         {
             var session = await RawSession.OpenAsync(server.Port);
             sessions.Add(session);
-            Assert.Equal(0, (await session.CreateAsync(Ephemeral(number), "0", flags: 1)).Error);
+            Assert.Equal(ErrorCode.Ok, (await session.CreateAsync(Ephemeral(number), "0", flags: 1)).Error);
             if (number < Writers)
                 writers.Add(WriteAsync(session, Ephemeral(number), done.Token));
             else
@@ -90,7 +90,7 @@ public sealed class StoppedServerTests
             var batch = Enumerable.Range(written, 10)
                 .Select(version => session.SetAsync(path, (version + 1).ToString(CultureInfo.InvariantCulture), version)).ToList();
             foreach (var reply in await Task.WhenAll(batch))
-                Assert.Equal(0, reply.Error);
+                Assert.Equal(ErrorCode.Ok, reply.Error);
 
             written += batch.Count;
         }

@@ -1,4 +1,5 @@
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -12,7 +13,7 @@ public sealed class TransportTests
         await using var server = await transport.StartAsync(
             "nio.numSelectorThreads=3", "maxSessionTimeout=600000", "forceSync=no");
         using var witness = await Witness.OpenAsync(server);
-        var (sockets, crowd) = (server.OpenSockets(), new List<WireClient>());
+        var (sockets, crowd) = (server.OpenSockets(), new List<RawClient>());
         foreach (var some in Enumerable.Range(0, 10_000).Chunk(200))
             crowd.AddRange(await Task.WhenAll(some.Select(_ => WatchAsync())));
 
@@ -29,10 +30,10 @@ public sealed class TransportTests
         await server.UntilAsync("their sockets are closed", () => server.OpenSockets() <= sockets);
         Assert.Equal(transport == Transport.Epoll ? 3 : 0, server.Threads("quoll clients"));
 
-        async Task<WireClient> WatchAsync()
+        async Task<RawClient> WatchAsync()
         {
-            var client = await WireClient.OpenAsync(server.Port, timeout: 600_000);
-            await client.CallAsync(3, body => body.String("/awaited").Bool(true));
+            var client = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+            await client.CallAsync(Ask.Exists("/awaited", watch: true));
             return client;
         }
     }
@@ -43,15 +44,15 @@ public sealed class TransportTests
         await using var server = await transport.StartAsync();
         foreach (var count in (int[])[1, 150, 3000])
         {
-            using var client = await WireClient.OpenAsync(server.Port);
+            using var client = await RawClient.OpenAsync(server.Port);
             await client.CreateAsync($"/{count}", []);
-            var change = client.Frame(5, body => body.String($"/{count}").Buffer(new byte[100]).Int(-1));
+            var change = client.Frame(Ask.SetData($"/{count}", new byte[100]));
 
             await client.SendAsync(Enumerable.Repeat(change, count).SelectMany(bytes => bytes).ToArray());
             client.FinishSending();
             await client.ReadToEndAsync();
 
-            using var next = await Crash.RawSession.OpenAsync(server.Port);
+            using var next = await RawSession.OpenAsync(server.Port);
             Assert.Equal(count, (await next.GetAsync($"/{count}"))!.Version);
         }
     }
@@ -60,7 +61,7 @@ public sealed class TransportTests
     public async Task A_slow_client_gets_each_byte_of_shared_and_copied_replies_in_order(Transport transport)
     {
         await using var server = await transport.StartAsync();
-        using var client = await WireClient.OpenAsync(server.Port, receiveBuffer: 16 * 1024);
+        using var client = await RawClient.OpenAsync(server.Port, receiveBuffer: 16 * 1024);
         var data = new byte[50_000];
         new Random(1).NextBytes(data);
         await client.CreateAsync("/p", data);
@@ -68,13 +69,13 @@ public sealed class TransportTests
         int[] reads = [12, 4, 8, 3];
         var usual = new Dictionary<int, byte[]>();
         foreach (var read in reads)
-            usual[read] = (await client.CallAsync(read, body => body.String("/p").Bool(false))).Body.ToArray();
+            usual[read] = (await client.CallAsync(Ask.Read((OpCode)read, "/p"))).Body;
         var sent = new Random(2).GetItems(reads, 1000);
 
         await client.SendAsync(
-            sent.SelectMany(read => client.Frame(read, body => body.String("/p").Bool(false))).ToArray());
+            sent.SelectMany(read => client.Frame(Ask.Read((OpCode)read, "/p"))).ToArray());
 
         foreach (var read in sent)
-            Assert.Equal(usual[read].AsMemory(), (await client.ReadReplyAsync()).Body);
+            Assert.Equal(usual[read], (await client.ReadReplyAsync()).Body);
     }
 }

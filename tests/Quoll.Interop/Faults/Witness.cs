@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -22,7 +22,7 @@ internal sealed class Witness : IDisposable
 
         // On a busy machine, the steps between two checks can take longer than the session's timeout.
         witness._session.PingsWhenIdle = true;
-        Assert.Equal(0, (await witness._session.CreateAsync(Path, "0")).Error);
+        Assert.Equal(ErrorCode.Ok, (await witness._session.CreateAsync(Path, "0")).Error);
         return witness;
     }
 
@@ -33,14 +33,14 @@ internal sealed class Witness : IDisposable
     public async Task CheckAsync()
     {
         var data = (_writes + 1).ToString(CultureInfo.InvariantCulture);
-        Assert.Equal(0, (await _session.SetAsync(Path, data, _writes)).Error);
+        Assert.Equal(ErrorCode.Ok, (await _session.SetAsync(Path, data, _writes)).Error);
         _writes++;
         var state = await _session.GetAsync(Path);
         Assert.Equal((_writes, data), (state!.Version, state.Data));
     }
 
     public async Task MakeAsync(string path, int bytes = 0) =>
-        Assert.Equal(0, (await _session.CreateAsync(path, new string('x', bytes))).Error);
+        Assert.Equal(ErrorCode.Ok, (await _session.CreateAsync(path, new string('x', bytes))).Error);
 
     public Task UntilGoneAsync(string path, ServerProcess server) => Deadline.UntilAsync(
         TimeSpan.FromSeconds(60), $"{path} is gone", async () => await _session.GetAsync(path) is null, () => server.Output);

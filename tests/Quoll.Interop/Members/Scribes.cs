@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Members;
 
@@ -94,7 +94,7 @@ internal sealed class Scribes : IAsyncDisposable
                 var name = $"write-{Interlocked.Increment(ref _attempts)}";
                 var reply = await session.CreateAsync($"/{name}", "");
                 RawSession.ThrowIfGone(reply);
-                Assert.Equal(0, reply.Error);
+                Assert.Equal(ErrorCode.Ok, reply.Error);
                 _confirmed.Enqueue(name);
             }
             catch (IOException)

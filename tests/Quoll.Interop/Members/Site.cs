@@ -1,7 +1,7 @@
 using System.Net.Sockets;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Members;
 
@@ -131,10 +131,9 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
 
     public Task WriteAsync(int number, string name) => InSessionAsync(number, async session =>
     {
-        const int NodeExists = -110;
         var reply = await session.CreateAsync($"/{name}", "");
         RawSession.ThrowIfGone(reply);
-        Assert.True(reply.Error is 0 or NodeExists, $"error {reply.Error}");
+        Assert.True(reply.Error is 0 or ErrorCode.NodeExists, $"error {reply.Error}");
     });
 
     /// <summary>The children of the root that clients have created.</summary>

@@ -67,7 +67,7 @@ internal static class Faults
         foreach (var address in addresses.Split(','))
         {
             // The server lists each path, and then its sessions in indented lines.
-            foreach (var line in (await Handshake.AskAsync(IPEndPoint.Parse(address), "wchp")).Split('\n'))
+            foreach (var line in (await RawClient.AskWordAsync(IPEndPoint.Parse(address), "wchp")).Split('\n'))
             {
                 if (!line.StartsWith('\t'))
                     isCounting = isWanted(line);

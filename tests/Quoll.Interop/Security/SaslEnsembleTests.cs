@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Quoll.Client;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Security;
@@ -57,7 +56,7 @@ public sealed class SaslEnsembleTests : IDisposable
             var follower = ensemble.Servers.First(server => server != leader);
             foreach (var port in new[] { ensemble.QuorumPort(leader), ensemble.ElectionPort(leader), ensemble.ObserverPort(follower) })
             {
-                using var stranger = await WireClient.DialAsync(port);
+                using var stranger = await RawClient.DialAsync(port);
                 await stranger.SendAsync(port.Equals(ensemble.ElectionPort(leader)) ? PeerWords.Greeting(1) : PeerWords.Introduction(1, 1));
                 await stranger.SendInVainAsync(new byte[100]);
                 await stranger.ReadToEndAsync();
@@ -103,7 +102,7 @@ public sealed class SaslEnsembleTests : IDisposable
             using var trap = new TcpListener(IPAddress.Loopback, 0);
             trap.Start();
             var server = ensemble.Servers[2];
-            using var stranger = await WireClient.DialAsync(ensemble.ElectionPort(server));
+            using var stranger = await RawClient.DialAsync(ensemble.ElectionPort(server));
             await stranger.SendAsync(PeerWords.Greeting(0, $"{trap.LocalEndpoint}"));
             await stranger.SendInVainAsync(new byte[100]);
 

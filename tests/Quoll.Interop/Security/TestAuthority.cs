@@ -1,37 +1,24 @@
-using System.Net;
-using System.Security.Cryptography;
+using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Security;
 
-/// <summary>An authority, and the certificates that it has issued, as PEM files.</summary>
+/// <summary>Keeps an authority of <see cref="CertificateMaker"/> and its certificates in PEM files.</summary>
 internal sealed class TestAuthority : IDisposable
 {
     private readonly TempDirectory _files = new();
+    private readonly CertificateMaker _maker = new(DateTimeOffset.UtcNow);
     private readonly X509Certificate2 _authority;
-    private readonly string _chain = "";
+    private readonly string _chain;
     private int _issued;
 
     /// <param name="name">Its name.</param>
     /// <param name="parent">The authority that has issued its certificate; null if it did so itself.</param>
     public TestAuthority(string name = "Test CA", TestAuthority? parent = null)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        var now = DateTimeOffset.UtcNow;
-        if (parent is null)
-        {
-            _authority = request.CreateSelfSigned(now.AddYears(-1), now.AddYears(1));
-        }
-        else
-        {
-            using var certificate = request.Create(parent._authority, now.AddDays(-30), now.AddDays(60), RandomNumberGenerator.GetBytes(8));
-            _authority = certificate.CopyWithPrivateKey(key);
-            _chain = _authority.ExportCertificatePem();
-        }
-
+        _authority = _maker.Authority(name, days: parent is null ? 365 : 60, parent?._authority);
+        _chain = parent is null ? "" : _authority.ExportCertificatePem();
         File.WriteAllText(Trust, _authority.ExportCertificatePem());
     }
 
@@ -52,27 +39,21 @@ internal sealed class TestAuthority : IDisposable
 
     public void Issue(string path, string subject, string[] hosts, int from = -1, int to = 30)
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
-        if (hosts.Length > 0)
-        {
-            var names = new SubjectAlternativeNameBuilder();
-            foreach (var host in hosts)
-            {
-                if (IPAddress.TryParse(host, out var address))
-                    names.AddIpAddress(address);
-                else
-                    names.AddDnsName(host);
-            }
-
-            // RFC 5280 demands this of a certificate without a subject.
-            request.CertificateExtensions.Add(names.Build(critical: subject.Length == 0));
-        }
-
-        var now = DateTimeOffset.UtcNow;
-        using var certificate = request.Create(_authority, now.AddDays(from), now.AddDays(to), RandomNumberGenerator.GetBytes(8));
-        File.WriteAllText(path, $"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}\n{_chain}");
+        using var certificate = _maker.Issue(_authority, subject, hosts, from, to);
+        File.WriteAllText(path, CertificateMaker.KeyPem(certificate) + CertificateMaker.Pem(certificate) + _chain);
     }
+
+    /// <summary>The TLS options of a client that trusts this authority, and presents this file's certificate.</summary>
+    public Func<SslClientAuthenticationOptions> Trusted(string? own) => () => new SslClientAuthenticationOptions
+    {
+        CertificateChainPolicy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { _authority },
+            RevocationMode = X509RevocationMode.NoCheck,
+        },
+        ClientCertificates = own is null ? null : [X509Certificate2.CreateFromPemFile(own)],
+    };
 
     public void Dispose()
     {

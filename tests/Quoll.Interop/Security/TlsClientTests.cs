@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -130,7 +131,7 @@ public sealed class TlsClientTests : IDisposable
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings());
 
-        Assert.Equal("", await Handshake.AskAsync(new(server.Place.Address, _port), "ruok"));
+        Assert.Equal("", await RawClient.AskWordAsync(new IPEndPoint(server.Place.Address, _port), "ruok"));
         await server.UntilSaidAsync("it speaks without TLS, but this port accepts only TLS");
         Assert.Equal("", await TryAskAsync(server.Port, "ruok", _aliceKey));
         await server.UntilSaidAsync("it speaks TLS, but this port accepts only");

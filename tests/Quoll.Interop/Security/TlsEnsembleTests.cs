@@ -1,6 +1,5 @@
 using System.Net;
 using Quoll.Interop.Ensembles;
-using Quoll.Interop.Faults;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Security;
@@ -116,7 +115,7 @@ public sealed class TlsEnsembleTests : IDisposable
                 await server.UntilSaidAsync(
                     $"it says it is server {number}, which is not in the ensemble configuration");
 
-                using var plain = await WireClient.DialAsync(port);
+                using var plain = await RawClient.DialAsync(port);
                 await plain.SendAsync(introduce(1));
                 await server.UntilSaidAsync(
                     $"refused a server's connection from 127.0.0.1:{plain.LocalPort}: it does not use TLS, which this server demands");

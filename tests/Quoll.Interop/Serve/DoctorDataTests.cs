@@ -1,7 +1,7 @@
-using Quoll.Interop.Crash;
 using Quoll.Interop.Packages;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Serve;
 
@@ -85,7 +85,7 @@ public sealed class DoctorDataTests
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
         using var session = await RawSession.OpenAsync(server.Port);
         for (var index = 0; index < 48; index++)
-            Assert.Equal(0, (await session.CreateAsync($"/{index}", new string('x', 1_000_000))).Error);
+            Assert.Equal(ErrorCode.Ok, (await session.CreateAsync($"/{index}", new string('x', 1_000_000))).Error);
         await server.StopAsync();
         string[] quoll = ["DOTNET_GCHeapHardLimit=2000000", ServerCommand.QuollProgram];
 
@@ -114,7 +114,7 @@ public sealed class DoctorDataTests
         {
             await server.StartAsync();
             using var session = await RawSession.OpenAsync(server.Port);
-            Assert.Equal(0, (await session.CreateAsync(path, "")).Error);
+            Assert.Equal(ErrorCode.Ok, (await session.CreateAsync(path, "")).Error);
             await session.CloseAsync();
             await server.StopAsync();
         }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Serve;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Net.Sockets;
 using Quoll.Interop.Clients;
 
 namespace Quoll.Interop.Servers;
@@ -276,7 +277,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     public Task UntilAsync(string what, Func<bool> holds) =>
         Deadline.UntilAsync(StartsWithin, $"{Address}: {what}", () => Task.FromResult(holds()), () => Output);
 
-    public Task<string> AskAsync(string word) => Handshake.AskAsync(EndPoint, word);
+    public Task<string> AskAsync(string word) => RawClient.AskWordAsync(EndPoint, word);
 
     public ValueTask DisposeAsync()
     {
@@ -296,7 +297,7 @@ internal sealed class ServerProcess : IAsyncDisposable
             throw new InvalidOperationException($"{Kind} ended with {ended.ExitCode} instead of serving\n{Output}");
         }
 
-        if (!await Handshake.IsAnsweredAsync(EndPoint))
+        if (!await AnswersHandshakeAsync())
             return false;
         _verdict?.AssertStarts();
         return true;
@@ -323,4 +324,20 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     private string[] Snapshots() =>
         Directory.Exists(VersionDirectory) ? Directory.GetFiles(VersionDirectory, "snapshot.*") : [];
+
+    // Tries to resume a session that does not exist. A serving server refuses this at once, and logs nothing. The wait
+    // is short, because Apache 3.8 never replies on a connection that was opened a moment too early.
+    private async Task<bool> AnswersHandshakeAsync()
+    {
+        try
+        {
+            using var client = await RawClient.DialAsync(EndPoint, wait: TimeSpan.FromMilliseconds(500));
+            await client.SendAsync(Ask.Connect(session: 1).ToFrame());
+            return await client.ReadBytesAsync(4 + 37) is [0, 0, 0, 37, ..];
+        }
+        catch (Exception e) when (e is SocketException or IOException or OperationCanceledException or TimeoutException)
+        {
+            return false;
+        }
+    }
 }

@@ -1,27 +1,36 @@
 using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
 using Quoll.Client;
+using Quoll.Interop.Security;
+using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Sessions;
 
 /// <summary>Quoll's client and Apache's server, with TLS between them.</summary>
 [Trait("server", "Apache")]
-public sealed class TlsTests : IAsyncLifetime, IDisposable
+public sealed class TlsTests : IAsyncLifetime
 {
-    private readonly Authority _authority = new("ours");
-    private readonly Authority _stranger = new("stranger");
-    private readonly X509Certificate2 _certificate;
-    private TlsServer? _server;
+    private const string Host = "localhost";
+    private readonly int _port = LoopbackPorts.Free();
+    private readonly TestAuthority _authority = new("ours");
+    private readonly TestAuthority _stranger = new("stranger");
+    private readonly string _certificate;
+    private ServerProcess? _server;
 
-    public TlsTests() => _certificate = _authority.Sign("shop");
+    public TlsTests() => _certificate = _authority.Issue("CN=shop", []);
 
-    public async ValueTask InitializeAsync() => _server = await TlsServer.StartAsync(_authority);
+    public async ValueTask InitializeAsync() => _server = await ServerProcess.StartAsync(
+        ServerKind.Apache,
+        "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory",
+        "authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider",
+        $"secureClientPort={_port}",
+        "secureClientPortAddress=127.0.0.1",
+        $"ssl.keyStore.location={_authority.Issue("CN=server", [Host])}",
+        $"ssl.trustStore.location={_authority.Trust}",
+        "ssl.clientAuth=need");
 
-    public ValueTask DisposeAsync() => _server!.DisposeAsync();
-
-    public void Dispose()
+    public async ValueTask DisposeAsync()
     {
-        _certificate.Dispose();
+        await _server!.DisposeAsync();
         _authority.Dispose();
         _stranger.Dispose();
     }
@@ -30,17 +39,17 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
     public async Task A_session_requires_certificates_that_both_sides_trust_and_a_refusal_has_a_reason()
     {
         await ServedAsync();
-        using var foreign = _stranger.Sign("shop");
+        var foreign = _stranger.Issue("CN=shop", []);
         await Task.WhenAll(
-            RefusedAsync(TlsServer.Host, _stranger.Trusted(_certificate), "PartialChain", "UntrustedRoot"),
+            RefusedAsync(Host, _stranger.Trusted(_certificate), "PartialChain", "UntrustedRoot"),
             RefusedAsync("127.0.0.1", _authority.Trusted(_certificate), "RemoteCertificateNameMismatch"),
-            RefusedAsync(TlsServer.Host, _authority.Trusted(null)),
-            RefusedAsync(TlsServer.Host, _authority.Trusted(foreign)));
+            RefusedAsync(Host, _authority.Trusted(null)),
+            RefusedAsync(Host, _authority.Trusted(foreign)));
     }
 
     private async Task ServedAsync()
     {
-        await using var client = await ZooKeeperClient.ConnectAsync(Options(TlsServer.Host, _authority.Trusted(_certificate)));
+        await using var client = await ZooKeeperClient.ConnectAsync(Options(Host, _authority.Trusted(_certificate)));
         await client.CreateAsync("/secret", new byte[100_000], new CreateOptions { Acl = AclEntry.Creator });
         Assert.Equal(100_000, (await client.GetAsync("/secret")).Data.Length);
         Assert.Contains(await client.WhoAmIAsync(), identity => identity is { Scheme: "x509", User: "CN=shop" });
@@ -58,7 +67,7 @@ public sealed class TlsTests : IAsyncLifetime, IDisposable
 
     private ZooKeeperClientOptions Options(string host, Func<SslClientAuthenticationOptions> tls) => new()
     {
-        ConnectionString = $"{host}:{_server!.Port}",
+        ConnectionString = $"{host}:{_port}",
         Tls = tls,
     };
 }

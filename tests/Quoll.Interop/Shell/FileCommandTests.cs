@@ -1,6 +1,6 @@
-using Quoll.Interop.Crash;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Shell;
 
@@ -69,7 +69,7 @@ public sealed class FileCommandTests
             await shell.DoAsync("multi", "create /a one", "set /a two", "delete /container");
             await shell.DoAsync("setAcl", "/a", "world:anyone:r");
             using (var session = await RawSession.OpenAsync(ensemble.Servers[2].EndPoint))
-                Assert.Equal(0, (await session.CreateBothAsync("/one", "/two")).Error);
+                Assert.Equal(ErrorCode.Ok, (await session.CreateBothAsync("/one", "/two")).Error);
             await ensemble.AssertAllTheSameAsync();
             foreach (var server in ensemble.Servers)
                 server.Kill();

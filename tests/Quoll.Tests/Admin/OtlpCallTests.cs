@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Quoll.Admin.Metrics;
-using static Quoll.Tests.Server.Tls.CertificateMaker;
+using static Quoll.TestKit.CertificateMaker;
 
 namespace Quoll.Tests.Admin;
 

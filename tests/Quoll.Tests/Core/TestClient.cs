@@ -6,12 +6,6 @@ namespace Quoll.Tests.Core;
 
 using Client = Quoll.Core.Requests.Client;
 
-/// <summary>A reply that a client received.</summary>
-internal sealed record Reply(int Xid, long Zxid, ErrorCode Error, byte[] Body)
-{
-    public BytesReader Read() => new(Body);
-}
-
 /// <summary>An event that a client received.</summary>
 internal sealed record Seen(EventType Type, string Path)
 {
@@ -87,7 +81,7 @@ internal sealed class TestClient(ITestHost driver, string address)
     public int Send(Ask ask, int? xid = null)
     {
         var number = xid ?? ++_lastXid;
-        SendFrame(new Bytes().Int(number).Int((int)ask.Op).Raw(ask.Body).ToArray());
+        SendFrame(ask.WithXid(number).ToArray());
         return number;
     }
 

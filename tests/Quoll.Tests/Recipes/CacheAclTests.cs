@@ -2,7 +2,6 @@ using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Recipes;
 using Quoll.Testing;
-using Quoll.Tests.Core;
 using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Recipes;

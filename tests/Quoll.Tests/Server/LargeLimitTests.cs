@@ -1,7 +1,6 @@
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 using Quoll.Server.Config;
-using Quoll.Tests.Core;
 using Quoll.Tests.Server.Clients;
 using Quoll.Tests.Server.Config;
 using Quoll.Tools.Backups;
@@ -54,7 +53,7 @@ public sealed class LargeLimitTests : ConfigScratch
         var client = host.Connect(maxFrame: int.MaxValue);
         await client.ShakeHandsAsync();
 
-        await client.SendRawAsync(new Bytes().Int(int.MaxValue).Int(1).Int((int)OpCode.Create).ToArray());
+        await client.SendAsync(new Bytes().Int(int.MaxValue).Int(1).Int((int)OpCode.Create).ToArray());
 
         Assert.Empty(host.Failures);
         var other = host.Connect();

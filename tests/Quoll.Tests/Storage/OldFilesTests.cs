@@ -1,7 +1,6 @@
 using Quoll.Core.Tree;
 using Quoll.Hosting;
 using Quoll.Protocol.Checksums;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Storage;
 

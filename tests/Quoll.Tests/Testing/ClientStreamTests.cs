@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Quoll.Protocol;
 using Quoll.Testing;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Testing;
 

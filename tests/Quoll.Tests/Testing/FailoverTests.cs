@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Quoll.Protocol;
 using Quoll.Testing;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Testing;
 

@@ -1,6 +1,5 @@
 using Quoll.Protocol;
 using Quoll.Testing;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Testing;
 
@@ -90,7 +89,7 @@ public sealed class TestClockTests
         Assert.Equal(before + 1, zk.Leader!.LastZxid);
         Assert.Equal(0, await client.ReadToEndAsync());
         using var other = await RawClient.ConnectAsync(zk.Servers[^1]);
-        Assert.False(await other.SeesAsync("/e"));
+        Assert.False(await other.ExistsAsync("/e"));
     }
 
     [Fact]
@@ -145,9 +144,9 @@ public sealed class TestClockTests
         using var client = await RawClient.ConnectAsync(zk.Servers[0], timeout: 60_000);
         await client.DoAsync(Ask.CreateTtl("/ttl", 5_000));
         _clock.Advance(TimeSpan.FromSeconds(50));
-        Assert.True(await client.SeesAsync("/ttl"));
+        Assert.True(await client.ExistsAsync("/ttl"));
         _clock.Advance(TimeSpan.FromSeconds(15));
-        Assert.False(await client.SeesAsync("/ttl"));
+        Assert.False(await client.ExistsAsync("/ttl"));
     }
 
     [Fact]

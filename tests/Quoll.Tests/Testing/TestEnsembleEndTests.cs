@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using Quoll.Testing;
 using Quoll.Testing.Hosting;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Testing;
 
@@ -130,6 +129,6 @@ public sealed class TestEnsembleEndTests
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         await socket.ConnectAsync(server.EndPoint!, TestContext.Current.CancellationToken);
-        return await RawClient.GreetAsync(new NetworkStream(socket, ownsSocket: true));
+        return await RawClient.OpenAsync(new NetworkStream(socket, ownsSocket: true));
     }
 }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using Quoll.Protocol;
 using Quoll.Testing;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Testing;
 
@@ -89,7 +88,7 @@ public sealed class TestEnsembleTests
         foreach (var server in zk.Servers)
         {
             using var other = await RawClient.ConnectAsync(server);
-            Assert.False(await other.SeesAsync("/e"));
+            Assert.False(await other.ExistsAsync("/e"));
         }
 
         Assert.Equal(0, await lost.ReadToEndAsync());
@@ -137,7 +136,7 @@ public sealed class TestEnsembleTests
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => zk.ExpireSessionAsync(client.SessionId));
         zk.Faults.Heal();
 
-        Assert.True(await client.SeesAsync("/zookeeper"));
+        Assert.True(await client.ExistsAsync("/zookeeper"));
         Assert.Equal("the leader is frozen", refusal.Message);
     }
 
@@ -193,7 +192,7 @@ public sealed class TestEnsembleTests
         Assert.Equal(client.SessionId, back.SessionId);
         using var another = await RawClient.ConnectAsync(zk.Servers[0]);
         Assert.NotEqual(client.SessionId, another.SessionId);
-        Assert.True(await another.SeesAsync("/e"));
+        Assert.True(await another.ExistsAsync("/e"));
     }
 
     [Fact]

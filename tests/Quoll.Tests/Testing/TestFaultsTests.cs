@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Quoll.Protocol;
 using Quoll.Testing;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Testing;
 
@@ -23,7 +22,7 @@ public sealed class TestFaultsTests
         await Assert.ThrowsAsync<IOException>(() => client.SendAsync(Ask.Ping));
         using var back = await client.ComeBackAsync(zk.Servers[0]);
         Assert.Equal(client.SessionId, back.SessionId);
-        Assert.True(await back.SeesAsync("/a"));
+        Assert.True(await back.ExistsAsync("/a"));
         await back.DoAsync(Ask.Create("/b"));
     }
 
@@ -209,8 +208,8 @@ public sealed class TestFaultsTests
         zk.Faults.Heal();
         await server.StartAsync();
         using var later = await RawClient.ConnectAsync(server);
-        Assert.True(await later.SeesAsync("/told"));
-        Assert.False(await later.SeesAsync("/lost"));
+        Assert.True(await later.ExistsAsync("/told"));
+        Assert.False(await later.ExistsAsync("/lost"));
     }
 
     [Fact]

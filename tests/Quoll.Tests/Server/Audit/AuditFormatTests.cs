@@ -4,7 +4,6 @@ using Quoll.Core.Access;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
 using Quoll.Server.Audit;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Server.Audit;
 

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Quoll.Protocol;
 using Quoll.Server.Loop;
-using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Server.Clients;
 
@@ -19,9 +18,9 @@ public sealed class ClientConnectionTests : IDisposable
 
         Assert.Equal(ErrorCode.Ok, (await client.CallAsync(Ask.Create("/a", "text"))).Error);
         foreach (var one in new Bytes().Buffer(new Bytes().Int(9).Int((int)OpCode.GetData).Raw(Ask.GetData("/a").Body).ToArray()).ToArray())
-            await client.SendRawAsync([one]);
+            await client.SendAsync(new[] { one });
 
-        Assert.Equal("text"u8.ToArray(), (await client.ReadReplyAsync()).Read().Buffer());
+        Assert.Equal("text"u8.ToArray(), (await client.ReceiveAsync()).Read().Buffer());
     }
 
     [Fact]
@@ -50,9 +49,9 @@ public sealed class ClientConnectionTests : IDisposable
         await client.SendAsync(Ask.Ping, Ask.Ping);
 
         Assert.Equal(before + 2, await ReceivedAsync(atLeast: before + 2));
-        Assert.Equal(500_000, (await client.ReadReplyAsync()).Read().Buffer()!.Length);
-        Assert.Equal(ReservedXid.Ping, (await client.ReadReplyAsync()).Xid);
-        Assert.Equal(ReservedXid.Ping, (await client.ReadReplyAsync()).Xid);
+        Assert.Equal(500_000, (await client.ReceiveAsync()).Read().Buffer()!.Length);
+        Assert.Equal(ReservedXid.Ping, (await client.ReceiveAsync()).Xid);
+        Assert.Equal(ReservedXid.Ping, (await client.ReceiveAsync()).Xid);
     }
 
     [Fact]
@@ -66,7 +65,7 @@ public sealed class ClientConnectionTests : IDisposable
         Assert.InRange(await ReceivedAsync(atLeast: 3), 3, 2 + 1 + 9);
 
         for (var i = 0; i < 50; i++)
-            Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
+            Assert.Equal(ErrorCode.Ok, (await client.ReceiveAsync()).Error);
     }
 
     [Fact]
@@ -77,7 +76,7 @@ public sealed class ClientConnectionTests : IDisposable
 
         var xids = new List<int>();
         for (var i = 0; i < 100; i++)
-            xids.Add((await client.ReadReplyAsync()).Xid);
+            xids.Add((await client.ReceiveAsync()).Xid);
 
         Assert.Equal(Enumerable.Range(last - 99, 100), xids);
     }
@@ -96,7 +95,7 @@ public sealed class ClientConnectionTests : IDisposable
 
         var xids = new List<int>();
         while (xids.LastOrDefault() != after)
-            xids.Add((await client.ReadReplyAsync()).Xid);
+            xids.Add((await client.ReceiveAsync()).Xid);
 
         Assert.Equal([before - 1, before, ReservedXid.Notification, after], xids);
     }
@@ -109,7 +108,7 @@ public sealed class ClientConnectionTests : IDisposable
         var last = await client.SendAsync([Ask.Create("/a"), .. asks]);
 
         for (var xid = last - asks.Length; xid <= last; xid++)
-            Assert.Equal(xid, (await client.ReadReplyAsync()).Xid);
+            Assert.Equal(xid, (await client.ReceiveAsync()).Xid);
     }
 
     [Fact]
@@ -120,7 +119,7 @@ public sealed class ClientConnectionTests : IDisposable
 
         var replies = new List<Reply>();
         while (replies.LastOrDefault()?.Xid != close)
-            replies.Add(await client.ReadReplyAsync());
+            replies.Add(await client.ReceiveAsync());
 
         Assert.Equal(4, replies.Count);
         await client.Served;

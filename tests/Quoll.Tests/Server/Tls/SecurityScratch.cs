@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 using Quoll.Server.Config;
 using Quoll.Server.Tls;
 using Quoll.Testing;
-using static Quoll.Tests.Server.Tls.CertificateMaker;
+using static Quoll.TestKit.CertificateMaker;
 
 namespace Quoll.Tests.Server.Tls;
 

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Quoll.Server.Config;
 using Quoll.Server.Tls;
-using static Quoll.Tests.Server.Tls.CertificateMaker;
+using static Quoll.TestKit.CertificateMaker;
 
 namespace Quoll.Tests.Server.Tls;
 

@@ -1,6 +1,6 @@
 using Quoll.Server.Config;
 using Quoll.Server.Tls;
-using static Quoll.Tests.Server.Tls.CertificateMaker;
+using static Quoll.TestKit.CertificateMaker;
 
 namespace Quoll.Tests.Server.Tls;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Quoll.Tests.Core;
+namespace Quoll.TestKit;
 
 /// <summary>Builds the bytes of a record. Written apart from the server's codec, so that the two cannot share a mistake.</summary>
 internal sealed class Bytes
@@ -18,7 +18,9 @@ internal sealed class Bytes
 
     public Bytes Long(long value) => Int((int)(value >> 32)).Int((int)value);
 
-    public Bytes Bool(bool value) => Raw([value ? (byte)1 : (byte)0]);
+    public Bytes Bool(bool value) => Byte(value ? (byte)1 : (byte)0);
+
+    public Bytes Byte(byte value) => Raw([value]);
 
     public Bytes Raw(ReadOnlySpan<byte> value)
     {
@@ -47,6 +49,9 @@ internal sealed class Bytes
     }
 
     public byte[] ToArray() => _bytes.WrittenSpan.ToArray();
+
+    /// <summary>The bytes, preceded by their length.</summary>
+    public byte[] ToFrame() => new Bytes().Buffer(ToArray()).ToArray();
 }
 
 /// <summary>An entry of an access control list.</summary>
@@ -61,34 +66,36 @@ internal sealed record StatSeen(
     int Children, long Pzxid);
 
 /// <summary>Reads the fields of a record.</summary>
-internal sealed class BytesReader(byte[] bytes)
+/// <param name="bytes">The record.</param>
+/// <param name="tolerant">If true, reading past the end does not throw: that read and all later ones return 0.</param>
+internal sealed class BytesReader(byte[] bytes, bool tolerant = false)
 {
     private int _at;
 
+    public bool Malformed { get; private set; }
+
     public int Left => bytes.Length - _at;
 
-    public int Int()
+    public ReadOnlySpan<byte> Rest => bytes.AsSpan(_at);
+
+    public ReadOnlySpan<byte> Raw(int count)
     {
-        _at += 4;
-        return BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(_at - 4));
+        Malformed |= count < 0 || count > Left;
+        if (Malformed)
+            return tolerant ? [] : throw new InvalidDataException($"a field has {count} bytes, but {Left} are left");
+        _at += count;
+        return bytes.AsSpan(_at - count, count);
     }
 
-    public long Long()
-    {
-        _at += 8;
-        return BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(_at - 8));
-    }
+    public int Int() => BinaryPrimitives.TryReadInt32BigEndian(Raw(4), out var value) ? value : 0;
 
-    public bool Bool() => bytes[_at++] != 0;
+    public long Long() => BinaryPrimitives.TryReadInt64BigEndian(Raw(8), out var value) ? value : 0;
 
-    public byte[]? Buffer()
-    {
-        var length = Int();
-        if (length == -1)
-            return null;
-        _at += length;
-        return bytes[(_at - length).._at];
-    }
+    public byte Byte() => Raw(1) is [var value] ? value : (byte)0;
+
+    public bool Bool() => Byte() != 0;
+
+    public byte[]? Buffer() => Int() is var length and not -1 ? Raw(length).ToArray() : null;
 
     public string String() => Encoding.UTF8.GetString(Buffer() ?? []);
 

@@ -1,4 +1,6 @@
-namespace Quoll.Interop.Crash;
+using Xunit;
+
+namespace Quoll.TestKit;
 
 /// <summary>
 /// Checks what a session receives, over all its connections: it never goes back in time, and the event of a watched change comes before
@@ -46,7 +48,7 @@ internal sealed class SessionOrder
 
     public void OnEvent(Reply notification)
     {
-        var parser = new JuteParser(notification.Body.Span);
+        var parser = notification.Read();
         var (type, _, path) = (parser.Int(), parser.Int(), parser.String());
         lock (_gate)
         {

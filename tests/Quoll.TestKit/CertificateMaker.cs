@@ -1,13 +1,12 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Quoll.Tests.Server.Tls;
+namespace Quoll.TestKit;
 
 /// <summary>Makes certificates in memory, which are valid around a given time.</summary>
 internal sealed class CertificateMaker(DateTimeOffset now)
 {
-    private long _serial;
-
     /// <summary>Returns an authority with its private key. Without an issuer it is a root.</summary>
     public X509Certificate2 Authority(string name, int days = 1000, X509Certificate2? issuer = null, X509Extension? extension = null)
     {
@@ -31,15 +30,30 @@ internal sealed class CertificateMaker(DateTimeOffset now)
     public X509Certificate2 Issue(
         X509Certificate2 issuer, string name, int from = -1, int to = 100, string? use = null, X509Extension? extension = null)
     {
+        var usage = use is null ? null : new X509EnhancedKeyUsageExtension([new Oid(use)], critical: false);
+        return Issue(issuer, $"CN={name}", [name], from, to, extension, usage);
+    }
+
+    /// <summary>Returns a certificate with its private key, for any subject and any host names or addresses.</summary>
+    public X509Certificate2 Issue(
+        X509Certificate2 issuer, string subject, string[] hosts, int from, int to, params X509Extension?[] extensions)
+    {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
-        names.AddDnsName(name);
-        request.CertificateExtensions.Add(names.Build());
-        if (extension is not null)
+        foreach (var host in hosts)
+        {
+            if (IPAddress.TryParse(host, out var address))
+                names.AddIpAddress(address);
+            else
+                names.AddDnsName(host);
+        }
+
+        // RFC 5280 demands that the names are critical in a certificate without a subject.
+        if (hosts.Length > 0)
+            request.CertificateExtensions.Add(names.Build(critical: subject.Length == 0));
+        foreach (var extension in extensions.OfType<X509Extension>())
             request.CertificateExtensions.Add(extension);
-        if (use is not null)
-            request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(use)], critical: false));
 
         return Sign(request, issuer, now.AddDays(from), now.AddDays(to)).CopyWithPrivateKey(key);
     }
@@ -54,9 +68,11 @@ internal sealed class CertificateMaker(DateTimeOffset now)
     public static string Pem(params X509Certificate2[] certificates) =>
         string.Concat(certificates.Select(certificate => certificate.ExportCertificatePem() + "\n"));
 
-    private X509Certificate2 Sign(CertificateRequest request, X509Certificate2 issuer, DateTimeOffset from, DateTimeOffset to)
+    private static X509Certificate2 Sign(
+        CertificateRequest request, X509Certificate2 issuer, DateTimeOffset from, DateTimeOffset to)
     {
         using var key = issuer.GetECDsaPrivateKey()!;
-        return request.Create(issuer.SubjectName, X509SignatureGenerator.CreateForECDsa(key), from, to, [(byte)++_serial]);
+        var serial = RandomNumberGenerator.GetBytes(8);
+        return request.Create(issuer.SubjectName, X509SignatureGenerator.CreateForECDsa(key), from, to, serial);
     }
 }
