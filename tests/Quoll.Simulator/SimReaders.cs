@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Core.Requests;
+using Quoll.Hosting.Clients;
 using Quoll.Protocol;
 
 namespace Quoll.Simulator;
@@ -12,20 +13,17 @@ internal sealed class SimReaders(Simulation simulation, SimServer server, Quorum
 {
     private readonly SharedReads[] _threads = [peer.AddReads(), peer.AddReads(), peer.AddReads()];
 
-    /// <summary>Returns the answer; null if the peer has to handle the request in a step.</summary>
-    public byte[]? TryRead(Core.Requests.Client client, byte[] frame)
+    /// <summary>Answers a connection's request. False if the peer has to handle it in a step.</summary>
+    public bool TryRead(ClientChannel channel)
     {
         if (!simulation.Traits.ReadsAreShared || simulation.Chance(0.3))
-            return null;
-        var reads = _threads[simulation.Random.Next(_threads.Length)];
-        var before = State();
-        if (!peer.TryRead(reads, client, frame, server.Clock))
-            return null;
+            return false;
+        var (reads, replies, before) = (_threads[simulation.Random.Next(_threads.Length)], ReplyBatch.Begin(), State());
+        var isDone = server.Clients!.TryRead(channel, reads, replies, server.Clock);
         if (State() != before)
             simulation.ReportStep($"server {server.Id}: a read has changed something before the next step");
-        var answer = reads.Lane.Bytes.Written.ToArray();
-        reads.Lane.Clear();
-        return answer;
+        replies.Send();
+        return isDone;
     }
 
     private (ulong Digest, int Watches, int Sessions, Zxid Last) State() =>

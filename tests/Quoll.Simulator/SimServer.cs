@@ -3,8 +3,8 @@ using Quoll.Core.Connections;
 using Quoll.Core.Election;
 using Quoll.Core.Requests;
 using Quoll.Hosting;
+using Quoll.Hosting.Clients;
 using Quoll.Simulator.Checks;
-using Quoll.Simulator.Clients;
 using Quoll.Simulator.Slow;
 using Quoll.Storage;
 
@@ -19,7 +19,6 @@ internal sealed class SimServer
 
     private readonly Simulation _simulation;
     private readonly List<SimLinkEnd> _parked = [];
-    private readonly List<SimConnection> _unread = [];
     private SimReaders? _readers;
     private readonly Queue<Action<QuorumPeer>> _waiting = new();
     private readonly double _speed;
@@ -89,6 +88,9 @@ internal sealed class SimServer
 
     /// <summary>Null while it is down.</summary>
     public QuorumPeer? Peer { get; private set; }
+
+    /// <summary>The flow control of the current life, or of the last one; null before the first.</summary>
+    public ClientScheduler? Clients { get; private set; }
 
     /// <summary>The server leads or follows, and serves clients. Without a leader it may serve reads, which does not count.</summary>
     public bool ServesChanges => Peer is { Serves: true, Introspection.IsReadOnly: false };
@@ -206,9 +208,8 @@ internal sealed class SimServer
             Step(input);
     }
 
-    /// <summary>Answers a read between two steps; null if it has to wait for one.</summary>
-    public byte[]? TryRead(Core.Requests.Client client, byte[] frame) =>
-        Peer is null || _simulation.Now < PausedUntil || _waiting.Count > 0 ? null : _readers!.TryRead(client, frame);
+    /// <summary>The threads that answer reads between two steps; null if inputs wait for a step.</summary>
+    public SimReaders? Readers => Peer is null || _simulation.Now < PausedUntil || _waiting.Count > 0 ? null : _readers;
 
     /// <summary>Pauses the process. Its inputs wait.</summary>
     public void Pause(long microseconds)
@@ -229,7 +230,7 @@ internal sealed class SimServer
         if (Peer is null)
             return;
         Peer.OnRoomForFiles(Disk.Capacity == long.MaxValue || Disk.Used < Disk.Capacity);
-        Peer.Advance(Clock, WallClock);
+        Clients!.Advance(Clock, WallClock);
         Drain();
         if (Peer is not { } peer)
             return;
@@ -239,30 +240,6 @@ internal sealed class SimServer
         _parked.Clear();
         foreach (var end in parked)
             Feed(end);
-        FeedClients();
-    }
-
-    // Resumes the connections whose requests had to wait.
-    private void FeedClients()
-    {
-        if (_unread.Count == 0)
-            return;
-        var connections = _unread.ToArray();
-        _unread.Clear();
-        foreach (var connection in connections)
-        {
-            if (Peer is null)
-                return;
-            connection.Feed();
-            Drain();
-        }
-    }
-
-    /// <summary>A connection has requests that the peer does not accept yet.</summary>
-    public void Park(SimConnection connection)
-    {
-        if (!_unread.Contains(connection))
-            _unread.Add(connection);
     }
 
     /// <summary>Passes the received bytes of a link to the peer, as far as it accepts them.</summary>
@@ -312,6 +289,7 @@ internal sealed class SimServer
         var basic = Options.ElectionAlg == ElectionAlgorithm.Basic;
         var options = basic ? Options with { Seed = (ulong)_simulation.Random.NextInt64() } : Options;
         Peer = new QuorumPeer(options, state, Clock, WallClock);
+        Clients = new ClientScheduler(Peer, new SchedulerOptions { MaxWaitingWhenRead = 1_000 });
         _readers = new SimReaders(_simulation, this, Peer);
 
         // The directory may come from an Apache server. These write a snapshot of all that they have as they start, committed or not.
@@ -335,7 +313,6 @@ internal sealed class SimServer
         Life++;
         Tenure++;
         _parked.Clear();
-        _unread.Clear();
         _waiting.Clear();
     }
 
@@ -343,15 +320,13 @@ internal sealed class SimServer
     {
         if (life != Life)
             return;
-        if (_simulation.Traits.ReplyBudgetIsShort)
-            Peer!.Outbox.Clients.Budget.Held = _simulation.Chance(0.5) ? Options.Memory.Replies : 0;
         if (_simulation.Traits.RateLimit > 0 && _simulation.Chance(0.005))
-            Do(Reload);
-        Do(_ => { });
+            Do(_ => Reload());
+        Do(_ => Clients!.Deadlines.CloseOverdue(Clock));
         _simulation.After(20_000, () => Tick(life));
     }
 
-    private void Reload(QuorumPeer peer) => peer.ChangeOptions(Options with
+    private void Reload() => Clients!.ChangeOptions(Options with
     {
         RateLimit = new RateLimitOptions(_simulation.Chance(0.7) ? _simulation.Traits.RateLimit : 0),
         Throttle = new ThrottleOptions { MaxRequests = _simulation.Chance(0.5) ? 2 : 0 },
@@ -361,12 +336,13 @@ internal sealed class SimServer
     {
         while (Peer is { } peer)
         {
+            Clients!.Feed();
             if (_simulation.IsSlow)
                 Spend(Cost.Measure(peer));
             Dispatch(peer.Outbox);
-            if (Peer is null || !peer.HasMore)
+            if (Peer is null || !Clients.HasMore)
                 break;
-            peer.Advance(Clock, WallClock);
+            Clients.Advance(Clock, WallClock);
         }
     }
 
@@ -411,16 +387,9 @@ internal sealed class SimServer
             Send(effect, outbox.Peers.Bytes.Written.Slice(effect.Offset, effect.Length));
 
         // The checks know the commits of this step by now.
-        foreach (var effect in outbox.Clients.Effects)
-        {
-            var connection = (SimConnection)effect.Client.Host!;
-            if (effect.Kind == ClientEffectKind.Close)
-                connection.OnClosed();
-            else
-                connection.OnSent(outbox.Clients.Bytes.Written.Slice(effect.Offset, effect.Length).ToArray());
-        }
-
-        outbox.Clear();
+        var replies = ReplyBatch.Begin();
+        Clients!.Dispatch(replies);
+        replies.Send();
         Lanes.Wake();
     }
 

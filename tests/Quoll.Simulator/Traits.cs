@@ -41,7 +41,7 @@ public sealed class Traits
         ServerWithoutKeeping = random.Next(4) == 0 ? 1 + random.Next(3) : 0;
         PreferredLeaders = random.Next(8) == 0 ? [1] : [];
         MaxChangesAtOnce = random.Next(8) == 0 ? 2 : 0;
-        ReplyBudgetIsShort = random.Next(4) == 0;
+        ReplyBudgetIsShort = random.Next(2) == 0 && SlowLines;
         RateLimit = random.Next(5) == 0 ? 10 << random.Next(6) : 0;
         UsesExtensions = random.Next(2) == 0;
         ServerWithoutExtensions = random.Next(3) == 0 ? 1 + random.Next(4) : 0;
@@ -143,7 +143,7 @@ public sealed class Traits
     /// </summary>
     public int RateLimit { get; }
 
-    /// <summary>The budget for replies is tiny, and taken for half of the time, as by slow clients.</summary>
+    /// <summary>The budget for replies is so small that the clients on slow lines use it up.</summary>
     public bool ReplyBudgetIsShort { get; }
 
     /// <summary>At times, a server's audit log takes no records.</summary>

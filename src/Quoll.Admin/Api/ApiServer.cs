@@ -29,7 +29,7 @@ internal sealed class ApiServer : IDisposable
         var znodes = new ZnodeReader(loop);
         _tree = new TreeQuestions(znodes);
         var subtrees = new SubtreeReader(znodes);
-        var writer = new ZnodeWriter(new LocalClients(configuration, loop), znodes, subtrees, loop);
+        var writer = new ZnodeWriter(new LocalClients(loop), znodes, subtrees, loop);
         var names = new LoggedNames(subject.Directory, loop);
         var differences = new DifferenceReader(subject.Directory, znodes, names);
         _routes =

@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Admin.Http;
 using Quoll.Client;
-using Quoll.Server.Config;
 using Quoll.Server.Loop;
 using Quoll.Server.Tls;
 
@@ -12,7 +11,7 @@ namespace Quoll.Admin.Api;
 /// Clients within this process, with the rights of whoever sends an HTTP request. So a change by HTTP passes the same checks as any other,
 /// and the audit log names its user.
 /// </summary>
-internal sealed class LocalClients(Func<ServerConfig> configuration, PeerLoop loop)
+internal sealed class LocalClients(PeerLoop loop)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -39,10 +38,7 @@ internal sealed class LocalClients(Func<ServerConfig> configuration, PeerLoop lo
         if (first.Buffer.Length >= sizeof(int))
         {
             var context = new DefaultConnectionContext("", transport, transport) { RemoteEndPoint = caller.From };
-            var connection = new PipeConnection(context, loop, caller.Address, configuration().Limits.MaxFrame)
-            {
-                Identities = caller.Identities,
-            };
+            var connection = new PipeConnection(context, loop, caller.Address) { Identities = caller.Identities };
             await connection.RunAsync(first.Buffer);
         }
 

@@ -29,15 +29,14 @@ internal static class TcpOptions
             bound.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, 0);
     }
 
-    /// <summary>The bytes that the other side has acknowledged; always 0 on other systems than Linux.</summary>
-    public static long AcknowledgedBytes(this Socket socket)
+    /// <summary>
+    /// Sets TCP_NOTSENT_LOWAT. Without it, Linux buffers megabytes for a slow reader, and reports room only when a
+    /// third of them are sent. Bytes in flight do not count, so long lines keep their speed.
+    /// </summary>
+    public static void LimitUnsentBytes(this Socket socket)
     {
-        const int TcpInfo = 11;
-        const int BytesAckedOffset = 120;
-        if (!OperatingSystem.IsLinux())
-            return 0;
-        Span<byte> info = stackalloc byte[BytesAckedOffset + sizeof(long)];
-        socket.GetRawSocketOption(Tcp, TcpInfo, info);
-        return BitConverter.ToInt64(info[BytesAckedOffset..]);
+        const int NotSentLowWater = 25;
+        if (OperatingSystem.IsLinux())
+            socket.SetRawSocketOption(Tcp, NotSentLowWater, BitConverter.GetBytes(32 * 1024));
     }
 }

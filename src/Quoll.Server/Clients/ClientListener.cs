@@ -157,7 +157,7 @@ internal sealed class ClientListener(
         {
             var first = await FirstByteAsync(socket);
             if (first == 0 && !_isStopping)
-                await new EpollConnection(socket, loop, address, Config.Limits.MaxFrame).RunAsync();
+                await new EpollConnection(socket, loop, address).RunAsync();
             return first <= 0;
         }
         catch (IOException e)
@@ -277,7 +277,7 @@ internal sealed class ClientListener(
         if (_isStopping)
             return;
         (connection as SecureConnection)?.EndRecordsWithFrames();
-        await new PipeConnection(connection, loop, address, Config.Limits.MaxFrame).RunAsync(first);
+        await new PipeConnection(connection, loop, address).RunAsync(first);
     }
 
     private static int CodeOf(ReadOnlySequence<byte> bytes)

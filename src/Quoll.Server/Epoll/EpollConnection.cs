@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Quoll.Hosting.Clients;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Loop;
 
@@ -10,17 +10,17 @@ namespace Quoll.Server.Epoll;
 /// A client's connection that a <see cref="Poller"/> reads: once for each event, and not again before the peer has
 /// taken the frames. Meanwhile TCP slows the client down.
 /// </summary>
-internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, string address, int maxFrame)
-    : ClientConnection(socket, loop, address, maxFrame), IPolled
+internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, string address)
+    : ClientConnection(socket, loop, address), IPolled
 {
-    private const int PartsAtOnce = 64;
+    /// <summary>A client that reads fast must not keep the sending thread from the others.</summary>
+    private const int BytesAtOnce = 1024 * 1024;
+
     private const int SendFlags = Libc.DontWait | Libc.NoSignal;
 
     private readonly SafeHandle _handle = socket.Socket.SafeHandle;
     private readonly Poller _poller = socket.Poller;
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private byte[]? _buffer;   // rented while the peer has not taken all bytes
-    private int _filled;
     private volatile Reading _reading;
     private volatile bool _awaitsRoom;
 
@@ -42,7 +42,7 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
     /// <exception cref="IOException">The system cannot watch another socket.</exception>
     public Task RunAsync()
     {
-        Loop.Post(new Input(InputKind.Opened, this));
+        Post(ChannelEvent.Opened);
         try
         {
             _poller.Add(_handle, this);
@@ -50,7 +50,7 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
         }
         catch (IOException)
         {
-            Loop.Post(new Input(InputKind.Closed, this));
+            Post(ChannelEvent.Closed);
             throw;
         }
     }
@@ -60,7 +60,7 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
         if (_awaitsRoom && (readiness & (Readiness.Writable | Readiness.Broken)) != 0)
         {
             _awaitsRoom = false;
-            Report(SendProgress.Flushed);
+            Report(ChannelEvent.Flushed);
         }
 
         if (readiness == Readiness.Writable)
@@ -72,21 +72,17 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
 
     public override WriteResult Write(ReplyQueue replies)
     {
-        while (replies.Parts is { IsEmpty: false } parts)
+        for (var left = BytesAtOnce; left > 0 && replies.Length > 0;)
         {
-            var sent = parts is [{ Bytes: var only }]
-                ? Libc.Send(_handle, only.Span, only.Length, SendFlags)
-                : SendTogether(parts[..Math.Min(parts.Length, PartsAtOnce)]);
+            var bytes = replies.Peek(left);
+            var sent = (int)Libc.Send(_handle, bytes, bytes.Length, SendFlags);
             if (sent < 0)
                 return Libc.LastError == Libc.WouldBlock ? WriteResult.Blocked : WriteResult.Failed;
             replies.Remove(sent);
-
-            // The socket is full. If its client reads fast, it must not keep this thread from the others.
-            if (replies.Parts.Length > Math.Max(parts.Length - PartsAtOnce, 0))
-                return WriteResult.Blocked;
+            left = sent < bytes.Length ? 0 : left - sent;
         }
 
-        return WriteResult.All;
+        return replies.Length == 0 ? WriteResult.All : WriteResult.Blocked;
     }
 
     // The room may have come before the flag was set.
@@ -96,15 +92,8 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
         _poller.Rearm(_handle);
     }
 
-    protected override void OnTaken()
+    public override void ResumeReceiving()
     {
-        var rest = Untaken.FirstSpan;
-        if (rest.IsEmpty)
-            ReplaceBuffer(null);
-        else if (rest.Length < _filled)
-            rest.CopyTo(_buffer);
-        _filled = rest.Length;
-        Receive(default);
         if (Interlocked.Exchange(ref _reading, Reading.Polling) == Reading.FeedingWithMore)
             _poller.Rearm(_handle);
     }
@@ -119,7 +108,11 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
 
     protected override void Finish() => Accepted.Shutdown(SocketShutdown.Both);
 
-    protected override void OnAborted() => _poller.Rearm(_handle);
+    protected override void OnAborted()
+    {
+        Context.Abort();
+        _poller.Rearm(_handle);
+    }
 
     private void Read(bool endFollows)
     {
@@ -128,57 +121,16 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
         if (count > 0)
         {
             _reading = count == scratch.Length || endFollows ? Reading.FeedingWithMore : Reading.Feeding;
-            Append(scratch.AsSpan(0, count));
+            Requests.Append(scratch.AsSpan(0, count));
             if (_poller.SharesReads && IsOnlyReads() && Loop.TryRead(this))
-                OnTaken();
+                ResumeReceiving();
             else
-                Loop.Enqueue(new Input(InputKind.Received, this));
+                Report(ChannelEvent.Received);
         }
         else if (count == 0 || Libc.LastError != Libc.WouldBlock)
         {
             _poller.Remove(_handle);
-            ReplaceBuffer(null);
-            Loop.Enqueue(new Input(InputKind.Closed, this));
-        }
-    }
-
-    // The buffer grows with the bytes that arrive, and not by the length that a client announces.
-    private void Append(ReadOnlySpan<byte> bytes)
-    {
-        if (_buffer is null || _buffer.Length - _filled < bytes.Length)
-        {
-            var larger = ArrayPool<byte>.Shared.Rent(_filled + bytes.Length);
-            _buffer.AsSpan(0, _filled).CopyTo(larger);
-            ReplaceBuffer(larger);
-        }
-
-        bytes.CopyTo(_buffer.AsSpan(_filled));
-        _filled += bytes.Length;
-        Receive(new ReadOnlySequence<byte>(_buffer!, 0, _filled));
-    }
-
-    private void ReplaceBuffer(byte[]? next)
-    {
-        if (_buffer is not null)
-            ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = next;
-    }
-
-    private unsafe nint SendTogether(ReadOnlySpan<ReplyPart> parts)
-    {
-        var vectors = stackalloc Libc.Vector[parts.Length];
-        return PinAndSend(parts, new Libc.Message { Vectors = vectors });
-    }
-
-    // Each level keeps one part in its place until the call returns.
-    private unsafe nint PinAndSend(ReadOnlySpan<ReplyPart> parts, Libc.Message message)
-    {
-        if (parts.IsEmpty)
-            return Libc.SendMessage(_handle, message, SendFlags);
-        fixed (byte* start = parts[0].Bytes.Span)
-        {
-            message.Vectors[message.Count++] = new Libc.Vector((nint)start, parts[0].Bytes.Length);
-            return PinAndSend(parts[1..], message);
+            Report(ChannelEvent.Closed);
         }
     }
 }

@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Hosting;
+using Quoll.Hosting.Clients;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
 using Quoll.Server.Kerberos;
@@ -135,14 +136,16 @@ internal sealed class RunningPeer
     private PeerLoop CreateLoop()
     {
         var (config, logger, refusals) = (_context.Config, _context.Logger, _context.Refusals);
-        return new PeerLoop(_peer, _log, _snapshots, _context.OnNotice, Fail)
+        var options = new SchedulerOptions
         {
-            SlowClients = new SlowClients(config.Listen.SessionlessTimeout)
-            {
-                OnExpired = () => _context.Counters.SessionlessExpired++,
-            },
-            OnTooSlow = connection => logger.ClientTooSlow(connection.Client!.SessionId, connection.Address),
-            OnTooLong = (connection, length) => refusals.OnTooLong(connection.Address, length, config.Limits.MaxFrame),
+            MaxFrame = config.Limits.MaxFrame,
+            Timeout = (long)config.Listen.SessionlessTimeout.TotalMilliseconds,
+            OnSessionless = () => _context.Counters.SessionlessExpired++,
+            OnTooSlow = slow => logger.ClientTooSlow(slow.Client!.SessionId, slow.Client.Address),
+            OnTooLong = (sender, length) => refusals.OnTooLong(sender.Client!.Address, length, config.Limits.MaxFrame),
+        };
+        return new PeerLoop(_peer, options, _log, _snapshots, _context.OnNotice, Fail)
+        {
             OnAudited = refusals.Take,
             Tickets = KerberosAcceptor.Open(config.Sasl, ReplayCache.In(config.Storage.DataDir)),
         };

@@ -2,10 +2,7 @@ namespace Quoll.Server.Loop;
 
 internal enum InputKind
 {
-    Opened,
-    Received,
-    Sent,
-    Closed,
+    Client,
     Synced,
     Tick,
     Ask,

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using Quoll.Core;
 using Quoll.Core.Requests;
 using Quoll.Hosting;
+using Quoll.Hosting.Clients;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 
@@ -13,7 +14,9 @@ namespace Quoll.Server.Loop;
 /// is empty or its turn is over. So an idle server answers on the thread on which the request arrived, and a busy server takes inputs in
 /// batches. The inbox is bounded: a connection posts one "received" at a time, and reads again only after the peer has taken it.
 /// </summary>
+#pragma warning disable CA1001 // The timer fires once, and holds nothing afterwards.
 internal sealed class PeerLoop : IThreadPoolWorkItem
+#pragma warning restore CA1001
 {
     private const int BatchSize = 64;
 
@@ -25,11 +28,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     private readonly ConcurrentQueue<Input> _inbox = new();
     private readonly Input[] _batch = new Input[BatchSize];
-    private readonly List<ClientConnection> _touched = [];
-    private readonly List<ClientConnection> _parked = [];
-    private readonly List<ClientConnection> _served = [];
-    private readonly StalledReaders _stalled;
-    private readonly PausedConnections _paused;
+    private readonly Timer _timer;
     private readonly QuorumPeer _peer;
     private readonly LogThread _log;
     private readonly SnapshotThread _snapshots;
@@ -39,27 +38,25 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     private readonly SharedReads[] _reads;
     private long _busy;   // time on the turn
     private (long At, long Busy) _lastLook;
-    private long _resumesBelow;   // reads wait until fewer bytes of replies do
+    private Instant? _timerFiresAt;
     private long _lastSynced;
     private bool _failed;
-    private bool _hasMore;
 
     public PeerLoop(
-        QuorumPeer peer, LogThread log, SnapshotThread snapshots, Action<Notice> onNotice, Action<Exception> onFailure)
+        QuorumPeer peer, SchedulerOptions options, LogThread log, SnapshotThread snapshots, Action<Notice> onNotice,
+        Action<Exception> onFailure)
     {
         _peer = peer;
         _log = log;
         _snapshots = snapshots;
         _onNotice = onNotice;
         _onFailure = onFailure;
-        peer.Outbox.Clients.SharesBytes = true;
-        Memory = new ReplyMemory(peer.Outbox.Clients.Budget);
-        _stalled = new StalledReaders(Memory);
-        _paused = new PausedConnections(OnPauseEnded);
+        Clients = new ClientScheduler(peer, options);
+        _timer = new Timer(_ => Post(_ => _timerFiresAt = null));
         _reads = [.. Enumerable.Range(0, _gate.Places).Select(_ => peer.AddReads())];
     }
 
-    public ReplyMemory Memory { get; }
+    public ClientScheduler Clients { get; }
 
     public RequestSamples Samples { get; } = new();
 
@@ -71,14 +68,6 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     /// <summary>Takes failed logins, and all records for the audit log if there is one.</summary>
     public Action<List<AuditRecord>>? OnAudited { get; init; }
-
-    public SlowClients SlowClients { get; init; } = new(TimeSpan.FromSeconds(10));
-
-    /// <summary>Called with a client whose request is too long, or that speaks another protocol.</summary>
-    public Action<ClientConnection, int> OnTooLong { get; init; } = (_, _) => { };
-
-    /// <summary>Called with each connection that the server closes because its client does not read.</summary>
-    public Action<ClientConnection> OnTooSlow { get; init; } = _ => { };
 
     /// <summary>Null if clients cannot log in by Kerberos.</summary>
     public KerberosAcceptor? Tickets { get; init; }
@@ -111,9 +100,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         var (reads, replies, isDone) = (_reads[place], ReplyBatch.Begin(), false);
         try
         {
-            isDone = !_failed && connection.TryRead(_peer, reads);
-            if (reads.Lane.Effects.Count > 0)
-                AddReplies(connection, reads.Lane, replies);
+            isDone = !_failed && Clients.TryRead(connection, reads, replies, Now);
         }
 #pragma warning disable CA1031 // As for the peer's own steps.
         catch (Exception e)
@@ -130,15 +117,6 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
             replies.Send();
         Run();
         return isDone;
-    }
-
-    private static void AddReplies(ClientConnection connection, ClientLane lane, ReplyBatch replies)
-    {
-        var bytes = replies.Take(lane);
-        foreach (var effect in lane.Effects)
-            connection.Send(effect, bytes);
-        connection.Complete(replies);
-        lane.Clear();
     }
 
     /// <summary>Queues an input for a thread that is in <see cref="Run"/>, or calls it soon.</summary>
@@ -202,15 +180,9 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     public async Task<int> ChangeOptionsAsync(PeerOptions next)
     {
         var closed = 0;
-        await PostAsync(peer =>
-        {
-            closed = peer.ChangeOptions(next);
-            _paused.LookAgain();
-        });
+        await PostAsync(_ => closed = Clients.ChangeOptions(next));
         return closed;
     }
-
-    private void OnPauseEnded() => Post(_ => _paused.LookAgain());
 
     // A query changes nothing, so its failure concerns only the caller.
     private void Answer<T>(Func<QuorumPeer, T> question, TaskCompletionSource<T> answer)
@@ -229,7 +201,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => Run();
 
-    private bool HasWork => _hasMore || !_inbox.IsEmpty || Memory.Bytes < Volatile.Read(ref _resumesBelow);
+    private bool HasWork => !_inbox.IsEmpty || (Clients.HasMore && !_failed);
 
     /// <summary>Runs the peer on this thread until no input is left, unless another thread does.</summary>
     public void Run()
@@ -270,7 +242,6 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     private void RunBatch(ReplyBatch replies)
     {
-        (_hasMore, _resumesBelow) = (false, 0);
         if (_failed)
         {
             foreach (var dropped in _batch)
@@ -285,10 +256,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         var count = 0;
         while (count < BatchSize && _inbox.TryDequeue(out _batch[count]))
             count++;
-        var lane = _peer.Outbox.Clients;
-        lane.Budget.Held = Memory.Bytes;
-        var now = Now;
-        _peer.Advance(now, WallClock);
+        Clients.Advance(Now, WallClock);
         for (var i = 0; i < count; i++)
         {
             (var input, _batch[i]) = (_batch[i], default);
@@ -296,47 +264,20 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         }
 
         Links?.Retry(_peer);
-        _hasMore |= lane.IsFull;
-        _peer.BeforeFrames();
-        FeedParked(now);
-        _hasMore |= _peer.HasMore || lane.IsFull;
-        _resumesBelow = _peer.AwaitsBudget ? lane.BudgetUsed : 0;
+        Clients.Feed();
         Dispatch(replies);
-        _hasMore |= _paused.IsDue;
-        _stalled.KeepHardLimit();
-        if (_peer.AwaitsBudget)
-            _stalled.CloseOverdue();
+        if (Clients.NextTurn is not { } next || next >= _timerFiresAt)
+            return;
+        _timerFiresAt = next;
+        _timer.Change(Math.Max(next - Now, 0), Timeout.Infinite);
     }
 
     private void Take(in Input input)
     {
         switch (input.Kind)
         {
-            case InputKind.Opened:
-                var opened = (ClientConnection)input.Subject!;
-                opened.Client = _peer.OnConnected(opened.Address, opened, opened.Subject);
-                opened.Client.Identities = opened.Identities ?? opened.Client.Identities;
-                SlowClients.OnOpened(opened);
-                break;
-            case InputKind.Received:
-                var received = (ClientConnection)input.Subject!;
-                _peer.OnClientMoved(received.Client!);
-                _parked.Add(received);
-                break;
-            case InputKind.Sent:
-                var (sent, progress) = ((ClientConnection)input.Subject!, (SendProgress)input.Value);
-                sent.OnProgress(progress);
-                if (progress == SendProgress.Flushed)
-                    _peer.OnClientMoved(sent.Client!);
-                Touch(sent);
-                break;
-            case InputKind.Closed:
-                var closed = (ClientConnection)input.Subject!;
-                _parked.Remove(closed);
-                SlowClients.OnClosed(closed);
-                _peer.OnClosed(closed.Client!);
-                closed.OnClosed();
-                _stalled.Look(closed);
+            case InputKind.Client:
+                Clients.Take((ClientChannel)input.Subject!, (ChannelEvent)input.Value);
                 break;
             case InputKind.Synced:
                 _peer.OnSynced(new Zxid(input.Value));
@@ -346,7 +287,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
                 break;
             case InputKind.Tick:
                 MeasureLoad();
-                SlowClients.Drop(_peer);
+                Clients.Deadlines.CloseOverdue(Now);
                 Links?.OnTick();
                 break;
             case InputKind.LinkReceived or InputKind.LinkSending or InputKind.LinkSent or InputKind.LinkEnded:
@@ -364,27 +305,6 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         _lastLook = (now, _busy);
     }
 
-    // The connection that has waited longest goes first. Otherwise others could take all free space again and again.
-    private void FeedParked(Instant now)
-    {
-        if (_paused.IsDue)
-            _paused.Resume(_parked, now);
-        var kept = 0;
-        for (var i = 0; i < _parked.Count; i++)
-        {
-            var fed = _parked[i].Feed(_peer);
-            if (fed == Fed.Blocked && !_paused.TryKeep(_parked[i], now))
-                _parked[kept++] = _parked[i];
-            else if (fed == Fed.Later)
-                _served.Add(_parked[i]);
-        }
-
-        _hasMore |= _served.Count > 0;
-        _parked.RemoveRange(kept, _parked.Count - kept);
-        _parked.AddRange(_served);
-        _served.Clear();
-    }
-
     private void Dispatch(ReplyBatch replies)
     {
         var outbox = _peer.Outbox;
@@ -395,62 +315,14 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         }
 
         Links?.Take(outbox.Peers);
-
-        var bytes = replies.Take(outbox.Clients);
-        foreach (var effect in outbox.Clients.Effects)
-        {
-            var connection = (ClientConnection)effect.Client.Host!;
-            if (effect.Kind == ClientEffectKind.Send)
-                connection.Send(effect, bytes);
-            else
-                Close(connection);
-            Touch(connection);
-        }
-
         foreach (var notice in outbox.Notices)
             _onNotice(notice);
         if (outbox.Audited.Count > 0)
             OnAudited?.Invoke(outbox.Audited);
         if (outbox.Tickets.Count > 0)
             Tickets!.Take(outbox.Tickets, this);
-        outbox.Clear();
-        foreach (var connection in _touched)
-        {
-            connection.Complete(replies);
-            _stalled.Look(connection);
-            NotifyCapacity(connection);
-        }
-
-        _touched.Clear();
-    }
-
-    private void NotifyCapacity(ClientConnection connection)
-    {
-        var client = connection.Client!;
-        if (client.IsFull == connection.IsFull)
-            return;
-        client.IsFull = !client.IsFull;
-        if (client.IsFull)
-            return;
-        _peer.OnClientCapacity(client);
-        _hasMore = true;
+        Clients.Dispatch(replies);
     }
 
     private sealed record Question(Action Ask, Action Withdraw);
-
-    private void Close(ClientConnection connection)
-    {
-        connection.CloseWhenSent(lingers: _peer.IsStopping || connection.Client!.IsDismissed);
-        SlowClients.OnClosing(connection);
-        if (connection.Client!.Pace is { HasWaited: true })
-            _paused.LookAgain();
-    }
-
-    private void Touch(ClientConnection connection)
-    {
-        if (connection.Touched)
-            return;
-        connection.Touched = true;
-        _touched.Add(connection);
-    }
 }

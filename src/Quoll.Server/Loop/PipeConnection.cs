@@ -3,12 +3,13 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Threading.Tasks.Sources;
 using Microsoft.AspNetCore.Connections;
+using Quoll.Hosting.Clients;
 
 namespace Quoll.Server.Loop;
 
 /// <summary>A client's connection over pipes: Kestrel's, those of TLS, or within the process. A task reads.</summary>
-internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, string address, int maxFrame)
-    : ClientConnection(context, loop, address, maxFrame), IValueTaskSource
+internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, string address)
+    : ClientConnection(context, loop, address), IValueTaskSource
 {
     /// <summary>Bytes in a flush. No more than that waits in the pipe, outside the budget for replies.</summary>
     private const int MaxFlush = 64 * 1024;
@@ -34,22 +35,23 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
     /// <summary>Reads until the connection ends, starting with the bytes already read.</summary>
     public async Task RunAsync(ReadOnlySequence<byte> first)
     {
-        Loop.Post(new Input(InputKind.Opened, this));
+        Post(ChannelEvent.Opened);
         try
         {
             for (var bytes = first; ;)
             {
-                Receive(bytes);
+                foreach (var segment in bytes)
+                    Requests.Append(segment.Span);
+                _input.AdvanceTo(bytes.End);
                 if (!IsOnlyReads() || !Loop.TryRead(this))
-                    await PostAsync(InputKind.Received);
-                _input.AdvanceTo(Untaken.Start, bytes.End);
+                    await PostAsync(ChannelEvent.Received);
                 if (IsClosed)
                     return;
 
                 // Read until the input ends, not until the connection is reported closed: the server processes requests
                 // sent before the end.
                 var result = await _input.ReadAsync();
-                if (result.IsCanceled || (result.IsCompleted && (IsClosing || !HasWholeFrame(result.Buffer))))
+                if (result.IsCanceled || (result.IsCompleted && result.Buffer.IsEmpty))
                     return;
                 bytes = result.Buffer;
                 if (HasHadItsShare())
@@ -63,7 +65,7 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
         finally
         {
             // The loop writes to the pipes, so they must exist until it has handled this input.
-            await PostAsync(InputKind.Closed);
+            await PostAsync(ChannelEvent.Closed);
         }
     }
 
@@ -107,7 +109,7 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
 
     void IValueTaskSource.GetResult(short token) => _taken.GetResult(token);
 
-    protected override void OnTaken() => _taken.SetResult(true);
+    public override void ResumeReceiving() => _taken.SetResult(true);
 
     protected override void OnReleased() => _taken.SetResult(true);
 
@@ -124,12 +126,16 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
         _input.CancelPendingRead();
     }
 
-    protected override void OnAborted() => _input.CancelPendingRead();
+    protected override void OnAborted()
+    {
+        Context.Abort();
+        _input.CancelPendingRead();
+    }
 
-    private ValueTask PostAsync(InputKind kind)
+    private ValueTask PostAsync(ChannelEvent what)
     {
         _taken.Reset();
-        Loop.Post(new Input(kind, this));
+        Post(what);
         return new ValueTask(this, _taken.Version);
     }
 
@@ -143,23 +149,16 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
     // In one piece, because TLS sends each piece by a call of its own.
     private void MoveToPipe(ReplyQueue replies)
     {
-        var count = (int)Math.Min(replies.Length, MaxFlush);
-        for (var room = _output.GetSpan(count)[..count]; !room.IsEmpty;)
-        {
-            var first = replies.Parts[0].Bytes.Span;
-            var length = Math.Min(first.Length, room.Length);
-            first[..length].CopyTo(room);
-            replies.Remove(length);
-            room = room[length..];
-        }
-
-        _output.Advance(count);
+        var bytes = replies.Peek(MaxFlush);
+        bytes.CopyTo(_output.GetSpan(bytes.Length));
+        _output.Advance(bytes.Length);
+        replies.Remove(bytes.Length);
     }
 
     private async Task AwaitFlushAsync(Task flush)
     {
         await flush.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        Report(flush.IsCompletedSuccessfully ? SendProgress.Flushed : SendProgress.Failed);
+        Report(flush.IsCompletedSuccessfully ? ChannelEvent.Flushed : ChannelEvent.Failed);
         Loop.Run();
     }
 }

@@ -44,13 +44,13 @@ internal sealed class ClientStream(EventLoop loop, MemoryConnection connection) 
         var wasClosed = true;
         loop.Do(() =>
         {
-            wasClosed = connection.IsClosed;
+            wasClosed = connection.HasEnded;
             connection.OnWritten(bytes);
         });
         if (wasClosed)
             throw MemoryConnection.ConnectionReset();
-        if (loop.Ask(() => connection.IsFull))
-            await loop.WaitAsync(() => !connection.IsFull, cancellationToken).ConfigureAwait(false);
+        if (loop.Ask(() => connection.IsBackedUp))
+            await loop.WaitAsync(() => !connection.IsBackedUp, cancellationToken).ConfigureAwait(false);
     }
 
     public override int Read(byte[] buffer, int offset, int count) =>

@@ -1,8 +1,7 @@
-using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Quoll.Core;
+using Quoll.Hosting.Clients;
 using KnownClient = Quoll.Core.Requests.Client;
 
 namespace Quoll.Testing.Hosting;
@@ -15,30 +14,26 @@ namespace Quoll.Testing.Hosting;
 /// <param name="reading">Resumes clients that wait for data.</param>
 /// <param name="delay">The delay in each direction.</param>
 internal sealed class MemoryConnection(
-    EventLoop loop, ServerProcess server, ReplyFault fault, PipeScheduler reading, Func<TimeSpan> delay) : IParked
+    EventLoop loop, ServerProcess server, ReplyFault fault, PipeScheduler reading, Func<TimeSpan> delay)
+    : ClientChannel(server.Clients)
 {
-    /// <summary>The longest frame that a server accepts by default (<c>jute.maxbuffer</c>).</summary>
-    private const int MaxFrame = 0xfffff;
-
-    /// <summary>The server reads no more requests while more bytes than this wait for the client, as a real server does.</summary>
+    /// <summary>As a socket's buffers do, the connection takes so many bytes that the client has not read.</summary>
     private const int MaxUnread = 1024 * 1024;
-
-    /// <summary>The connection breaks if more bytes than this wait for the client.</summary>
-    private const int BreaksAbove = 16 * 1024 * 1024;
 
     /// <summary>The client's writes wait while more bytes than this wait for the server.</summary>
     private const int MaxUntaken = 64 * 1024;
 
+    private readonly int _life = server.Life;
     private readonly Wire _toServer = new(loop, delay);
     private readonly Wire _toClient = new(loop, delay);
-    private readonly List<byte> _inbox = [];
+    private readonly FrameBuffer _inbox = new();
+    private readonly FrameBuffer _outbox = new();
     private readonly Pipe _output =
         new(new PipeOptions(readerScheduler: reading, pauseWriterThreshold: 0, useSynchronizationContext: false));
 
-    private KnownClient? _client;
     private int _lostXid;
     private bool _losesReply;
-    private bool _closing;
+    private bool _awaitsRoom;
     private long _unread;
     private long _untaken;
 
@@ -47,122 +42,44 @@ internal sealed class MemoryConnection(
     public PipeReader Output => _output.Reader;
 
     /// <summary>True if the connection is closed. Later writes are lost.</summary>
-    public bool IsClosed { get; private set; }
+    public bool HasEnded { get; private set; }
 
     /// <summary>True if the client must wait before it writes more.</summary>
-    public bool IsFull => _untaken > MaxUntaken && !IsClosed;
+    public bool IsBackedUp => _untaken > MaxUntaken && !HasEnded;
 
     public void Open()
     {
         server.Add(this);
-        _toServer.Send(() => server.Do(peer =>
+        _toServer.Send(() => InTurn(() =>
         {
-            if (!IsClosed)
-                _client = peer.OnConnected("127.0.0.1", this);
+            if (!HasEnded)
+                Report(ChannelEvent.Opened);
         }));
     }
 
     /// <summary>The client has written something.</summary>
     public void OnWritten(byte[] bytes)
     {
-        if (IsClosed)
-            return;
         _untaken += bytes.Length;
-        _toServer.Send(() =>
+        _toServer.Send(() => InTurn(() =>
         {
-            if (IsClosed)
-                return;
-            _inbox.AddRange(bytes);
-            server.Do(_ => Feed());
-        });
+            _inbox.Append(bytes);
+            ResumeReceiving();
+        }));
     }
 
     /// <summary>The client has read something.</summary>
     public void OnRead(int count)
     {
         _unread -= count;
-        if (_client is { IsFull: true } && _unread <= MaxUnread)
-            server.Do(NotifyCapacity);
-    }
-
-    private void NotifyCapacity(QuorumPeer peer)
-    {
-        if (_client is not { } client || _unread > MaxUnread)
+        if (!_awaitsRoom || _unread >= MaxUnread)
             return;
-        client.IsFull = false;
-        peer.OnClientCapacity(client);
-        Feed();
+        _awaitsRoom = false;
+        InTurn(() => Report(ChannelEvent.Flushed));
     }
 
     /// <summary>The client has closed the connection. Its earlier writes arrive first.</summary>
     public void OnClosedByClient() => _toServer.Send(() => End(broken: false));
-
-    public void Feed()
-    {
-        while (!IsClosed && !_closing && _client is { } client && server.Peer is { } peer && _inbox.Count >= 4)
-        {
-            var length = BinaryPrimitives.ReadInt32BigEndian(CollectionsMarshal.AsSpan(_inbox));
-            if (length is < 0 or > MaxFrame)
-            {
-                End(broken: true);
-                return;
-            }
-
-            if (_inbox.Count < 4 + length)
-                return;
-            if (_unread > MaxUnread)
-                return;   // OnRead continues once the client has read
-            if (peer.Outbox.Clients.IsFull || !peer.Accepts(client))
-            {
-                server.Park(this);
-                return;
-            }
-
-            if (fault.LosesMessage())
-            {
-                Break();
-                return;
-            }
-
-            var frame = CollectionsMarshal.AsSpan(_inbox).Slice(4, length);
-            if (fault.Strikes(frame, isFirst: client.SessionId == 0, out var xid))
-                (_losesReply, _lostXid) = (true, xid);
-            peer.OnFrame(client, frame);
-            _inbox.RemoveRange(0, 4 + length);
-            _untaken -= 4 + length;
-            server.Drain();
-        }
-    }
-
-    /// <summary>The server sends whole frames.</summary>
-    public void Send(ReadOnlySpan<byte> frames)
-    {
-        if (IsClosed)
-            return;
-        var lost = fault.FindLost(frames);
-        if (lost < 0 && _losesReply)
-            lost = ReplyFault.Find(frames, _lostXid);
-        if (lost >= 0)
-        {
-            Deliver(frames[..lost]);
-            Break();
-            return;
-        }
-
-        _unread += frames.Length;
-        _client?.IsFull = _unread > MaxUnread;
-        if (_unread > BreaksAbove)
-            Break();
-        else
-            Deliver(frames);
-    }
-
-    /// <summary>The server closes the connection. Bytes that it has sent arrive first.</summary>
-    public void CloseWhenSent()
-    {
-        _closing = true;
-        _toClient.Send(() => End(broken: false));
-    }
 
     /// <summary>Breaks the connection. Bytes that have not arrived are lost.</summary>
     public void Break() => End(broken: true);
@@ -170,36 +87,90 @@ internal sealed class MemoryConnection(
     /// <summary>The server has stopped, and its peer no longer exists.</summary>
     public void OnServerEnded(bool broken)
     {
-        _client = null;
         if (broken)
-            End(broken: true);
+            Break();
         else
-            CloseWhenSent();
+            Finish();
     }
 
-    private void Deliver(ReadOnlySpan<byte> bytes)
+    public override KnownClient Connect(QuorumPeer peer) => peer.OnConnected("127.0.0.1", this);
+
+    // One request at a time, so that the numbers of the messages do not depend on how the client groups its writes.
+    public override void ResumeReceiving()
     {
-        if (bytes.IsEmpty)
+        if (Awaits != Awaiting.Bytes || HasEnded || _inbox.Bytes.IsEmpty)
             return;
-        var copy = bytes.ToArray();
-        _toClient.Send(() =>
+        var isWhole = Requests.Bytes.IsEmpty && _inbox.HasFrame;
+        var count = isWhole ? sizeof(int) + _inbox.Frame.Length : _inbox.Bytes.Length;
+        Requests.Append(_inbox.Bytes[..count]);
+        _inbox.Remove(count);
+        _untaken -= count;
+        Report(ChannelEvent.Received);
+    }
+
+    public override void OnRequest(ReadOnlySpan<byte> frame)
+    {
+        if (fault.LosesMessage())
+            Break();
+        else if (fault.Strikes(frame, isFirst: Client!.SessionId == 0, out var xid))
+            (_losesReply, _lostXid) = (true, xid);
+    }
+
+    public override WriteResult Write(ReplyQueue replies)
+    {
+        while (replies.Length > 0 && _unread < MaxUnread && !HasEnded)
         {
-            // The pipe has no threshold, so this never waits.
-            if (!IsClosed)
-                _ = _output.Writer.WriteAsync(copy).AsTask();
-        });
+            var bytes = replies.Peek(MaxUnread);
+            _outbox.Append(bytes);
+            replies.Remove(bytes.Length);
+            SendWholeFrames();
+        }
+
+        return replies.Length == 0 ? WriteResult.All : WriteResult.Blocked;
+    }
+
+    public override void AwaitRoom() => _awaitsRoom = true;
+
+    protected override void Finish() => _toClient.Send(() => End(broken: false));
+
+    protected override void OnAborted() => Break();
+
+    private void InTurn(Action what)
+    {
+        if (_life == server.Life)
+            server.Do(_ => what());
+    }
+
+    private void SendWholeFrames()
+    {
+        List<byte> whole = [];
+        for (; _outbox.HasFrame; _outbox.RemoveFrame())
+            whole.AddRange(_outbox.Bytes[..(sizeof(int) + _outbox.Frame.Length)]);
+        var frames = whole.ToArray();
+        _unread += frames.Length;
+        if (fault.FindLost(frames) >= 0 || (_losesReply && ReplyFault.Find(frames, _lostXid) >= 0))
+            Break();
+        else if (frames.Length > 0)
+            _toClient.Send(() => Deliver(frames));
+    }
+
+    // The pipe has no threshold, so this never waits.
+    private void Deliver(byte[] frames)
+    {
+        if (!HasEnded)
+            _ = _output.Writer.WriteAsync(frames).AsTask();
     }
 
     private void End(bool broken)
     {
-        if (IsClosed)
+        if (HasEnded)
             return;
-        IsClosed = true;
+        HasEnded = true;
+        Enter(ChannelState.Closed);
         _output.Writer.Complete(broken ? ConnectionReset() : null);
         server.Remove(this);
-        if (_client is { } client)
-            loop.Soon(server.InThisLife(() => server.Do(peer => peer.OnClosed(client))));
-        _client = null;
+        if (Client is not null)
+            loop.Soon(() => InTurn(() => Report(ChannelEvent.Closed)));
     }
 
     public static IOException ConnectionReset()

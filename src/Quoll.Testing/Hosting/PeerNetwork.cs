@@ -7,7 +7,7 @@ using Quoll.Hosting;
 namespace Quoll.Testing.Hosting;
 
 /// <summary>One side of a connection between the quorum ports of two servers.</summary>
-internal sealed class LinkEnd(ServerProcess server, Wire output) : IParked
+internal sealed class LinkEnd(ServerProcess server, Wire output)
 {
     public ServerProcess Server { get; } = server;
 

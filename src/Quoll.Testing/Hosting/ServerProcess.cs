@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Hosting;
+using Quoll.Hosting.Clients;
 using Quoll.Storage;
 
 namespace Quoll.Testing.Hosting;
@@ -18,7 +19,7 @@ internal sealed class ServerProcess
     private readonly ServerDisk _serverDisk;
     private readonly MemoryDisk _disk = new();
     private readonly List<MemoryConnection> _clients = [];
-    private readonly List<IParked> _parked = [];
+    private readonly List<LinkEnd> _parked = [];
     private readonly Queue<Action<QuorumPeer>> _waiting = new();
     private long _lastWallClock;
 
@@ -41,6 +42,13 @@ internal sealed class ServerProcess
 
     /// <summary>The peer; null while the server is not running.</summary>
     public QuorumPeer? Peer { get; private set; }
+
+    /// <summary>The flow control of the current life, or of the last one.</summary>
+    public ClientScheduler Clients
+    {
+        get => field ?? throw new InvalidOperationException("the server has never run");
+        private set;
+    }
 
     /// <summary>Incremented at each start and each end. Actions from an earlier life are void.</summary>
     public int Life { get; private set; }
@@ -86,6 +94,7 @@ internal sealed class ServerProcess
         // Session ids contain the start time, and must be unique although the clock may not have moved since the last start.
         _lastWallClock = Math.Max(_loop.WallClock, _lastWallClock + 1);
         Peer = new QuorumPeer(Options, state, Clock, _lastWallClock);
+        Clients = new ClientScheduler(Peer, new SchedulerOptions());
         _serverDisk.Begin(writesSnapshot: report.Empty);
         _log($"server {Id} starts with its history up to {state.LastZxid}");
         Drain();
@@ -148,16 +157,12 @@ internal sealed class ServerProcess
     public void Tick()
     {
         if (!IsFrozen)
-            Do(_ => { });
+            Do(_ => Clients.Deadlines.CloseOverdue(Clock));
     }
 
     public void Add(MemoryConnection connection) => _clients.Add(connection);
 
-    public void Remove(MemoryConnection connection)
-    {
-        _clients.Remove(connection);
-        _parked.Remove(connection);
-    }
+    public void Remove(MemoryConnection connection) => _clients.Remove(connection);
 
     /// <summary>Breaks the connections of all clients.</summary>
     public void BreakClients()
@@ -166,8 +171,8 @@ internal sealed class ServerProcess
             connection.Break();
     }
 
-    /// <summary>Keeps a connection whose bytes the peer cannot accept yet. It offers them again after the next input.</summary>
-    public void Park(IParked parked)
+    /// <summary>Keeps a link whose bytes the peer cannot accept yet. It offers them again after the next input.</summary>
+    public void Park(LinkEnd parked)
     {
         if (!_parked.Contains(parked))
             _parked.Add(parked);
@@ -178,17 +183,18 @@ internal sealed class ServerProcess
     {
         while (Peer is { } peer)
         {
+            Clients.Feed();
             Dispatch(peer.Outbox);
-            if (!peer.HasMore)
+            if (!Clients.HasMore)
                 break;
-            peer.Advance(Clock, _loop.WallClock);
+            Clients.Advance(Clock, _loop.WallClock);
         }
     }
 
     private void Step(Action<QuorumPeer> input)
     {
         var peer = Peer!;
-        peer.Advance(Clock, _loop.WallClock);
+        Clients.Advance(Clock, _loop.WallClock);
         input(peer);
         Drain();
         if (peer.IsStopping)
@@ -204,7 +210,7 @@ internal sealed class ServerProcess
     // A stop proceeds only in Advance. A real host polls, but here no time may pass unless the peer waits for it.
     private void ContinueStop(QuorumPeer peer)
     {
-        peer.Advance(Clock, _loop.WallClock);
+        Clients.Advance(Clock, _loop.WallClock);
         Drain();
         if (peer.HasLeft)
             _loop.Soon(InThisLife(Stop));
@@ -229,25 +235,11 @@ internal sealed class ServerProcess
             _log($"server {Id}: {notice.Kind} 0x{notice.Id:x} {notice.Text}".TrimEnd());
         foreach (var effect in outbox.Disk.Effects)
             _serverDisk.Take(effect);
-        foreach (var effect in outbox.Clients.Effects)
-        {
-            var connection = (MemoryConnection)effect.Client.Host!;
-            if (effect.Kind == ClientEffectKind.Close)
-                connection.CloseWhenSent();
-            else
-                connection.Send(outbox.Clients.Bytes.Written.Slice(effect.Offset, effect.Length));
-        }
-
         foreach (var effect in outbox.Peers.Effects)
             _network.Take(this, effect, outbox.Peers.Bytes.Written.Slice(effect.Offset, effect.Length));
-        outbox.Clear();
+        var replies = ReplyBatch.Begin();
+        Clients.Dispatch(replies);
+        replies.Send();
         _serverDisk.Wake();
     }
-}
-
-/// <summary>A connection with bytes that its server has not accepted yet.</summary>
-internal interface IParked
-{
-    /// <summary>Passes as many bytes to the peer as it accepts.</summary>
-    void Feed();
 }

@@ -1,4 +1,6 @@
 using System.Buffers.Binary;
+using Quoll.Core;
+using Quoll.Hosting.Clients;
 using Quoll.Protocol;
 
 namespace Quoll.Simulator.Clients;
@@ -7,28 +9,28 @@ namespace Quoll.Simulator.Clients;
 internal sealed record Greeting(long Epoch, long Committed, bool IsReadOnly);
 
 /// <summary>
-/// A client's connection to a server. Bytes take time, and arrive in order each way. On a slow line they go one after the other, and the
-/// server reads no more requests while too many of its bytes wait, as the real host does.
+/// A client's connection to a server. Bytes take time, and arrive in order each way. A slow line takes only a few bytes
+/// at a time, so the others wait in the server.
 /// </summary>
 internal sealed class SimConnection(Simulation simulation, SimServer server, ISimClient client)
+    : ClientChannel(server.Clients!)
 {
-    /// <summary>In bytes; the real host allows a megabyte.</summary>
-    private const int MaxWaiting = 1_000;
+    /// <summary>The bytes that a slow line's socket takes.</summary>
+    private const int Window = 200;
 
     private readonly int _life = server.Life;
     private readonly long _rate = simulation.Traits.SlowLines && simulation.Chance(0.5) ? simulation.Between(2, 40) : 0;   // bytes a ms
     private readonly Checks.SessionPromises.Line _promises = simulation.Ledger.Promises.Watch(server);
-    private readonly List<byte> _inbox = [];
-    private readonly Queue<(byte[] Frame, Action<SimServer> OnTaken)> _requests = new();
-    private Core.Requests.Client? _peer;
+    private readonly FrameBuffer _socket = new();   // requests that the server has not read
+    private readonly FrameBuffer _written = new();
+    private readonly Queue<Action<SimServer>> _onTaken = new();
     private long _lastUp;
     private long _lastDown;
     private long _lineIsFree;
     private int _waiting;
     private bool _answered;   // the first frame has no header
-    private bool _closing;    // by the server
+    private bool _awaitsRoom;
     private bool _left;       // the client has left, and the server knows it
-    private bool _ended;      // the server has handled that
     private bool _closed;
 
     /// <summary>False once the server has stopped. The client is not notified.</summary>
@@ -38,14 +40,12 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     public bool IsIdle => _waiting == 0;
 
     /// <summary>The leader has logged a later attempt to resume the session, for example a delayed one.</summary>
-    public bool IsReplaced => _peer is { HasSessionMoved: true };
+    public bool IsReplaced => Client is { HasSessionMoved: true };
 
     public long Server => server.Id;
 
     /// <summary>Null until the server has answered the ConnectRequest.</summary>
     public Greeting? Greeted { get; private set; }
-
-    private bool IsFull => _waiting > MaxWaiting && !_left;
 
     // The ledger learns of a commit when it is sent or applied. An only voter may have done neither yet.
     private long Committed =>
@@ -53,9 +53,9 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     public void Connect(byte[] request) => Up(() =>
     {
-        _peer = server.Peer!.OnConnected("10.0.0.1", this);
-        _requests.Enqueue((request, _ => { }));
-        Feed();
+        Report(ChannelEvent.Opened);
+        Append(_socket, request, _ => { });
+        ResumeReceiving();
     });
 
     /// <param name="frame">A request.</param>
@@ -69,8 +69,8 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         void Arrive()
         {
             onArrival(server);
-            _requests.Enqueue((frame, onTaken));
-            Feed();
+            Append(_socket, frame, onTaken);
+            ResumeReceiving();
         }
     }
 
@@ -82,11 +82,10 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         Up(() =>
         {
             // The client left before it sent a ConnectRequest, so the server does not know the connection.
-            if (_peer is null)
+            if (Client is null)
                 return;
             _left = true;
-            NotifyCapacity();
-            Feed();
+            ResumeReceiving();
         });
         _closed = true;
     }
@@ -97,77 +96,106 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         _closed = true;
 
         // The real host lets TCP give a paused connection up after the session's timeout.
-        if (simulation.Traits.RateLimit > 0 && _peer is { SessionTimeout: > 0 and var timeout })
-            simulation.After(timeout * 1000L, DropPausedRequests);
+        if (simulation.Traits.RateLimit > 0 && Client is { SessionTimeout: > 0 and var timeout })
+            simulation.After(timeout * 1000L, () => InStep(DropPausedRequests));
+    }
+
+    public override Core.Requests.Client Connect(QuorumPeer peer) => peer.OnConnected("10.0.0.1", this);
+
+    public override void OnRequest(ReadOnlySpan<byte> frame) => _onTaken.Dequeue()(server);
+
+    public override void ResumeReceiving()
+    {
+        if (Awaits != Awaiting.Bytes || State >= ChannelState.Ended)
+            return;
+        if (!_socket.Bytes.IsEmpty)
+        {
+            Requests.Append(_socket.Bytes);
+            _socket.Clear();
+            Report(ChannelEvent.Received);
+        }
+        else if (_left)
+        {
+            Report(ChannelEvent.Closed);
+        }
+    }
+
+    public override WriteResult Write(ReplyQueue replies)
+    {
+        // A reply to a closed socket causes a reset, which discards the requests that wait for the rate limit.
+        if (_left && Client!.Pace is not null)
+            return WriteResult.Failed;
+        var isSlow = _rate > 0 && !_left;
+        while (replies.Length > 0 && (!isSlow || _waiting < Window))
+        {
+            var bytes = replies.Peek(isSlow ? Window : int.MaxValue);
+            if (isSlow)
+                Wait(bytes.Length);
+            for (_written.Append(bytes); _written.HasFrame; _written.RemoveFrame())
+                OnSent(_written.Frame.ToArray());
+            replies.Remove(bytes.Length);
+        }
+
+        return replies.Length == 0 ? WriteResult.All : WriteResult.Blocked;
+    }
+
+    public override void AwaitRoom() => _awaitsRoom = true;
+
+    protected override void Finish()
+    {
+        _left = true;
+        simulation.After(0, () => InStep(ResumeReceiving));
+        Down(() =>
+        {
+            Close();
+            client.OnLost(this);
+        });
+    }
+
+    protected override void OnAborted() => Finish();
+
+    private void InStep(Action what)
+    {
+        if (IsAlive)
+            server.Do(_ => what());
     }
 
     private void DropPausedRequests()
     {
-        if (_peer!.Pace is not null)
-            _requests.Clear();
+        if (Client!.Pace is not null)
+            Abort();
     }
 
-    /// <summary>Passes received requests to the server while it accepts them. The others wait.</summary>
-    public void Feed()
+    private void Append(FrameBuffer buffer, byte[] frame, Action<SimServer> onTaken)
     {
-        while (!_closing && _requests.TryPeek(out var request))
-        {
-            if (IsFull || !server.Peer!.Accepts(_peer!))
-            {
-                server.Park(this);
-                return;
-            }
-
-            _requests.Dequeue();
-            request.OnTaken(server);
-            server.Peer.OnFrame(_peer!, request.Frame);
-        }
-
-        if (!_left || _ended)
-            return;
-        _ended = true;
-        server.Peer!.OnClosed(_peer!);
+        buffer.Append(Wire.Encode((ref writer) => writer.WriteBytes(frame)));
+        _onTaken.Enqueue(onTaken);
     }
 
-    /// <summary>The server sends bytes to the client.</summary>
-    public void OnSent(byte[] bytes)
+    private void OnSent(byte[] frame)
     {
-        CheckCommitted(bytes);
-
-        // A reply to a closed socket causes a reset, which discards the requests that wait for the rate limit.
-        if (_left)
-            DropPausedRequests();
+        // Each reply and event shows a committed transaction (I12), except those of a server without a leader.
+        if (Greeted is null)
+            Greeted = new Greeting(server.Mirror.Epoch, Committed, frame[^1] == 1);
+        else if (!Greeted.IsReadOnly && BinaryPrimitives.ReadInt64BigEndian(frame.AsSpan(4)) is > 0 and var zxid)
+            simulation.Ledger.OnCommitted(server.Id, zxid, "shows a client");
 
         // Before the first change of its epoch, an Apache leader has the zxid E|0 in its replies.
         // It keeps no connection of an earlier epoch.
-        var actsAsApache = simulation.Traits.NumbersAsApache && Greeted!.Epoch == server.Peer?.LeadsInEpoch;
-        var least = actsAsApache ? Zxid.OfEpoch(Greeted!.Epoch).Value : 0;
-        if (_rate > 0)
-            Wait(bytes.Length);
-        Down(() => Take(bytes, least));
-    }
-
-    // Each reply and event shows a committed transaction (I12), except those of a server without a leader.
-    private void CheckCommitted(ReadOnlySpan<byte> bytes)
-    {
-        for (int length; !bytes.IsEmpty; bytes = bytes[(4 + length)..])
-        {
-            length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-            if (Greeted is null)
-                Greeted = new Greeting(server.Mirror.Epoch, Committed, bytes[3 + length] == 1);
-            else if (!Greeted.IsReadOnly && BinaryPrimitives.ReadInt64BigEndian(bytes[8..]) is > 0 and var zxid)
-                simulation.Ledger.OnCommitted(server.Id, zxid, "shows a client");
-        }
+        var actsAsApache = simulation.Traits.NumbersAsApache && Greeted.Epoch == server.Peer?.LeadsInEpoch;
+        var least = actsAsApache ? Zxid.OfEpoch(Greeted.Epoch).Value : 0;
+        Down(() => Take(frame, least));
     }
 
     private bool TryRead(byte[] frame, Action<SimServer> onArrival, Action<SimServer> onTaken)
     {
-        if (_peer is null || _closing || _left || IsFull || _requests.Count > 0 || server.TryRead(_peer, frame) is not { } answer)
+        if (Client is null || _left || _onTaken.Count > 0 || server.Readers is not { } readers)
             return false;
-        onArrival(server);
-        onTaken(server);
-        OnSent(answer);
-        return true;
+        Append(Requests, frame, onArrival + onTaken);
+        var isDone = readers.TryRead(this);
+        Requests.Clear();
+        _onTaken.Clear();
+        return isDone;
     }
 
     private void Wait(int bytes)
@@ -177,54 +205,22 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         simulation.After(_lineIsFree - simulation.Now, () =>
         {
             _waiting -= bytes;
-            if (!IsAlive)
+            if (!_awaitsRoom)
                 return;
-            server.Do(peer =>
-            {
-                peer.OnClientMoved(_peer!);
-                NotifyCapacity();
-            });
-        });
-        _peer!.IsFull = IsFull;
-    }
-
-    private void NotifyCapacity()
-    {
-        if (_peer!.IsFull == IsFull)
-            return;
-        _peer.IsFull = IsFull;
-        if (!IsFull)
-            server.Peer!.OnClientCapacity(_peer);
-    }
-
-    private void Take(byte[] bytes, long least)
-    {
-        _inbox.AddRange(bytes);
-        while (!_closed && _inbox.Count >= 4 && _inbox.Count - 4 >= Length())
-        {
-            var frame = _inbox.GetRange(4, Length()).ToArray();
-            _inbox.RemoveRange(0, 4 + frame.Length);
-            if (_answered && BinaryPrimitives.ReadInt32BigEndian(frame) != ReservedXid.Notification
-                && BinaryPrimitives.ReadInt64BigEndian(frame.AsSpan(4)) is >= 0 and var zxid && zxid < least)
-                BinaryPrimitives.WriteInt64BigEndian(frame.AsSpan(4), least);
-            _answered = true;
-            _promises.OnReceived(frame);
-            client.OnFrame(frame);
-        }
-    }
-
-    /// <summary>The server closes the connection.</summary>
-    public void OnClosed()
-    {
-        _closing = true;
-        Down(() =>
-        {
-            Close();
-            client.OnLost(this);
+            _awaitsRoom = false;
+            InStep(() => Report(ChannelEvent.Flushed));
         });
     }
 
-    private int Length() => BinaryPrimitives.ReadInt32BigEndian(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(_inbox));
+    private void Take(byte[] frame, long least)
+    {
+        if (_answered && BinaryPrimitives.ReadInt32BigEndian(frame) != ReservedXid.Notification
+            && BinaryPrimitives.ReadInt64BigEndian(frame.AsSpan(4)) is >= 0 and var zxid && zxid < least)
+            BinaryPrimitives.WriteInt64BigEndian(frame.AsSpan(4), least);
+        _answered = true;
+        _promises.OnReceived(frame);
+        client.OnFrame(frame);
+    }
 
     // What arrives is a step of the server, unless it is done between two steps.
     private void Up(Action what, Func<bool>? tryBetween = null)

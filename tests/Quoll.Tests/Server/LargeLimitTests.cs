@@ -49,8 +49,8 @@ public sealed class LargeLimitTests : ConfigScratch
     [Fact]
     public async Task A_client_that_announces_the_longest_frame_does_not_end_the_server()
     {
-        using var host = new LoopHost();
-        var client = host.Connect(maxFrame: int.MaxValue);
+        using var host = new LoopHost(maxFrame: int.MaxValue);
+        var client = host.Connect();
         await client.ShakeHandsAsync();
 
         await client.SendAsync(new Bytes().Int(int.MaxValue).Int(1).Int((int)OpCode.Create).ToArray());

@@ -21,7 +21,7 @@ internal sealed class LoopHost : IFileEvents, IDisposable
     private readonly PeerConnections _connections =
         new(new ServerConfig(), new MemberList(new QuorumSettings()), null, NullLogger.Instance);
 
-    public LoopHost()
+    public LoopHost(int maxFrame = 0xfffff)
     {
         _data = new DataDirectory(new() { DataDir = _directory, LogDir = _directory }, new FileDisk());
         var options = new PeerOptions();
@@ -40,10 +40,8 @@ internal sealed class LoopHost : IFileEvents, IDisposable
             OnSynced = _ => { },
             OnSlowSync = _ => { },
         };
-        Loop = new PeerLoop(peer, _log, _snapshots, _ => { }, Failures.Add)
-        {
-            SlowClients = new SlowClients(TimeSpan.FromMilliseconds(-1)),
-        };
+        Loop = new PeerLoop(
+            peer, new() { Timeout = -1, MaxFrame = maxFrame }, _log, _snapshots, _ => { }, Failures.Add);
         Links = new PeerLinks(
             new ServerConfig(), Loop, new NoElections(), _connections, new HistorySender(files, 1024 * 1024, NullLogger.Instance),
             NullLogger.Instance)
@@ -66,7 +64,7 @@ internal sealed class LoopHost : IFileEvents, IDisposable
     void IFileEvents.OnSnapshotFailed(Exception reason) => Failures.Add(reason);
 
     /// <summary>Connects a client. While the client has <paramref name="window"/> unread bytes, the server can't write.</summary>
-    public PipeClient Connect(int window = 64 * 1024, int maxFrame = 0xfffff)
+    public PipeClient Connect(int window = 64 * 1024)
     {
         // The server processes a client's bytes during the client's call. Tests continue on other threads than those under test.
         var inline = new PipeOptions(
@@ -77,7 +75,7 @@ internal sealed class LoopHost : IFileEvents, IDisposable
             resumeWriterThreshold: window / 2, useSynchronizationContext: false));
         var context = new DefaultConnectionContext(
             "test", new Ends(toServer.Reader, toClient.Writer), new Ends(toClient.Reader, toServer.Writer));
-        var connection = new PipeConnection(context, Loop, "127.0.0.1", maxFrame);
+        var connection = new PipeConnection(context, Loop, "127.0.0.1");
         return new PipeClient(context, toServer.Writer, toClient.Reader, ServeAsync());
 
         // The listener also reads the first bytes before it starts a connection.

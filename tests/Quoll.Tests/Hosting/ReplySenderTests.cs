@@ -1,7 +1,7 @@
 using Quoll.Core;
-using Quoll.Server.Loop;
+using Quoll.Hosting.Clients;
 
-namespace Quoll.Tests.Server.Clients;
+namespace Quoll.Tests.Hosting;
 
 /// <summary>Replies that several threads send, in any order, while later turns add more.</summary>
 public sealed class ReplySenderTests
@@ -42,7 +42,7 @@ public sealed class ReplySenderTests
         {
             while (output.Reports.TryDequeue(out var progress))
             {
-                if (progress == SendProgress.Flushed)
+                if (progress == ChannelEvent.Flushed)
                     sender.OnFlushed();
             }
 
@@ -86,7 +86,7 @@ public sealed class ReplySenderTests
 
         Send(sender, new ReplyPart(new byte[10]));
 
-        Assert.Equal([SendProgress.Overflowed], output.Reports);
+        Assert.Equal([ChannelEvent.Overflowed], output.Reports);
         Assert.Empty(output.Received);
     }
 
@@ -105,7 +105,7 @@ public sealed class ReplySenderTests
 
         public List<byte> Received { get; } = [];
 
-        public Queue<SendProgress> Reports { get; } = new();
+        public Queue<ChannelEvent> Reports { get; } = new();
 
         public bool IsAwaited { get; private set; }
 
@@ -113,14 +113,14 @@ public sealed class ReplySenderTests
         {
             _room += count;
             if (IsAwaited)
-                Report(SendProgress.Flushed);
+                Report(ChannelEvent.Flushed);
             IsAwaited = false;
         }
 
         public WriteResult Write(ReplyQueue replies)
         {
             Assert.False(IsAwaited);
-            byte[] taken = [.. replies.Parts.ToArray().SelectMany(part => part.Bytes.ToArray()).Take(_room)];
+            var taken = replies.Peek(_room);
             Received.AddRange(taken);
             replies.Remove(taken.Length);
             _room -= taken.Length;
@@ -129,6 +129,6 @@ public sealed class ReplySenderTests
 
         public void AwaitRoom() => IsAwaited = true;
 
-        public void Report(SendProgress progress) => Reports.Enqueue(progress);
+        public void Report(ChannelEvent what) => Reports.Enqueue(what);
     }
 }

@@ -1,20 +1,4 @@
-namespace Quoll.Server.Loop;
-
-/// <summary>The progress of a client's replies after the turn.</summary>
-internal enum SendProgress
-{
-    /// <summary>The thread that wrote them has ended.</summary>
-    Written,
-
-    /// <summary>The client has taken some, and can take more.</summary>
-    Flushed,
-
-    /// <summary>The connection is broken.</summary>
-    Failed,
-
-    /// <summary>The client has not taken them, and the server has no memory to keep them.</summary>
-    Overflowed,
-}
+namespace Quoll.Hosting.Clients;
 
 internal enum WriteResult
 {
@@ -32,11 +16,11 @@ internal interface IReplyOutput
     /// <summary>Sends without waiting, and removes from the queue what the connection has taken.</summary>
     WriteResult Write(ReplyQueue replies);
 
-    /// <summary>After a blocked write: reports <see cref="SendProgress.Flushed"/> when there is room again.</summary>
+    /// <summary>After a blocked write: reports <see cref="ChannelEvent.Flushed"/> when there is room again.</summary>
     void AwaitRoom();
 
     /// <summary>A later turn has to look at this connection again.</summary>
-    void Report(SendProgress progress);
+    void Report(ChannelEvent what);
 }
 
 /// <summary>
@@ -146,10 +130,10 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     {
         var (next, progress) = output.Write(_sending) switch
         {
-            WriteResult.All => (State.Idle, SendProgress.Written),
-            WriteResult.Blocked when _sending.TryKeepLast(_batched) => (State.Blocked, SendProgress.Written),
-            WriteResult.Blocked => (State.Broken, SendProgress.Overflowed),
-            _ => (State.Broken, SendProgress.Failed),
+            WriteResult.All => (State.Idle, ChannelEvent.Written),
+            WriteResult.Blocked when _sending.TryKeepLast(_batched) => (State.Blocked, ChannelEvent.Written),
+            WriteResult.Blocked => (State.Broken, ChannelEvent.Overflowed),
+            _ => (State.Broken, ChannelEvent.Failed),
         };
         (_refused, _refusedCopies) = (_sending.Length, _sending.Copied);
         if (Interlocked.Exchange(ref _state, next) == State.Awaited || next != State.Idle)

@@ -1,6 +1,6 @@
 using Quoll.Core;
 
-namespace Quoll.Server.Loop;
+namespace Quoll.Hosting.Clients;
 
 /// <summary>Bytes for a client. Without an owner they are a batch's, and valid only until that is sent.</summary>
 internal readonly record struct ReplyPart(ReadOnlyMemory<byte> Bytes, SharedBytes? Owner = null, bool IsCopy = false);
@@ -11,16 +11,39 @@ internal sealed class ReplyQueue(ReplyMemory memory)
     /// <summary>An empty queue keeps no larger array.</summary>
     private const int KeptParts = 64;
 
+    /// <summary>Copying so many bytes is faster than a system call for each of their parts.</summary>
+    private const int JoinedAtOnce = 64 * 1024;
+
+    [ThreadStatic]
+    private static byte[]? _joined;
+
     private ReplyPart[] _parts = [];
     private int _start;
     private int _end;
-
-    public ReadOnlySpan<ReplyPart> Parts => _parts.AsSpan(_start.._end);
 
     public long Length { get; private set; }
 
     /// <summary>The bytes that were copied for this client alone.</summary>
     public long Copied { get; private set; }
+
+    private ReadOnlySpan<ReplyPart> Parts => _parts.AsSpan(_start.._end);
+
+    /// <summary>Returns the first bytes in one piece. They are valid until this thread's next call.</summary>
+    public ReadOnlySpan<byte> Peek(int max)
+    {
+        var (first, count) = (Parts[0].Bytes, (int)Math.Min(Length, Math.Min(max, JoinedAtOnce)));
+        if (first.Length >= count)
+            return first.Span[..Math.Min(first.Length, max)];
+        var room = (_joined ??= new byte[JoinedAtOnce]).AsSpan(0, count);
+        for (var i = _start; !room.IsEmpty; i++)
+        {
+            var bytes = _parts[i].Bytes.Span[..Math.Min(_parts[i].Bytes.Length, room.Length)];
+            bytes.CopyTo(room);
+            room = room[bytes.Length..];
+        }
+
+        return _joined.AsSpan(0, count);
+    }
 
     public void Add(in ReplyPart part)
     {

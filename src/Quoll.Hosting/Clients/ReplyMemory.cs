@@ -1,6 +1,6 @@
 using Quoll.Core;
 
-namespace Quoll.Server.Loop;
+namespace Quoll.Hosting.Clients;
 
 /// <summary>Counts the bytes that wait for all clients, on any thread. Shared bytes count once.</summary>
 internal sealed class ReplyMemory(ReplyBudget budget)

@@ -1,6 +1,6 @@
 using Quoll.Core;
 
-namespace Quoll.Server.Loop;
+namespace Quoll.Hosting.Clients;
 
 /// <summary>
 /// The replies of one turn of the peer. The thread that has run the turn sends them after it, while another may already run the next.

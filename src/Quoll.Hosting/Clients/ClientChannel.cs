@@ -1,0 +1,160 @@
+using Quoll.Core;
+using Quoll.Core.Requests;
+
+namespace Quoll.Hosting.Clients;
+
+/// <summary>The life of a connection. It passes these states in order, and may skip some.</summary>
+internal enum ChannelState
+{
+    Open,
+
+    /// <summary>Requests are discarded, and the connection is closed once all replies are sent.</summary>
+    Closing,
+
+    /// <summary>The same, but the client closes last. A reset would make it drop replies that have arrived.</summary>
+    Lingering,
+
+    /// <summary>The transport was told to end the connection.</summary>
+    Closed,
+
+    /// <summary>The transport has ended it, but a thread may still send.</summary>
+    Ended,
+
+    Released,
+}
+
+/// <summary>The event for which a connection's next request waits.</summary>
+internal enum Awaiting
+{
+    /// <summary>The transport receives.</summary>
+    Bytes,
+
+    /// <summary>Each turn offers the request to the peer. <see cref="Client.Wait"/> says why that refuses it.</summary>
+    Turn,
+
+    /// <summary>The client must read its replies first.</summary>
+    Reader,
+
+    EndOfPause,
+}
+
+/// <summary>
+/// A client's connection, without its transport: the requests that the peer has not taken, and the replies that the
+/// client has not. A transport appends to <see cref="Requests"/>, reports that, and waits for
+/// <see cref="ResumeReceiving"/>. All other members belong to the thread that has the turn.
+/// </summary>
+internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
+{
+    /// <summary>Frames taken from one connection before others have their turn.</summary>
+    public const int FramesAtOnce = 100;
+
+    /// <summary>If more bytes of replies and events wait for the client, the server closes the connection.</summary>
+    private const int MaxWaiting = 16 * 1024 * 1024;
+
+    /// <summary>The peer's record of this client, from <see cref="ChannelEvent.Opened"/> on.</summary>
+    public Client? Client { get; set; }
+
+    public ChannelState State { get; private set; }
+
+    public Awaiting Awaits { get; set; }
+
+    public FrameBuffer Requests { get; } = new();
+
+    public ReplySender Replies => field ??= new ReplySender(this, scheduler.Memory);
+
+    /// <summary>The time by which the client must have a session and all required identities.</summary>
+    public Instant? LoginDeadline { get; set; }
+
+    /// <summary>The time since which the server waits in vain for the client to take bytes, or to close.</summary>
+    public Instant? StalledSince { get; set; }
+
+    /// <summary>The last turn that had to look at this connection's replies.</summary>
+    public long TouchedIn { get; set; }
+
+    /// <summary>The client reads replies more slowly than the server produces them.</summary>
+    public bool IsFull => Replies.Waiting > (scheduler.Memory.IsOverBudget ? 0 : scheduler.Options.MaxWaitingWhenRead);
+
+    public bool IsClosing => State is ChannelState.Closing or ChannelState.Lingering;
+
+    public bool IsClosed => State >= ChannelState.Closed;
+
+    /// <summary>Adds the bytes of an effect to those that the turn's thread sends afterwards.</summary>
+    public void Send(in ClientEffect effect, ReadOnlyMemory<byte> lane)
+    {
+        var part = new ReplyPart(effect.Shared?.Memory ?? lane.Slice(effect.Offset, effect.Length), effect.Shared);
+        if (!IsClosed && (Replies.Copied > MaxWaiting || !Replies.TryAdd(part)))
+            AbortAsTooSlow();
+    }
+
+    /// <summary>Nothing more is added in this turn.</summary>
+    public void Complete(ReplyBatch batch)
+    {
+        Replies.Complete(batch, isAwaited: IsClosing);
+        if (!IsClosing || !Replies.IsIdle || (State == ChannelState.Lingering && TryEndSending()))
+            return;
+        Enter(ChannelState.Closed);
+        Finish();
+    }
+
+    /// <summary>Enters a state, unless the connection has passed it.</summary>
+    public void Enter(ChannelState next)
+    {
+        State = next > State ? next : State;
+        if (!IsClosed || !Replies.TryDrop() || State != ChannelState.Ended)
+            return;
+        State = ChannelState.Released;
+        OnReleased();
+    }
+
+    /// <summary>Ends the connection at once.</summary>
+    public void Abort()
+    {
+        if (State >= ChannelState.Ended)
+            return;
+        Enter(ChannelState.Closed);
+        scheduler.Wake(this);
+        OnAborted();
+    }
+
+    public void AbortAsTooSlow()
+    {
+        if (!IsClosed)
+            scheduler.Options.OnTooSlow(this);
+        Abort();
+    }
+
+    /// <summary>A host with several threads overrides this, and passes the event on in a turn.</summary>
+    public virtual void Report(ChannelEvent what) => scheduler.Take(this, what);
+
+    public abstract WriteResult Write(ReplyQueue replies);
+
+    public abstract void AwaitRoom();
+
+    /// <summary>Introduces the client to the peer.</summary>
+    public abstract Client Connect(QuorumPeer peer);
+
+    /// <summary>The peer takes this frame.</summary>
+    public abstract void OnRequest(ReadOnlySpan<byte> frame);
+
+    /// <summary>The peer has taken all whole frames.</summary>
+    public abstract void ResumeReceiving();
+
+    /// <summary>A request waits for the rate limit.</summary>
+    public virtual void OnPaused()
+    {
+    }
+
+    /// <summary>No thread uses the connection any more.</summary>
+    protected virtual void OnReleased()
+    {
+    }
+
+    /// <summary>Ends the sending half. False if the transport has no halves.</summary>
+    protected virtual bool TryEndSending() => false;
+
+    /// <summary>All replies are sent, and the transport ends the connection in order.</summary>
+    protected abstract void Finish();
+
+    /// <summary>The transport resets the connection.</summary>
+    protected abstract void OnAborted();
+}

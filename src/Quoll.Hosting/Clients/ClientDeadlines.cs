@@ -1,0 +1,65 @@
+using Quoll.Core;
+
+namespace Quoll.Hosting.Clients;
+
+/// <summary>Closes the connections of clients that take too long to log in, or to read their replies.</summary>
+internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, SchedulerOptions options)
+{
+    /// <summary>While reads wait for room in the budget, a client must take some bytes in this time (ms).</summary>
+    private const int Patience = 2_000;
+
+    private readonly HashSet<ClientChannel> _watched = [];
+
+    public void OnOpened(ClientChannel channel, Instant now)
+    {
+        channel.LoginDeadline = now + options.Timeout;
+        _watched.Add(channel);
+    }
+
+    public void OnClosed(ClientChannel channel) => _watched.Remove(channel);
+
+    /// <summary>The connection's state or its replies have changed.</summary>
+    public void OnChanged(ClientChannel channel, Instant now)
+    {
+        var isStalled = channel.IsClosing || channel.Replies is { IsBlocked: true, Waiting: > 0 };
+        if (isStalled && channel.StalledSince is null)
+            _watched.Add(channel);
+        channel.StalledSince = isStalled ? channel.StalledSince ?? now : null;
+    }
+
+    /// <summary>The host calls this a few times in each second.</summary>
+    public void CloseOverdue(Instant now)
+    {
+        _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });
+        foreach (var channel in _watched.ToArray())
+        {
+            if (channel.IsClosing && now - channel.StalledSince > options.Timeout)
+                channel.Abort();
+            else if (peer.AwaitsBudget && channel.Replies.Waiting > 0 && now - channel.StalledSince > Patience)
+                channel.AbortAsTooSlow();
+            else if (now > channel.LoginDeadline && EndLogin(channel))
+                channel.LoginDeadline = null;
+        }
+    }
+
+    /// <summary>Events cannot wait for room, so this closes the connections that have stalled longest.</summary>
+    public void KeepHardLimit()
+    {
+        if (!memory.IsOverHardLimit)
+            return;
+        var slowest = _watched.Where(channel => channel is { StalledSince: not null, Replies.Waiting: > 0 })
+            .OrderBy(channel => channel.StalledSince?.Milliseconds);
+        foreach (var channel in slowest.TakeWhile(_ => memory.IsOverHardLimit))
+            channel.AbortAsTooSlow();
+    }
+
+    // False if it is too early to tell whether the client has logged in.
+    private bool EndLogin(ClientChannel channel)
+    {
+        if (channel.Client!.SessionId != 0)
+            return peer.RequireIdentity(channel.Client);
+        channel.Abort();
+        options.OnSessionless();
+        return true;
+    }
+}

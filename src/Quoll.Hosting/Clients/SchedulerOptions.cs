@@ -1,0 +1,21 @@
+namespace Quoll.Hosting.Clients;
+
+/// <summary>The limits of each client's connection, and the host's reactions when they close one.</summary>
+internal sealed record SchedulerOptions
+{
+    /// <summary>The longest request (<c>jute.maxbuffer</c>).</summary>
+    public int MaxFrame { get; init; } = 0xfffff;
+
+    /// <summary>Requests are taken while so many bytes of replies wait: a client sends pings while it reads.</summary>
+    public int MaxWaitingWhenRead { get; init; } = 1024 * 1024;
+
+    /// <summary>The time (ms) to log in, and to read the last replies (<c>nio.sessionlessCnxnTimeout</c>).</summary>
+    public long Timeout { get; init; } = 10_000;
+
+    public Action OnSessionless { get; init; } = () => { };
+
+    /// <summary>Called with a client whose request is too long, or that speaks another protocol.</summary>
+    public Action<ClientChannel, int> OnTooLong { get; init; } = (_, _) => { };
+
+    public Action<ClientChannel> OnTooSlow { get; init; } = _ => { };
+}
