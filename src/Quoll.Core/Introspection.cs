@@ -28,8 +28,8 @@ public sealed record LeaderReport(
         var serving = leader.Learners.Where(learner => learner.State == HandlerState.Active)
             .ToLookup(learner => learner.IsObserver, learner => learner.Server);
         return new LeaderReport(
-            [.. serving[false]], [.. serving[true]], leader.Learners.Count, pendingSyncs, leader.Stats.Sizes, leader.Stats.LastSize,
-            now - leader.Stats.Since);
+            [.. serving[false]], [.. serving[true]], leader.Learners.Count, pendingSyncs, leader.ProposalSizes,
+            (int)leader.ProposalSizes.Last, now - leader.Since);
     }
 }
 

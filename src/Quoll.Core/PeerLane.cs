@@ -85,19 +85,10 @@ public static class LearnerPackets
         Write(output, PacketType.Inform, zxid, txn);
 
     /// <summary>Writes the signature that follows the znodes of a tree.</summary>
-    public static void WriteEndOfTree(IBufferWriter<byte> output)
-    {
-        var writer = new JuteWriter(output);
-        writer.WriteBytes(TreeSignature);
-        writer.Commit();
-    }
+    public static void WriteEndOfTree(IBufferWriter<byte> output) => output.WriteRecord(new JuteBytes(TreeSignature));
 
-    private static void Write(IBufferWriter<byte> output, PacketType type, Zxid zxid, JuteBytes data)
-    {
-        var writer = new JuteWriter(output);
-        writer.Write(new QuorumPacket((int)type, zxid.Value, data, default));
-        writer.Commit();
-    }
+    private static void Write(IBufferWriter<byte> output, PacketType type, Zxid zxid, JuteBytes data) =>
+        output.WriteRecord(new QuorumPacket((int)type, zxid.Value, data, default));
 }
 
 internal readonly record struct PacketBytes(int Offset, int Length);
@@ -186,13 +177,7 @@ public sealed class PeerLane
     internal PacketBytes Write(PacketType type, Zxid zxid, JuteBytes data = default, JuteVector<Id> authInfo = default)
     {
         var offset = Bytes.Length;
-        var writer = new JuteWriter(Bytes);
-        writer.WriteInt((int)type);
-        writer.WriteLong(zxid.Value);
-        writer.WriteBytes(data);
-        writer.WriteInt(authInfo.IsNull ? -1 : authInfo.Count);
-        writer.WriteRaw(authInfo.Encoded);
-        writer.Commit();
+        Bytes.WriteRecord(new QuorumPacket((int)type, zxid.Value, data, authInfo));
         return new PacketBytes(offset, Bytes.Length - offset);
     }
 

@@ -118,37 +118,33 @@ internal sealed class SnapshotWriter
         if (!done)
             return;
         cursor.End();
-        Tail(static (ref writer) => writer.WriteBytes("/"u8));
-        _disk.Add(DiskEffectKind.SealSnapshot, _zxid);
+        SealWith(static (ref writer) => writer.WriteBytes("/"u8));
         if (_database.Options.DigestEnabled)
         {
-            Tail((ref writer) =>
+            SealWith((ref writer) =>
             {
                 writer.WriteLong(_zxid.Value);
                 writer.Write(new TxnDigest(TreeDigest.Version, (long)_digest));
             });
-            _disk.Add(DiskEffectKind.SealSnapshot, _zxid);
         }
 
         // Not without a digest: Apache's server would read the zxid as the beginning of one.
         if (_database.Options.DigestEnabled && _database.Options.SerializeLastProcessedZxid)
-        {
-            Tail((ref writer) => writer.WriteLong(_zxid.Value));
-            _disk.Add(DiskEffectKind.SealSnapshot, _zxid);
-        }
+            SealWith((ref writer) => writer.WriteLong(_zxid.Value));
 
         _disk.Add(DiskEffectKind.EndSnapshot, _zxid);
     }
 
     private delegate void TailWriter(ref JuteWriter writer);
 
-    private void Tail(TailWriter write)
+    private void SealWith(TailWriter write)
     {
         var bytes = new LaneBuffer();
         var writer = new JuteWriter(bytes);
         write(ref writer);
         writer.Commit();
         Add(bytes.WrittenMemory);
+        _disk.Add(DiskEffectKind.SealSnapshot, _zxid);
     }
 
     private void Add(ReadOnlyMemory<byte> bytes)

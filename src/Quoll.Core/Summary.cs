@@ -15,6 +15,9 @@ public sealed class Summary
 
     public long Max { get; private set; }
 
+    /// <summary>The newest value; -1 without any.</summary>
+    internal long Last { get; private set; } = -1;
+
     private long _min = long.MaxValue;
 
     public long Min => Count == 0 ? 0 : _min;
@@ -28,6 +31,7 @@ public sealed class Summary
     {
         if (times == 0)
             return;
+        Last = value;
         Count += times;
         Sum += value * times;
         Max = Math.Max(Max, value);
@@ -38,6 +42,7 @@ public sealed class Summary
     /// <summary>Adds the values of a summary, except their quantiles.</summary>
     internal void Add(Summary other)
     {
+        Last = other.Last;
         Count += other.Count;
         Sum += other.Sum;
         Max = Math.Max(Max, other.Max);
@@ -47,6 +52,7 @@ public sealed class Summary
     public void Reset()
     {
         Count = Sum = Max = 0;
+        Last = -1;
         _min = long.MaxValue;
     }
 }

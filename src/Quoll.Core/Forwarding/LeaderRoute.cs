@@ -4,7 +4,6 @@ using Quoll.Core.Connections;
 using Quoll.Core.Requests;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
-using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Forwarding;
@@ -95,9 +94,7 @@ internal sealed class LeaderRoute : IChangeRoute
     public long DeleteContainer(ReadOnlySpan<byte> path)
     {
         var bytes = new System.Buffers.ArrayBufferWriter<byte>();
-        var writer = new JuteWriter(bytes);
-        writer.Write(new PathRequest(path));
-        writer.Commit();
+        bytes.WriteRecord(new PathRequest(path));
         return Propose(_prep.Prepare(OpCode.DeleteContainer, bytes.WrittenSpan, Context(0, 0, []), out _));
     }
 

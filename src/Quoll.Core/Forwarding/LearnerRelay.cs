@@ -112,10 +112,8 @@ internal sealed class LearnerRelay(Func<ClientService> service, PeerLane peers) 
     {
         _touched.Clear();
         Service.Expiry.RenewUnread();
-        var writer = new JuteWriter(_touched);
         foreach (var session in ((TouchedSessions)Service.Sessions.Shared).TakeTouched())
-            writer.Write(new SessionTimeout(session.Id, session.Timeout));
-        writer.Commit();
+            _touched.WriteRecord(new SessionTimeout(session.Id, session.Timeout));
         return _touched.Written;
     }
 

@@ -72,9 +72,7 @@ internal sealed class LearnerRoute(Learner learner, PeerLane peers, Membership m
     public bool TryRevalidate(Client client, long sessionId, int timeout)
     {
         _data.Clear();
-        var writer = new JuteWriter(_data);
-        writer.Write(new SessionTimeout(sessionId, timeout));
-        writer.Commit();
+        _data.WriteRecord(new SessionTimeout(sessionId, timeout));
         peers.Send(learner.Link, PacketType.Revalidate, NoZxid, _data.Written);
         AwaitRevalidated(sessionId, new PendingRevalidation(client, null, timeout));
         return true;
@@ -103,9 +101,7 @@ internal sealed class LearnerRoute(Learner learner, PeerLane peers, Membership m
     public void RelayRefusable(in ForwardedHeader request)
     {
         _body.Clear();
-        var writer = new JuteWriter(_body);
-        writer.Write(new DeleteRequest("/"u8, -1));
-        writer.Commit();
+        _body.WriteRecord(new DeleteRequest("/"u8, -1));
         Forward(request.SessionId, request.Cxid, OpCode.Delete, _body.Written, []);
     }
 
@@ -152,10 +148,9 @@ internal sealed class LearnerRoute(Learner learner, PeerLane peers, Membership m
 
         // Send an empty list, not null: Apache's leader treats null as a malformed request.
         _identities.Clear();
-        writer = new JuteWriter(_identities);
         foreach (var identity in identities)
-            writer.Write(new Id(Encoding.UTF8.GetBytes(identity.Scheme), Encoding.UTF8.GetBytes(identity.Name)));
-        writer.Commit();
+            _identities.WriteRecord(
+                new Id(Encoding.UTF8.GetBytes(identity.Scheme), Encoding.UTF8.GetBytes(identity.Name)));
         peers.Send(learner.Link, PacketType.Request, NoZxid, _data.Written, new JuteVector<Id>(identities.Length, _identities.Written));
     }
 }

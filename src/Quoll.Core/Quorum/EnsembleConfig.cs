@@ -157,23 +157,15 @@ public sealed class EnsembleConfig
             case "weight" when TryNumber(value, out var weight) && weight <= int.MaxValue:
                 into.Weights[number] = weight;
                 return true;
+            case "group" when value.Split(':') is var servers && servers.All(server => TryNumber(server, out _)):
+                foreach (var server in servers)
+                    into.Groups[long.Parse(server, CultureInfo.InvariantCulture)] = number;
+                return true;
             default:
-                return kind == "group" && TryNumbers(value, server => into.Groups[server] = number);
+                return false;
         }
     }
 
     private static bool TryNumber(string text, out long number) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
-
-    private static bool TryNumbers(string text, Action<long> take)
-    {
-        foreach (var part in text.Split(':'))
-        {
-            if (!TryNumber(part, out var number))
-                return false;
-            take(number);
-        }
-
-        return true;
-    }
 }

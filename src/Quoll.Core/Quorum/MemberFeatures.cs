@@ -42,10 +42,8 @@ internal sealed class MemberFeatures
     public static ReadOnlySpan<byte> Encode(params IEnumerable<FeaturesRow> rows)
     {
         var bytes = new System.Buffers.ArrayBufferWriter<byte>();
-        var writer = new JuteWriter(bytes);
         foreach (var row in rows)
-            writer.Write(row);
-        writer.Commit();
+            bytes.WriteRecord(row);
         return bytes.WrittenSpan;
     }
 

@@ -1,6 +1,4 @@
-using System.Buffers.Text;
 using System.Globalization;
-using System.Text;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
@@ -137,13 +135,8 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         if (_path.Length < path.Length + 12)
             _path = new byte[path.Length + 256];
         path.CopyTo(_path);
-        if (counter < 0)
-        {
-            var text = counter.ToString("D9", CultureInfo.InvariantCulture);
-            return _path.AsSpan(0, path.Length + Encoding.ASCII.GetBytes(text, _path.AsSpan(path.Length)));
-        }
-
-        Utf8Formatter.TryFormat(counter, _path.AsSpan(path.Length), out var digits, new System.Buffers.StandardFormat('D', 10));
+        var format = counter < 0 ? "D9" : "D10";
+        counter.TryFormat(_path.AsSpan(path.Length), out var digits, format, CultureInfo.InvariantCulture);
         return _path.AsSpan(0, path.Length + digits);
     }
 

@@ -10,11 +10,8 @@ internal static class EphemeralChange
     public static bool IsOne(OpCode op, ReadOnlySpan<byte> body)
     {
         var reader = new JuteReader(body);
-        return op == OpCode.Multi ? HasOne(ref reader) : IsOne(op, reader);
-    }
-
-    private static bool HasOne(ref JuteReader reader)
-    {
+        if (op != OpCode.Multi)
+            return IsOne(op, reader);
         for (var header = MultiHeader.Read(ref reader); !header.Done && !reader.Malformed; header = MultiHeader.Read(ref reader))
         {
             if (IsOne(MultiRequest.EffectiveOp((OpCode)header.Type, reader), reader))

@@ -67,9 +67,7 @@ internal sealed class MultiParts(LaneBuffer txn)
 #endif
     {
         Begin(type);
-        var writer = new JuteWriter(txn);
-        writer.Write(body);
-        writer.Commit();
+        txn.WriteRecord(body);
         End(ErrorCode.Ok);
     }
 }

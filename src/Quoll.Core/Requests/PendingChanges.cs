@@ -63,8 +63,6 @@ internal sealed class PendingChanges : IHashChains
 
     private (ulong Digest, long Bytes) Totals => _index.Count == 0 ? (_tree.Digest, _tree.ZnodeBytes) : _totals;
 
-    public int Count => _index.Count;
-
     /// <summary>The number of entries, including free ones.</summary>
     public int Capacity => _entries.Count;
 

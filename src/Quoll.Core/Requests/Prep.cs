@@ -75,7 +75,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     public ReadOnlySpan<byte> PrepareCreateSession(int timeout, in WriteContext context)
     {
         Begin(OpCode.CreateSession, context);
-        Write(new CreateSessionTxn(timeout));
+        _txn.WriteRecord(new CreateSessionTxn(timeout));
         WriteDigest();
         return _txn.Written;
     }
@@ -105,12 +105,12 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     private void DeleteAndListEphemerals()
     {
         var (countAt, count) = (_txn.Length, 0);
-        Write(new CloseSessionTxn(new JuteVector<JuteBytes>(0, default)));
+        _txn.WriteRecord(new CloseSessionTxn(new JuteVector<JuteBytes>(0, default)));
         pending.DeleteEphemerals(_context.SessionId, _context.Zxid, path =>
         {
             if (_txn.Length + sizeof(int) + path.Length + DigestLength > _options.MaxTxn)
                 return;
-            Write(new JuteBytes(path));
+            _txn.WriteRecord(new JuteBytes(path));
             count++;
         });
         _txn.Patch(countAt, count);
@@ -142,31 +142,20 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
     {
         _context = context;
         _txn.Clear();
-        Write(new TxnHeader(context.SessionId, context.Cxid, context.Zxid, context.Time, (int)op));
+        _txn.WriteRecord(new TxnHeader(context.SessionId, context.Cxid, context.Zxid, context.Time, (int)op));
     }
 
     private void WriteError(ErrorCode error)
     {
         _txn.TruncateTo(HeaderTypeOffset + 4);
         _txn.Patch(HeaderTypeOffset, (int)OpCode.Error);
-        Write(new ErrorTxn((int)error));
+        _txn.WriteRecord(new ErrorTxn((int)error));
     }
 
     private void WriteDigest()
     {
         if (_options.DigestEnabled)
-            Write(new TxnDigest(TreeDigest.Version, (long)pending.Digest));
-    }
-
-    private void Write<T>(in T record)
-        where T : IJuteRecord<T>
-#if !NET8_0
-        , allows ref struct
-#endif
-    {
-        var writer = new JuteWriter(_txn);
-        writer.Write(record);
-        writer.Commit();
+            _txn.WriteRecord(new TxnDigest(TreeDigest.Version, (long)pending.Digest));
     }
 
     private ErrorCode PrepareExtension(OpCode op, ReadOnlySpan<byte> body)
@@ -272,7 +261,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             return ErrorCode.BadVersion;
         if (node.ChildCount > 0)
             return ErrorCode.NotEmpty;
-        Write(new DeleteTxn(path));
+        _txn.WriteRecord(new DeleteTxn(path));
         pending.Delete(path, _context.Zxid, node, parent);
         return ErrorCode.Ok;
     }
@@ -296,7 +285,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         // A write since the reaper's check has renewed the lifetime of a TTL node.
         if (kind == OwnerKind.Ttl && _context.Time - node.Stat.Mtime <= _options.OwnerTypes.TtlOf(node.Stat.EphemeralOwner))
             return ErrorCode.BadVersion;
-        Write(new DeleteTxn(path));
+        _txn.WriteRecord(new DeleteTxn(path));
         pending.TryGet(ZnodePath.Parent(path), out var parent);
         pending.Delete(path, _context.Zxid, node, parent);
         return ErrorCode.Ok;
@@ -323,7 +312,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         if (request.Version != -1 && request.Version != node.Stat.Version)
             return ErrorCode.BadVersion;
         var version = unchecked(node.Stat.Version + 1);
-        Write(new SetDataTxn(path, request.Data, version));
+        _txn.WriteRecord(new SetDataTxn(path, request.Data, version));
         node.Stat = node.Stat with { Version = version, Mzxid = _context.Zxid, Mtime = _context.Time };
         node.DataLength = request.Data.Length;
         if (_options.DigestEnabled)
@@ -350,7 +339,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         if (request.Version != -1 && request.Version != node.Stat.Aversion)
             return ErrorCode.BadVersion;
         var version = unchecked(node.Stat.Aversion + 1);
-        Write(new SetAclTxn(path, database.Tree.Acls[acl].Vector, version));
+        _txn.WriteRecord(new SetAclTxn(path, database.Tree.Acls[acl].Vector, version));
         if (_txn.Length + DigestLength > _options.MaxTxn)
             return ErrorCode.MarshallingError;
         node.Stat = node.Stat with { Aversion = version };
@@ -373,7 +362,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             return ErrorCode.NoAuth;
         if (request.Version != -1 && request.Version != node.Stat.Version)
             return ErrorCode.BadVersion;
-        Write(new CheckVersionTxn(path, unchecked(node.Stat.Version + 1)));
+        _txn.WriteRecord(new CheckVersionTxn(path, unchecked(node.Stat.Version + 1)));
         return ErrorCode.Ok;
     }
 
@@ -392,7 +381,7 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
         if (!Allows(node.Acl, Permissions.Write))
             return ErrorCode.NoAuth;
         var text = Encoding.UTF8.GetBytes(next!.ToString());
-        Write(new SetDataTxn(Database.ConfigPath, text, -1));
+        _txn.WriteRecord(new SetDataTxn(Database.ConfigPath, text, -1));
         node.Stat = node.Stat with { Version = -1, Mzxid = _context.Zxid, Mtime = _context.Time };
         node.DataLength = text.Length;
         pending.Put(Database.ConfigPath, _context.Zxid, node);

@@ -14,31 +14,15 @@ internal sealed class Replies(ClientLane lane)
         var failed = applied.Results.Count > 0 && applied.Results[0].Type == OpCode.Error && op != OpCode.Multi;
         var error = failed ? applied.Error : ErrorCode.Ok;
         // A malformed multi became a single error transaction.
-        if (op == OpCode.Multi && IsErrorTxn(txn))
+        if (op == OpCode.Multi && applied.Header.Type == (int)OpCode.Error)
             error = applied.Error;
         var writer = lane.BeginReply(asked.Xid, zxid, error);
-        if (error == ErrorCode.Ok)
-        {
-            switch (op)
-            {
-                case OpCode.Multi:
-                    WriteMulti(ref writer, asked.HiddenOps, applied, txn);
-                    break;
-                case OpCode.CloseSession or OpCode.Delete:
-                    break;
-                default:
-                    WriteBody(ref writer, op, applied.Results is [var first, ..] ? first : default, txn);
-                    break;
-            }
-        }
+        if (error == ErrorCode.Ok && op == OpCode.Multi)
+            WriteMulti(ref writer, asked.HiddenOps, applied, txn);
+        else if (error == ErrorCode.Ok && op != OpCode.CloseSession)
+            WriteBody(ref writer, op, applied.Results is [var first, ..] ? first : default, txn);
 
         lane.EndFrame(ref writer, client);
-    }
-
-    private static bool IsErrorTxn(ReadOnlySpan<byte> txn)
-    {
-        var reader = new JuteReader(txn);
-        return TxnHeader.Read(ref reader).Type == (int)OpCode.Error;
     }
 
     private static void WriteMulti(

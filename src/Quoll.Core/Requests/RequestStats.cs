@@ -25,9 +25,6 @@ public sealed class RequestStats
     /// <summary>Bytes of the frames sent, without their lengths.</summary>
     internal Summary ResponseSizes { get; } = new();
 
-    /// <summary>The size of the last one; -1 before the first.</summary>
-    internal int LastResponseSize { get; private set; } = -1;
-
     /// <summary>Requests to begin or to resume a session.</summary>
     internal long ConnectRequests { get; set; }
 
@@ -77,7 +74,6 @@ public sealed class RequestStats
     internal void OnSent(int bytes)
     {
         Sent++;
-        LastResponseSize = bytes;
         ResponseSizes.Add(bytes);
     }
 
@@ -90,7 +86,6 @@ public sealed class RequestStats
         Sent += reads.Sent;
         ReceivedBytes += reads.ReceivedBytes;
         ResponseSizes.Add(reads.ResponseSizes);
-        LastResponseSize = reads.LastResponseSize;
         Latency.Add(0, reads.Received);
         ReadLatency.Add(0, reads.Received);
         foreach (var op in SharedOps)
@@ -107,7 +102,6 @@ public sealed class RequestStats
         Array.Clear(Waited);
         Array.Clear(_operations);
         Namespaces?.Reset();
-        LastResponseSize = -1;
         ResponseSizes.Reset();
         ThrottleTime.Reset();
         Latency.Reset();

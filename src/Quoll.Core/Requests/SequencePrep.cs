@@ -42,9 +42,7 @@ internal sealed class SequencePrep(Database database, PendingChanges pending)
     private void Write(ReadOnlySpan<byte> child, int next, in WriteContext context)
     {
         _txn.Clear();
-        var writer = new JuteWriter(_txn);
-        writer.Write(new TxnHeader(context.SessionId, context.Cxid, context.Zxid, context.Time, (int)OpCode.Multi));
-        writer.Commit();
+        _txn.WriteRecord(new TxnHeader(context.SessionId, context.Cxid, context.Zxid, context.Time, (int)OpCode.Multi));
         var parts = new MultiParts(_txn);
         parts.BeginList();
         var acl = database.Tree.Acls[AclTable.OpenToAll].Vector;
@@ -52,8 +50,6 @@ internal sealed class SequencePrep(Database database, PendingChanges pending)
         parts.Add(OpCode.Delete, new DeleteTxn(new JuteBytes(child)));
         if (!database.Options.DigestEnabled)
             return;
-        writer = new JuteWriter(_txn);
-        writer.Write(new TxnDigest(TreeDigest.Version, (long)pending.Digest));
-        writer.Commit();
+        _txn.WriteRecord(new TxnDigest(TreeDigest.Version, (long)pending.Digest));
     }
 }

@@ -108,20 +108,11 @@ internal sealed class TxnApplier(Database database)
         {
             var type = (OpCode)part.Type;
             var body = new JuteReader(part.Body.Span);
-            if (!failed)
-            {
+            afterFailure |= type == OpCode.Error;
+            if (!failed || type == OpCode.Error)
                 ApplyOne(type, ref body, txn);
-            }
-            else if (type == OpCode.Error)
-            {
-                afterFailure = true;
-                ApplyOne(type, ref body, txn);
-            }
             else
-            {
                 Add(OpCode.Error, afterFailure ? ErrorCode.RuntimeInconsistency : ErrorCode.Ok, default, txn);
-            }
-
             Invariant.Holds(!body.Malformed);
         }
     }
@@ -187,16 +178,14 @@ internal sealed class TxnApplier(Database database)
     {
         var start = reader;
         var txn = CreateTxn.Read(ref reader);
-        var parentCVersion = txn.ParentCVersion;
         if (reader.Malformed)
         {
             reader = start;
             var old = CreateTxnV0.Read(ref reader);
             txn = new CreateTxn(old.Path, old.Data, old.Acl, old.Ephemeral, -1);
-            parentCVersion = -1;
         }
 
-        return new NewZnode(txn.Path, txn.Data, txn.Acl, txn.Ephemeral ? _header.ClientId : 0, parentCVersion);
+        return new NewZnode(txn.Path, txn.Data, txn.Acl, txn.Ephemeral ? _header.ClientId : 0, txn.ParentCVersion);
     }
 
     // Servers can be configured to log no list. Then a digest follows the header, or nothing.

@@ -33,7 +33,9 @@ internal sealed class WatchRequests(Database database, WatchManager watches)
             return ErrorCode.MarshallingError;
 
         // A null in the request is an error, but the watches listed before it stay set.
-        var whole = SetData(request, read.Client) && SetExist(request, read.Client) && SetChild(request, read.Client)
+        var whole = SetStandard(request.Data, EventType.NodeDataChanged, request.RelativeZxid, read.Client)
+            && SetStandard(request.Exist, EventType.NodeCreated, request.RelativeZxid, read.Client)
+            && SetStandard(request.Child, EventType.NodeChildrenChanged, request.RelativeZxid, read.Client)
             && SetPersistent(request.Persistent, read.Client, recursive: false)
             && SetPersistent(request.PersistentRecursive, read.Client, recursive: true);
         return whole ? ErrorCode.Ok : ErrorCode.MarshallingError;
@@ -63,65 +65,48 @@ internal sealed class WatchRequests(Database database, WatchManager watches)
         if (reader.Malformed || request.Type is < (int)WatcherType.Children or > (int)WatcherType.PersistentRecursive)
             return ErrorCode.MarshallingError;
         var path = request.Path.AsEchoed().Span;
-        var found = read.Op == OpCode.CheckWatches
-            ? Contains(path, (WatcherType)request.Type, read.Client)
-            : Remove(path, (WatcherType)request.Type, read.Client);
+        var type = (WatcherType)request.Type;
+        var mode = type switch
+        {
+            WatcherType.Children or WatcherType.Data => WatchModes.Standard,
+            WatcherType.Persistent => WatchModes.Persistent,
+            WatcherType.PersistentRecursive => WatchModes.PersistentRecursive,
+            _ => WatchModes.None,
+        };
+        var found = type != WatcherType.Data && CheckOrRemove(watches.Children, read, path, mode);
+        found |= type != WatcherType.Children && CheckOrRemove(watches.Data, read, path, mode);
         return found ? ErrorCode.Ok : ErrorCode.NoWatcher;
     }
 
-    private bool SetData(SetWatches2Request request, Client client)
-    {
-        var tree = database.Tree;
-        foreach (var path in request.Data)
-        {
-            if (path.IsNull)
-                return false;
-            var node = tree.Find(path.Span);
-            if (node == 0)
-                watches.SendMissed(client, EventType.NodeDeleted, path);
-            else if (tree[node].Mzxid > request.RelativeZxid)
-                SendMissed(client, EventType.NodeDataChanged, path, node);
-            else
-                watches.Data.Add(path.Span, client, WatchModes.Standard);
-        }
+    private static bool CheckOrRemove(
+        WatchTable table, in ClientRequest read, ReadOnlySpan<byte> path, WatchModes mode) =>
+        read.Op == OpCode.CheckWatches
+            ? table.Contains(path, read.Client, mode)
+            : table.Remove(path, read.Client, mode);
 
-        return !request.Data.IsNull;
-    }
-
-    private bool SetExist(SetWatches2Request request, Client client)
+    private bool SetStandard(JuteVector<JuteBytes> paths, EventType awaited, long since, Client client)
     {
-        foreach (var path in request.Exist)
+        var table = awaited == EventType.NodeChildrenChanged ? watches.Children : watches.Data;
+        foreach (var path in paths)
         {
             if (path.IsNull)
                 return false;
             var node = database.Tree.Find(path.Span);
-            if (node != 0)
-                SendMissed(client, EventType.NodeCreated, path, node);
-            else
-                watches.Data.Add(path.AsEchoed().Span, client, WatchModes.Standard);
-        }
-
-        return !request.Exist.IsNull;
-    }
-
-    private bool SetChild(SetWatches2Request request, Client client)
-    {
-        var tree = database.Tree;
-        foreach (var path in request.Child)
-        {
-            if (path.IsNull)
-                return false;
-            var node = tree.Find(path.Span);
-            if (node == 0)
+            if (node == 0 && awaited == EventType.NodeCreated)
+                table.Add(path.AsEchoed().Span, client, WatchModes.Standard);
+            else if (node == 0)
                 watches.SendMissed(client, EventType.NodeDeleted, path);
-            else if (tree.PersistedStatOf(node).Pzxid > request.RelativeZxid)
-                SendMissed(client, EventType.NodeChildrenChanged, path, node);
+            else if (awaited == EventType.NodeCreated || LastChange(node, awaited) > since)
+                SendMissed(client, awaited, path, node);
             else
-                watches.Children.Add(path.Span, client, WatchModes.Standard);
+                table.Add(path.Span, client, WatchModes.Standard);
         }
 
-        return !request.Child.IsNull;
+        return !paths.IsNull;
     }
+
+    private long LastChange(int node, EventType type) =>
+        type == EventType.NodeDataChanged ? database.Tree[node].Mzxid : database.Tree.PersistedStatOf(node).Pzxid;
 
     // A client that may not read the znode receives no event, as for a change while it is connected.
     private void SendMissed(Client client, EventType type, JuteBytes path, int node)
@@ -137,25 +122,6 @@ internal sealed class WatchRequests(Database database, WatchManager watches)
             AddPersistent(path.AsEchoed().Span, client, recursive);
         return !paths.IsNull;
     }
-
-    private bool Contains(ReadOnlySpan<byte> path, WatcherType type, Client client) => type switch
-    {
-        WatcherType.Children => watches.Children.Contains(path, client, WatchModes.Standard),
-        WatcherType.Data => watches.Data.Contains(path, client, WatchModes.Standard),
-        WatcherType.Persistent => watches.Data.Contains(path, client, WatchModes.Persistent),
-        WatcherType.PersistentRecursive => watches.Data.Contains(path, client, WatchModes.PersistentRecursive),
-        _ => watches.Children.Contains(path, client) || watches.Data.Contains(path, client),
-    };
-
-    private bool Remove(ReadOnlySpan<byte> path, WatcherType type, Client client) => type switch
-    {
-        WatcherType.Children => watches.Children.Remove(path, client, WatchModes.Standard),
-        WatcherType.Data => watches.Data.Remove(path, client, WatchModes.Standard),
-        WatcherType.Persistent => watches.Children.Remove(path, client, WatchModes.Persistent)
-            | watches.Data.Remove(path, client, WatchModes.Persistent),
-        WatcherType.PersistentRecursive => watches.Data.Remove(path, client, WatchModes.PersistentRecursive),
-        _ => watches.Children.Remove(path, client) | watches.Data.Remove(path, client),
-    };
 
     private void AddPersistent(ReadOnlySpan<byte> path, Client client, bool recursive)
     {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 
 namespace Quoll.Core.Sessions;
 
@@ -22,12 +21,5 @@ internal static class SessionPassword
             state = unchecked((state * Multiplier) + 0xB) & Mask;
             BinaryPrimitives.WriteInt32LittleEndian(password[i..], (int)(state >> 16));
         }
-    }
-
-    public static bool Matches(long sessionId, ReadOnlySpan<byte> password)
-    {
-        Span<byte> expected = stackalloc byte[Length];
-        Write(sessionId, expected);
-        return sessionId != 0 && CryptographicOperations.FixedTimeEquals(expected, password);
     }
 }

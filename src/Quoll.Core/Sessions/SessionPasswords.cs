@@ -19,11 +19,14 @@ internal sealed class SessionPasswords(SessionSecret? secret)
 
     public bool Matches(long sessionId, ReadOnlySpan<byte> password)
     {
-        if (secret is not { Use: SecretUse.Require } && SessionPassword.Matches(sessionId, password))
-            return true;
-        if (secret is null || sessionId == 0)
+        if (sessionId == 0)
             return false;
         Span<byte> expected = stackalloc byte[SessionPassword.Length];
+        SessionPassword.Write(sessionId, expected);
+        if (!AreSecret && CryptographicOperations.FixedTimeEquals(expected, password))
+            return true;
+        if (secret is null)
+            return false;
         WriteWithSecret(sessionId, expected, secret.Bytes);
         return CryptographicOperations.FixedTimeEquals(expected, password);
     }

@@ -19,9 +19,6 @@ internal sealed class Quotas(DataTree tree, ulong seed)
     // Lengths of paths that have or had a quota. Of a deep path's ancestors, only those with such a length must be looked up.
     private readonly HashSet<int> _lengths = [];
 
-    /// <summary>Paths that have a quota.</summary>
-    public IReadOnlyCollection<byte[]> Paths => _paths;
-
     /// <summary>A znode was created: it may set a quota of its own, and counts for the quota above it.</summary>
     public void OnCreated(ReadOnlySpan<byte> path, int dataLength)
     {

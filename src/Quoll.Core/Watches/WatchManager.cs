@@ -52,51 +52,26 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
         foreach (var (type, place, acl) in changes.All)
         {
             var path = changes.PathAt(place);
-            if (type == EventType.NodeChildrenChanged)
-                TriggerChildren(path, zxid, acl);
-            else if (type == EventType.NodeDeleted)
-                TriggerDeleted(path, zxid, acl);
-            else
-                TriggerData(path, type, zxid, acl);
+            _trigger++;
+            if (Data.WatchCount > 0 && type != EventType.NodeChildrenChanged)
+            {
+                CollectData(path);
+                Send(type, path, zxid, acl);
+            }
+
+            // A deletion fires both kinds of watches, but a client that has both receives one event.
+            if (Children.WatchCount > 0 && type is EventType.NodeChildrenChanged or EventType.NodeDeleted)
+            {
+                path = path.IsEmpty ? "/"u8 : path;
+                Children.Fire(path, _fired);
+                Send(type, path, zxid, acl);
+            }
         }
     }
 
     /// <summary>Sends an event that a client missed while it was disconnected. Such events have no zxid.</summary>
     public void SendMissed(Client client, EventType type, JuteBytes path) =>
         _lane.Send(client, WriteEvent(type, path.AsEchoed().Span, NoZxid));
-
-    /// <summary>A znode was created, or its data changed.</summary>
-    private void TriggerData(ReadOnlySpan<byte> path, EventType type, long zxid, AclList acl)
-    {
-        if (Data.WatchCount == 0)
-            return;
-        _trigger++;
-        CollectData(path);
-        Send(type, path, zxid, acl);
-    }
-
-    /// <summary>A znode was deleted: a client that watches both its data and its children receives one event.</summary>
-    private void TriggerDeleted(ReadOnlySpan<byte> path, long zxid, AclList acl)
-    {
-        if (Count == 0)
-            return;
-        _trigger++;
-        CollectData(path);
-        Send(EventType.NodeDeleted, path, zxid, acl);
-        Children.Fire(path, _fired);
-        Send(EventType.NodeDeleted, path, zxid, acl);
-    }
-
-    /// <summary>A child was created or deleted under this path.</summary>
-    private void TriggerChildren(ReadOnlySpan<byte> parentPath, long zxid, AclList acl)
-    {
-        if (Children.WatchCount == 0)
-            return;
-        _trigger++;
-        var path = parentPath.IsEmpty ? "/"u8 : parentPath;
-        Children.Fire(path, _fired);
-        Send(EventType.NodeChildrenChanged, path, zxid, acl);
-    }
 
     private void CollectData(ReadOnlySpan<byte> path)
     {

@@ -60,9 +60,7 @@ internal sealed class WatchReplay(WatchManager watches, Client client)
 
     private void Add(scoped in MissedEvent missed)
     {
-        var writer = new JuteWriter(_bytes);
-        writer.Write(missed);
-        writer.Commit();
+        _bytes.WriteRecord(missed);
         _count++;
     }
 }

@@ -32,7 +32,7 @@ internal sealed class Leader : LearnerMaster, IProposer
         Proposals = new Proposals(ensemble.History.Last);
         Sync = new LearnerSync(ensemble, this, snapshot);
         _deadline = now + ensemble.InitTime;
-        _nextPing = Stats.Since = now;
+        _nextPing = Since = now;
         _nextCheck = now + ensemble.TickTime;
         _epoch = Math.Max(ensemble.Epochs.Accepted, ensemble.NewestPromise) + 1;
         if (ensemble.HasEditedVoters)
@@ -41,6 +41,12 @@ internal sealed class Leader : LearnerMaster, IProposer
     }
 
     public LeaderPhase Phase { get; private set; }
+
+    /// <summary>The sizes of this leader's proposals, in bytes.</summary>
+    public Summary ProposalSizes { get; } = new();
+
+    /// <summary>When this leader began to broadcast; until then, when its role began.</summary>
+    public Instant Since { get; private set; }
 
     /// <summary>The epoch that this leader proposes or has established.</summary>
     public override long Epoch => _epoch;
@@ -58,8 +64,6 @@ internal sealed class Leader : LearnerMaster, IProposer
     public bool IsAppointed { get; init; }
 
     public override bool HasEpoch => Phase >= LeaderPhase.Synchronizing;
-
-    public LeaderStats Stats { get; } = new();
 
     /// <summary>Confirms that this server still leads.</summary>
     public QuorumCheck Check { get; }
@@ -96,7 +100,7 @@ internal sealed class Leader : LearnerMaster, IProposer
         Invariant.Holds(zxid == NextZxid && Phase == LeaderPhase.Broadcasting && Ended is null);
         Ensemble.OnLogging(txn);
         Ensemble.Disk.Add(DiskEffectKind.Append, zxid, Proposals.Add(zxid, txn));
-        Stats.OnProposed(txn.Length);
+        ProposalSizes.Add(txn.Length);
         Ensemble.Peers.Stats.OnProposed();
         Ensemble.History.Append(zxid);
         PacketBytes? packet = null;
@@ -175,7 +179,7 @@ internal sealed class Leader : LearnerMaster, IProposer
             return;
         }
 
-        if (IsAppointed && Phase == LeaderPhase.Discovery && now - Stats.Since >= Lease?.Duration)
+        if (IsAppointed && Phase == LeaderPhase.Discovery && now - Since >= Lease?.Duration)
             End(EndCause.NoQuorum, "it was named as the next leader, but no quorum has connected");
         if (Proposals.Last.Counter >= LastCounter && Proposals.Last.Epoch == Epoch)
             End(EndCause.Epoch, "its epoch has nearly run out of zxids");
@@ -409,7 +413,7 @@ internal sealed class Leader : LearnerMaster, IProposer
         if (Phase != LeaderPhase.Synchronizing || !Set.HasQuorum(learner => learner.State == HandlerState.Synced))
             return;
         Phase = LeaderPhase.Broadcasting;
-        Stats.Since = _diskMoved = Now;
+        Since = _diskMoved = Now;
         _nextCheck = Now + Ensemble.TickTime;
         var address = Ensemble.Config.QuorumAddressOf(Ensemble.Self);
         Ensemble.Members.Activate(Announced);

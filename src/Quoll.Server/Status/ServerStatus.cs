@@ -1,6 +1,5 @@
 using Quoll.Core;
 using Quoll.Core.Election;
-using Quoll.Core.Requests;
 using Quoll.Protocol;
 using Quoll.Server.Loop;
 
@@ -63,8 +62,8 @@ internal sealed class ServerStatus(Introspection about, ServerCounters counters,
     /// <summary>Bytes of the frames that were sent to clients.</summary>
     public SummaryValues ResponseSizes { get; } = SummaryValues.Of(about.Requests.ResponseSizes);
 
-    /// <inheritdoc cref="RequestStats.LastResponseSize"/>
-    public int LastResponseSize { get; } = about.Requests.LastResponseSize;
+    /// <inheritdoc cref="Summary.Last"/>
+    public int LastResponseSize { get; } = (int)about.Requests.ResponseSizes.Last;
 
     /// <summary>Frames received. As in Apache's server, each four-letter word counts.</summary>
     public long Received { get; } = about.Received + counters.Words;

@@ -19,11 +19,8 @@ internal static class StatusReport
         text.Append(CultureInfo.InvariantCulture, $"Received: {status.Received}\nSent: {status.Sent}\n");
         text.Append(CultureInfo.InvariantCulture, $"Connections: {status.Connections}\nOutstanding: {status.Outstanding}\n");
         text.Append(CultureInfo.InvariantCulture, $"Zxid: {status.LastProcessed}\nMode: {status.Mode}\nNode count: {status.Znodes}\n");
-        if (status is { Leader: { } leader, ProposalSizes: var sizes })
-        {
-            var (least, max) = sizes.Count == 0 ? (-1, -1) : (sizes.Min, sizes.Max);
-            text.Append(CultureInfo.InvariantCulture, $"Proposal sizes last/min/max: {leader.LastProposalSize}/{least}/{max}\n");
-        }
+        if (status is { Leader.LastProposalSize: var last, ProposalSizes: { MinOrNone: var min, MaxOrNone: var max } })
+            text.Append(CultureInfo.InvariantCulture, $"Proposal sizes last/min/max: {last}/{min}/{max}\n");
 
         if (status.LacksLease)
             text.Append("Lease: ended; requests wait until a quorum confirms this server\n");

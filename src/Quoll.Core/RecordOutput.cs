@@ -1,0 +1,19 @@
+using System.Buffers;
+using Quoll.Protocol.Jute;
+
+namespace Quoll.Core;
+
+internal static class RecordOutput
+{
+    /// <summary>Encodes one record, and commits its bytes to the output.</summary>
+    public static void WriteRecord<T>(this IBufferWriter<byte> output, scoped in T record)
+        where T : IJuteRecord<T>
+#if !NET8_0
+        , allows ref struct
+#endif
+    {
+        var writer = new JuteWriter(output);
+        writer.Write(record);
+        writer.Commit();
+    }
+}
