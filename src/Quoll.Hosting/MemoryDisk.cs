@@ -110,24 +110,17 @@ internal sealed class MemoryDisk : IDisk
     }
 
     /// <summary>Another disk with the same files, all synced.</summary>
-    public MemoryDisk Copy()
-    {
-        var copy = new MemoryDisk();
-        foreach (var directory in _directories)
-            copy.CreateDirectory(directory);
-        foreach (var (path, content) in _names)
-            copy.Put(path, content.Bytes.ToArray());
-        return copy;
-    }
+    public MemoryDisk Copy() => Copy(_names, content => content.Bytes.ToArray());
 
     /// <summary>Another disk with only the synced data.</summary>
-    public MemoryDisk CopyOfSynced()
+    public MemoryDisk CopyOfSynced() => Copy(_syncedNames, content => content.SyncedBytes.ToArray());
+
+    private MemoryDisk Copy(Dictionary<string, Content> names, Func<Content, byte[]> bytesOf)
     {
         var copy = new MemoryDisk();
-        foreach (var directory in _directories)
-            copy.CreateDirectory(directory);
-        foreach (var (path, content) in _syncedNames)
-            copy.Put(path, content.SyncedBytes.ToArray());
+        copy._directories.UnionWith(_directories);
+        foreach (var (path, content) in names)
+            copy.Put(path, bytesOf(content));
         return copy;
     }
 

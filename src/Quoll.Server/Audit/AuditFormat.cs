@@ -35,13 +35,8 @@ internal sealed class AuditFormat(bool isJson)
         _text.Append(line.Result == AuditLine.Failure ? " ERROR" : " INFO").Append(" o.a.z.a.Slf4jAuditLogger: ");
         Append("session", line.Session);
         Append("user", string.Join(',', line.Users));
-        Append("ip", line.Address);
-        Append("operation", line.Operation);
-        Append("znode", line.Znode);
-        Append("znode_type", line.ZnodeType);
-        Append("acl", line.Acl);
-        Append("result", line.Result);
-        Append("reason", line.Reason);
+        foreach (var (name, value) in FieldsAfterUsers(line))
+            Append(name, value);
         _text.Length--;
         Encoding.UTF8.GetBytes(_text.ToString(), _bytes);
     }
@@ -77,13 +72,8 @@ internal sealed class AuditFormat(bool isJson)
         foreach (var user in line.Users)
             json.WriteStringValue(user);
         json.WriteEndArray();
-        Write("ip", line.Address);
-        Write("operation", line.Operation);
-        Write("znode", line.Znode);
-        Write("znode_type", line.ZnodeType);
-        Write("acl", line.Acl);
-        Write("result", line.Result);
-        Write("reason", line.Reason);
+        foreach (var (name, value) in FieldsAfterUsers(line))
+            Write(name, value);
         json.WriteEndObject();
 
         void Write(string name, string? value)
@@ -92,4 +82,10 @@ internal sealed class AuditFormat(bool isJson)
                 json.WriteString(name, value);
         }
     }
+
+    private static (string Name, string? Value)[] FieldsAfterUsers(AuditLine line) =>
+    [
+        ("ip", line.Address), ("operation", line.Operation), ("znode", line.Znode), ("znode_type", line.ZnodeType),
+        ("acl", line.Acl), ("result", line.Result), ("reason", line.Reason),
+    ];
 }

@@ -111,24 +111,16 @@ internal sealed record AuditLine(string Operation, string Result)
         while (!reader.AtEnd)
         {
             var entry = Protocol.Records.Acl.Read(ref reader);
+            var granted = (Permissions)entry.Perms;
             var scheme = TextOf(entry.Id.Scheme);
             var name = TextOf(entry.Id.Name);
             if (scheme is "digest" or "auth" && name.IndexOf(':', StringComparison.Ordinal) is >= 0 and var colon)
                 name = name[..colon] + ":x";
             text.Append(scheme).Append(':').Append(name).Append(':');
-            AppendPermissions(text, (Permissions)entry.Perms);
+            text.AppendJoin("", Letters.Where(each => granted.HasFlag(each.Permission)).Select(each => each.Letter));
         }
 
         return text.ToString();
-    }
-
-    private static void AppendPermissions(StringBuilder text, Permissions permissions)
-    {
-        foreach (var (permission, letter) in Letters)
-        {
-            if ((permissions & permission) != 0)
-                text.Append(letter);
-        }
     }
 
     private static string TextOf(JuteBytes bytes) => bytes.IsNull ? "null" : bytes.ToString();

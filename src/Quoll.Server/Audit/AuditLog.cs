@@ -135,12 +135,9 @@ internal sealed class AuditLog : IDisposable
         _format.Clear();
         foreach (var entry in _batch)
             _format.Add(entry.Time, entry.Line ?? AuditLine.Of(entry.Record!, _settings.HasReasons));
-        var isWritten = TryAppend(_format.Written);
-        while (!isWritten)
+        for (var isLast = false; !TryAppend(_format.Written); isLast = _queue.WaitForEnd(RetryInterval))
         {
-            var isLast = _queue.WaitForEnd(RetryInterval);
-            isWritten = TryAppend(_format.Written);
-            if (isLast && !isWritten)
+            if (isLast)
                 return false;
         }
 

@@ -124,21 +124,13 @@ internal sealed class AuditQueue(long capacity, bool waits)
     }
 
     /// <summary>Returns how many entries were dropped since the last call.</summary>
-    public long TakeDropped()
-    {
-        lock (_gate)
-        {
-            var dropped = _dropped;
-            _dropped = 0;
-            return dropped;
-        }
-    }
+    public long TakeDropped() => Interlocked.Exchange(ref _dropped, 0);
 
     private void Add(in AuditEntry entry, long max)
     {
         if (_bytes + entry.Bytes > max)
         {
-            _dropped++;
+            Interlocked.Increment(ref _dropped);
             return;
         }
 

@@ -1,3 +1,5 @@
+using Quoll.Storage;
+
 namespace Quoll.Server.Config;
 
 /// <summary>
@@ -6,34 +8,32 @@ namespace Quoll.Server.Config;
 /// </summary>
 internal static class DirectoryChecks
 {
-    /// <summary>The subdirectory of both directories in which Apache's server and Quoll keep their files.</summary>
-    private const string Version = "version-2";
-
     public static void Check(StorageSettings storage, ConfigReport report)
     {
         var data = At("dataDir", storage.DataDir);
         var log = At("dataLogDir", storage.LogDir);
-        var both = data.Path == log.Path ? (Place[])[data] : [data, log];
-        foreach (var place in both.Where(place => place.Path.Length > 0))
+        var both = data.Value == log.Value ? (Setting[])[data] : [data, log];
+        foreach (var place in both.Where(place => place.Value.Length > 0))
             CheckDirectory(place, storage.CreateDirectories, report);
 
-        if (both.Length == 1 || data.Path.Length == 0)
+        if (both.Length == 1 || data.Value.Length == 0)
             return;
 
-        if (HasFiles(log.Path, "snapshot.*"))
-            report.Error(log.Setting, $"dataLogDir={log.Path}: it holds snapshots, which belong in dataDir");
-        if (HasFiles(data.Path, "log.*"))
-            report.Error(data.Setting, $"dataDir={data.Path}: it holds transaction logs; move them to dataLogDir first");
+        if (HasFiles(log.Value, "snapshot.*"))
+            report.Error(log, $"dataLogDir={log.Value}: it holds snapshots, which belong in dataDir");
+        if (HasFiles(data.Value, "log.*"))
+            report.Error(data, $"dataDir={data.Value}: it holds transaction logs; move them to dataLogDir first");
 
-        Place At(string key, string path) => new(path, report.Find(key) ?? new Setting(key, path, null, null));
+        Setting At(string key, string path) => (report.Find(key) ?? new(key, path, null, null)) with { Value = path };
     }
 
-    private static void CheckDirectory(Place place, bool mayCreate, ConfigReport report)
+    private static void CheckDirectory(Setting place, bool mayCreate, ConfigReport report)
     {
-        if (File.Exists(place.Path))
-            report.Error(place.Setting, $"{place.Setting.Key}={place.Path}: it is a file or a broken link");
-        else if (!mayCreate && !Directory.Exists(Path.Combine(place.Path, Version)))
-            report.Error(place.Setting, $"{place.Setting.Key}={place.Path}: {Version} in it does not exist, and datadir.autocreate=false");
+        if (File.Exists(place.Value))
+            report.Error(place, $"{place.Key}={place.Value}: it is a file or a broken link");
+        else if (!mayCreate && !Directory.Exists(Path.Combine(place.Value, DataFiles.Version)))
+            report.Error(place,
+                $"{place.Key}={place.Value}: {DataFiles.Version} in it does not exist, and datadir.autocreate=false");
     }
 
     /// <summary>Returns false if the directory cannot be listed: the storage reports that error when it opens the directory.</summary>
@@ -41,13 +41,11 @@ internal static class DirectoryChecks
     {
         try
         {
-            return Directory.EnumerateFiles(Path.Combine(directory, Version), pattern).Any();
+            return Directory.EnumerateFiles(Path.Combine(directory, DataFiles.Version), pattern).Any();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return false;
         }
     }
-
-    private sealed record Place(string Path, Setting Setting);
 }

@@ -19,8 +19,12 @@ internal static class EnsembleLines
         var members = new Dictionary<Setting, Member>();
         foreach (var line in lines.Where(line => line.Key.StartsWith("server.", StringComparison.Ordinal)))
         {
-            if (ReadMember(line, report) is { } member)
+            if (!TryNumber(line.Key, out var id))
+                report.Error(line, $"{line.Key}: expected server. and a number");
+            else if (Member.Parse(id, line.Value, out var error) is { } member)
                 members.Add(line, member);
+            else
+                report.Error(line, $"{line.Key}={line.Value}: {error}");
         }
 
         if (report.Errors.Count > errors || members.Count == 0)
@@ -34,20 +38,6 @@ internal static class EnsembleLines
     private static bool WaitsToJoin(ServerConfig config, Member only) =>
         config.Quorum is { ReconfigEnabled: true, DynamicFile: not null }
         && OwnLineFile.Read(config.Storage.DataDir) is { } own && own.Id != only.Id;
-
-    private static Member? ReadMember(Setting line, ConfigReport report)
-    {
-        if (!TryNumber(line.Key, out var id))
-        {
-            report.Error(line, $"{line.Key}: expected server. and a number");
-            return null;
-        }
-
-        var member = Member.Parse(id, line.Value, out var error);
-        if (member is null)
-            report.Error(line, $"{line.Key}={line.Value}: {error}");
-        return member;
-    }
 
     private static ServerConfig Alone(ServerConfig config, KeyValuePair<Setting, Member> only, ConfigReport report)
     {
@@ -98,7 +88,7 @@ internal static class EnsembleLines
             return null;
         try
         {
-            return new EnsembleConfig(members, groups, weights, VersionOf(quorum.DynamicFile));
+            return new EnsembleConfig(members, groups, weights, MemberFiles.VersionOf(quorum.DynamicFile ?? "") ?? 0);
         }
         catch (ArgumentException e)
         {
@@ -187,13 +177,6 @@ internal static class EnsembleLines
         return self.SecureClient is { } secure && KeyKinds.TryReadAddress(secure.Host ?? "0.0.0.0", out address)
             ? config with { Tls = config.Tls with { Address = address, Port = secure.Port } }
             : config;
-    }
-
-    /// <summary>Reads the version from the file's name, where Apache's servers write it: zoo.cfg.dynamic.100000000.</summary>
-    private static long VersionOf(string? file)
-    {
-        var suffix = Path.GetExtension(file)?.TrimStart('.');
-        return long.TryParse(suffix, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var version) ? version : 0;
     }
 
     private static bool TryNumber(string key, out long number)

@@ -87,7 +87,8 @@ internal sealed class MemberFiles(string configuration)
         }
     }
 
-    private static long? VersionOf(string file) =>
+    /// <summary>Reads the version from the file's name, where Apache's servers write it: zoo.cfg.dynamic.100000000.</summary>
+    public static long? VersionOf(string file) =>
         long.TryParse(Path.GetExtension(file).TrimStart('.'), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var version)
             ? version
             : null;

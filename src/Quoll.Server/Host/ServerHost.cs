@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
+using Quoll.Storage;
 
 namespace Quoll.Server.Host;
 
@@ -28,7 +29,7 @@ internal sealed class ServerHost : IAsyncDisposable
         var tick = TimeSpan.FromMilliseconds(Math.Clamp(parts.Peer.Options.TickTime / 4, 10, 500));
         _timers.Add(new Timer(_ => Tick(), null, tick, tick));
         _timers.Add(new Timer(_ => _ = TrimAsync(), null, HeapTrimmer.Interval, HeapTrimmer.Interval));
-        _purging = new Timer(_ => Purge());
+        _purging = new Timer(_ => _ = PurgeAsync());
         SchedulePurges();
         _service = ServiceManager.Start(Environment.GetEnvironmentVariable, parts.AskStatusAsync);
     }
@@ -93,8 +94,27 @@ internal sealed class ServerHost : IAsyncDisposable
             _purging.Change(Timeout.Infinite, Timeout.Infinite);
     }
 
-    private void Purge() =>
-        _ = new Purging(_parts.Peer.Directory, Config.Storage.SnapshotsKept, _parts.Peer.Loop, _logger).RunAsync();
+    /// <summary>Chooses the oldest snapshot that a running server keeps, and lets the peer delete the files before it.</summary>
+    private async Task PurgeAsync()
+    {
+        var (directory, loop, keep) = (_parts.Peer.Directory, _parts.Peer.Loop, Config.Storage.SnapshotsKept);
+        try
+        {
+            var last = await loop.AskAsync(peer => peer.LastProcessed);
+            var oldest = await Task.Run(
+                () => Retention.OldestToKeep(directory.Disk, directory.Snapshots, directory.Logs, keep, last));
+            if (oldest is { } kept)
+                loop.Post(peer => peer.Purge(kept));
+        }
+        catch (OperationCanceledException)
+        {
+            // The peer has failed: the server stops.
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _logger.PurgeFailed(e.Message);
+        }
+    }
 
     private void Tick()
     {

@@ -1,9 +1,10 @@
-using System.Buffers;
 using System.Buffers.Binary;
-using System.IO.Pipelines;
 using System.Net.Sockets;
+using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Quoll.Core;
+using Quoll.Protocol.Jute;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Ports;
 
@@ -13,14 +14,14 @@ namespace Quoll.Server.Peers;
 /// A connection between the election ports of two servers, after the initial message. A length precedes each message. Only the newest
 /// message matters, so it replaces one that still waits.
 /// </summary>
-internal sealed class ElectionConnection(long server, ConnectionContext context)
+internal sealed class ElectionConnection(ConnectionContext context)
 {
     private const int MaxMessageLength = 512 * 1024;
-    private readonly Lock _gate = new();
-    private byte[]? _next;
-    private bool _sending;
-
-    public long Server => server;
+    private readonly Channel<byte[]> _newest = Channel.CreateBounded<byte[]>(new BoundedChannelOptions(1)
+    {
+        FullMode = BoundedChannelFullMode.DropOldest,
+        AllowSynchronousContinuations = true,
+    });
 
     /// <summary>The other server's address, for the log.</summary>
     public string Remote => RemoteAddress.Of(context.RemoteEndPoint);
@@ -52,23 +53,21 @@ internal sealed class ElectionConnection(long server, ConnectionContext context)
     /// <param name="take">Receives each message; the next one is read when its task has completed.</param>
     public async Task<string?> RunAsync(Func<byte[], Task> take)
     {
-        var input = context.Transport.Input;
+        _ = SendAllAsync();
+        var input = context.Transport.Input.AsStream(leaveOpen: true);
+        var header = new byte[sizeof(int)];
         try
         {
             while (true)
             {
-                var result = await input.ReadAsync();
-                var rest = result.Buffer;
-                while (TryTake(ref rest, out var message))
-                    await take(message);
-                input.AdvanceTo(rest.Start, rest.End);
-                if (result.IsCompleted || result.IsCanceled)
-                    return null;
+                await input.ReadExactlyAsync(header);
+                var length = BinaryPrimitives.ReadInt32BigEndian(header);
+                if (length is <= 0 or > MaxMessageLength)
+                    return $"a message of {length} bytes";
+                var message = new byte[length];
+                await input.ReadExactlyAsync(message);
+                await take(message);
             }
-        }
-        catch (InvalidDataException e)
-        {
-            return e.Message;
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
         {
@@ -76,18 +75,7 @@ internal sealed class ElectionConnection(long server, ConnectionContext context)
         }
     }
 
-    public void Send(byte[] message)
-    {
-        lock (_gate)
-        {
-            _next = message;
-            if (_sending)
-                return;
-            _sending = true;
-        }
-
-        _ = SendAllAsync();
-    }
+    public void Send(byte[] message) => _newest.Writer.TryWrite(message);
 
     public void Abort()
     {
@@ -95,29 +83,14 @@ internal sealed class ElectionConnection(long server, ConnectionContext context)
         context.Transport.Input.CancelPendingRead();
     }
 
-    private static bool TryTake(ref ReadOnlySequence<byte> rest, out byte[] message)
-    {
-        message = [];
-        var reader = new SequenceReader<byte>(rest);
-        if (!reader.TryReadBigEndian(out int length))
-            return false;
-        if (length is <= 0 or > MaxMessageLength)
-            throw new InvalidDataException($"a message of {length} bytes");
-        if (reader.Remaining < length)
-            return false;
-        message = rest.Slice(4, length).ToArray();
-        rest = rest.Slice(4 + length);
-        return true;
-    }
-
     private async Task SendAllAsync()
     {
         var output = context.Transport.Output;
-        while (TryNext() is { } message)
+        await foreach (var message in _newest.Reader.ReadAllAsync())
         {
             try
             {
-                Write(output, message);
+                output.WriteRecord(new JuteBytes(message));
                 if ((await output.FlushAsync()).IsCompleted)
                     return;
             }
@@ -126,23 +99,5 @@ internal sealed class ElectionConnection(long server, ConnectionContext context)
                 return;   // the reader ends, too, and reports it
             }
         }
-    }
-
-    private byte[]? TryNext()
-    {
-        lock (_gate)
-        {
-            var next = _next;
-            _next = null;
-            _sending = next is not null;
-            return next;
-        }
-    }
-
-    private static void Write(PipeWriter output, byte[] message)
-    {
-        BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(4), message.Length);
-        output.Advance(4);
-        output.Write(message);
     }
 }

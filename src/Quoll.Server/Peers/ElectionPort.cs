@@ -87,7 +87,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         }
         else
         {
-            var announced = _links.MayCallBack(connection)
+            var announced = _links.Login.MayCallBack(connection)
                 ? message.CallBackAt((connection.RemoteEndPoint as IPEndPoint)?.Address)
                 : [];
             connection.Abort();
@@ -202,7 +202,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             {
                 if (await ReadInitialMessageAsync(connection) is not { } message)
                     return null;
-                if ((_links.CheckServerId(connection, message.Server) ?? await _links.AcceptLoginAsync(connection))
+                if ((_links.CheckServerId(connection, message.Server) ?? await _links.Login.AcceptAsync(connection))
                     is not { } doubt)
                     return message;
                 _logger.PeerRefused(RemoteOf(connection), doubt);
@@ -254,7 +254,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
     private async Task ResolveAsync(long server, IReadOnlyList<(string Host, int Port)> addresses)
     {
         await Task.Yield();
-        if (await _links.KnowsAsync(addresses))
+        if (await _links.Dialer.KnowsAsync(addresses))
             WithContacts((contacts, now) => contacts.OnResolved(server, now));
     }
 
@@ -282,7 +282,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
 
     private async Task RunAsync(long server, ConnectionContext context)
     {
-        var connection = new ElectionConnection(server, context);
+        var connection = new ElectionConnection(context);
         connection.NoticeSilence(ElectionContacts<ElectionConnection>.ProbedAfter, _contacts.ForgottenAfter);
         var (isKept, isUnknown, replaced) = WithContacts((contacts, now) =>
         {

@@ -22,24 +22,20 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     private const int WithTls = 0;
     private const int WithoutTls = 1;
     private readonly TlsSettings _tls = config.Tls;
-    private readonly Dialer _dialer = new(config.Quorum.ConnectTimeout, config.Quorum.TcpKeepAlive);
-    private readonly PeerLogin _login =
-        new(config.PeerLogin, members, config.Quorum.ConnectTimeout, ReplayCache.In(config.Storage.DataDir));
     private readonly int[] _open = new int[2];
     private int _newcomers;
+
+    public Dialer Dialer { get; } = new(config.Quorum.ConnectTimeout, config.Quorum.TcpKeepAlive);
+
+    public PeerLogin Login { get; } =
+        new(config.PeerLogin, members, config.Quorum.ConnectTimeout, ReplayCache.In(config.Storage.DataDir));
 
     /// <summary>The connections that other servers have made to this one; null if this server has no TLS.</summary>
     public (int WithTls, int WithoutTls)? Counts => security is null ? null : (_open[WithTls], _open[WithoutTls]);
 
-    /// <inheritdoc cref="PeerLogin.AcceptAsync"/>
-    public Task<string?> AcceptLoginAsync(ConnectionContext connection) => _login.AcceptAsync(connection);
-
-    /// <inheritdoc cref="PeerLogin.MayCallBack"/>
-    public bool MayCallBack(ConnectionContext connection) => _login.MayCallBack(connection);
-
     /// <summary>Logs in to another server. Returns the reason for a failure; null if there was none.</summary>
     public Task<string?> LogInAsync(long server, ConnectionContext connection) =>
-        _login.DialAsync(connection, Members.HostsOf(server).FirstOrDefault() ?? "");
+        Login.DialAsync(connection, Members.HostsOf(server).FirstOrDefault() ?? "");
 
     /// <summary>Serves a connection that another server has made, after its TLS handshake.</summary>
     public async Task ServeAsync(ConnectionContext connection, Func<ConnectionContext, Task> serve)
@@ -65,7 +61,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     /// <summary>Connects to another server. Returns the connection, or why there is none.</summary>
     public async Task<(ConnectionContext? Connection, string Why)> ConnectAsync(long server, IEnumerable<(string Host, int Port)> addresses)
     {
-        var (plain, why) = await _dialer.ConnectAsync(addresses);
+        var (plain, why) = await Dialer.ConnectAsync(addresses);
         if (plain is null || security is null || !_tls.ToPeers)
             return (plain, why);
         try
@@ -88,9 +84,6 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     /// <summary>The servers of the ensemble, by its current list.</summary>
     public MemberList Members => members;
 
-    /// <summary>True if the names of a server can be resolved, now or from memory.</summary>
-    public Task<bool> KnowsAsync(IEnumerable<(string Host, int Port)> addresses) => _dialer.KnowsAsync(addresses);
-
     /// <summary>
     /// The reason why the server at the other end of a connection is not the one with this number; null if it may be. Any program can send
     /// a number, but the certificate must name a host of that server's line. So a server without a line is refused.
@@ -112,10 +105,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
             : $"server {server} is {string.Join(" or ", wanted)}, but its certificate names {CertificateFacts.NamesOf(certificate)} {Hint}";
     }
 
-    /// <summary>The addresses of the other servers' names.</summary>
-    public NameMemory Names => _dialer.Names;
-
-    public void Dispose() => _dialer.Dispose();
+    public void Dispose() => Dialer.Dispose();
 
     private async Task<ConnectionContext?> AcceptAsync(ConnectionContext connection)
     {

@@ -13,40 +13,25 @@ namespace Quoll.Server.Peers;
 /// Sends the peer's messages to other servers. It accepts connections on the quorum port, and connects to other servers when the peer
 /// requests it. Everything except connecting happens on the loop.
 /// </summary>
-internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
+internal sealed class PeerLinks(
+    ServerConfig config, PeerLoop loop, IElectionPort election, PeerConnections connections, HistorySender files,
+    ILogger logger) : ConnectionHandler, IPeerLinks
 {
     /// <summary>The limit of open connections; no ensemble has as many. Further ones are refused.</summary>
     private const int MaxLinks = 512;
 
     private const int MaxHeaderSize = 128 * 1024;
-    private readonly QuorumSettings _settings;
-    private readonly PeerLoop _loop;
-    private readonly IElectionPort _election;
-    private readonly PeerConnections _connections;
-    private readonly ILogger _logger;
     private readonly List<PeerLink> _links = [];
     private readonly List<PeerLink> _touched = [];
     private int _open;
 
-    public PeerLinks(
-        ServerConfig config, PeerLoop loop, IElectionPort election, PeerConnections connections, HistorySender files, ILogger logger)
-    {
-        _settings = config.Quorum;
-        _loop = loop;
-        _election = election;
-        _connections = connections;
-        _logger = logger;
-        Files = files;
-        MaxPacketSize = config.Limits.MaxTxn + MaxHeaderSize;
-    }
-
-    public HistorySender Files { get; }
+    public HistorySender Files => files;
 
     /// <summary>Called on the loop when the current configuration has changed.</summary>
     public required Action<EnsembleConfig> OnConfigChanged { get; init; }
 
     /// <summary>The length of the longest packet. A link stops reading while more bytes than this wait.</summary>
-    public int MaxPacketSize { get; }
+    public int MaxPacketSize { get; } = config.Limits.MaxTxn + MaxHeaderSize;
 
     /// <summary>Another server has connected to the quorum port.</summary>
     public override Task OnConnectedAsync(ConnectionContext connection) => RunAsync(connection, (peer, link) => peer.OnLink(link));
@@ -60,8 +45,8 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
     {
         if (lane.Members is var (list, reachable))
         {
-            _connections.Members.Members = reachable;
-            _election.TakeMembers(reachable.Values);
+            connections.Members.Members = reachable;
+            election.TakeMembers(reachable.Values);
             OnConfigChanged(list);
         }
 
@@ -69,7 +54,7 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
         {
             var bytes = lane.Bytes.Written.Slice(effect.Offset, effect.Length);
             if (effect.Kind is PeerEffectKind.Notify or PeerEffectKind.Ask or PeerEffectKind.Answer)
-                _election.Take(effect, bytes);
+                election.Take(effect, bytes);
             else if (effect.Kind is PeerEffectKind.Connect or PeerEffectKind.ConnectToObserverPort)
                 Connect(effect.Link!, effect.Server, effect.Kind == PeerEffectKind.ConnectToObserverPort);
             else if (effect.Link!.Host is PeerLink link)
@@ -122,13 +107,13 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
     {
         foreach (var link in _links)
         {
-            if (link.ClosedByPeer && PeerLoop.Now - link.ClosingSince > _settings.ConnectTimeout.TotalMilliseconds)
+            if (link.ClosedByPeer && PeerLoop.Now - link.ClosingSince > config.Quorum.ConnectTimeout.TotalMilliseconds)
                 link.Abort();
         }
     }
 
     /// <summary>Ends all connections: the server stops.</summary>
-    public void AbortAll() => _loop.Post(_ =>
+    public void AbortAll() => loop.Post(_ =>
     {
         foreach (var link in _links)
             link.Abort();
@@ -140,24 +125,24 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
         {
             if (Interlocked.Increment(ref _open) > MaxLinks)
             {
-                _logger.PeerRefused(
+                logger.PeerRefused(
                     RemoteAddress.Of(connection.RemoteEndPoint), $"there are {MaxLinks} connections already");
                 connection.Abort();
                 return;
             }
 
-            if (await _connections.AcceptLoginAsync(connection) is { } fault)
+            if (await connections.Login.AcceptAsync(connection) is { } fault)
             {
-                _logger.PeerRefused(RemoteAddress.Of(connection.RemoteEndPoint), fault);
+                logger.PeerRefused(RemoteAddress.Of(connection.RemoteEndPoint), fault);
                 return;
             }
 
-            var link = new PeerLink(_loop, this);
+            var link = new PeerLink(loop, this);
             await link.RunAsync(connection, peer =>
             {
                 _links.Add(link);
                 link.Link = tell(peer, link);
-                link.Link.CheckServerId = server => _connections.CheckServerId(connection, server);
+                link.Link.CheckServerId = server => connections.CheckServerId(connection, server);
             });
         }
         finally
@@ -189,10 +174,10 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
 
     private void Connect(Link known, long server, bool asObserver)
     {
-        var link = new PeerLink(_loop, this) { Link = known };
+        var link = new PeerLink(loop, this) { Link = known };
         known.Host = link;
-        var addresses = (_connections.Members.Members.GetValueOrDefault(server)?.Addresses ?? [])
-            .Select(address => (address.Host, asObserver ? _settings.ObserverMasterPort : address.QuorumPort));
+        var addresses = (connections.Members.Members.GetValueOrDefault(server)?.Addresses ?? [])
+            .Select(address => (address.Host, asObserver ? config.Quorum.ObserverMasterPort : address.QuorumPort));
         _ = ConnectAsync(link, known, server, addresses);
     }
 
@@ -200,8 +185,8 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
     {
         // The loop calls this in the middle of a step: continue on another thread, to not delay it.
         await Task.Yield();
-        var (connection, why) = await _connections.ConnectAsync(server, addresses);
-        if (connection is not null && await _connections.LogInAsync(server, connection) is { } fault)
+        var (connection, why) = await connections.ConnectAsync(server, addresses);
+        if (connection is not null && await connections.LogInAsync(server, connection) is { } fault)
         {
             await connection.DisposeAsync();
             (connection, why) = (null, fault);
@@ -209,8 +194,8 @@ internal sealed class PeerLinks : ConnectionHandler, IPeerLinks
 
         if (connection is null)
         {
-            _logger.PeerNotReached(server, why);
-            _loop.Post(peer =>
+            logger.PeerNotReached(server, why);
+            loop.Post(peer =>
             {
                 if (!link.ClosedByPeer)
                     peer.OnLinkDown(known);

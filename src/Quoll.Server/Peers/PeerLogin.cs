@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Quoll.Core.Access;
+using Quoll.Protocol.Jute;
 using Quoll.Protocol.Sasl;
 using Quoll.Server.Config;
 using Quoll.Server.Kerberos;
@@ -241,7 +242,8 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
         try
         {
             var result = await input.ReadAtLeastAsync(sizeof(long), end);
-            var begins = result.Buffer.Length >= sizeof(long) && ReadLong(result.Buffer) == Magic;
+            var reader = new SequenceReader<byte>(result.Buffer);
+            var begins = reader.TryReadBigEndian(out long first) && first == Magic;
             input.AdvanceTo(result.Buffer.Start);
             return begins;
         }
@@ -273,23 +275,18 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
 
     private static async Task<(int Status, byte[] Token)> ReadAsync(PipeReader input, CancellationToken end)
     {
-        var header = await input.ReadAtLeastAsync(HeaderLength, end);
-        if (header.Buffer.Length < HeaderLength)
-            throw new IOException("the connection ended");
-        var bytes = header.Buffer.Slice(0, HeaderLength).ToArray();
-        var status = BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(8));
-        var length = BinaryPrimitives.ReadInt32BigEndian(bytes.AsSpan(12));
-        if (ReadLong(header.Buffer) != Magic || length is < -1 or > MaxTokenLength)
+        var header = new JuteReader(await ReadBytesAsync(input, HeaderLength, end));
+        var (magic, status, length) = (header.ReadLong(), header.ReadInt(), header.ReadInt());
+        if (magic != Magic || length is < -1 or > MaxTokenLength)
             throw new InvalidDataException("it sent something else");
-        input.AdvanceTo(header.Buffer.GetPosition(HeaderLength));
-        if (length <= 0)
-            return (status, []);
-        var body = await input.ReadAtLeastAsync(length, end);
-        if (body.Buffer.Length < length)
-            throw new IOException("the connection ended");
-        var token = body.Buffer.Slice(0, length).ToArray();
-        input.AdvanceTo(body.Buffer.GetPosition(length));
-        return (status, token);
+        return (status, await ReadBytesAsync(input, Math.Max(length, 0), end));
+    }
+
+    private static async Task<byte[]> ReadBytesAsync(PipeReader input, int count, CancellationToken end)
+    {
+        var bytes = new byte[count];
+        var read = await input.AsStream(leaveOpen: true).ReadAtLeastAsync(bytes, count, throwOnEndOfStream: false, end);
+        return read == count ? bytes : throw new IOException("the connection ended");
     }
 
     private static async Task WriteAsync(PipeWriter output, int status, byte[] token)
@@ -300,12 +297,5 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
         BinaryPrimitives.WriteInt32BigEndian(packet.AsSpan(12), token.Length);
         token.CopyTo(packet, HeaderLength);
         await output.WriteAsync(packet);
-    }
-
-    private static long ReadLong(ReadOnlySequence<byte> bytes)
-    {
-        Span<byte> eight = stackalloc byte[sizeof(long)];
-        bytes.Slice(0, sizeof(long)).CopyTo(eight);
-        return BinaryPrimitives.ReadInt64BigEndian(eight);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class PeerPorts : IAsyncDisposable
         var logger = new RepeatLimit(loggers.CreateLogger("Quoll.Server.Peers"), () => PeerLoop.Now);
         _connections = new PeerConnections(config, new MemberList(config.Quorum), security, logger);
         _election = config.Quorum.ElectionAlg == ElectionAlgorithm.Basic
-            ? new ElectionDatagrams(config.Quorum, loop, _connections.Names, logger)
+            ? new ElectionDatagrams(config.Quorum, loop, _connections.Dialer.Names, logger)
             : new ElectionPort(config.Quorum, loop, _connections, logger);
         _beat = new Timer(_ => loop.Post(_ => { }));
         _beatInterval = config.Peer.LeaderTimeout / BeatsInTimeout;

@@ -18,10 +18,8 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
         var attempts = addresses.Select(address => TryAsync(address.Host, address.Port, waitTimeout.Token)).ToList();
         DialedConnection? first = null;
         var whys = new List<string>();
-        while (attempts.Count > 0)
+        await foreach (var done in Task.WhenEach(attempts))
         {
-            var done = await Task.WhenAny(attempts);
-            attempts.Remove(done);
             var (connection, why) = await done;
             if (connection is null)
             {

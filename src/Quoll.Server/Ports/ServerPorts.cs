@@ -1,7 +1,12 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace Quoll.Server.Ports;
 
@@ -10,8 +15,9 @@ internal sealed class ServerPorts(
     Func<PortKind, ConnectionDelegate> serverOf, IConnectionListenerFactory sockets, ILoggerFactory loggers)
     : IDisposable
 {
-    private readonly List<OpenPorts> _all = [];
-    private readonly List<(Port Port, OpenPorts In, int Index)> _open = [];
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
+    private readonly List<KestrelServer> _all = [];
+    private readonly List<(Port Port, IConnectionListener Listener)> _open = [];
 
     /// <summary>Opens the first ports.</summary>
     /// <exception cref="IOException">A port can't be opened.</exception>
@@ -19,17 +25,26 @@ internal sealed class ServerPorts(
     {
         if (ports.Count == 0)
             return;
-        var opened = await OpenPorts.OpenAsync(ports, serverOf, sockets, loggers);
-        _all.Add(opened);
-        _open.AddRange(ports.Select((port, index) => (port, opened, index)));
+
+        // Kestrel runs without its usual host: the server handles signals and its lifetime itself.
+        var listeners = new Listeners(sockets);
+        var kestrel = new KestrelServer(Options.Create(OptionsFor(ports)), listeners, loggers);
+        try
+        {
+            await kestrel.StartAsync(new NoHttp(), CancellationToken.None);
+        }
+        catch
+        {
+            kestrel.Dispose();
+            throw;
+        }
+
+        _all.Add(kestrel);
+        _open.AddRange(ports.Zip(listeners.All));
     }
 
     /// <summary>The address and number at which an open port listens.</summary>
-    public IPEndPoint EndPointOf(Port port)
-    {
-        var (_, opened, index) = _open.Find(open => open.Port == port);
-        return opened[index];
-    }
+    public IPEndPoint EndPointOf(Port port) => (IPEndPoint)_open.Find(open => open.Port == port).Listener.EndPoint;
 
     /// <summary>
     /// Opens the ports that are new, and then closes those that are no longer wanted. If a port can't be opened, all old ones stay open.
@@ -57,16 +72,61 @@ internal sealed class ServerPorts(
     }
 
     /// <summary>Closes all ports, and all connections that do not end at once.</summary>
-    public Task CloseAsync() => Task.WhenAll(_all.Select(opened => opened.CloseAsync()));
+    public async Task CloseAsync()
+    {
+        using var timeout = new CancellationTokenSource(StopTimeout);
+        await Task.WhenAll(_all.Select(kestrel => kestrel.StopAsync(timeout.Token)));
+    }
 
-    public void Dispose() => _all.ForEach(opened => opened.Dispose());
+    public void Dispose() => _all.ForEach(kestrel => kestrel.Dispose());
 
-    private async Task CloseAsync(IEnumerable<(Port Port, OpenPorts In, int Index)> ports)
+    private async Task CloseAsync(IEnumerable<(Port Port, IConnectionListener Listener)> ports)
     {
         foreach (var port in ports.ToList())
         {
-            await port.In.UnbindAsync(port.Index);
+            await port.Listener.UnbindAsync();
             _open.Remove(port);
+        }
+    }
+
+    private KestrelServerOptions OptionsFor(IEnumerable<Port> ports)
+    {
+        var kestrel = new KestrelServerOptions();
+        foreach (var port in ports)
+        {
+            if (port.Address is null)
+                kestrel.ListenAnyIP(port.Number, Serve);
+            else
+                kestrel.Listen(port.Address, port.Number, Serve);
+
+            void Serve(ListenOptions listen) => listen.Run(serverOf(port.Kind).Invoke);
+        }
+
+        return kestrel;
+    }
+
+    /// <summary>Keeps the listeners, since Kestrel closes a port only together with its connections.</summary>
+    private sealed class Listeners(IConnectionListenerFactory inner) : IConnectionListenerFactory
+    {
+        public List<IConnectionListener> All { get; } = [];
+
+        public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+        {
+            var listener = await inner.BindAsync(endpoint, cancellationToken);
+            All.Add(listener);
+            return listener;
+        }
+    }
+
+    /// <summary>Kestrel requires an HTTP application; no connection reaches this one.</summary>
+    private sealed class NoHttp : IHttpApplication<object>
+    {
+        public object CreateContext(IFeatureCollection contextFeatures) => throw new UnreachableException();
+
+        public Task ProcessRequestAsync(object context) => throw new UnreachableException();
+
+        public void DisposeContext(object context, Exception? exception)
+        {
         }
     }
 }

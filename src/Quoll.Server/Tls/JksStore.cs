@@ -1,8 +1,8 @@
-using System.Buffers.Binary;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Quoll.Protocol.Jute;
 
 namespace Quoll.Server.Tls;
 
@@ -41,20 +41,51 @@ internal static class JksStore
 
     private static List<Entry> Entries(StoreFile file, bool mustVerify)
     {
-        var reader = new Reader(file.Content);
-        reader.Int32();
-        var version = reader.Int32();
-        var count = reader.Int32();
+        var reader = new JuteReader(file.Content);
+        reader.ReadInt();
+        var version = reader.ReadInt();
+        var count = reader.ReadInt();
         var entries = new List<Entry>();
         while (entries.Count < count && !reader.Malformed)
-            entries.Add(reader.Entry(hasTypes: version != 1));
-        if (reader.Malformed || reader.Left != DigestLength)
+            entries.Add(ReadEntry(ref reader, hasTypes: version != 1));
+        if (reader.Malformed || reader.Rest.Length != DigestLength)
             throw file.Fault("incomplete or damaged");
 
         // As in Java, a trust store can be read without a password, but then nothing shows whether it was changed.
         if ((mustVerify || file.Password.Length > 0) && !IsVerified(file.Content, file.Password))
             throw file.Fault($"wrong password in {file.PasswordKeys}, or a damaged file");
         return entries;
+    }
+
+    private static Entry ReadEntry(ref JuteReader reader, bool hasTypes)
+    {
+        var kind = reader.ReadInt();
+        var alias = ReadText(ref reader);
+        reader.ReadLong();
+        var key = kind == KeyEntry ? ReadBytes(ref reader) : null;
+        var length = kind == KeyEntry ? reader.ReadInt() : 1;
+        var chain = new List<byte[]>();
+        while (chain.Count < length && !reader.Malformed)
+        {
+            if (hasTypes)
+                ReadText(ref reader);
+            chain.Add(ReadBytes(ref reader));
+        }
+
+        if (kind is not (KeyEntry or TrustedEntry) || chain.Count == 0)
+            reader.Fail();
+        return new Entry(alias, key, chain);
+    }
+
+    private static byte[] ReadBytes(ref JuteReader reader) =>
+        (reader.ReadBytes() is { IsNull: false } bytes ? bytes : reader.Fail()).Span.ToArray();
+
+    private static string ReadText(ref JuteReader reader)
+    {
+        var text = new byte[(reader.ReadByte() << 8) | reader.ReadByte()];
+        foreach (ref var next in text.AsSpan())
+            next = reader.ReadByte();
+        return Encoding.UTF8.GetString(text);
     }
 
 #pragma warning disable CA5350 // The format knows no other hash than SHA-1.
@@ -101,50 +132,4 @@ internal static class JksStore
     }
 
     private sealed record Entry(string Alias, byte[]? Key, IReadOnlyList<byte[]> Chain);
-
-    private ref struct Reader(ReadOnlySpan<byte> content)
-    {
-        private ReadOnlySpan<byte> _rest = content;
-
-        public bool Malformed { get; private set; }
-
-        public readonly int Left => _rest.Length;
-
-        public int Int32() => Take(sizeof(int)) is { Length: > 0 } bytes ? BinaryPrimitives.ReadInt32BigEndian(bytes) : 0;
-
-        public Entry Entry(bool hasTypes)
-        {
-            var kind = Int32();
-            var alias = Text();
-            Take(sizeof(long));
-            var key = kind == KeyEntry ? Take(Int32()).ToArray() : null;
-            var length = kind == KeyEntry ? Int32() : 1;
-            var chain = new List<byte[]>();
-            while (chain.Count < length && !Malformed)
-            {
-                if (hasTypes)
-                    Text();
-                chain.Add(Take(Int32()).ToArray());
-            }
-
-            Malformed |= kind is not (KeyEntry or TrustedEntry) || chain.Count == 0;
-            return new Entry(alias, key, chain);
-        }
-
-        private string Text() =>
-            Encoding.UTF8.GetString(Take(Take(sizeof(ushort)) is { Length: > 0 } bytes ? BinaryPrimitives.ReadUInt16BigEndian(bytes) : 0));
-
-        private ReadOnlySpan<byte> Take(int count)
-        {
-            if (Malformed || count < 0 || count > _rest.Length)
-            {
-                Malformed = true;
-                return default;
-            }
-
-            var taken = _rest[..count];
-            _rest = _rest[count..];
-            return taken;
-        }
-    }
 }

@@ -9,23 +9,12 @@ using Quoll.Server.Config;
 namespace Quoll.Server.Tls;
 
 /// <summary>Checks the content of the stores, and makes of it what TLS needs.</summary>
-internal sealed class MaterialBuilder
+internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now)
 {
-    private readonly StoreSettings _settings;
-    private readonly DateTimeOffset _now;
     private readonly List<string> _warnings = [];
 
-    private MaterialBuilder(StoreSettings settings, DateTimeOffset now)
-    {
-        _settings = settings;
-        _now = now;
-    }
-
     /// <exception cref="KeyStoreException">The content can't be used.</exception>
-    public static TlsMaterial Build(StoreSettings settings, StoreFiles files, DateTimeOffset now) =>
-        new MaterialBuilder(settings, now).Build(files);
-
-    private TlsMaterial Build(StoreFiles files)
+    public TlsMaterial Build(StoreFiles files)
     {
         var trusted = files.TrustStore is { } trustStore ? Read(trustStore, Trusted) : [];
         var certificate = files.KeyStore is { } keyStore ? Read(keyStore, file => Certificate(file, trusted)) : null;
@@ -53,7 +42,7 @@ internal sealed class MaterialBuilder
 
     private X509Certificate2Collection Trusted(StoreFile file)
     {
-        var trusted = StoreReader.Trusted(file, _settings.FipsMode);
+        var trusted = StoreReader.Trusted(file, settings.FipsMode);
         var faults = trusted.Select(WhyNotNow).OfType<string>().ToList();
         if (faults.Count == trusted.Count)
             throw file.Fault($"no trusted certificate is valid now: {faults[0]}");
@@ -67,11 +56,11 @@ internal sealed class MaterialBuilder
 
     private SslStreamCertificateContext Certificate(StoreFile file, X509Certificate2Collection trusted)
     {
-        var keys = StoreReader.Keys(file, _settings.FipsMode);
+        var keys = StoreReader.Keys(file, settings.FipsMode);
         var key = keys
             .OrderByDescending(one => WhyNotNow(one.Certificate) is null)
             .ThenByDescending(one => CertificateFacts.Permits(one.Certificate, CertificateFacts.ServerUse))
-            .ThenByDescending(one => _settings.HostNames.Any(host => CertificateFacts.Names(one.Certificate, host)))
+            .ThenByDescending(one => settings.HostNames.Any(host => CertificateFacts.Names(one.Certificate, host)))
             .First();
         if (WhyNotNow(key.Certificate) is { } fault)
             throw file.Fault(fault);
@@ -94,25 +83,25 @@ internal sealed class MaterialBuilder
         var unfit = CertificateFacts.Permits(key.Certificate, CertificateFacts.ClientUse)
             ? CertificateStrength.WhyRefused([key.Certificate], CertificateFacts.ClientUse)
             : "its certificate has an extended key usage without clientAuth";
-        if (_settings.IsShownToServers && unfit is not null)
+        if (settings.IsShownToServers && unfit is not null)
             throw file.Fault($"no other server could accept this one: {unfit}");
         if (!CertificateFacts.Permits(key.Certificate, CertificateFacts.ServerUse))
             _warnings.Add(file.Describe($"the certificate of {name} is not for servers: clients may refuse it"));
         if (CertificateStrength.OwnFault(key.Certificate) is { } weak)
             _warnings.Add(file.Describe($"the certificate of {name} {weak}: others may refuse it"));
-        if (_settings.IsBetweenServers && !CertificateFacts.Permits(key.Certificate, CertificateFacts.ClientUse))
+        if (settings.IsBetweenServers && !CertificateFacts.Permits(key.Certificate, CertificateFacts.ClientUse))
             _warnings.Add(file.Describe($"the certificate of {name} is not for clients: other servers may refuse it"));
-        if (_settings.HostNames.Count > 0 && !_settings.HostNames.Any(host => CertificateFacts.Names(key.Certificate, host)))
+        if (settings.HostNames.Count > 0 && !settings.HostNames.Any(host => CertificateFacts.Names(key.Certificate, host)))
         {
             _warnings.Add(file.Describe(
-                $"the certificate is for {CertificateFacts.NamesOf(key.Certificate)}, not for {string.Join(" or ", _settings.HostNames)}"));
+                $"the certificate is for {CertificateFacts.NamesOf(key.Certificate)}, not for {string.Join(" or ", settings.HostNames)}"));
         }
     }
 
     private void CheckChain(StoreFile file, StoredKey key, bool isOnly, X509Certificate2Collection trusted)
     {
         var name = JavaName.Of(key.Certificate);
-        using var chain = CertificateFacts.Chain(trusted: [], key.Others, _now);
+        using var chain = CertificateFacts.Chain(trusted: [], key.Others, now);
         chain.Build(key.Certificate);
         if (chain.ChainStatus.Any(status => status.Status == X509ChainStatusFlags.NotSignatureValid))
             _warnings.Add(file.Describe($"the chain of {name} has an issuer with the right name, but with another key"));
@@ -123,8 +112,8 @@ internal sealed class MaterialBuilder
             _warnings.Add(file.Describe($"no other certificate in the file has issued that of {name}"));
 
         // Clients may trust other CAs than this server does. Servers usually have the same trust store.
-        if (_settings.IsBetweenServers && trusted.Count > 0
-            && PeerTrust.WhyRefused(key.Certificate, key.Others, trusted, CertificateFacts.ServerUse, _now) is { } reason)
+        if (settings.IsBetweenServers && trusted.Count > 0
+            && PeerTrust.WhyRefused(key.Certificate, key.Others, trusted, CertificateFacts.ServerUse, now) is { } reason)
         {
             _warnings.Add(file.Describe($"a server with the same trust store refuses this one: {reason}"));
         }
@@ -132,9 +121,9 @@ internal sealed class MaterialBuilder
 
     private string? WhyNotNow(X509Certificate2 certificate)
     {
-        if (_now < certificate.NotBefore)
+        if (now < certificate.NotBefore)
             return $"the certificate of {JavaName.Of(certificate)} is not valid before {Text(certificate.NotBefore)}";
-        return _now > certificate.NotAfter
+        return now > certificate.NotAfter
             ? $"the certificate of {JavaName.Of(certificate)} expired on {Text(certificate.NotAfter)}"
             : null;
     }
@@ -147,7 +136,7 @@ internal sealed class MaterialBuilder
         var authorities = trusted
             .GroupBy(certificate => Convert.ToHexString(certificate.SubjectName.RawData))
             .Select(sameName => new DateTimeOffset(sameName.Max(certificate => certificate.NotAfter)))
-            .Where(end => end > _now);
+            .Where(end => end > now);
         var sent = own is null ? [] : own.IntermediateCertificates.Append(own.TargetCertificate);
         return authorities
             .Concat(sent.Select(certificate => new DateTimeOffset(certificate.NotAfter)))

@@ -18,7 +18,8 @@ internal sealed class StoreFiles
 
     private static readonly string[] Types = ["", "JKS", "PEM", "PKCS12", "BCFKS"];
 
-    private StoreFiles(StoreSettings settings)
+    /// <exception cref="KeyStoreException">A file can't be read.</exception>
+    public StoreFiles(StoreSettings settings)
     {
         CheckType($"{settings.Prefix}keyStore.type", settings.KeyType);
         CheckType($"{settings.Prefix}trustStore.type", settings.TrustType);
@@ -38,9 +39,6 @@ internal sealed class StoreFiles
 
     /// <summary>The time at which the newest file was written.</summary>
     public DateTimeOffset Written { get; private set; }
-
-    /// <exception cref="KeyStoreException">A file can't be read.</exception>
-    public static StoreFiles Read(StoreSettings settings) => new(settings);
 
     private static void CheckType(string key, string? type)
     {

@@ -8,23 +8,15 @@ internal static class StoreReader
 {
     private const string Convert = "convert it with 'keytool -importkeystore -srckeystore FILE -destkeystore NEW.p12 -deststoretype PKCS12";
 
-    private enum Format
-    {
-        Pem,
-        Pkcs12,
-        Jks,
-    }
+    private static readonly Format Pem = new(PemStore.Keys, PemStore.Certificates);
+    private static readonly Format Pkcs12 = new(Pkcs12Store.Keys, Pkcs12Store.Trusted);
+    private static readonly Format Jks = new(JksStore.Keys, JksStore.Trusted);
 
     /// <summary>Returns at least one key.</summary>
     /// <exception cref="KeyStoreException">The file can't be used.</exception>
     public static IReadOnlyList<StoredKey> Keys(StoreFile file, bool fipsMode)
     {
-        var keys = FormatOf(file, fipsMode) switch
-        {
-            Format.Pem => PemStore.Keys(file),
-            Format.Pkcs12 => Pkcs12Store.Keys(file),
-            _ => JksStore.Keys(file),
-        };
+        var keys = FormatOf(file, fipsMode).Keys(file);
         return keys.Count > 0 ? keys : throw file.Fault("contains no private key with a certificate");
     }
 
@@ -32,12 +24,7 @@ internal static class StoreReader
     /// <exception cref="KeyStoreException">The file can't be used.</exception>
     public static X509Certificate2Collection Trusted(StoreFile file, bool fipsMode)
     {
-        var trusted = FormatOf(file, fipsMode) switch
-        {
-            Format.Pem => PemStore.Certificates(file),
-            Format.Pkcs12 => Pkcs12Store.Trusted(file),
-            _ => JksStore.Trusted(file),
-        };
+        var trusted = FormatOf(file, fipsMode).Trusted(file);
         return trusted.Count > 0 ? trusted : throw file.Fault("contains no trusted certificate");
     }
 
@@ -45,10 +32,10 @@ internal static class StoreReader
     {
         [] => throw file.Fault("the file is empty"),
         [0xfe, 0xed, 0xfe, 0xed, ..] when fipsMode => throw file.Fault($"fips-mode=true excludes JKS files: {Convert}'"),
-        [0xfe, 0xed, 0xfe, 0xed, ..] => Format.Jks,
+        [0xfe, 0xed, 0xfe, 0xed, ..] => Jks,
         [0xce, 0xce, 0xce, 0xce, ..] => throw file.Fault($"JCEKS files are not supported: {Convert} -srcstoretype JCEKS'"),
         [0x30, ..] => BinaryFormat(file),
-        _ when PemStore.IsPem(file.Content) => Format.Pem,
+        _ when PemStore.IsPem(file.Content) => Pem,
         _ => throw file.Fault("no PEM, PKCS12 or JKS file"),
     };
 
@@ -59,7 +46,7 @@ internal static class StoreReader
             throw file.Fault("incomplete or damaged");
         return file.Content.AsSpan(offset, length) switch
         {
-            [0x02, 0x01, 0x03, ..] => Format.Pkcs12,
+            [0x02, 0x01, 0x03, ..] => Pkcs12,
             // A certificate begins with its version.
             [0x30, 0x81, _, 0xa0, ..] or [0x30, 0x82, _, _, 0xa0, ..] =>
                 throw file.Fault("a certificate in DER: convert it with 'openssl x509 -inform DER -in FILE -out NEW.pem'"),
@@ -67,4 +54,7 @@ internal static class StoreReader
             _ => throw file.Fault("no PEM, PKCS12 or JKS file"),
         };
     }
+
+    private sealed record Format(
+        Func<StoreFile, IReadOnlyList<StoredKey>> Keys, Func<StoreFile, X509Certificate2Collection> Trusted);
 }

@@ -20,8 +20,8 @@ internal sealed class TlsStores
         _settings = settings;
         _clock = clock;
         HostNames = settings.HostNames;
-        var files = StoreFiles.Read(settings);
-        _current = MaterialBuilder.Build(settings, files, clock.GetUtcNow());
+        var files = new StoreFiles(settings);
+        _current = new MaterialBuilder(settings, clock.GetUtcNow()).Build(files);
         _digest = files.Digest;
     }
 
@@ -47,7 +47,7 @@ internal sealed class TlsStores
         var (current, fault) = (_current, _fault);
         try
         {
-            var files = StoreFiles.Read(_settings);
+            var files = new StoreFiles(_settings);
             if (files.Digest == _digest)
                 _fault = null;
             else if (IsSettled(files))
@@ -68,7 +68,7 @@ internal sealed class TlsStores
 
     private void Use(StoreFiles files)
     {
-        var material = MaterialBuilder.Build(_settings with { HostNames = HostNames }, files, _clock.GetUtcNow());
+        var material = new MaterialBuilder(_settings with { HostNames = HostNames }, _clock.GetUtcNow()).Build(files);
         Approve?.Invoke(material);
         _current = material;
         _digest = files.Digest;
