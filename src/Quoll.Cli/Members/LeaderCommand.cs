@@ -23,7 +23,8 @@ internal static class LeaderCommand
         {
             var requests = new MemberRequests(invocation);
             var config = await requests.ReadConfigAsync(invocation.Get(wanted));
-            var members = await requests.States.FindAsync(config);
+            var found = await requests.States.FindAsync(config);
+            var members = found.ToDictionary(member => member.Key, member => member.Value.Asked);
             var leader = LeaderIn(members, config);
             if (invocation.Get(wanted) is { } next && next != leader)
             {

@@ -44,20 +44,20 @@ internal sealed class MemberStates(Invocation invocation)
     public async Task<string[]> FindAddressesAsync(EnsembleConfig config)
     {
         Member[] members = [.. config.Members.Values];
-        var found = Stated(members) ?? [.. (await FindAsync(config)).Values.Select(server => server.Server)];
+        var found = Stated(members) ?? [.. (await FindAsync(config)).Values.Select(server => server.Asked.Server)];
         return found.Length == members.Length ? found : AddressesOf(members);
     }
 
     /// <summary>Surveys the ensemble, and returns the state of each member that it could ask.</summary>
-    public async Task<Dictionary<long, AskedServer>> FindAsync(EnsembleConfig config)
+    public async Task<Dictionary<long, SurveyedServer>> FindAsync(EnsembleConfig config)
     {
         await using var survey = new ShellSurvey(invocation) { Ensemble = config };
         var state = await survey.RunAsync(_named);
-        var found = new Dictionary<long, AskedServer>();
+        var found = new Dictionary<long, SurveyedServer>();
         foreach (var server in state.Servers)
         {
             if (server is { HasAddress: true, Answer: { IsAsked: true, Id: { } id } } && config.Members.ContainsKey(id))
-                found.TryAdd(id, server.Asked);
+                found.TryAdd(id, server);
         }
 
         return found;

@@ -13,7 +13,7 @@ internal static class StopCheck
         var members = await requests.States.FindAsync(config);
         long[] others = [.. config.Voters.Where(voter => voter != id).Order()];
         var lags = await requests.States.LagsAsync(
-            others.Where(members.ContainsKey).Select(voter => members[voter].Server));
+            others.Where(members.ContainsKey).Select(voter => members[voter].Asked.Server));
         var problems = others.Select(voter => (Voter: voter, Text: ProblemOf(voter)))
             .Where(problem => problem.Text is not null)
             .ToDictionary(problem => problem.Voter, problem => $"server {problem.Voter}: {problem.Text}");
@@ -33,8 +33,11 @@ internal static class StopCheck
         string? ProblemOf(long voter) => members.GetValueOrDefault(voter) switch
         {
             null => "it does not serve at any address of --server",
-            { Mode: "observer" } => "it still observes",
-            var server => lags.GetValueOrDefault(server.Server),
+            { Asked.Mode: "observer" } => "it still observes",
+
+            // A follower applies transactions for a while after its disk has stopped taking them.
+            { Answer.Trouble: { } trouble } => $"it {trouble}",
+            var server => lags.GetValueOrDefault(server.Asked.Server),
         };
     }
 

@@ -24,6 +24,8 @@ internal static class StatusReport
 
         if (status.LacksLease)
             text.Append("Lease: ended; requests wait until a quorum confirms this server\n");
+        if (status.DiskFault is { } fault)
+            text.Append(CultureInfo.InvariantCulture, $"Disk: {fault}\n");
         return text.ToString();
     }
 

@@ -13,8 +13,6 @@ internal sealed record ServerAnswer(
     [property: AllowedValues("leader", "follower", "observer", "standalone", "none", "silent")] string Role,
     string Why)
 {
-    private const string NoLease = "answers no requests, because no quorum confirms it";
-
     /// <summary>False if the server could not be asked. Unless the leader knows it, its role is then silent.</summary>
     public bool IsAsked { get; init; } = true;
 
@@ -73,7 +71,7 @@ internal sealed record ServerAnswer(
             Version = asked.Field("Zookeeper version").Split(',')[0],
             Zxid = asked.Field("Zxid"),
             Conflict = asked.Conflict,
-            Trouble = asked.LacksLease ? NoLease : null,
+            Trouble = TroubleOf(asked.LacksLease, asked.Field("Disk") == "full", asked.Field("Disk") == "hangs"),
             Connections = Number(asked.Field("Connections")),
             Outstanding = Number(asked.Field("Outstanding")),
             Received = asked.Received,
@@ -83,7 +81,8 @@ internal sealed record ServerAnswer(
 
     public ServerAnswer With(MonitorNumbers known) => this with
     {
-        Trouble = Trouble ?? TroubleIn(known),
+        Trouble = Trouble
+            ?? TroubleOf(known["zk_lease_ended"] > 0, known["zk_log_disk_full"] > 0, known["zk_log_disk_waits_ms"] > 0),
         Connections = known["zk_num_alive_connections"],
         Outstanding = known["zk_outstanding_requests"],
         Received = known["zk_packets_received"],
@@ -101,13 +100,11 @@ internal sealed record ServerAnswer(
         TreeLimitBytes = known["zk_tree_size_limit_bytes"],
     };
 
-    private static string? TroubleIn(MonitorNumbers known) => known switch
-    {
-        _ when known["zk_lease_ended"] > 0 => NoLease,
-        _ when known["zk_log_disk_full"] > 0 => "refuses writes, because its disk is full",
-        _ when known["zk_log_disk_waits_ms"] > 0 => "confirms no writes, because its disk hangs",
-        _ => null,
-    };
+    private static string? TroubleOf(bool lacksLease, bool isDiskFull, bool diskHangs) =>
+        lacksLease ? "answers no requests, because no quorum confirms it"
+        : isDiskFull ? "refuses writes, because its disk is full"
+        : diskHangs ? "confirms no writes, because its disk hangs"
+        : null;
 
     private static string RoleOf(AskedServer asked) => asked switch
     {

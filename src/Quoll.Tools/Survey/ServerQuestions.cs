@@ -38,8 +38,10 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
         var (report, why) = await ViewAsync(asked, "self?", SurveyJson.Default.OwnReport, stop);
         if (report is not null)
         {
-            answer = report.Server with { Name = address, Self = false, Conflict = asked.Conflict };
-            return SurveyedServer.Of(report) with { Answer = answer, Asked = asked };
+            var reported = SurveyedServer.Of(report);
+            var trouble = answer.With(reported.Numbers!).Trouble;
+            answer = report.Server with { Name = address, Self = false, Conflict = asked.Conflict, Trouble = trouble };
+            return reported with { Answer = answer, Asked = asked };
         }
 
         var (member, _) = await ViewAsync(asked, "member?", SurveyJson.Default.MemberReport, stop);

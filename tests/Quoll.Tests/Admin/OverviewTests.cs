@@ -29,14 +29,15 @@ public class OverviewTests
         Assert.Equal(expected, $"{headline.Weight} {headline.Text}");
     }
 
-    [Fact]
-    public void A_server_without_a_lease_is_not_called_healthy()
+    [Theory]
+    [InlineData("Lease: ended", "answers no requests, because no quorum confirms it")]
+    [InlineData("Disk: full", "refuses writes, because its disk is full")]
+    [InlineData("Disk: hangs", "confirms no writes, because its disk hangs")]
+    public void A_server_without_a_lease_or_a_working_disk_is_not_called_healthy(string line, string trouble)
     {
-        var server = ServerAnswer.Of(AskedServer.Parse("zk1:2181", "Mode: follower\nLease: ended\n"));
+        var server = ServerAnswer.Of(AskedServer.Parse("zk1:2181", $"Mode: follower\n{line}\n"));
 
-        Assert.Equal(
-            new Headline("warn", "zk1:2181 answers no requests, because no quorum confirms it."),
-            Headline.Of([server], null));
+        Assert.Equal(new Headline("warn", $"zk1:2181 {trouble}."), Headline.Of([server], null));
     }
 
     [Fact]

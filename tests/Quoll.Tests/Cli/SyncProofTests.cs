@@ -37,11 +37,15 @@ public sealed class SyncProofTests
         Assert.EndsWith("belongs to another ensemble", await LagAsync(() => other += 7), StringComparison.Ordinal);
     }
 
-    private async Task<string?> LagAsync(Func<long> zxid)
+    [Fact]
+    public async Task A_server_without_a_lease_is_not_in_sync() =>
+        Assert.Equal("b does not serve clients", await LagAsync(() => _zxid, "\nLease: ended"));
+
+    private async Task<string?> LagAsync(Func<long> zxid, string moreLines = "")
     {
         var proof = new SyncProof(
             () => Task.FromResult(++_zxid),
-            server => Task.FromResult(AskedServer.Parse(server, $"Zxid: 0x{zxid():x}\nMode: follower")),
+            server => Task.FromResult(AskedServer.Parse(server, $"Zxid: 0x{zxid():x}\nMode: follower{moreLines}")),
             () => Task.FromResult(++_pauses));
         return (await proof.LagsAsync(["b"])).GetValueOrDefault("b");
     }

@@ -1,0 +1,32 @@
+using Quoll.Interop.Ensembles;
+using Quoll.Interop.Shell;
+
+namespace Quoll.Interop.Disk;
+
+/// <summary>A follower with a full disk stays in sync while its reserve lasts, but no quorum can rely on it.</summary>
+[Trait("server", "Quoll")]
+public sealed class FullVoterTests
+{
+    [Fact]
+    public async Task A_voter_with_a_full_disk_does_not_allow_another_to_stop()
+    {
+        using var disk = Mount.Of("tmpfs", 16);
+        await using var ensemble = await EnsembleRun.StartAsync(EnsemblePlan.Quick(3) with
+        {
+            Leader = 3,
+            NamesClientPorts = true,
+            OwnSettings = id => id == 1 ? [$"dataLogDir={disk.Path}", "preAllocSize=64"] : [],
+        });
+        var (full, shell) = (ensemble.Servers[0], new QuollShell(ensemble.Servers[2].Address));
+        await shell.DoAsync("status", "--can-stop", "2");
+
+        disk.Fill();
+        await shell.DoAsync("create", "/large", new string('x', 100_000));
+        await full.UntilSaidAsync("the disk of the log is full");
+
+        var (code, printed) = await shell.RunAsync("status", "--can-stop", "2");
+        Assert.Equal((1, "server 1: it refuses writes, because its disk is full"), (code, printed[^1]));
+        Assert.Contains("Disk: full", await full.AskAsync("srvr"), StringComparison.Ordinal);
+        await shell.DoAsync("status", "--can-stop", "1");
+    }
+}
