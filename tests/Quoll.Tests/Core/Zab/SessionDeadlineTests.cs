@@ -6,7 +6,7 @@ namespace Quoll.Tests.Core.Zab;
 /// <summary>When server 3, the leader, expires sessions with a timeout of ten seconds.</summary>
 public sealed class SessionDeadlineTests
 {
-    // The disks hang, so the move is not committed, and the new server cannot renew the session in the leader's place.
+    // The disks hang, so the session must be renewed before its move is committed.
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
