@@ -7,7 +7,7 @@ using Quoll.Interop.Servers;
 namespace Quoll.Interop.Ensembles;
 
 /// <summary>An ensemble of real processes on loopback, of one kind or of both.</summary>
-internal sealed partial class EnsembleRun : IAsyncDisposable
+internal sealed partial class EnsembleRun : ServerGroup
 {
     private static readonly TimeSpan AgreesWithin = TimeSpan.FromSeconds(60);
     private readonly List<ServerProcess> _servers;
@@ -18,7 +18,8 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
     private EnsembleRun(EnsemblePlan plan)
     {
         _plan = plan;
-        _servers = [.. Enumerable.Range(1, plan.Voters.Length + plan.Observers.Length).Select(plan.Create)];
+        var numbers = Enumerable.Range(1, plan.Voters.Length + plan.Observers.Length);
+        _servers = [.. numbers.Select(number => Own(number, plan.Create(number)))];
         _peerPorts = _servers.ConvertAll(server => (
             new IPEndPoint(server.Place.Address, LoopbackPorts.Free()), new IPEndPoint(server.Place.Address, LoopbackPorts.Free())));
     }
@@ -58,8 +59,6 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
         return server;
     }
 
-    public string Output => string.Join('\n', _servers.Select(server => server.Output));
-
     /// <summary>Starts an ensemble, and waits until all its servers serve.</summary>
     /// <param name="voters">The kind of each voter.</param>
     /// <param name="observers">The kind of each observer; their numbers follow.</param>
@@ -71,7 +70,7 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
         var ensemble = new EnsembleRun(plan);
         try
         {
-            ensemble.Configure();
+            ensemble._servers.ForEach(server => ensemble.Configure(server));
             await ensemble.BeginAsync();
             return ensemble;
         }
@@ -93,7 +92,7 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
     {
         foreach (var server in Running)
         {
-            if (await ModeAsync(server) == "leader")
+            if (await server.ModeAsync() == "leader")
                 return server;
         }
 
@@ -110,7 +109,7 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
             AgreesWithin, "one leader among these, and the others in sync with it",
             async () =>
             {
-                var modes = await Task.WhenAll(some.Select(ModeAsync));
+                var modes = await Task.WhenAll(some.Select(server => server.ModeAsync()));
                 return modes.Count(mode => mode == "leader") == 1 && Array.TrueForAll(modes, mode => mode.Length > 0);
             },
             () => Output);
@@ -124,7 +123,7 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
 
     /// <summary>Waits until a server without a quorum stops serving clients.</summary>
     public Task UntilNotServingAsync(ServerProcess server) => Deadline.UntilAsync(
-        AgreesWithin, $"{server.Address} does not serve", async () => (await ModeAsync(server)).Length == 0, () => Output);
+        AgreesWithin, $"{server.Address} does not serve", async () => (await server.ModeAsync()).Length == 0, () => Output);
 
     /// <summary>Restarts every other leader until this server leads. <see cref="EnsemblePlan.Leader"/> saves the restarts.</summary>
     public async Task MakeLeadAsync(ServerProcess wanted)
@@ -161,37 +160,6 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
             view.AssertDigestsFit(server.Kind, server, output);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var server in _servers)
-            await server.DisposeAsync();
-    }
-
-    /// <summary>Adds the output of the servers to the message of a failure.</summary>
-    public async Task ExplainAsync(Func<Task> test)
-    {
-        try
-        {
-            await test();
-        }
-        catch (Exception e) when (e is not Xunit.Sdk.SkipException)
-        {
-            throw new InvalidOperationException($"{e.Message}\n{Output}", e);
-        }
-    }
-
-    private static async Task<string> ModeAsync(ServerProcess server)
-    {
-        try
-        {
-            return Mode().Match(await server.AskAsync("srvr")).Groups["mode"].Value;
-        }
-        catch (Exception e) when (e is IOException or System.Net.Sockets.SocketException or OperationCanceledException)
-        {
-            return "";
-        }
-    }
-
     // Of servers without data, the one with the highest number leads. It leads on when others join.
     private async Task BeginAsync()
     {
@@ -215,17 +183,8 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
         {
             if (server.Kind == ServerKind.Quoll || !_plan.Settings.Contains("reconfigEnabled=true"))
                 await server.UntilPortsAreOpenAsync((byDatagrams ? QuorumPort(server) : ElectionPort(server)).Port);
-            if (_plan.FollowersServeObservers && await ModeAsync(server) == "follower")
+            if (_plan.FollowersServeObservers && await server.ModeAsync() == "follower")
                 await server.UntilPortsAreOpenAsync(_observerPort);
-        }
-    }
-
-    private void Configure()
-    {
-        for (var i = 0; i < _servers.Count; i++)
-        {
-            _servers[i].Configure(SettingsOf(i));
-            File.WriteAllText(Path.Combine(_servers[i].DataDirectory, "myid"), $"{i + 1}");
         }
     }
 
@@ -247,9 +206,6 @@ internal sealed partial class EnsembleRun : IAsyncDisposable
 
         return own < _plan.Voters.Length ? lines : [.. lines, "peerType=observer"];
     }
-
-    [GeneratedRegex("^Mode: (?<mode>[a-z]+)", RegexOptions.Multiline)]
-    private static partial Regex Mode();
 
     [GeneratedRegex(@"^zk_observer_master_id\t(?<id>\d+)", RegexOptions.Multiline)]
     private static partial Regex Master();

@@ -8,20 +8,18 @@ namespace Quoll.Interop.Ensembles;
 /// <param name="settingsOf">The further settings of the server on a host.</param>
 /// <param name="environment">The environment variables of all servers.</param>
 internal sealed class MachineSet(
-    Func<string, string[]> settingsOf, IReadOnlyDictionary<string, string>? environment = null) : IAsyncDisposable
+    Func<string, string[]> settingsOf, IReadOnlyDictionary<string, string>? environment = null) : ServerGroup
 {
     public static readonly string[] Super = ["--auth", $"digest:super:{ServerProcess.SuperPassword}"];
-    private readonly List<Machine> _all = [];
+    private int _hosts;
 
     /// <summary>Creates a server on the next host, without starting it.</summary>
     public Machine Add(int number, ServerKind kind = ServerKind.Quoll)
     {
-        var place = new ServerPlace(IPAddress.Parse($"127.0.8.{_all.Count + 1}"));
-        var server = ServerProcess.Create(kind, place, environment);
+        var place = new ServerPlace(IPAddress.Parse($"127.0.8.{++_hosts}"));
+        var server = Own(number, ServerProcess.Create(kind, place, environment));
         var ports = $"{LoopbackPorts.Free()}:{LoopbackPorts.Free()}";
-        File.WriteAllText(Path.Combine(server.DataDirectory, "myid"), $"{number}");
-        _all.Add(new Machine(server, $"server.{number}={place.Address}:{ports}:participant;{server.Address}"));
-        return _all[^1];
+        return new Machine(server, $"server.{number}={place.Address}:{ports}:participant;{server.Address}");
     }
 
     /// <summary>Starts a server with the lines of these servers.</summary>
@@ -44,26 +42,6 @@ internal sealed class MachineSet(
         foreach (var machine in list)
             await machine.Server.UntilAnswersAsync();
         return list;
-    }
-
-    /// <summary>Adds the output of the servers to the message of a failure.</summary>
-    public async Task ExplainAsync(Func<Task> test)
-    {
-        try
-        {
-            await test();
-        }
-        catch (Exception e) when (e is not Xunit.Sdk.SkipException)
-        {
-            var output = string.Join('\n', _all.Select(machine => machine.Server.Output));
-            throw new InvalidOperationException($"{e.Message}\n{output}", e);
-        }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var machine in _all)
-            await machine.Server.DisposeAsync();
     }
 }
 

@@ -42,7 +42,7 @@ public sealed class EditedLineTests
         await using var scribes = new Scribes(site, 1, 2);
         await scribes.UntilConfirmedAsync();
 
-        await site.DiscardAsync(3);
+        site.Discard(3);
         await site.StartAsync(Three, 3);
         scribes.Add(3);
         await site.RollAsync(Three, await site.LeaderLastAsync(1, 2));

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Protocol;
@@ -26,7 +25,7 @@ internal sealed record ServerList(params int[] Voters)
 /// <summary>
 /// Servers that an operator starts, stops and configures one by one. Each has its own ensemble configuration.
 /// </summary>
-internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposable
+internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly Dictionary<int, ServerProcess> _servers = [];
@@ -35,21 +34,8 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
     /// <summary>The numbers of the servers that are Apache's in any case.</summary>
     public int[] Apaches { get; init; } = [];
 
-    public string Output => string.Join('\n', _servers.Select(pair => $"==== server {pair.Key}\n{pair.Value.Output}"));
-
-    public ServerProcess this[int number]
-    {
-        get
-        {
-            if (!_servers.TryGetValue(number, out var server))
-            {
-                _servers[number] = server = ServerProcess.Create(Apaches.Contains(number) ? ServerKind.Apache : kind);
-                File.WriteAllText(Path.Combine(server.DataDirectory, "myid"), $"{number}");
-            }
-
-            return server;
-        }
-    }
+    public ServerProcess this[int number] => _servers.GetValueOrDefault(number)
+        ?? (_servers[number] = Own(number, ServerProcess.Create(Apaches.Contains(number) ? ServerKind.Apache : kind)));
 
     public string LineOf(ServerList list, int number) =>
         $"server.{number}={list.Host}:{PortsOf(number)}:{(list.Voters.Contains(number) ? "participant" : "observer")}"
@@ -95,9 +81,9 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
     public void Kill(params int[] numbers) => Array.ForEach(numbers, number => this[number].Kill());
 
     /// <summary>Stops a server for good. The next one with its number has another disk and other ports.</summary>
-    public async Task DiscardAsync(int number)
+    public void Discard(int number)
     {
-        await this[number].DisposeAsync();
+        this[number].Kill();
         _servers.Remove(number);
         _ports.Remove(number);
     }
@@ -105,21 +91,6 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
     public Task UntilServingAsync(params int[] numbers) => Deadline.UntilAsync(
         WaitTimeout, $"servers {string.Join(", ", numbers)} serve",
         async () => !(await Task.WhenAll(numbers.Select(ModeAsync).ToList())).Contains(""));
-
-    /// <summary>The mode that <c>srvr</c> shows; empty if the server does not serve.</summary>
-    public async Task<string> ModeAsync(int number)
-    {
-        const string Field = "Mode: ";
-        try
-        {
-            var lines = (await this[number].AskAsync("srvr")).Split('\n');
-            return Array.Find(lines, line => line.StartsWith(Field, StringComparison.Ordinal))?[Field.Length..] ?? "";
-        }
-        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
-        {
-            return "";
-        }
-    }
 
     /// <summary>These servers, with their one leader at the end.</summary>
     public Task<int[]> LeaderLastAsync(params int[] numbers) => Deadline.PollAsync<int[]>(WaitTimeout, "one leader", async () =>
@@ -191,19 +162,6 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
             File.Copy(file, Path.Combine(directory.FullName, Path.GetFileName(file)));
     }
 
-    /// <summary>Adds the output of the servers to the message of a failure.</summary>
-    public async Task ExplainAsync(Func<Task> test)
-    {
-        try
-        {
-            await test();
-        }
-        catch (Exception e) when (e is not Xunit.Sdk.SkipException)
-        {
-            throw new InvalidOperationException($"{e.Message}\n{Output}", e);
-        }
-    }
-
     /// <summary>Runs a test on a new site.</summary>
     public static async Task RunAsync(ServerKind kind, Func<Site, Task> test)
     {
@@ -213,11 +171,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : IAsyncDisposabl
 
     public static Task RunAsync(Func<Site, Task> test) => RunAsync(ServerKind.Quoll, test);
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var server in _servers.Values)
-            await server.DisposeAsync();
-    }
+    private Task<string> ModeAsync(int number) => this[number].ModeAsync();
 
     private string PortsOf(int number) =>
         _ports.GetValueOrDefault(number) ?? (_ports[number] = $"{LoopbackPorts.Free()}:{LoopbackPorts.Free()}");

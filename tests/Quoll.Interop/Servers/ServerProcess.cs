@@ -279,6 +279,19 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public Task<string> AskAsync(string word) => RawClient.AskWordAsync(EndPoint, word);
 
+    /// <summary>The mode that <c>srvr</c> shows; empty if the server does not serve.</summary>
+    public async Task<string> ModeAsync()
+    {
+        try
+        {
+            return (await AskAsync("srvr")).Split("\nMode: ") is [_, var rest] ? rest.Split('\n')[0] : "";
+        }
+        catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
+        {
+            return "";
+        }
+    }
+
     public ValueTask DisposeAsync()
     {
         AppDomain.CurrentDomain.ProcessExit -= OnProcessExit;
