@@ -23,13 +23,9 @@ internal sealed class CrashLoad : IAsyncDisposable
     public static async Task PrepareAsync(ServerProcess server, Ledger ledger, int loaders)
     {
         using var session = await RawSession.OpenAsync(server.EndPoint);
-        string[] parents = ["/crash", Loader.Singles, Loader.Sequential, Loader.Pairs, Loader.Ephemerals, Loader.Shared];
-        foreach (var path in parents.Concat(Enumerable.Range(0, loaders).Select(Loader.CounterPath)))
-        {
-            var reply = await session.CreateAsync(path, "0");
-            Assert.Equal(ErrorCode.Ok, reply.Error);
-            ledger.NoteCreated(path, reply.Zxid);
-        }
+        var counters = Enumerable.Range(0, loaders).Select(Loader.CounterPath).Append(Loader.Shared);
+        foreach (var path in Loader.Parents.Concat(counters))
+            await ledger.CreateAsync(session, path, "0");
     }
 
     /// <summary>Starts the loaders, distributed over the servers.</summary>
@@ -109,18 +105,14 @@ internal sealed class CrashLoad : IAsyncDisposable
         Assert.Equal(ErrorCode.Ok, (await session.SyncAsync()).Error);
         var counter = Loader.CounterPath(number);
         var counted = (await session.GetAsync(counter))!.Version;
-        await StayAsync(session, $"{Loader.Ephemerals}/stays-{name}");
+
+        // The session survives the crash, and so must this znode.
+        var stays = $"{Loader.Ephemerals}/stays-{name}";
+        await _ledger.CreateAsync(session, stays, stays, CreateMode.Ephemeral);
+        _ledger.Ephemerals.Add(stays, session);
         var loader = new Loader(at, session, _ledger, new LoaderTask(name, counter, counted));
         _loads.Add(Task.Run(() => loader.RunAsync()));
     }
 
     private string Explain() => string.Join('\n', _servers.Select(server => server.Output));
-
-    // The session survives the crash, and so must this znode.
-    private async Task StayAsync(RawSession session, string path)
-    {
-        var reply = await session.CreateAsync(path, path, flags: 1);
-        Assert.Equal(ErrorCode.Ok, reply.Error);
-        _ledger.NoteEphemeral(path, session, reply.Zxid);
-    }
 }

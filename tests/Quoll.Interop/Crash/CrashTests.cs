@@ -40,7 +40,6 @@ public sealed class CrashTests
             }
 
             await server.StartAsync();
-            ledger.BeginLife();
             using var session = await RawSession.OpenAsync(server.EndPoint);
             await CrashAudit.RunAsync(server.EndPoint, session, ledger);
         }

@@ -1,29 +1,29 @@
+using Quoll.Protocol;
+using Quoll.Simulator.Clients;
+
 namespace Quoll.Interop.Crash;
 
-/// <summary>All writes that the server has acknowledged, over all its restarts.</summary>
+/// <summary>
+/// Records the loaders' writes in a history, and checks their zxids, which linearizability does not cover.
+/// </summary>
 internal sealed class Ledger
 {
     // When this many more writes are acknowledged than a test waits for, the loaders slow down.
     private const int Surplus = 600;
 
     private readonly Lock _gate = new();
-    private readonly HashSet<string> _sequentialEver = [];
     private readonly Dictionary<string, SortedList<int, long>> _versions = [];
-    private long _floor;
     private int _enough;
 
-    /// <summary>Paths that must exist, with their czxids.</summary>
-    public Dictionary<string, long> Created { get; } = [];
-
-    public HashSet<string> Deleted { get; } = [];
+    public LoadHistory History { get; } = new();
 
     /// <summary>
     /// Ephemerals of sessions that were not closed, with their sessions. A test removes them when they have survived a crash.
     /// </summary>
     public Dictionary<string, RawSession> Ephemerals { get; } = [];
 
-    /// <summary>The last acknowledged value of each counter, with its zxid.</summary>
-    public Dictionary<string, (int Value, long Zxid)> Counters { get; } = [];
+    /// <summary>All znodes that are known to have existed, including deleted ones.</summary>
+    public IEnumerable<string> Paths => _versions.Keys;
 
     public int Acknowledged { get; private set; }
 
@@ -37,65 +37,63 @@ internal sealed class Ledger
     /// </summary>
     public int Await(int more) => _enough = Acknowledged + more;
 
-    /// <summary>Call this after a restart: from now on every zxid must be above all that were acknowledged before.</summary>
-    public void BeginLife()
+    public Task<Reply> CreateAsync(
+        RawSession session, string path, string data, CreateMode mode = default, ErrorCode allowed = ErrorCode.Ok)
     {
-        lock (_gate)
-            _floor = HighestZxid;
+        var create = new Operation(OpCode.Create, path)
+        {
+            Value = data,
+            Ephemeral = mode == CreateMode.Ephemeral,
+            Sequential = mode == CreateMode.PersistentSequential,
+        };
+        return WriteAsync(session, Ask.Create(path, data, mode), [create], allowed);
     }
 
-    public void NoteCreated(string path, long zxid) => Note(zxid, () => Created.Add(path, zxid));
-
-    public void NoteSequential(string path, long zxid) => Note(zxid, () =>
+    /// <summary>Increments a counter, whose data is its version.</summary>
+    public Task<Reply> CountAsync(RawSession session, string path, int version, ErrorCode allowed = ErrorCode.Ok)
     {
-        Assert.True(_sequentialEver.Add(path), $"the server created {path} twice");
-        Created.Add(path, zxid);
-    });
-
-    public void NotePair(string one, string other, long zxid) => Note(zxid, () =>
-    {
-        Created.Add(one, zxid);
-        Created.Add(other, zxid);
-    });
-
-    public void NoteEphemeral(string path, RawSession owner, long zxid) => Note(zxid, () =>
-    {
-        Created.Add(path, zxid);
-        Ephemerals.Add(path, owner);
-    });
-
-    /// <summary>Call this before the request is sent: from then on the path may or may not exist.</summary>
-    public void ExpectDeletion(string path)
-    {
-        lock (_gate)
-            Created.Remove(path);
+        var set = new Operation(OpCode.SetData, path) { Value = $"{version + 1}", Version = version };
+        return WriteAsync(session, Ask.SetData(path, set.Value, version), [set], allowed);
     }
 
-    public void NoteDeleted(string path, long zxid) => Note(zxid, () => Deleted.Add(path));
-
-    /// <summary>The session of the path has ended, so the path must disappear, even if the client was not notified.</summary>
-    public void NoteExpired(string path)
+    /// <summary>Sends a request with these effects. It must succeed, or fail with the allowed error.</summary>
+    public async Task<Reply> WriteAsync(
+        RawSession session, Ask request, Operation[] effects, ErrorCode allowed = ErrorCode.Ok)
     {
+        var before = HighestZxid;
+        Array.ForEach(effects, effect => History.Begin(effect));
+        var reply = await session.AskAsync(request);
+        RawSession.ThrowIfGone(reply);
+        Array.ForEach(effects, effect => History.End(effect, reply.Error));
+        if (reply.Error != ErrorCode.Ok)
+        {
+            Assert.True(reply.Error == allowed, $"{effects[0].Path}: error {reply.Error}");
+            return reply;
+        }
+
+        Assert.True(reply.Zxid > before, $"{effects[0].Path}: zxid {reply.Zxid:x}, after {before:x} was acknowledged");
         lock (_gate)
         {
-            Created.Remove(path);
-            Ephemerals.Remove(path);
-            Deleted.Add(path);
+            foreach (var effect in effects.Where(effect => effect.Op != OpCode.Delete))
+            {
+                effect.CreatedPath = effect.Sequential ? reply.Read().String() : null;
+                NoteVersion(effect.CreatedPath ?? effect.Path, effect.Version + 1, reply.Zxid);
+            }
+
+            HighestZxid = Math.Max(HighestZxid, reply.Zxid);
+            Acknowledged++;
+            return reply;
         }
     }
-
-    public void NoteCounter(string path, int value, long zxid) => Note(zxid, () =>
-    {
-        NoteVersion(path, value, zxid);
-        if (value > Counters.GetValueOrDefault(path).Value)
-            Counters[path] = (value, zxid);
-    });
 
     /// <summary>A state that any client has read must not be undone either.</summary>
     public void NoteRead(string path, ZnodeState state)
     {
         lock (_gate)
+        {
+            NoteVersion(path, 0, state.CreatedAt);
             NoteVersion(path, state.Version, state.ModifiedAt);
+        }
     }
 
     // Each version belongs to one write, and later versions to later writes.
@@ -108,16 +106,5 @@ internal sealed class Ledger
         Assert.True(known == zxid, $"version {version} of {path} has the zxid {zxid:x}, but had {known:x} before");
         Assert.True(at == 0 || versions.Values[at - 1] < zxid, $"version {version} of {path} is older than the one before it");
         Assert.True(at == versions.Count - 1 || versions.Values[at + 1] > zxid, $"version {version} of {path} is newer than the next one");
-    }
-
-    private void Note(long zxid, Action entry)
-    {
-        lock (_gate)
-        {
-            Assert.True(zxid > _floor, $"a new write has the zxid {zxid:x}, but {_floor:x} was acknowledged before the crash");
-            entry();
-            HighestZxid = Math.Max(HighestZxid, zxid);
-            Acknowledged++;
-        }
     }
 }

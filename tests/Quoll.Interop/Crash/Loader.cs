@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Net;
 using Quoll.Protocol;
+using Quoll.Simulator.Clients;
 
 namespace Quoll.Interop.Crash;
 
@@ -33,6 +33,8 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
 
     private readonly string _name = task.Name;
     private int _counterValue = task.Value;
+
+    public static string[] Parents => ["/crash", Singles, Sequential, Pairs, Ephemerals];
 
     public static string CounterPath(int loader) => $"/crash/counter-{loader}";
 
@@ -76,62 +78,35 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
     private Task WriteAsync(int turn) => (turn % 5) switch
     {
         _ when turn % LeaveEvery == LeaveEvery - 1 => LeaveAsync($"{Ephemerals}/leaves-{_name}-{turn}"),
-        0 => CreateAsync($"{Singles}/{_name}-{turn}", deletesIt: turn % 3 == 0),
-        1 => CreateSequentialAsync($"{_name} {turn}", deletesIt: turn % 3 == 0),
+        0 => CreateAsync($"{Singles}/{_name}-{turn}", CreateMode.Persistent, turn),
+        1 => CreateAsync($"{Sequential}/n-", CreateMode.PersistentSequential, turn),
         2 => CreatePairAsync($"{Pairs}/a-{_name}-{turn}", $"{Pairs}/b-{_name}-{turn}"),
         3 when task.Shared is { } shared => ContendAsync(shared),
-        _ => CountAsync(task.Counter),
+        _ => ledger.CountAsync(session, task.Counter, _counterValue++),
     };
 
-    private async Task CreateAsync(string path, bool deletesIt)
+    private async Task CreateAsync(string path, CreateMode mode, int turn)
     {
-        var reply = await DoAsync(path, () => session.CreateAsync(path, path));
-        ledger.NoteCreated(path, reply.Zxid);
-        if (deletesIt)
-            await DeleteAsync(path);
-    }
-
-    private async Task CreateSequentialAsync(string data, bool deletesIt)
-    {
-        var reply = await DoAsync(Sequential, () => session.CreateAsync($"{Sequential}/n-", data, flags: 2));
-        var path = reply.Read().String();
-        ledger.NoteSequential(path, reply.Zxid);
-        if (deletesIt)
-            await DeleteAsync(path);
-    }
-
-    private async Task DeleteAsync(string path)
-    {
-        ledger.ExpectDeletion(path);
-        var reply = await DoAsync(path, () => session.DeleteAsync(path));
-        ledger.NoteDeleted(path, reply.Zxid);
+        var created = (await ledger.CreateAsync(session, path, $"{_name} {turn}", mode)).Read().String();
+        if (turn % 3 == 0)
+            await ledger.WriteAsync(session, Ask.Delete(created), [new(OpCode.Delete, created)]);
     }
 
     private async Task CreatePairAsync(string one, string other)
     {
-        var reply = await DoAsync(one, () => session.CreateBothAsync(one, other));
+        Operation[] creates = [new(OpCode.Create, one) { Value = "" }, new(OpCode.Create, other) { Value = "" }];
+        var reply = await ledger.WriteAsync(session, Ask.Multi(Ask.Create(one), Ask.Create2(other)), creates);
 
         // A failed multi has no error in its header, but in its results: their type is -1, and 1 for a successful create.
         Assert.Equal(1, reply.Read().Int());
-        ledger.NotePair(one, other, reply.Zxid);
     }
 
     // Closing a session deletes its ephemeral znode.
     private async Task LeaveAsync(string path)
     {
         using var leaving = await RawSession.OpenAsync(at, timeout);
-        var created = await DoAsync(path, () => leaving.CreateAsync(path, path, flags: 1));
-        ledger.NoteCreated(path, created.Zxid);
-        ledger.ExpectDeletion(path);
-        var closed = await DoAsync(path, leaving.CloseAsync);
-        ledger.NoteDeleted(path, closed.Zxid);
-    }
-
-    private async Task CountAsync(string counter)
-    {
-        var value = ++_counterValue;
-        var reply = await DoAsync(counter, () => session.SetAsync(counter, value.ToString(CultureInfo.InvariantCulture), value - 1));
-        ledger.NoteCounter(counter, value, reply.Zxid);
+        await ledger.CreateAsync(leaving, path, path, CreateMode.Ephemeral);
+        await ledger.WriteAsync(leaving, Ask.Close, [new(OpCode.Delete, path)]);
     }
 
     // The write requires the version that was read, so only one loader can write each version.
@@ -139,28 +114,6 @@ internal sealed class Loader(IPEndPoint at, RawSession session, Ledger ledger, L
     {
         var state = (await session.WatchAsync(shared))!;
         ledger.NoteRead(shared, state);
-        var before = ledger.HighestZxid;
-        var next = state.Version + 1;
-        var reply = await session.SetAsync(shared, next.ToString(CultureInfo.InvariantCulture), state.Version);
-        if (reply.Error == ErrorCode.BadVersion)
-            return;
-        AssertDone(reply, shared, before);
-        ledger.NoteCounter(shared, next, reply.Zxid);
-    }
-
-    private async Task<Reply> DoAsync(string path, Func<Task<Reply>> request)
-    {
-        var before = ledger.HighestZxid;
-        var reply = await request();
-        AssertDone(reply, path, before);
-        return reply;
-    }
-
-    // The zxid must be above those of all writes that any client had acknowledged before this request was sent.
-    private static void AssertDone(Reply reply, string path, long before)
-    {
-        RawSession.ThrowIfGone(reply);
-        Assert.True(reply.Error == 0, $"{path}: error {reply.Error}");
-        Assert.True(reply.Zxid > before, $"{path}: written at {reply.Zxid:x}, after {before:x} was acknowledged");
+        await ledger.CountAsync(session, shared, state.Version, allowed: ErrorCode.BadVersion);
     }
 }

@@ -112,7 +112,6 @@ public sealed class DiskFailureTests
 
     private static async Task AuditAsync(ServerProcess server, Ledger ledger)
     {
-        ledger.BeginLife();
         using var session = await RawSession.OpenAsync(server.Port);
         await CrashAudit.RunAsync(server.EndPoint, session, ledger);
     }

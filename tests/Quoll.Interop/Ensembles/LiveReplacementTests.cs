@@ -1,9 +1,12 @@
 using System.Diagnostics;
 using System.Globalization;
+using Quoll.Client;
 using Quoll.Interop.Clients;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Recipes;
+using static Quoll.Interop.Recipes.Faults;
 
 namespace Quoll.Interop.Ensembles;
 
@@ -13,6 +16,8 @@ namespace Quoll.Interop.Ensembles;
 /// </summary>
 public sealed class LiveReplacementTests
 {
+    private const string Bell = "/bell";
+
     // Set this to a number of minutes to replace the servers again and again.
     private static readonly TimeSpan Length = TimeSpan.FromMinutes(double.Parse(
         Environment.GetEnvironmentVariable("QUOLL_REPLACEMENT_MINUTES") ?? "0", CultureInfo.InvariantCulture));
@@ -29,7 +34,15 @@ public sealed class LiveReplacementTests
             });
         await ensemble.ExplainAsync(async () =>
         {
-            await using var client = await StayingClient.BeginAsync(ensemble.Addresses);
+            await using var client = await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions
+            {
+                ConnectionString = ensemble.Addresses,
+                SessionTimeout = TimeSpan.FromSeconds(10),
+            });
+            await client.CreateAsync(Bell, "0");
+            var held = await new DistributedLock(client, "/quolls-lock").AcquireAsync();
+            await using var bell = new ZnodeCache(client, Bell);
+            using var writer = ClientLoad.Counting(client);
             using var kazoo = ClientProgram.Python("kazoo_through_all.py", ensemble.Addresses);
             using var curator = CuratorProgram.Start("CuratorThroughAll.java", ensemble.Addresses);
             await using var load = await RoamingLoad.BeginAsync(ensemble, clients: 2);
@@ -37,13 +50,15 @@ public sealed class LiveReplacementTests
             do
             {
                 foreach (var kind in new[] { ServerKind.Quoll, ServerKind.Apache })
-                    await ReplaceAllAsync(ensemble, kind, () => RingAsync(client, kazoo, curator));
+                    await ReplaceAllAsync(ensemble, kind, () => RingAsync(client, bell, kazoo, curator));
             }
             while (Stopwatch.GetElapsedTime(started) < Length);
 
             foreach (var program in new[] { kazoo, curator })
                 TestContext.Current.TestOutputHelper?.WriteLine((await program.FinishAsync())[^1]);
-            TestContext.Current.TestOutputHelper?.WriteLine(await client.FinishAsync());
+            TestContext.Current.TestOutputHelper?.WriteLine(await writer.FinishAsync());
+            Assert.False(held.Lost.IsCancellationRequested, "the lock was lost");
+            Assert.Equal(held.Session, client.Session);
             await load.FinishAsync();
         });
     }
@@ -83,9 +98,11 @@ public sealed class LiveReplacementTests
     }
 
     // Each client watches the bell, and says what it has read after an event.
-    private static async Task RingAsync(StayingClient client, params ClientProgram[] others)
+    private static async Task RingAsync(ZooKeeperClient client, ZnodeCache bell, params ClientProgram[] others)
     {
-        var sound = await client.RingAsync();
+        var sound = $"{(await client.GetAsync(Bell)).Stat.Version + 1}";
+        await client.SetAsync(Bell, sound);
+        await UntilAsync("the event has come", () => bell.Current is { } there && Text(there.Data) == sound);
         foreach (var other in others)
             await other.ExpectAsync($"heard {sound}");
     }

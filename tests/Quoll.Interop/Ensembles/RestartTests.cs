@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
+using Quoll.Recipes;
 using static Quoll.Interop.Ensembles.MachineSet;
 
 namespace Quoll.Interop.Ensembles;
@@ -59,21 +60,25 @@ public sealed class RestartTests
     public async Task Quolls_client_has_no_failed_request_while_the_leader_moves_and_all_servers_restart()
     {
         await using var ensemble = await EnsembleRun.StartAsync([ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll]);
-        await using var writer = await SteadyWriter.BeginAsync(ensemble.Addresses);
+        await using var client = await ZooKeeperClient.ConnectAsync(ensemble.Addresses);
+        var held = await new DistributedLock(client, "/lock").AcquireAsync();
+        using var writer = ClientLoad.Pipelining(client);
         var shell = new QuollShell(ensemble.Addresses);
         await ensemble.ExplainAsync(async () =>
         {
             foreach (var server in ensemble.Servers)
             {
-                var (number, before) = (ensemble.NumberOf(server), writer.Server);
+                var (number, before) = (ensemble.NumberOf(server), client.State.Server);
                 var printed = await shell.DoAsync(["leader", $"{number}", .. Super]);
                 Assert.Equal([$"Server {number} leads, at {server.Address}."], printed);
                 await writer.AssertGoesOnAsync();
-                Assert.Equal(before, writer.Server);
+                Assert.Equal(before, client.State.Server);
 
                 await RestartAsync(server);
-                await RestartAsync(ensemble.Servers.First(each => each.Address == writer.Server));
+                await RestartAsync(ensemble.Servers.First(each => each.Address == client.State.Server));
             }
+
+            Assert.False(held.Lost.IsCancellationRequested, "the lock was lost");
         });
 
         async Task RestartAsync(ServerProcess server)

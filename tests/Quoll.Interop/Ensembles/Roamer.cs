@@ -89,7 +89,6 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
         }
         catch (UnknownSessionException)
         {
-            ledger.NoteExpired(_ephemeral);
             Expired++;
             Events += before.Order.Events;
             (_session, _ephemeralIsKnown) = (null, false);
@@ -99,8 +98,10 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
 
     private async Task LoadAsync(CancellationToken stop)
     {
+        // An earlier attempt may have created the znode already.
         if (!_ephemeralIsKnown)
-            await StayAsync();
+            await ledger.CreateAsync(_session!, _ephemeral, _ephemeral, CreateMode.Ephemeral, ErrorCode.NodeExists);
+        _ephemeralIsKnown = true;
         Done(await _session!.SyncAsync());
         var state = (await _session.GetAsync(_counter))!;
         ledger.NoteRead(_counter, state);
@@ -111,24 +112,12 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
             throw new IOException("the connection broke");
     }
 
-    // An earlier attempt may have created the znode already.
-    private async Task StayAsync()
-    {
-        var reply = await _session!.CreateAsync(_ephemeral, _ephemeral, flags: 1);
-        RawSession.ThrowIfGone(reply);
-        Assert.True(reply.Error is 0 or ErrorCode.NodeExists, $"{_ephemeral}: error {reply.Error}");
-        var zxid = reply.Error == 0 ? reply.Zxid : (await _session.GetAsync(_ephemeral))!.CreatedAt;
-        ledger.NoteEphemeral(_ephemeral, _session, zxid);
-        _ephemeralIsKnown = true;
-    }
-
     private void Close(Reply closed)
     {
         Done(closed);
         Events += _session!.Order.Events;
         _session.Dispose();
         _session = null;
-        ledger.NoteExpired(_ephemeral);
     }
 
     private static void Done(Reply reply)

@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Quoll.Client;
+using Quoll.Interop.Ensembles;
 using Quoll.Interop.Packages;
 using Quoll.Interop.Security;
 
@@ -26,8 +27,10 @@ public sealed class ReleaseTests(ImageRoot image)
             Tls = hasTls ? Issue(release, await release.RenderAsync(), authority) : null,
         };
         await release.DeployAsync();
-        await using var writes = new ConfirmedWrites(await ZooKeeperClient.ConnectAsync(options));
-        await writes.AssertKeptAsync(release.Pods.Values);
+        await using var client = await ZooKeeperClient.ConnectAsync(options);
+        await client.CreateAsync("/session", "", Protocol.CreateMode.Ephemeral);
+        using var writes = ClientLoad.Creating(client);
+        await AssertKeptAsync(release, writes);
         await release.RunBackupPodAsync();
 
         var first = release.Pods[0];
@@ -53,7 +56,7 @@ public sealed class ReleaseTests(ImageRoot image)
         async Task DeployAsync(int replicas, params string[] more)
         {
             await release.DeployAsync([$"replicas={replicas}", .. more]);
-            await writes.AssertKeptAsync(release.Pods.Values);
+            await AssertKeptAsync(release, writes);
             await AssertVotersAsync(release, replicas);
         }
     }
@@ -145,5 +148,21 @@ public sealed class ReleaseTests(ImageRoot image)
                 CustomTrustStore = { X509CertificateLoader.LoadCertificateFromFile(authority.Trust) },
             },
         };
+    }
+
+    // Each server must have all confirmed writes, and the client's first session.
+    private static async Task AssertKeptAsync(Release release, ClientLoad writes)
+    {
+        await writes.AssertGoesOnAsync();
+        foreach (var pod in release.Pods.Values)
+        {
+            await writes.History.AssertExplainsNamesAsync(async () =>
+            {
+                var listed = (await pod.ExecAsync("sh", "-c", "quoll sync / && quoll ls /")).Success();
+                var names = listed.Split('[', ']', ',', ' ', '\n');
+                Assert.Contains("session", names);
+                return names.Where(name => name is ['n', >= '0' and <= '9', ..]);
+            });
+        }
     }
 }

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Quoll.Interop.Crash;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
+using Quoll.Simulator.Clients;
 
 namespace Quoll.Interop.Members;
 
@@ -15,6 +17,7 @@ internal sealed class Scribes : IAsyncDisposable
     private readonly ConcurrentQueue<string> _confirmed = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _tasks = [];
+    private LoadHistory _history = new();
     private int _attempts;
     private int _busy;
     private volatile bool _arePaused;
@@ -54,6 +57,7 @@ internal sealed class Scribes : IAsyncDisposable
     /// <summary>Returns the names that were confirmed so far, and no longer expects them on the servers.</summary>
     public List<string> TakeConfirmed()
     {
+        _history = new LoadHistory();
         var names = new List<string>();
         while (_confirmed.TryDequeue(out var name))
             names.Add(name);
@@ -70,7 +74,10 @@ internal sealed class Scribes : IAsyncDisposable
         if (numbers.Length > 1)
             await _site.LeaderLastAsync(numbers);
         foreach (var number in numbers)
-            Assert.Empty(_confirmed.Except(await _site.NamesAsync(number)).Select(name => $"server {number} lacks {name}"));
+        {
+            await _history.AssertExplainsNamesAsync(async () =>
+                (await _site.NamesAsync(number)).Where(name => name.StartsWith("write-", StringComparison.Ordinal)));
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -92,9 +99,11 @@ internal sealed class Scribes : IAsyncDisposable
                     continue;
                 session ??= await RawSession.OpenAsync(at, WaitTimeout);
                 var name = $"write-{Interlocked.Increment(ref _attempts)}";
+                var create = _history.Begin(new Operation(OpCode.Create, $"/{name}") { Value = "" });
                 var reply = await session.CreateAsync($"/{name}", "");
                 RawSession.ThrowIfGone(reply);
                 Assert.Equal(ErrorCode.Ok, reply.Error);
+                _history.End(create);
                 _confirmed.Enqueue(name);
             }
             catch (IOException)
