@@ -6,13 +6,15 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Ensembles;
 
-/// <summary>Relays the connections between servers with a delay or at a limited speed.</summary>
+/// <summary>Relays connections to servers. A test can delay them, limit their speed, or cut them.</summary>
 internal sealed class RelaySet : IAsyncDisposable
 {
     private const int Chunk = 16 * 1024;
     private readonly Dictionary<IPEndPoint, TcpListener> _listeners = [];
     private readonly ConcurrentStack<(IPEndPoint Server, MemoryStream Bytes)> _heard = new();
     private readonly CancellationTokenSource _stop = new();
+    private readonly ConcurrentBag<Socket> _sockets = [];
+    private volatile bool _isCut;
 
     /// <summary>The delay of each byte.</summary>
     public TimeSpan Delay { get; set; }
@@ -32,6 +34,19 @@ internal sealed class RelaySet : IAsyncDisposable
 
         return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
+
+    /// <summary>Returns the address that is relayed to a server's address.</summary>
+    public string To(string server) => $"127.0.0.1:{To(IPEndPoint.Parse(server))}";
+
+    /// <summary>Breaks all connections, and refuses new ones until <see cref="Mend"/>.</summary>
+    public void Cut()
+    {
+        _isCut = true;
+        while (_sockets.TryTake(out var socket))
+            socket.Dispose();
+    }
+
+    public void Mend() => _isCut = false;
 
     /// <summary>The first bytes that were sent to a server on each connection to it, the latest first.</summary>
     public IEnumerable<byte[]> Heard(IPEndPoint server) => _heard.Where(each => each.Server.Equals(server))
@@ -68,6 +83,10 @@ internal sealed class RelaySet : IAsyncDisposable
         using (caller)
         {
             caller.NoDelay = true;
+            _sockets.Add(caller);
+            _sockets.Add(called);
+            if (_isCut)
+                return;
             try
             {
                 await called.ConnectAsync(server, _stop.Token);

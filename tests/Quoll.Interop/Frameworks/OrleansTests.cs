@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Quoll.Interop.Clients;
-using Quoll.Interop.Samples;
+using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Frameworks;
@@ -13,7 +13,8 @@ public sealed class OrleansTests : RunningSamples
     {
         var (first, second) = (LoopbackPorts.Free(), LoopbackPorts.Free());
         var leader = await Ensemble.LeaderAsync();
-        using var wire = new Wire(Ensemble.Servers.First(server => server != leader).Address);
+        await using var wire = new RelaySet();
+        var wired = wire.To(Ensemble.Servers.First(server => server != leader).Address);
         var staying = StartSilo(first, Ensemble.Addresses);
         var killed = StartSilo(second, Ensemble.Addresses);
         await UntilRowsAsync(first, "Active");
@@ -22,7 +23,7 @@ public sealed class OrleansTests : RunningSamples
         leader.Kill();
         killed.Kill();
         await UntilRowsAsync(second, "Dead");
-        var restarted = StartSilo(second, wire.Address);
+        var restarted = StartSilo(second, wired);
         await UntilRowsAsync(second, "Dead", "Active");
 
         // A silo that reaches no ZooKeeper server still serves.

@@ -1,4 +1,5 @@
 using Quoll.Interop.Clients;
+using Quoll.Interop.Ensembles;
 using Quoll.Interop.Recipes;
 
 namespace Quoll.Interop.Samples;
@@ -14,8 +15,8 @@ public sealed class ConfigurationTests(RecipeServers servers) : IDisposable
     public async Task A_change_reaches_every_app_and_invalid_settings_or_unreachable_servers_leave_the_last_good_ones()
     {
         var zookeeper = await servers.ServersAsync();
-        using var wire = new Wire(zookeeper.Split(',', '/')[0]);
-        var wired = $"{wire.Address}{zookeeper[zookeeper.IndexOf('/', StringComparison.Ordinal)..]}";
+        await using var wire = new RelaySet();
+        var wired = wire.To(zookeeper.Split(',', '/')[0]) + zookeeper[zookeeper.IndexOf('/')..];
         await SetAsync(zookeeper, "Greeting", "hello");
         await SetAsync(zookeeper, "Limit", "3");
         using var north = Start(wired, "app", "north", Copy("north"));

@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Interop.Clients;
+using Quoll.Interop.Ensembles;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 
@@ -65,8 +66,8 @@ public sealed class SearchClusterTests(RecipeServers servers) : IDisposable
     {
         var zookeeper = await servers.ServersAsync();
         await CutIntoPartsAsync(zookeeper, 1);
-        using var wire = new Wire(zookeeper.Split(',', '/')[0]);
-        var wired = $"{wire.Address}{zookeeper[zookeeper.IndexOf('/', StringComparison.Ordinal)..]}";
+        await using var wire = new RelaySet();
+        var wired = wire.To(zookeeper.Split(',', '/')[0]) + zookeeper[zookeeper.IndexOf('/')..];
         Start(wired, "index", "index-1");
         var mona = Start(wired, "master", "mona");
         await mona.ExpectAsync("mona is the master");
