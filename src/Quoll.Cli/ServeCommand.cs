@@ -114,10 +114,7 @@ internal static class ServeCommand
 
         UnusualSettings.Log(config, logger);
         KerberosConfiguration.Use(config.Sasl.KerberosFile);
-
-        // TLS takes several times as long as the rest of a request, and any core can do it.
-        var usesAllCores = config.Tls.ForClients && config.Listen.Threads == 0;
-        SocketSettings.UseThreads(usesAllCores ? Environment.ProcessorCount : config.Listen.ThreadCount);
+        SocketSettings.UseThreads(Network.ThreadsFor(config));
         reloader = new Reloader(source, config, hangUp.Take, loggers.CreateLogger(Reloads));
         while (true)
         {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.ComponentModel;
+using System.Runtime.InteropServices;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -23,6 +24,9 @@ public readonly record struct ClientEffect(ClientEffectKind Kind, Client Client,
 {
     /// <summary>If set, the host sends these bytes in place of the range.</summary>
     internal SharedBytes? Shared { get; init; }
+
+    /// <summary>If set, the range consists of events, and the host sends only these.</summary>
+    internal EventSelection? Selection { get; init; }
 }
 
 /// <summary>Replies, events and closes, in the order in which each connection must see them.</summary>
@@ -41,15 +45,24 @@ public sealed class ClientLane
     /// <summary>For the header of a reply, and for the space that a writer asks for ahead.</summary>
     private const int FrameMargin = 512;
 
+    /// <summary>An effect here, and its place in the host's queue.</summary>
+    private const int EffectSize = 96;
+
+    /// <summary>Skipping more bytes of other clients' events would take more memory than another effect.</summary>
+    private const int MaxSkipped = 16 * 1024;
+
     private readonly HashSet<SharedBytes> _unheld = [];   // shared in this step, and unknown to the host
     private long _unheldLength;
     private int _frame;
     private LaneBuffer? _long;   // has the current frame, if that is long
     private long _shared;
+    private long _eventBytes;   // counted for each receiver
     private long _encoded;
+    private (int Start, int End) _events;   // the last frames that all are events
 
     /// <summary>True if the host has enough to send, or the step is long enough: all that can wait must wait.</summary>
-    public bool IsFull => Bytes.Length + _encoded >= Math.Min(FullAt, Budget.Limit / 32) || Work.IsAtLimit;
+    public bool IsFull =>
+        Bytes.Length + _encoded + (Effects.Count * EffectSize) >= Math.Min(FullAt, Budget.Limit / 32) || Work.IsAtLimit;
 
     internal StepWork Work { get; } = new();
 
@@ -59,9 +72,12 @@ public sealed class ClientLane
     /// <summary>The bytes that wait for clients, if the host can send nothing of this step.</summary>
     internal long BudgetUsed => Budget.Held + Bytes.Length + _unheldLength;
 
+    /// <summary>True if the lane's bytes are mostly events that go to several clients.</summary>
+    internal bool IsFannedOut => _eventBytes > 2L * Bytes.Length;
+
     internal ReplyBudget Budget { get; set; } = new(new MemoryLimits().Replies);
 
-    /// <summary>The host knows <see cref="ClientEffect.Shared"/>. For other hosts, the lane copies.</summary>
+    /// <summary>The host knows the internal members of <see cref="ClientEffect"/>.</summary>
     internal bool SharesBytes { get; set; }
 
     public List<ClientEffect> Effects { get; } = [];
@@ -76,7 +92,7 @@ public sealed class ClientLane
     public void Close(Client client)
     {
         if (Withheld?.TryDeferClose(client) != true)
-            Effects.Add(new ClientEffect(ClientEffectKind.Close, client, 0, 0));
+            Add(new ClientEffect(ClientEffectKind.Close, client, 0, 0));
     }
 
     /// <summary>Keeps all further frames back, with the closes behind them.</summary>
@@ -97,7 +113,7 @@ public sealed class ClientLane
         foreach (var (client, frames) in withheld.All)
         {
             Invariant.Holds(!frames.HasOverflowed);
-            Effects.Add(new ClientEffect(ClientEffectKind.Send, client, Bytes.Length, frames.Bytes.WrittenCount));
+            Add(new ClientEffect(ClientEffectKind.Send, client, Bytes.Length, frames.Bytes.WrittenCount));
             Bytes.Write(frames.Bytes.WrittenSpan);
             if (frames.Closes)
                 Close(client);
@@ -118,7 +134,8 @@ public sealed class ClientLane
         Bytes.Clear();
         _unheld.Clear();
         Work.Reset();
-        _shared = _encoded = _unheldLength = 0;
+        _shared = _encoded = _unheldLength = _eventBytes = 0;
+        _events = default;
     }
 
     /// <summary>True if another reply with these bytes takes no more memory.</summary>
@@ -190,6 +207,18 @@ public sealed class ClientLane
         Add(client, offset, Bytes.Length - offset);
     }
 
+    /// <summary>The same for an event that may go to many clients. It joins the client's previous events.</summary>
+    internal void SendEvent(Client client, int offset)
+    {
+        if (_events.End != Bytes.Length)
+            _events = (_events.End == offset ? _events.Start : offset, Bytes.Length);
+        _eventBytes += Bytes.Length - offset;
+        if (TryJoinEvents(client, offset))
+            Count(client, Bytes.Length - offset);
+        else
+            Send(client, offset);
+    }
+
     internal void Reply(Client client, int xid, long zxid, ErrorCode error)
     {
         var writer = BeginReply(xid, zxid, error);
@@ -218,14 +247,46 @@ public sealed class ClientLane
         Stats.OnSent(length - sizeof(int));
     }
 
+    private bool EndsWithRange(Client client) => client.LastEffect < Effects.Count
+        && LastOf(client).Client == client && LastOf(client).Length > 0;
+
+    private ref ClientEffect LastOf(Client client) => ref CollectionsMarshal.AsSpan(Effects)[client.LastEffect];
+
+    private bool TryJoinEvents(Client client, int offset)
+    {
+        if (Withheld is not null || !SharesBytes || !EndsWithRange(client))
+            return false;
+        ref var last = ref LastOf(client);
+        var (gap, selection) = (offset - last.Offset - last.Length, last.Selection);
+        if (last.Offset < _events.Start || gap > MaxSkipped)
+            return false;
+        if (gap > 0)
+            (selection ??= new EventSelection()).Skip(last.Length, last.Length + gap);
+        last = last with { Length = Bytes.Length - last.Offset, Selection = selection };
+        return true;
+    }
+
+    private bool TryExtend(Client client, int offset, int length)
+    {
+        ref var last = ref LastOf(client);
+        if (last.Selection is not null || last.Offset + last.Length != offset)
+            return false;
+        last = last with { Length = last.Length + length };
+        return true;
+    }
+
+    private void Add(in ClientEffect effect)
+    {
+        effect.Client.LastEffect = Effects.Count;
+        Effects.Add(effect);
+    }
+
     private void Add(Client client, int offset, int length)
     {
         if (Withheld is not null)
             Withheld.Add(client, Bytes.Written.Slice(offset, length));
-        else if (Effects is [.., { Length: > 0 } last] && last.Client == client && last.Offset + last.Length == offset)
-            Effects[^1] = last with { Length = last.Length + length };
-        else
-            Effects.Add(new ClientEffect(ClientEffectKind.Send, client, offset, length));
+        else if (!EndsWithRange(client) || !TryExtend(client, offset, length))
+            Add(new ClientEffect(ClientEffectKind.Send, client, offset, length));
     }
 
     private void Add(Client client, SharedBytes bytes)
@@ -239,7 +300,7 @@ public sealed class ClientLane
             _shared += bytes.Length;
             if (bytes.Holders == 0 && _unheld.Add(bytes))
                 _unheldLength += bytes.Length;
-            Effects.Add(new ClientEffect(ClientEffectKind.Send, client, 0, 0) { Shared = bytes });
+            Add(new ClientEffect(ClientEffectKind.Send, client, 0, 0) { Shared = bytes });
         }
         else
         {

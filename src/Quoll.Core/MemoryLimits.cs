@@ -32,6 +32,9 @@ internal sealed record MemoryLimits
     /// <summary>Changes under way. The server has several copies of each.</summary>
     public long Requests => Math.Min(Replies / 8, 64 * Megabyte);
 
+    /// <summary>Requests that have left their sockets, and that the peer has not taken.</summary>
+    public long Received => Math.Min(Replies / 4, 256 * Megabyte);
+
     /// <summary>A list of children is less than half of the tree's size, so that even a full queue fits.</summary>
     /// <param name="heap">The memory that the heap may take.</param>
     /// <param name="treeSize">The operator's limit for the tree; 0 if there is none.</param>

@@ -17,6 +17,9 @@ internal sealed class ReplyBudget(long limit)
 
     public long Limit => limit;
 
+    /// <summary>The rest is reserved for clients that read promptly.</summary>
+    public long LimitOfSlowReaders => limit - (limit / 4);
+
     /// <summary>Answers that cannot wait, and events, may take the server this far beyond the limit.</summary>
     public long HardLimit => limit + (limit / 2);
 
@@ -24,7 +27,7 @@ internal sealed class ReplyBudget(long limit)
     public long Held { get; set; }
 
     /// <summary>The size of the largest answer that fits beside those of the current step.</summary>
-    public long RoomBeside(ClientLane lane)
+    public long RoomBeside(ClientLane lane, long reserved = 0)
     {
         // During an election, answers would only fill the buffers, and the connections would be closed.
         if (lane.Withheld is not null)
@@ -32,6 +35,6 @@ internal sealed class ReplyBudget(long limit)
 
         // On a busy server, something always waits. The largest answers must get their turn all the same.
         var used = lane.BudgetUsed;
-        return used <= limit / 8 ? limit : limit - used;
+        return used <= limit / 8 ? limit : limit - reserved - used;
     }
 }

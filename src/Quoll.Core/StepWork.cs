@@ -11,6 +11,8 @@ internal sealed class StepWork
     /// <summary>The length of a short path in a request.</summary>
     private const int BytesOfVisit = 16;
 
+    private const int EventsOfVisit = 8;
+
     public long Visits { get; private set; }
 
     public bool IsAtLimit => Visits >= Limit;
@@ -19,6 +21,9 @@ internal sealed class StepWork
 
     /// <summary>Counts paths that were looked up or built, by their total length.</summary>
     public void AddPaths(long bytes) => Visits += bytes / BytesOfVisit;
+
+    /// <summary>Counts the receivers of an event.</summary>
+    public void AddEvents(int receivers) => Visits += receivers / EventsOfVisit;
 
     public void Reset() => Visits = 0;
 }

@@ -84,6 +84,10 @@ internal static partial class ServerLogMessages
     [LoggerMessage(17, LogLevel.Warning, "closed the connection of {Address}, session 0x{Session:x}: the client does not read its answers")]
     public static partial void ClientTooSlow(this ILogger logger, long session, string address);
 
+    [LoggerMessage(670, LogLevel.Warning, "closed the connection of {Address}, session 0x{Session:x}: the client has "
+        + "stopped sending in the middle of a large request, and other requests wait for its memory")]
+    public static partial void RequestUnfinished(this ILogger logger, long session, string address);
+
     [LoggerMessage(461, LogLevel.Warning, "{State}. At the limit, a leader refuses changes that grow the tree")]
     public static partial void TreeIsLarge(this ILogger logger, string state);
 

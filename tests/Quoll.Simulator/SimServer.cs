@@ -289,7 +289,7 @@ internal sealed class SimServer
         var basic = Options.ElectionAlg == ElectionAlgorithm.Basic;
         var options = basic ? Options with { Seed = (ulong)_simulation.Random.NextInt64() } : Options;
         Peer = new QuorumPeer(options, state, Clock, WallClock);
-        Clients = new ClientScheduler(Peer, new SchedulerOptions { MaxWaitingWhenRead = 1_000 });
+        Clients = new ClientScheduler(Peer, new() { MaxWaitingWhenRead = 1_000, MaxReceived = options.Memory.Received });
         _readers = new SimReaders(_simulation, this, Peer);
 
         // The directory may come from an Apache server. These write a snapshot of all that they have as they start, committed or not.

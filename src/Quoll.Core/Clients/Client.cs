@@ -97,6 +97,15 @@ public sealed class Client
     /// <summary>Set by the host while the client does not accept data: its waiting reads are not answered.</summary>
     internal bool IsFull { get; set; }
 
+    /// <summary>Set by the host: replies wait for the client, or have recently waited for long.</summary>
+    internal Instant BehindUntil { get; set; }
+
+    /// <summary>Set by the host: the length of the request that waits to be admitted.</summary>
+    internal int NextLength { get; set; }
+
+    /// <summary>The index of the last effect in a <see cref="ClientLane"/>, unless that was cleared since.</summary>
+    internal int LastEffect { get; set; }
+
 #pragma warning disable CA1051, SA1401 // The watch tables keep the heads of their chains here, by reference.
     internal int FirstDataWatch;
     internal int FirstChildWatch;

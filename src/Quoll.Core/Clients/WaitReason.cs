@@ -17,7 +17,7 @@ internal enum WaitReason
     /// <summary>The server stops, hands over, or sheds this connection.</summary>
     Draining,
 
-    /// <summary>The memory for replies is used up.</summary>
+    /// <summary>The memory for replies, or for large requests, is used up.</summary>
     Budget,
 
     RateLimit,

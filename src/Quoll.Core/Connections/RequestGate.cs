@@ -26,11 +26,18 @@ internal sealed class RequestGate(
     PeerOptions options, ClientContext context, RequestPipeline pipeline, RequestThrottle throttle,
     Authentication authentication)
 {
+    /// <summary>A session may always have one request of this length, so that pings and small writes go on.</summary>
+    private const int SmallRequest = 2048;
+
+    /// <summary>Further requests behind a waiting read would use up the room for those of other sessions.</summary>
+    private const int MaxBehindWaitingRead = 32;
+
     private readonly ServingState _state = context.State;
 
     public bool IsOverLimit => !_state.AuditHasCapacity
-        || pipeline.ChangesUnderWay + throttle.Count > options.OutstandingLimit
-        || pipeline.OutstandingBytes + throttle.Bytes > options.OutstandingBytesLimit;
+        || pipeline.ChangesUnderWay + throttle.Count > options.OutstandingLimit || HasTooManyBytes;
+
+    private bool HasTooManyBytes => pipeline.OutstandingBytes + throttle.Bytes > options.OutstandingBytesLimit;
 
     /// <summary>Why the request must stay in its socket, where TCP slows the client down.</summary>
     public WaitReason Admit(Client client, Instant now) => _state.Mode switch
@@ -53,6 +60,9 @@ internal sealed class RequestGate(
         ClientState.Open when client.Tickets == TicketState.Checking => WaitReason.Login,
         ClientState.Open when !_state.AuditHasCapacity => WaitReason.Audit,
         ClientState.Open when client.Outstanding > 0 && IsOverLimit => WaitReason.Busy,
+        ClientState.Open when client.NextLength > SmallRequest && HasTooManyBytes => WaitReason.Busy,
+        ClientState.Open when client.Session?.Requests is { AwaitsBudget: true, Outstanding: > MaxBehindWaitingRead } =>
+            WaitReason.Budget,
         _ => WaitReason.None,
     };
 

@@ -76,7 +76,7 @@ internal sealed class SessionExpiry(ClientService service, Database database, Cl
     /// <summary>Before a report to the leader: clients that the limits keep unread count as active.</summary>
     public void RenewUnread()
     {
-        if (!service.Gate.IsOverLimit)
+        if (!service.Gate.IsOverLimit && !service.Pipeline.Admission.IsAwaited)
             return;
         foreach (var client in context.Clients.All)
         {

@@ -6,11 +6,18 @@ namespace Quoll.Core.Requests;
 
 /// <summary>
 /// Admits reads whose answers fit the <see cref="ReplyBudget"/>. Sessions with other reads wait in one queue, so that
-/// smaller answers cannot take the room for ever.
+/// smaller answers cannot take the room for ever. Clients that read promptly go first, since they keep no memory.
 /// </summary>
-internal sealed class ReadAdmission(Database database, AnswerSizes sizes, ClientLane lane)
+internal sealed class ReadAdmission(Database database, AnswerSizes sizes, ClientLane lane, PeerClock clock)
 {
-    private readonly Queue<SessionRequests> _queue = new();
+    /// <summary>A slow reader lets the prompt ones pass that arrive within this time (ms) after it.</summary>
+    private const int Handicap = 10_000;
+
+    /// <summary>A prompt reader passes the queue if there is room for so many answers like its own.</summary>
+    private const int AnswersInRoom = 4;
+
+    private readonly PriorityQueue<SessionRequests, (long Time, long Number)> _queue = new();
+    private long _queued;
     private SessionRequests? _called;
 
     /// <summary>The sessions that wait.</summary>
@@ -23,17 +30,18 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
     {
         var isCalled = _called == requests;
         _called = null;
-        if (isCalled ? Fits(read, lane.Budget.RoomBeside(lane)) : Admits(read, lane))
+        if (isCalled ? Fits(read, RoomFor(read.Client, lane)) : Admits(read, lane))
             return true;
         if (!requests.AwaitsBudget)
-            _queue.Enqueue(requests);
+            _queue.Enqueue(requests, (clock.Real.Milliseconds + (IsSlow(read.Client) ? Handicap : 0), _queued++));
         requests.AwaitsBudget = true;
         return false;
     }
 
-    /// <summary>True if the answer fits beside those in a lane, and passes no other. Changes nothing.</summary>
+    /// <summary>True if the answer fits beside those in a lane, and need not queue. Changes nothing.</summary>
     public bool Admits(in ClientRequest read, ClientLane beside) =>
-        IsAwaited ? IsWithin(read, 0) : Fits(read, lane.Budget.RoomBeside(beside));
+        (!IsAwaited && Fits(read, RoomFor(read.Client, beside)))
+        || IsWithin(read, IsSlow(read.Client) ? 0 : lane.Budget.RoomBeside(beside) / AnswersInRoom);
 
     /// <summary>True if the server can answer a read that cannot wait.</summary>
     public bool AdmitsUrgent(in ClientRequest read) => Fits(read, lane.Budget.HardLimit - lane.BudgetUsed);
@@ -42,7 +50,7 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
     public SessionRequests? CallNext()
     {
         _called = null;
-        if (!_queue.TryPeek(out var first) || lane.IsFull)
+        if (!_queue.TryPeek(out var first, out _) || lane.IsFull)
             return null;
         if (first.TryPeek(out var read) && !FitsNow(read))
             return null;
@@ -50,10 +58,16 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
         return _called = _queue.Dequeue();
     }
 
+    private bool IsSlow(Client client) => client.BehindUntil > clock.Real;
+
+    // Many new readers may all turn out to be slow, so even prompt ones leave some room for smaller answers.
+    private long RoomFor(Client client, ClientLane beside) => lane.Budget.RoomBeside(
+        beside, reserved: IsSlow(client) ? lane.Budget.Limit - lane.Budget.LimitOfSlowReaders : lane.Budget.Limit / 64);
+
     // Measuring a long multi in each step would slow the server down.
     private bool FitsNow(in WaitingRequest read)
     {
-        var room = lane.Budget.RoomBeside(lane);
+        var room = RoomFor(read.Client, lane);
         var fitsAsEstimated = room >= Math.Min(read.AnswerBytes, lane.Budget.MaxAnswer);
         return fitsAsEstimated ? Fits(read.ToRequest(), room) : IsShared(read.ToRequest());
     }

@@ -44,7 +44,7 @@ internal sealed class RequestPipeline
         Applier = new TxnApplier(database);
         Awaited = new AwaitedChanges(database);
         _reads = new Reads(database, watches.Access, watches, outbox.Clients);
-        Admission = new ReadAdmission(database, _reads.Sizes, outbox.Clients);
+        Admission = new ReadAdmission(database, _reads.Sizes, outbox.Clients, state.Clock);
         _replies = new Replies(outbox.Clients);
         _refusals = new Refusals(database, watches.Access, state);
         _answers = new LocalAnswers(database, _reads, _refusals, _audit, outbox.Clients, events);

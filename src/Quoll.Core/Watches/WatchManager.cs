@@ -103,11 +103,12 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
             // All clients receive the same bytes.
             if (frame < 0)
                 frame = WriteEvent(type, path, zxid);
-            _lane.Send(client, frame);
+            _lane.SendEvent(client, frame);
         }
 
         if (sent > 0)
             Fired[(int)type].Add(sent);
+        _lane.Work.AddEvents(_fired.Count);
         _fired.Clear();
     }
 

@@ -36,11 +36,14 @@ internal enum Awaiting
     Reader,
 
     EndOfPause,
+
+    /// <summary>The request stays in its socket: see <see cref="LargeRequests"/>.</summary>
+    Room,
 }
 
 /// <summary>
 /// A client's connection, without its transport: the requests that the peer has not taken, and the replies that the
-/// client has not. A transport appends to <see cref="Requests"/>, reports that, and waits for
+/// client has not. A transport appends to <see cref="Arrived"/>, reports that, and waits for
 /// <see cref="ResumeReceiving"/>. All other members belong to the thread that has the turn.
 /// </summary>
 internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
@@ -51,6 +54,10 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     /// <summary>If more bytes of replies and events wait for the client, the server closes the connection.</summary>
     private const int MaxWaiting = 16 * 1024 * 1024;
 
+    private const int MaxWindow = 64 * 1024;
+
+    private int _tightWindow = RequestMemory.Small;
+
     /// <summary>The peer's record of this client, from <see cref="ChannelEvent.Opened"/> on.</summary>
     public Client? Client { get; set; }
 
@@ -58,7 +65,21 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
 
     public Awaiting Awaits { get; set; }
 
-    public FrameBuffer Requests { get; } = new();
+    /// <summary>True from <see cref="ResumeReceiving"/> until the transport's next report.</summary>
+    public bool IsReceiving { get; private set; } = true;
+
+    /// <summary>The bytes of one receive. They belong to the transport until it reports them.</summary>
+    public FrameBuffer Arrived { get; } = new(scheduler.Received);
+
+    public FrameBuffer Requests { get; } = new(scheduler.Received);
+
+    /// <summary>The most bytes that the transport may receive now.</summary>
+    public int Window => scheduler.Received.Spare > 0 ? MaxWindow : _tightWindow;
+
+    public Instant ReceivedAt { get; set; }
+
+    /// <summary>The time since which replies wait for the client without a break.</summary>
+    public Instant? BehindSince { get; set; }
 
     public ReplySender Replies => field ??= new ReplySender(this, scheduler.Memory);
 
@@ -72,17 +93,36 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     public long TouchedIn { get; set; }
 
     /// <summary>The client reads replies more slowly than the server produces them.</summary>
-    public bool IsFull => Replies.Waiting > (scheduler.Memory.IsOverBudget ? 0 : scheduler.Options.MaxWaitingWhenRead);
+    public bool IsFull => Replies.Waiting > (scheduler.Memory.IsTight ? 0 : scheduler.Options.MaxWaitingWhenRead);
 
     public bool IsClosing => State is ChannelState.Closing or ChannelState.Lingering;
 
     public bool IsClosed => State >= ChannelState.Closed;
 
-    /// <summary>Adds the bytes of an effect to those that the turn's thread sends afterwards.</summary>
-    public void Send(in ClientEffect effect, ReadOnlyMemory<byte> lane)
+    /// <summary>The transport has reported bytes.</summary>
+    public void TakeArrived()
     {
-        var part = new ReplyPart(effect.Shared?.Memory ?? lane.Slice(effect.Offset, effect.Length), effect.Shared);
-        if (!IsClosed && (Replies.Copied > MaxWaiting || !Replies.TryAdd(part)))
+        Requests.TakeAll(Arrived);
+        IsReceiving = false;
+    }
+
+    /// <summary>Lets the transport receive again. The rest of a large frame has its room by now.</summary>
+    public void Receive()
+    {
+        if (IsReceiving)
+            return;
+        var small = RequestMemory.Small - Requests.Bytes.Length;
+        var needed = small > 0 ? small : (int)Math.Clamp(Requests.Missing, 0, MaxWindow);
+        (_tightWindow, IsReceiving) = (needed > 0 ? needed : RequestMemory.Small, true);
+        ResumeReceiving();
+    }
+
+    /// <summary>Adds the bytes of an effect to those that the turn's thread sends afterwards.</summary>
+    public void Send(in ClientEffect effect, ReadOnlyMemory<byte> lane, ReplyBatch batch)
+    {
+        var bytes = effect.Shared?.Memory ?? lane.Slice(effect.Offset, effect.Length);
+        var part = new ReplyPart(bytes, effect.Shared, effect.Selection);
+        if (!IsClosed && (Replies.Copied > MaxWaiting || !Replies.TryAdd(part, batch)))
             AbortAsTooSlow();
     }
 
@@ -126,7 +166,7 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     /// <summary>A host with several threads overrides this, and passes the event on in a turn.</summary>
     public virtual void Report(ChannelEvent what) => scheduler.Take(this, what);
 
-    public abstract WriteResult Write(ReplyQueue replies);
+    public abstract WriteResult Write(ReplyQueue replies, int share);
 
     public abstract void AwaitRoom();
 
@@ -136,7 +176,7 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     /// <summary>The peer takes this frame.</summary>
     public abstract void OnRequest(ReadOnlySpan<byte> frame);
 
-    /// <summary>The peer has taken all whole frames.</summary>
+    /// <summary>The transport may receive up to <see cref="Window"/> bytes, once.</summary>
     public abstract void ResumeReceiving();
 
     /// <summary>A request waits for the rate limit.</summary>

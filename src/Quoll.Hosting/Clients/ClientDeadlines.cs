@@ -2,11 +2,16 @@ using Quoll.Core;
 
 namespace Quoll.Hosting.Clients;
 
-/// <summary>Closes the connections of clients that take too long to log in, or to read their replies.</summary>
-internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, SchedulerOptions options)
+/// <summary>Closes the connections of clients that take too long to log in, to send or to read.</summary>
+internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, LargeRequests large, SchedulerOptions options)
 {
-    /// <summary>While reads wait for room in the budget, a client must take some bytes in this time (ms).</summary>
+    /// <summary>While others wait for the memory that a client holds, it must make progress in this time (ms).</summary>
     private const int Patience = 2_000;
+
+    /// <summary>A client whose replies have waited so long (ms) is a slow reader, and stays one for a time.</summary>
+    private const int SlowAfter = 500;
+
+    private const int SlowFor = 10_000;
 
     private readonly HashSet<ClientChannel> _watched = [];
 
@@ -25,11 +30,35 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Sched
         if (isStalled && channel.StalledSince is null)
             _watched.Add(channel);
         channel.StalledSince = isStalled ? channel.StalledSince ?? now : null;
+        if (channel.Replies.Waiting > 0)
+        {
+            channel.BehindSince ??= now;
+            if (isStalled)
+                channel.Client!.BehindUntil = new Instant(long.MaxValue);
+        }
+        else if (channel.BehindSince is { } since)
+        {
+            (channel.BehindSince, channel.Client!.BehindUntil) = (null, now - since > SlowAfter ? now + SlowFor : now);
+        }
     }
 
     /// <summary>The host calls this a few times in each second.</summary>
     public void CloseOverdue(Instant now)
     {
+        large.RenewWaiting();
+        foreach (var holder in large.InTheWay)
+        {
+            if (holder.Awaits == Awaiting.Reader && now - holder.StalledSince > Patience)
+            {
+                holder.AbortAsTooSlow();
+            }
+            else if (holder is { Awaits: Awaiting.Bytes, IsClosed: false } && now - holder.ReceivedAt > Patience)
+            {
+                options.OnUnfinished(holder);
+                holder.Abort();
+            }
+        }
+
         _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });
         foreach (var channel in _watched.ToArray())
         {

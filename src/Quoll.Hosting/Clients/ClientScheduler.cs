@@ -10,6 +10,10 @@ namespace Quoll.Hosting.Clients;
 /// </summary>
 internal sealed class ClientScheduler
 {
+    /// <summary>The most bytes of requests that are read from a client while it is behind with its replies.</summary>
+    private const int MaxAhead = 4 * 1024 * 1024;
+
+    private readonly LargeRequests _large;
     private readonly QuorumPeer _peer;
     private readonly ClientLane _lane;
     private readonly Queue<ClientChannel> _refused = [];   // by the peer, in an earlier turn
@@ -26,12 +30,16 @@ internal sealed class ClientScheduler
         (_peer, _lane, Options) = (peer, peer.Outbox.Clients, options);
         _lane.SharesBytes = true;
         Memory = new ReplyMemory(_lane.Budget);
-        Deadlines = new ClientDeadlines(peer, Memory, options);
+        Received = new RequestMemory(options.MaxReceived);
+        _large = new LargeRequests(peer, Received);
+        Deadlines = new ClientDeadlines(peer, Memory, _large, options);
     }
 
     public SchedulerOptions Options { get; }
 
     public ReplyMemory Memory { get; }
+
+    public RequestMemory Received { get; }
 
     public ClientDeadlines Deadlines { get; }
 
@@ -69,13 +77,17 @@ internal sealed class ClientScheduler
                 return;
             case ChannelEvent.Received:
                 _peer.OnClientMoved(channel.Client!);
-                Enqueue(channel);
+                channel.TakeArrived();
+                channel.ReceivedAt = _now;
+                if (channel.Awaits is Awaiting.Bytes or Awaiting.Reader)
+                    Enqueue(channel);
                 return;
             case ChannelEvent.Closed:
                 Deadlines.OnClosed(channel);
                 _peer.OnClosed(channel.Client!);
-                channel.Requests.Clear();
+                Discard(channel);
                 channel.Enter(ChannelState.Ended);
+                Wake(channel);
                 return;
             case var _ when channel.IsClosed:
                 channel.Enter(ChannelState.Closed);   // drops the replies, now that no thread sends them
@@ -99,7 +111,8 @@ internal sealed class ClientScheduler
     /// <summary>The reason for which a connection's requests were set aside may have ended.</summary>
     public void Wake(ClientChannel channel)
     {
-        if (channel.Awaits is not (Awaiting.Bytes or Awaiting.Turn))
+        if (channel is { Awaits: Awaiting.Reader or Awaiting.EndOfPause }
+            or { Awaits: Awaiting.Room, State: not ChannelState.Open })
             Enqueue(channel);
     }
 
@@ -116,6 +129,8 @@ internal sealed class ClientScheduler
             Feed(_refused.Dequeue());
         for (; ready > 0; ready--)
             Feed(_ready.Dequeue());
+        while (_large.CallNext(_now) is { } called)
+            Enqueue(called);
     }
 
     /// <summary>Moves the replies to a batch, and clears the outbox. The host has taken its other lanes.</summary>
@@ -128,7 +143,7 @@ internal sealed class ClientScheduler
         {
             var channel = (ClientChannel)effect.Client.Host!;
             if (effect.Kind == ClientEffectKind.Send)
-                channel.Send(effect, bytes);
+                channel.Send(effect, bytes, replies);
             else
                 Close(channel);
             Touch(channel);
@@ -152,23 +167,24 @@ internal sealed class ClientScheduler
     /// </summary>
     public bool TryRead(ClientChannel channel, SharedReads reads, ReplyBatch replies, Instant now)
     {
-        var requests = channel.Requests;
-        if (channel.State != ChannelState.Open || channel.IsFull)
+        var requests = channel.Arrived;
+        if (channel is not { State: ChannelState.Open, IsFull: false, Requests.Bytes.IsEmpty: true } || Memory.IsTight)
             return false;
         for (; requests.HasFrame && _peer.TryRead(reads, channel.Client!, requests.Frame, now); requests.RemoveFrame())
             channel.OnRequest(requests.Frame);
         var bytes = replies.Take(reads.Lane);
         foreach (var effect in reads.Lane.Effects)
-            channel.Send(effect, bytes);
+            channel.Send(effect, bytes, replies);
         channel.Complete(replies);
         reads.Lane.Clear();
-        return !requests.HasFrame && requests.Announced <= Options.MaxFrame;
+        return requests.Bytes.IsEmpty;
     }
 
     private void Feed(ClientChannel channel)
     {
         // Replies of this step count as waiting, too, but reach the connection only at the end of the step.
-        var (requests, max) = (channel.Requests, _lane.Size + Options.MaxWaitingWhenRead);
+        var share = Memory.IsTight ? _lane.Budget.SmallAnswer : Options.MaxWaitingWhenRead;
+        var (requests, max) = (channel.Requests, _lane.Size + share);
         for (var frames = 0; HasRequest(channel); frames++)
         {
             if (frames == ClientChannel.FramesAtOnce || (frames > 0 && _lane.IsFull) || _lane.Size > max)
@@ -183,12 +199,28 @@ internal sealed class ClientScheduler
             if (!channel.IsClosed)
                 _peer.OnFrame(channel.Client!, requests.Frame);
             requests.RemoveFrame();
+            _large.Release(channel);
         }
 
         if (channel.State != ChannelState.Open)
-            requests.Clear();
-        channel.Awaits = Awaiting.Bytes;
-        channel.ResumeReceiving();
+            Discard(channel);
+        requests.Trim();
+        channel.Awaits = _large.TryContinue(channel, _now) ? Awaiting.Bytes : Awaiting.Room;
+        if (channel.Awaits == Awaiting.Bytes)
+            channel.Receive();
+    }
+
+    private void Discard(ClientChannel channel)
+    {
+        channel.Requests.Clear();
+        _large.Release(channel);
+    }
+
+    // The kernel shows a very slow reader's progress only every minute or so, but its pings show that it lives.
+    private void ReadAhead(ClientChannel channel)
+    {
+        if (channel.Requests.Bytes.Length < Math.Clamp(Received.Spare / 4, RequestMemory.Small, MaxAhead))
+            channel.Receive();
     }
 
     private bool HasRequest(ClientChannel channel)
@@ -209,9 +241,11 @@ internal sealed class ClientScheduler
         if (channel.IsFull)
         {
             (channel.Awaits, client.IsFull) = (Awaiting.Reader, true);
+            ReadAhead(channel);
             return false;
         }
 
+        client.NextLength = channel.Requests.Frame.Length;
         var reason = _peer.Admit(client);
         if (reason == WaitReason.RateLimit)
         {
@@ -222,6 +256,10 @@ internal sealed class ClientScheduler
         else if (reason != WaitReason.None)
         {
             _refused.Enqueue(channel);
+        }
+        else
+        {
+            client.NextLength = 0;
         }
 
         return reason == WaitReason.None;

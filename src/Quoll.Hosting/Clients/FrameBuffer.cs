@@ -3,19 +3,32 @@ using System.Buffers.Binary;
 
 namespace Quoll.Hosting.Clients;
 
-/// <summary>Joins received bytes into frames, each of which begins with its length. Takes no memory when empty.</summary>
-internal sealed class FrameBuffer
+/// <summary>Joins received bytes into frames, each of which begins with its length. Empty, it has no array.</summary>
+internal sealed class FrameBuffer(RequestMemory? memory = null)
 {
     private byte[] _bytes = [];
     private int _start;
     private int _end;
+    private long _reserved;
 
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(_start.._end);
 
     /// <summary>The length that the first frame announces; 0 until that has arrived.</summary>
     public uint Announced => _end - _start < sizeof(int) ? 0 : BinaryPrimitives.ReadUInt32BigEndian(Bytes);
 
-    public bool HasFrame => _end - _start - sizeof(int) >= Announced;
+    /// <summary>The bytes that the first frame still lacks.</summary>
+    public long Missing => sizeof(int) + (long)Announced - (_end - _start);
+
+    public bool HasFrame => Missing <= 0;
+
+    /// <summary>The memory that counts for this buffer.</summary>
+    public long Size => Math.Max(_bytes.Length, _reserved);
+
+    /// <summary>The size of the array that the whole first frame needs.</summary>
+    public long Needed => (long)System.Numerics.BitOperations.RoundUpToPowerOf2(sizeof(int) + (ulong)Announced);
+
+    /// <summary>Counts the whole first frame, until it is removed.</summary>
+    public void Reserve() => Resize(_bytes, Needed);
 
     /// <summary>The first frame, without its length.</summary>
     public ReadOnlySpan<byte> Frame => Bytes.Slice(sizeof(int), (int)Announced);
@@ -29,6 +42,20 @@ internal sealed class FrameBuffer
         _end += bytes.Length;
     }
 
+    /// <summary>Moves all bytes of another buffer here. Both must count in the same memory.</summary>
+    public void TakeAll(FrameBuffer other)
+    {
+        if (Bytes.IsEmpty)
+        {
+            (_bytes, _start, _end) = (other._bytes, other._start, other._end);
+            (other._bytes, other._start, other._end) = ([], 0, 0);
+            return;
+        }
+
+        Append(other.Bytes);
+        other.Clear();
+    }
+
     public void RemoveFrame() => Remove(sizeof(int) + (int)Announced);
 
     public void Clear() => Remove(Bytes.Length);
@@ -36,8 +63,17 @@ internal sealed class FrameBuffer
     public void Remove(int count)
     {
         _start += count;
+        if (_reserved > 0)
+            Resize(_bytes, reserved: 0);
         if (_start == _end)
             MoveTo([]);
+    }
+
+    /// <summary>Gives up an array that is mostly empty.</summary>
+    public void Trim()
+    {
+        if (_bytes.Length > Math.Max(4L * Bytes.Length, RequestMemory.Small))
+            MoveTo(ArrayPool<byte>.Shared.Rent(Bytes.Length));
     }
 
     private void MoveTo(byte[] next)
@@ -45,6 +81,14 @@ internal sealed class FrameBuffer
         Bytes.CopyTo(next);
         if (_bytes.Length > 0)
             ArrayPool<byte>.Shared.Return(_bytes);
-        (_bytes, _start, _end) = (next, 0, _end - _start);
+        (_start, _end) = (0, _end - _start);
+        Resize(next, _reserved);
+    }
+
+    private void Resize(byte[] bytes, long reserved)
+    {
+        var before = Size;
+        (_bytes, _reserved) = (bytes, reserved);
+        memory?.OnResized(before, Size);
     }
 }

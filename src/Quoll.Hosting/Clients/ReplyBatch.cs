@@ -7,11 +7,23 @@ namespace Quoll.Hosting.Clients;
 /// </summary>
 internal sealed class ReplyBatch
 {
+    private const int MinShare = 1024;
+    private const int MaxShare = 1024 * 1024;
+
     // Several threads may send at a time, but rarely more than two.
     private static readonly ReplyBatch?[] Idle = new ReplyBatch?[4];
 
     private readonly List<ReplySender> _senders = [];
     private LaneBuffer _bytes = new();
+    private bool _isFannedOut;
+    private long _copied;
+    private SharedBytes? _sharedCopy;
+
+    /// <summary>
+    /// The bytes that each connection may send now. The sending thread may be the one that hears from the leader, so it
+    /// must not send millions of events in one go.
+    /// </summary>
+    public int Share => _isFannedOut ? Math.Max(MaxShare / _senders.Count, MinShare) : MaxShare;
 
     /// <summary>Returns an empty batch.</summary>
     public static ReplyBatch Begin()
@@ -28,6 +40,7 @@ internal sealed class ReplyBatch
     /// <summary>On the turn: takes the bytes of the lane, which gets an empty buffer for them.</summary>
     public ReadOnlyMemory<byte> Take(ClientLane lane)
     {
+        (_isFannedOut, _copied) = (lane.IsFannedOut, 0);
         _bytes = lane.Exchange(_bytes);
         return _bytes.WrittenMemory;
     }
@@ -35,13 +48,32 @@ internal sealed class ReplyBatch
     /// <summary>On the turn: this thread sends the replies of a connection.</summary>
     public void Add(ReplySender sender) => _senders.Add(sender);
 
+    /// <summary>
+    /// Returns a part that outlives this batch. Clients that wait for the same events share one copy of the batch. The
+    /// first few bytes are copied singly, so that a client with one event does not keep all the others in memory.
+    /// </summary>
+    public ReplyPart Keep(in ReplyPart part)
+    {
+        _copied += part.Length;
+        if (_isFannedOut && _copied > _bytes.Length / 8 && _bytes.Written.Overlaps(part.Bytes.Span, out var offset))
+        {
+            var all = _sharedCopy ??= new SharedBytes(_bytes.Written.ToArray());
+            return part with { Bytes = all.Memory.Slice(offset, part.Bytes.Length), Owner = all, IsCopy = true };
+        }
+
+        var copy = GC.AllocateUninitializedArray<byte>(part.Length);
+        part.CopyTo(copy);
+        return new ReplyPart(copy, new SharedBytes(copy), IsCopy: true);
+    }
+
     /// <summary>After the turn: sends everything.</summary>
     public void Send()
     {
         foreach (var sender in _senders)
-            sender.Send();
+            sender.Send(this);
         _senders.Clear();
         _bytes.Clear();
+        _sharedCopy = null;
         for (var i = 0; i < Idle.Length; i++)
         {
             if (Interlocked.CompareExchange(ref Idle[i], this, null) is null)

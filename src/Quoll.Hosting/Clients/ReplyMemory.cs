@@ -5,29 +5,33 @@ namespace Quoll.Hosting.Clients;
 /// <summary>Counts the bytes that wait for all clients, on any thread. Shared bytes count once.</summary>
 internal sealed class ReplyMemory(ReplyBudget budget)
 {
-    /// <summary>The objects around some bytes, and their place in a queue.</summary>
-    private const int Overhead = 128;
+    /// <summary>The objects around some bytes, and also a place in a queue, whose array doubles.</summary>
+    private const int Overhead = 80;
 
     private long _bytes;
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    public bool IsOverBudget => Bytes > budget.Limit;
+    /// <summary>The rest of the budget is reserved for the clients that read promptly.</summary>
+    public bool IsTight => Bytes > budget.LimitOfSlowReaders;
 
     public bool IsOverHardLimit => Bytes > budget.HardLimit;
 
     /// <summary>The events of a single step can get this far, before the server has closed any connection.</summary>
     public bool IsExhausted => Bytes > budget.HardLimit + (budget.Limit / 4);
 
-    public void Hold(SharedBytes bytes)
+    public void Hold(in ReplyPart part)
     {
-        if (Interlocked.Increment(ref bytes.Holders) == 1)
-            Interlocked.Add(ref _bytes, bytes.Length + Overhead);
+        if (part.Owner is { } owner)
+            Interlocked.Add(ref _bytes, SizeOf(part, isOnlyHolder: Interlocked.Increment(ref owner.Holders) == 1));
     }
 
-    public void Release(SharedBytes bytes)
+    public void Release(in ReplyPart part)
     {
-        if (Interlocked.Decrement(ref bytes.Holders) == 0)
-            Interlocked.Add(ref _bytes, -bytes.Length - Overhead);
+        if (part.Owner is { } owner)
+            Interlocked.Add(ref _bytes, -SizeOf(part, isOnlyHolder: Interlocked.Decrement(ref owner.Holders) == 0));
     }
+
+    private static long SizeOf(in ReplyPart part, bool isOnlyHolder) =>
+        Overhead + (part.Selection?.Size ?? 0) + (isOnlyHolder ? Overhead + part.Owner!.Length : 0);
 }

@@ -1,15 +1,10 @@
-using Quoll.Core;
-
 namespace Quoll.Hosting.Clients;
-
-/// <summary>Bytes for a client. Without an owner they are a batch's, and valid only until that is sent.</summary>
-internal readonly record struct ReplyPart(ReadOnlyMemory<byte> Bytes, SharedBytes? Owner = null, bool IsCopy = false);
 
 /// <summary>Replies and events for one client, in order. One thread at a time uses a queue.</summary>
 internal sealed class ReplyQueue(ReplyMemory memory)
 {
     /// <summary>An empty queue keeps no larger array.</summary>
-    private const int KeptParts = 64;
+    private const int KeptParts = 16;
 
     /// <summary>Copying so many bytes is faster than a system call for each of their parts.</summary>
     private const int JoinedAtOnce = 64 * 1024;
@@ -23,7 +18,7 @@ internal sealed class ReplyQueue(ReplyMemory memory)
 
     public long Length { get; private set; }
 
-    /// <summary>The bytes that were copied for this client alone.</summary>
+    /// <summary>The bytes that were kept from batches, unlike shared lists and long answers.</summary>
     public long Copied { get; private set; }
 
     private ReadOnlySpan<ReplyPart> Parts => _parts.AsSpan(_start.._end);
@@ -32,14 +27,14 @@ internal sealed class ReplyQueue(ReplyMemory memory)
     public ReadOnlySpan<byte> Peek(int max)
     {
         var (first, count) = (Parts[0].Bytes, (int)Math.Min(Length, Math.Min(max, JoinedAtOnce)));
-        if (first.Length >= count)
+        if (first.Length >= count && Parts[0].Selection is null)
             return first.Span[..Math.Min(first.Length, max)];
         var room = (_joined ??= new byte[JoinedAtOnce]).AsSpan(0, count);
         for (var i = _start; !room.IsEmpty; i++)
         {
-            var bytes = _parts[i].Bytes.Span[..Math.Min(_parts[i].Bytes.Length, room.Length)];
-            bytes.CopyTo(room);
-            room = room[bytes.Length..];
+            var length = Math.Min(_parts[i].Length, room.Length);
+            _parts[i].CopyTo(room[..length]);
+            room = room[length..];
         }
 
         return _joined.AsSpan(0, count);
@@ -55,14 +50,13 @@ internal sealed class ReplyQueue(ReplyMemory memory)
         }
 
         _parts[_end++] = part;
-        Length += part.Bytes.Length;
-        Copied += part.IsCopy ? part.Bytes.Length : 0;
-        if (part.Owner is { } owner)
-            memory.Hold(owner);
+        Length += part.Length;
+        Copied += part.IsCopy ? part.Length : 0;
+        memory.Hold(part);
     }
 
-    /// <summary>Copies the bytes of batches among the last parts. False if there is no memory for that.</summary>
-    public bool TryKeepLast(int count)
+    /// <summary>Keeps the bytes of a batch among the last parts. False if there is no memory for that.</summary>
+    public bool TryKeepLast(int count, ReplyBatch batch)
     {
         foreach (ref var part in _parts.AsSpan(Math.Max(_end - count, _start).._end))
         {
@@ -70,10 +64,9 @@ internal sealed class ReplyQueue(ReplyMemory memory)
                 continue;
             if (memory.IsExhausted)
                 return false;
-            var copy = new SharedBytes(part.Bytes.ToArray());
-            memory.Hold(copy);
-            Copied += copy.Length;
-            part = new ReplyPart(copy.Memory, copy, IsCopy: true);
+            part = batch.Keep(part);
+            memory.Hold(part);
+            Copied += part.Length;
         }
 
         return true;
@@ -86,16 +79,15 @@ internal sealed class ReplyQueue(ReplyMemory memory)
         for (; count > 0; _parts[_start++] = default)
         {
             ref var first = ref _parts[_start];
-            Copied -= first.IsCopy ? Math.Min(count, first.Bytes.Length) : 0;
-            if (count < first.Bytes.Length)
+            Copied -= first.IsCopy ? Math.Min(count, first.Length) : 0;
+            if (count < first.Length)
             {
-                first = first with { Bytes = first.Bytes[(int)count..] };
+                first = first.Remove((int)count);
                 return;
             }
 
-            count -= first.Bytes.Length;
-            if (first.Owner is { } owner)
-                memory.Release(owner);
+            count -= first.Length;
+            memory.Release(first);
         }
 
         if (_start < _end)

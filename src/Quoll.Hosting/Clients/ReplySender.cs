@@ -14,7 +14,9 @@ internal enum WriteResult
 internal interface IReplyOutput
 {
     /// <summary>Sends without waiting, and removes from the queue what the connection has taken.</summary>
-    WriteResult Write(ReplyQueue replies);
+    /// <param name="replies">The queue.</param>
+    /// <param name="share">After so many bytes, the thread should go on to other connections.</param>
+    WriteResult Write(ReplyQueue replies, int share);
 
     /// <summary>After a blocked write: reports <see cref="ChannelEvent.Flushed"/> when there is room again.</summary>
     void AwaitRoom();
@@ -72,7 +74,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     public bool IsIdle => _state == State.Idle && Waiting == 0;
 
     /// <summary>On the turn: adds bytes behind the earlier ones. False if there is no memory for them.</summary>
-    public bool TryAdd(in ReplyPart part)
+    public bool TryAdd(in ReplyPart part, ReplyBatch batch)
     {
         if (!_isInBatch && _state == State.Idle)
             Begin();
@@ -84,7 +86,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
         }
 
         (_waiting ??= new ReplyQueue(memory)).Add(part);
-        return _waiting.TryKeepLast(1);
+        return _waiting.TryKeepLast(1, batch);
     }
 
     /// <summary>
@@ -126,12 +128,12 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     }
 
     /// <summary>After the turn, on the thread that sends.</summary>
-    public void Send()
+    public void Send(ReplyBatch batch)
     {
-        var (next, progress) = output.Write(_sending) switch
+        var (next, progress) = output.Write(_sending, batch.Share) switch
         {
             WriteResult.All => (State.Idle, ChannelEvent.Written),
-            WriteResult.Blocked when _sending.TryKeepLast(_batched) => (State.Blocked, ChannelEvent.Written),
+            WriteResult.Blocked when _sending.TryKeepLast(_batched, batch) => (State.Blocked, ChannelEvent.Written),
             WriteResult.Blocked => (State.Broken, ChannelEvent.Overflowed),
             _ => (State.Broken, ChannelEvent.Failed),
         };

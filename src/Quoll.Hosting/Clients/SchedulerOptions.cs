@@ -9,6 +9,9 @@ internal sealed record SchedulerOptions
     /// <summary>Requests are taken while so many bytes of replies wait: a client sends pings while it reads.</summary>
     public int MaxWaitingWhenRead { get; init; } = 1024 * 1024;
 
+    /// <inheritdoc cref="Core.MemoryLimits.Received"/>
+    public long MaxReceived { get; init; } = new Core.MemoryLimits().Received;
+
     /// <summary>The time (ms) to log in, and to read the last replies (<c>nio.sessionlessCnxnTimeout</c>).</summary>
     public long Timeout { get; init; } = 10_000;
 
@@ -18,4 +21,7 @@ internal sealed record SchedulerOptions
     public Action<ClientChannel, int> OnTooLong { get; init; } = (_, _) => { };
 
     public Action<ClientChannel> OnTooSlow { get; init; } = _ => { };
+
+    /// <summary>Called with a client that has stopped within a large request, while others wait for room.</summary>
+    public Action<ClientChannel> OnUnfinished { get; init; } = _ => { };
 }

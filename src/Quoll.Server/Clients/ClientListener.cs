@@ -137,7 +137,7 @@ internal sealed class ClientListener(
     {
         if (Config.Listen.TcpKeepAlive)
             KeepAlive(connection);
-        if (protection == Protection.None && connection is AcceptedSocket raw && await TryPollAsync(raw, address))
+        if (connection is AcceptedSocket raw && await TryPollAsync(raw, address, protection))
             return;
         if (await FirstBytesAsync(connection) is not { } first)
             return;
@@ -150,15 +150,18 @@ internal sealed class ClientListener(
             Refuse(address, "it speaks without TLS, but this port accepts only TLS (secureClientPort)");
     }
 
-    // A client begins with the length of a short frame. False for all else, such as words, which need pipes.
-    private async Task<bool> TryPollAsync(AcceptedSocket socket, string address)
+    // A client begins with the length of a short frame. False for all else, such as words and TLS, which need pipes.
+    private async Task<bool> TryPollAsync(AcceptedSocket socket, string address, Protection protection)
     {
         try
         {
             var first = await FirstByteAsync(socket);
-            if (first == 0 && !_isStopping)
-                await new EpollConnection(socket, loop, address).RunAsync();
-            return first <= 0;
+            var isClient = first == 0 && protection != Protection.Demanded;
+            if (isClient && !_isStopping)
+                await new EpollConnection(socket, socket, loop, address).RunAsync();
+            else if (first > 0 && protection != Protection.None && ConnectionSecurity.IsTls((byte)first))
+                socket.UsePolledPipes();
+            return isClient || first < 0;
         }
         catch (IOException e)
         {
@@ -276,6 +279,12 @@ internal sealed class ClientListener(
 
         if (_isStopping)
             return;
+        if (connection is SecureConnection { Plain: AcceptedSocket socket })
+        {
+            await new EpollConnection(connection, socket, loop, address).RunAsync(first);
+            return;
+        }
+
         (connection as SecureConnection)?.EndRecordsWithFrames();
         await new PipeConnection(connection, loop, address).RunAsync(first);
     }

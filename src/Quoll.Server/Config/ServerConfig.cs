@@ -60,13 +60,10 @@ internal sealed record ListenSettings
     /// <summary>The server closes a connection without a session after this time of silence.</summary>
     public TimeSpan SessionlessTimeout { get; init; }
 
-    /// <summary>The number of threads that wait for sockets; 0 for half that of the processors.</summary>
+    /// <summary>The number of threads that wait for sockets; 0 lets the server choose.</summary>
     public int Threads { get; init; }
 
-    /// <summary>More threads would answer more reads, but changes would go from one thread to the next.</summary>
-    public int ThreadCount => Threads > 0 ? Threads : Math.Max(1, Environment.ProcessorCount / 2);
-
-    /// <summary>On Linux, the server's own epoll loops serve the client port.</summary>
+    /// <summary>On Linux, the server's own epoll loops serve the ports for clients.</summary>
     public bool UsesEpoll { get; init; }
 }
 

@@ -1,8 +1,9 @@
+using System.Buffers;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
+using Microsoft.AspNetCore.Connections;
 using Quoll.Hosting.Clients;
-using Quoll.Protocol.Platform;
 using Quoll.Server.Loop;
+using Quoll.Server.Tls;
 
 namespace Quoll.Server.Epoll;
 
@@ -10,19 +11,14 @@ namespace Quoll.Server.Epoll;
 /// A client's connection that a <see cref="Poller"/> reads: once for each event, and not again before the peer has
 /// taken the frames. Meanwhile TCP slows the client down.
 /// </summary>
-internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, string address)
-    : ClientConnection(socket, loop, address), IPolled
+internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket socket, PeerLoop loop, string address)
+    : ClientConnection(context, loop, address), IPolled
 {
-    /// <summary>A client that reads fast must not keep the sending thread from the others.</summary>
-    private const int BytesAtOnce = 1024 * 1024;
-
-    private const int SendFlags = Libc.DontWait | Libc.NoSignal;
-
-    private readonly SafeHandle _handle = socket.Socket.SafeHandle;
-    private readonly Poller _poller = socket.Poller;
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Reading _reading;
     private volatile bool _awaitsRoom;
+    private MemoryTls? _tls;
+    private RecordSender? _records;
 
     private enum Reading
     {
@@ -34,25 +30,25 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
 
         /// <summary>The same, and the socket has more, for which no further event may come.</summary>
         FeedingWithMore,
+
+        /// <summary>TLS may hold requests that came with the handshake.</summary>
+        AfterHandshake,
     }
 
-    private AcceptedSocket Accepted => (AcceptedSocket)Context;
-
     /// <summary>Serves the connection until it ends.</summary>
-    /// <exception cref="IOException">The system cannot watch another socket.</exception>
-    public Task RunAsync()
+    /// <param name="first">With TLS: the bytes that were read from its pipe.</param>
+    public Task RunAsync(ReadOnlySequence<byte> first = default)
     {
+        if (Context is SecureConnection secure)
+        {
+            Arrived.Append(first.ToArray());
+            (_tls, _reading) = (secure.LeavePipes(), Reading.AfterHandshake);
+            _records = new RecordSender(socket, _tls, Loop.Clients.Memory);
+        }
+
         Post(ChannelEvent.Opened);
-        try
-        {
-            _poller.Add(_handle, this);
-            return _released.Task;
-        }
-        catch (IOException)
-        {
-            Post(ChannelEvent.Closed);
-            throw;
-        }
+        socket.ServeBy(this);
+        return _released.Task;
     }
 
     public void OnReady(Readiness readiness)
@@ -63,6 +59,8 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
             Report(ChannelEvent.Flushed);
         }
 
+        if (_reading == Reading.AfterHandshake)
+            OnReceived(default, hasMore: true);
         if (readiness == Readiness.Writable)
             return;
         var before = Interlocked.CompareExchange(ref _reading, Reading.FeedingWithMore, Reading.Feeding);
@@ -70,16 +68,18 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
             Read(endFollows: (readiness & (Readiness.Ended | Readiness.Broken)) != 0);
     }
 
-    public override WriteResult Write(ReplyQueue replies)
+    public override WriteResult Write(ReplyQueue replies, int share)
     {
-        for (var left = BytesAtOnce; left > 0 && replies.Length > 0;)
+        if (_records is not null)
+            return _records.Write(replies, share);
+        while (share > 0 && replies.Length > 0)
         {
-            var bytes = replies.Peek(left);
-            var sent = (int)Libc.Send(_handle, bytes, bytes.Length, SendFlags);
+            var bytes = replies.Peek(share);
+            var sent = socket.Send(bytes);
             if (sent < 0)
-                return Libc.LastError == Libc.WouldBlock ? WriteResult.Blocked : WriteResult.Failed;
+                return sent == AcceptedSocket.WouldBlock ? WriteResult.Blocked : WriteResult.Failed;
             replies.Remove(sent);
-            left = sent < bytes.Length ? 0 : left - sent;
+            share = sent < bytes.Length ? 0 : share - sent;
         }
 
         return replies.Length == 0 ? WriteResult.All : WriteResult.Blocked;
@@ -89,48 +89,65 @@ internal sealed class EpollConnection(AcceptedSocket socket, PeerLoop loop, stri
     public override void AwaitRoom()
     {
         _awaitsRoom = true;
-        _poller.Rearm(_handle);
+        socket.Poller.Rearm(socket);
     }
 
     public override void ResumeReceiving()
     {
         if (Interlocked.Exchange(ref _reading, Reading.Polling) == Reading.FeedingWithMore)
-            _poller.Rearm(_handle);
+            socket.Poller.Rearm(socket);
     }
 
-    protected override void OnReleased() => _released.SetResult();
+    protected override void OnReleased()
+    {
+        _records?.End();
+        _released.SetResult();
+    }
 
     protected override bool TryEndSending()
     {
-        Accepted.Shutdown(SocketShutdown.Send);
+        socket.Shutdown(SocketShutdown.Send);
         return true;
     }
 
-    protected override void Finish() => Accepted.Shutdown(SocketShutdown.Both);
+    // With TLS, close_notify follows when the connection is released.
+    protected override void Finish() => socket.Shutdown(_tls is null ? SocketShutdown.Both : SocketShutdown.Receive);
 
     protected override void OnAborted()
     {
         Context.Abort();
-        _poller.Rearm(_handle);
+        socket.Poller.Rearm(socket);
     }
 
     private void Read(bool endFollows)
     {
-        var scratch = _poller.Scratch;
-        var count = Accepted.IsAborted ? 0 : (int)Libc.Receive(_handle, scratch, scratch.Length, Libc.DontWait);
-        if (count > 0)
+        var scratch = socket.Poller.Scratch.AsMemory(0, Window);
+        var count = _tls is { HasEnded: true } ? 0 : socket.Receive(scratch.Span);
+        if (count > 0 && !IsClosed)
         {
-            _reading = count == scratch.Length || endFollows ? Reading.FeedingWithMore : Reading.Feeding;
-            Requests.Append(scratch.AsSpan(0, count));
-            if (_poller.SharesReads && IsOnlyReads() && Loop.TryRead(this))
-                ResumeReceiving();
-            else
-                Report(ChannelEvent.Received);
+            OnReceived(scratch[..count], hasMore: count == scratch.Length || endFollows);
         }
-        else if (count == 0 || Libc.LastError != Libc.WouldBlock)
+        else if (count != AcceptedSocket.WouldBlock)
         {
-            _poller.Remove(_handle);
+            socket.ServeBy(null);
             Report(ChannelEvent.Closed);
         }
+    }
+
+    private void OnReceived(ReadOnlyMemory<byte> bytes, bool hasMore)
+    {
+        _reading = hasMore ? Reading.FeedingWithMore : Reading.Feeding;
+        if (_tls is null)
+            Arrived.Append(bytes.Span);
+        else
+            _tls.Decrypt(bytes, Arrived);
+
+        // The poller then reports the socket again, and the connection ends after these requests.
+        if (_tls is { HasEnded: true })
+            socket.Shutdown(SocketShutdown.Receive);
+        if (socket.Poller.SharesReads && IsOnlyReads() && Loop.TryRead(this))
+            ResumeReceiving();
+        else
+            Report(ChannelEvent.Received);
     }
 }

@@ -37,13 +37,13 @@ internal sealed class Poller : IDisposable
 
     private const uint EdgeTriggered = 1u << 31;
     private const int AddOperation = 1;
-    private const int RemoveOperation = 2;
     private const int ModifyOperation = 3;
 
-    private readonly ConcurrentDictionary<int, IPolled> _byDescriptor = new();
+    private readonly ConcurrentDictionary<uint, AcceptedSocket> _sockets = new();
     private readonly SafeFileHandle _epoll;
     private readonly SafeFileHandle _wakeUp;
     private readonly PeerLoop _loop;
+    private uint _added;
     private volatile bool _isStopping;
 
     /// <exception cref="IOException">The system has no descriptors left.</exception>
@@ -52,7 +52,7 @@ internal sealed class Poller : IDisposable
         _loop = loop;
         _epoll = Own(Libc.EpollCreate(Libc.CloseOnExec), "epoll_create");
         _wakeUp = Own(Libc.EventCreate(0, Libc.CloseOnExec), "eventfd");
-        Control(AddOperation, _wakeUp, Readiness.Readable);
+        Control(AddOperation, _wakeUp, number: 0, Readiness.Readable);
         new Thread(Run) { Name = "quoll clients", IsBackground = true }.Start();
     }
 
@@ -65,25 +65,22 @@ internal sealed class Poller : IDisposable
     private static int EntryWords => Libc.EpollEntryWords;
 
     /// <exception cref="IOException">The system cannot watch another socket.</exception>
-    public void Add(SafeHandle socket, IPolled polled)
+    public void Add(AcceptedSocket socket)
     {
-        _byDescriptor[DescriptorOf(socket)] = polled;
-        Control(AddOperation, socket);
+        while (socket.Number == 0 || !_sockets.TryAdd(socket.Number, socket))
+            socket.Number = Interlocked.Increment(ref _added);
+        Control(AddOperation, socket.Socket.SafeHandle, socket.Number);
     }
 
-    /// <summary>On the poller's thread, so that no event of this socket is under way.</summary>
-    public void Remove(SafeHandle socket)
-    {
-        Control(RemoveOperation, socket);
-        _byDescriptor.TryRemove(DescriptorOf(socket), out _);
-    }
+    /// <summary>Ignores the socket's events. The kernel forgets it when it is closed.</summary>
+    public void Remove(AcceptedSocket socket) => _sockets.TryRemove(socket.Number, out _);
 
     /// <summary>On any thread: reports the socket again if it is ready, behind the others that are.</summary>
-    public void Rearm(SafeHandle socket)
+    public void Rearm(AcceptedSocket socket)
     {
         try
         {
-            Control(ModifyOperation, socket);
+            Control(ModifyOperation, socket.Socket.SafeHandle, socket.Number);
         }
         catch (ObjectDisposedException)
         {
@@ -105,16 +102,15 @@ internal sealed class Poller : IDisposable
         Wake();
     }
 
-    private static int DescriptorOf(SafeHandle handle) => (int)handle.DangerousGetHandle();
-
     private static SafeFileHandle Own(int descriptor, string call) =>
         descriptor >= 0 ? new SafeFileHandle(descriptor, ownsHandle: true) : throw Libc.Failure(call);
 
     private void Control(
-        int operation, SafeHandle target, Readiness wanted = Readiness.Readable | Readiness.Writable | Readiness.Ended)
+        int operation, SafeHandle target, uint number,
+        Readiness wanted = Readiness.Readable | Readiness.Writable | Readiness.Ended)
     {
         Span<uint> entry = [(uint)wanted | EdgeTriggered, 0, 0, 0];
-        entry[EntryWords - 2] = (uint)DescriptorOf(target);
+        entry[EntryWords - 2] = number;
         if (Libc.EpollControl(_epoll, operation, target, entry) < 0 && Libc.LastError != Libc.NotRegistered)
             throw Libc.Failure("epoll_ctl");
     }
@@ -142,7 +138,7 @@ internal sealed class Poller : IDisposable
             throw Libc.Failure("epoll_wait");
         for (var at = 0; at < count * EntryWords; at += EntryWords)
         {
-            if (_byDescriptor.TryGetValue((int)entries[at + EntryWords - 2], out var polled))
+            if (_sockets.TryGetValue(entries[at + EntryWords - 2], out var polled))
                 polled.OnReady((Readiness)entries[at]);
         }
 

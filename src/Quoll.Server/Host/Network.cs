@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Quoll.Core.Quorum;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Clients;
+using Quoll.Server.Config;
 using Quoll.Server.Epoll;
 using Quoll.Server.Loop;
 using Quoll.Server.Peers;
@@ -22,7 +23,7 @@ internal sealed class Network : IDisposable
     private readonly Certificates _certificates;
     private readonly ServerPorts _open;
 
-    /// <summary>Null if Kestrel serves the client port.</summary>
+    /// <summary>Null if Kestrel serves the ports for clients.</summary>
     private readonly EpollSockets? _epoll;
 
     /// <summary>Null for a standalone server.</summary>
@@ -50,9 +51,9 @@ internal sealed class Network : IDisposable
         Metrics = new ServerMetrics(context.Current, context.Counters, measured);
         var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints, Metrics);
         Clients = new ClientListener(() => context.Config, _loop, words, context.Refusals, certificates.ForClients);
-        if (config.Listen.UsesEpoll && Libc.HasEpoll && !config.Tls.OnClientPort)
+        if (config.Listen.UsesEpoll && Libc.HasEpoll)
         {
-            _epoll = new EpollSockets(_loop, config.Listen.ThreadCount, Backlog, context.Logger);
+            _epoll = new EpollSockets(_loop, ThreadsFor(config), Backlog, context.Logger);
             _loop.Helper = _epoll.Wake;
         }
 
@@ -65,6 +66,14 @@ internal sealed class Network : IDisposable
 
     /// <summary>The addresses and ports for clients, the plain port first; known once they are open.</summary>
     public IReadOnlyList<IPEndPoint> EndPoints { get; private set; } = [];
+
+    /// <summary>
+    /// The number of threads that wait for sockets. More would answer more reads, but changes would go from one thread
+    /// to the next. TLS takes longer than the rest of a request, and any core can do it.
+    /// </summary>
+    public static int ThreadsFor(ServerConfig config) => config.Listen.Threads > 0
+        ? config.Listen.Threads
+        : Math.Max(1, Environment.ProcessorCount / (config.Tls.ForClients ? 1 : 2));
 
     /// <exception cref="IOException">A port can't be opened.</exception>
     public async Task OpenAsync(List<Port> ports)
@@ -126,7 +135,7 @@ internal sealed class Network : IDisposable
     private IConnectionListenerFactory Kestrel(int unsentBytes) => KestrelSockets.Create(_context.Loggers, options =>
     {
         options.UnsafePreferInlineScheduling = true;
-        options.MaxReadBufferSize = 256 * 1024;
+        options.MaxReadBufferSize = Math.Clamp(unsentBytes, 16 * 1024, 256 * 1024);
         options.MaxWriteBufferSize = unsentBytes;
         options.Backlog = Backlog;
     });
@@ -135,9 +144,7 @@ internal sealed class Network : IDisposable
     private IConnectionListenerFactory TransportOf(int port)
     {
         var config = _context.Config;
-        if (port == config.Listen.Port && _epoll is not null)
-            return _epoll;
-        return Kestrel(port == config.Listen.Port || port == config.Tls.Port ? 2 : 1024 * 1024);
+        return port == config.Listen.Port || port == config.Tls.Port ? _epoll ?? Kestrel(2) : Kestrel(1024 * 1024);
     }
 
     private IConnectionListenerFactory Sockets()

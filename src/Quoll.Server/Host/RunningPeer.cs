@@ -139,9 +139,11 @@ internal sealed class RunningPeer
         var options = new SchedulerOptions
         {
             MaxFrame = config.Limits.MaxFrame,
+            MaxReceived = Options.Memory.Received,
             Timeout = (long)config.Listen.SessionlessTimeout.TotalMilliseconds,
             OnSessionless = () => _context.Counters.SessionlessExpired++,
             OnTooSlow = slow => logger.ClientTooSlow(slow.Client!.SessionId, slow.Client.Address),
+            OnUnfinished = slow => logger.RequestUnfinished(slow.Client!.SessionId, slow.Client.Address),
             OnTooLong = (sender, length) => refusals.OnTooLong(sender.Client!.Address, length, config.Limits.MaxFrame),
         };
         return new PeerLoop(_peer, options, _log, _snapshots, _context.OnNotice, Fail)

@@ -76,7 +76,7 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     // True for a few whole frames that all are reads. Only those can be answered beside other connections' reads.
     protected bool IsOnlyReads()
     {
-        var bytes = Requests.Bytes;
+        var bytes = Arrived.Bytes;
         for (var frames = 0; Client is not null && bytes.Length >= HeaderLength; frames++)
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(bytes);

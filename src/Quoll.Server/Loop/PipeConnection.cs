@@ -12,14 +12,11 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
     : ClientConnection(context, loop, address), IValueTaskSource
 {
     /// <summary>Bytes in a flush. No more than that waits in the pipe, outside the budget for replies.</summary>
-    private const int MaxFlush = 64 * 1024;
-
-    /// <summary>After so many flushes, the thread serves other connections.</summary>
-    private const int FlushesAtOnce = 16;
+    private const int MaxFlush = 32 * 1024;
 
     /// <summary>
-    /// The same for receives. A socket keeps the thread that serves all sockets for as long as its next request has
-    /// arrived when the last reply is sent.
+    /// After so many receives, the thread serves other connections. A socket keeps the thread that serves all sockets
+    /// for as long as its next request has arrived when the last reply is sent.
     /// </summary>
     private const int ReceivesAtOnce = 16;
 
@@ -40,8 +37,9 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
         {
             for (var bytes = first; ;)
             {
+                bytes = bytes.Slice(0, Math.Min(bytes.Length, Window));
                 foreach (var segment in bytes)
-                    Requests.Append(segment.Span);
+                    Arrived.Append(segment.Span);
                 _input.AdvanceTo(bytes.End);
                 if (!IsOnlyReads() || !Loop.TryRead(this))
                     await PostAsync(ChannelEvent.Received);
@@ -69,13 +67,13 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
         }
     }
 
-    public override WriteResult Write(ReplyQueue replies)
+    public override WriteResult Write(ReplyQueue replies, int share)
     {
         try
         {
-            for (var flushes = 0; flushes < FlushesAtOnce; flushes++)
+            while (share > 0)
             {
-                MoveToPipe(replies);
+                share -= MoveToPipe(replies, Math.Min(share, MaxFlush));
                 var flush = _output.FlushAsync();
                 if (!flush.IsCompletedSuccessfully)
                 {
@@ -147,12 +145,13 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
     }
 
     // In one piece, because TLS sends each piece by a call of its own.
-    private void MoveToPipe(ReplyQueue replies)
+    private int MoveToPipe(ReplyQueue replies, int max)
     {
-        var bytes = replies.Peek(MaxFlush);
+        var bytes = replies.Peek(max);
         bytes.CopyTo(_output.GetSpan(bytes.Length));
         _output.Advance(bytes.Length);
         replies.Remove(bytes.Length);
+        return bytes.Length;
     }
 
     private async Task AwaitFlushAsync(Task flush)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.IO.Pipelines;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Connections;
@@ -37,6 +38,8 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     /// <summary>The subject of that certificate, as Java writes it; null if it is empty, as all such would be the same.</summary>
     public string? Subject => Certificate is { } certificate && JavaName.Of(certificate) is { Length: > 0 } name ? name : null;
 
+    public ConnectionContext Plain => _plain;
+
     public PipeReader Input { get; }
 
     public PipeWriter Output { get; }
@@ -53,6 +56,15 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
 
     /// <inheritdoc cref="TlsStream.EndRecordsWithFrames"/>
     public void EndRecordsWithFrames() => _stream.EndRecordsWithFrames();
+
+    /// <summary>Frees the input, from which the caller has taken all. It uses the socket from now on.</summary>
+    public MemoryTls LeavePipes()
+    {
+        var unread = _plain.Transport.Input.TryRead(out var read) ? read.Buffer.ToArray() : [];
+        _plain.Transport.Input.Complete();
+        Input.Complete();
+        return _stream.Transport.Memory = new MemoryTls(_stream, unread);
+    }
 
     public override void Abort(ConnectionAbortedException abortReason) => _plain.Abort(abortReason);
 
@@ -82,6 +94,7 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
 
     private async Task SayGoodbyeAsync()
     {
+        _stream.Transport.Memory = null;
         await Output.CompleteAsync();
         await Input.CompleteAsync();
         await _stream.ShutdownAsync();

@@ -11,6 +11,8 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
 
     private FrameBoundaries? _frames;
 
+    public TransportStream Transport => transport;
+
     /// <summary>The reason why the other side's certificate was refused.</summary>
     public string? Fault { get; private set; }
 

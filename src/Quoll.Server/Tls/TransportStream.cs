@@ -9,6 +9,9 @@ internal class TransportStream(IDuplexPipe transport) : Stream
     /// <summary>The handshake that is in progress; null once the connection is secure.</summary>
     public HandshakePermit? Handshake { get; set; }
 
+    /// <summary>While this is set, the bytes bypass the pipes.</summary>
+    public MemoryTls? Memory { get; set; }
+
     /// <summary>While this is true, written bytes wait for a later write.</summary>
     public bool DefersFlush { get; set; }
 
@@ -26,7 +29,10 @@ internal class TransportStream(IDuplexPipe transport) : Stream
         set => throw new NotSupportedException();
     }
 
-    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        Memory is { } memory ? memory.OnReadAsync(buffer) : ReadPipeAsync(buffer, cancellationToken);
+
+    private async ValueTask<int> ReadPipeAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         var input = transport.Input;
         var result = await (Handshake is { } handshake ? handshake.ReadAsync(input) : input.ReadAsync(cancellationToken));
@@ -49,6 +55,9 @@ internal class TransportStream(IDuplexPipe transport) : Stream
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        // MemoryTls encrypts by Write, so this would be the answer to a record, out of order with the others.
+        if (Memory is not null)
+            throw new IOException("TLS renegotiation is not supported");
         if (DefersFlush)
         {
             transport.Output.Write(buffer.Span);
@@ -68,7 +77,10 @@ internal class TransportStream(IDuplexPipe transport) : Stream
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+    public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
+
+    public override void Write(ReadOnlySpan<byte> buffer) =>
+        MemoryTls.OnWrite(Memory is null ? throw new NotSupportedException() : buffer);
 
     public override void Flush()
     {

@@ -98,11 +98,11 @@ internal sealed class MemoryConnection(
     // One request at a time, so that the numbers of the messages do not depend on how the client groups its writes.
     public override void ResumeReceiving()
     {
-        if (Awaits != Awaiting.Bytes || HasEnded || _inbox.Bytes.IsEmpty)
+        if (!IsReceiving || HasEnded || _inbox.Bytes.IsEmpty)
             return;
         var isWhole = Requests.Bytes.IsEmpty && _inbox.HasFrame;
         var count = isWhole ? sizeof(int) + _inbox.Frame.Length : _inbox.Bytes.Length;
-        Requests.Append(_inbox.Bytes[..count]);
+        Arrived.Append(_inbox.Bytes[..count]);
         _inbox.Remove(count);
         _untaken -= count;
         Report(ChannelEvent.Received);
@@ -116,7 +116,7 @@ internal sealed class MemoryConnection(
             (_losesReply, _lostXid) = (true, xid);
     }
 
-    public override WriteResult Write(ReplyQueue replies)
+    public override WriteResult Write(ReplyQueue replies, int share)
     {
         while (replies.Length > 0 && _unread < MaxUnread && !HasEnded)
         {

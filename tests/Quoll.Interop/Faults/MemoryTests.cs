@@ -55,16 +55,16 @@ public sealed class MemoryTests
         await using var server = await StartAsync(transport);
         using var witness = await Witness.OpenAsync(server);
         var (watched, deaf) = ("/" + new string('w', 200_000), new List<RawClient>());
-        await witness.MakeAsync(watched);
         for (var i = 0; i < 20; i++)
         {
+            await witness.MakeAsync(watched + i);
             deaf.Add(await RawClient.OpenAsync(server.Port, timeout: 600_000, receiveBuffer: 4096));
-            await deaf[i].CallAsync(Ask.AddWatch(watched, 0));
+            await deaf[i].CallAsync(Ask.AddWatch(watched + i, 0));
         }
 
-        // Each client alone would stay below its own limit.
-        for (var change = 0; change < 70; change++)
-            Assert.Equal(ErrorCode.Ok, (await witness.Session.SetAsync(watched, "", -1)).Error);
+        // The clients share no event, and each alone would stay below its own limit.
+        for (var change = 0; change < 600; change++)
+            Assert.Equal(ErrorCode.Ok, (await witness.Session.SetAsync(watched + (change % 20), "", -1)).Error);
 
         await server.UntilSaidAsync("the client does not read");
         await witness.CheckAsync();

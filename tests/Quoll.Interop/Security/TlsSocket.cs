@@ -17,7 +17,12 @@ internal static class TlsSocket
     {
         var client = new TcpClient();
         await client.ConnectAsync(server, TestContext.Current.CancellationToken);
-        var stream = new SslStream(client.GetStream());
+        return await SecureAsync(client.GetStream(), key);
+    }
+
+    public static async Task<SslStream> SecureAsync(Stream plain, string? key)
+    {
+        var stream = new SslStream(plain);
         await stream.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
             {

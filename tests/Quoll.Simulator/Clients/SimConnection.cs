@@ -16,7 +16,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     : ClientChannel(server.Clients!)
 {
     /// <summary>The bytes that a slow line's socket takes.</summary>
-    private const int Window = 200;
+    private const int SocketSize = 200;
 
     private readonly int _life = server.Life;
     private readonly long _rate = simulation.Traits.SlowLines && simulation.Chance(0.5) ? simulation.Between(2, 40) : 0;   // bytes a ms
@@ -106,12 +106,12 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     public override void ResumeReceiving()
     {
-        if (Awaits != Awaiting.Bytes || State >= ChannelState.Ended)
+        if (!IsReceiving || State >= ChannelState.Ended)
             return;
         if (!_socket.Bytes.IsEmpty)
         {
-            Requests.Append(_socket.Bytes);
-            _socket.Clear();
+            Arrived.Append(_socket.Bytes[..Math.Min(_socket.Bytes.Length, Window)]);
+            _socket.Remove(Arrived.Bytes.Length);
             Report(ChannelEvent.Received);
         }
         else if (_left)
@@ -120,15 +120,15 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         }
     }
 
-    public override WriteResult Write(ReplyQueue replies)
+    public override WriteResult Write(ReplyQueue replies, int share)
     {
         // A reply to a closed socket causes a reset, which discards the requests that wait for the rate limit.
         if (_left && Client!.Pace is not null)
             return WriteResult.Failed;
         var isSlow = _rate > 0 && !_left;
-        while (replies.Length > 0 && (!isSlow || _waiting < Window))
+        while (replies.Length > 0 && (!isSlow || _waiting < SocketSize))
         {
-            var bytes = replies.Peek(isSlow ? Window : int.MaxValue);
+            var bytes = replies.Peek(isSlow ? SocketSize : int.MaxValue);
             if (isSlow)
                 Wait(bytes.Length);
             for (_written.Append(bytes); _written.HasFrame; _written.RemoveFrame())
@@ -191,9 +191,9 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     {
         if (Client is null || _left || _onTaken.Count > 0 || server.Readers is not { } readers)
             return false;
-        Append(Requests, frame, onArrival + onTaken);
+        Append(Arrived, frame, onArrival + onTaken);
         var isDone = readers.TryRead(this);
-        Requests.Clear();
+        Arrived.Clear();
         _onTaken.Clear();
         return isDone;
     }

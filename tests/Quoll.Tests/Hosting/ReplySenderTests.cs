@@ -52,7 +52,7 @@ public sealed class ReplySenderTests
             {
                 var bytes = lane.AsMemory(100 * reply, random.Next(1, 100));
                 var shared = random.Next(4) == 0 ? new SharedBytes(bytes.ToArray()) : null;
-                Assert.True(sender.TryAdd(new ReplyPart(shared?.Memory ?? bytes, shared)));
+                Assert.True(sender.TryAdd(new ReplyPart(shared?.Memory ?? bytes, shared), batch));
                 expected.AddRange(bytes.Span);
             }
 
@@ -67,10 +67,10 @@ public sealed class ReplySenderTests
         var (memory, list) = (new ReplyMemory(new ReplyBudget(1 << 30)), new SharedBytes(new byte[100_000]));
         ReplySender[] senders = [new(new SlowOutput(), memory), new(new SlowOutput(), memory)];
         Array.ForEach(senders, sender => Send(sender, new ReplyPart(list.Memory, list)));
-        var held = memory.Bytes;
 
-        Assert.InRange(held, 100_000, 101_000);
-        Assert.Equal((true, held), (senders[0].TryDrop(), memory.Bytes));
+        Assert.InRange(memory.Bytes, 100_000, 101_000);
+        Assert.True(senders[0].TryDrop());
+        Assert.InRange(memory.Bytes, 100_000, 101_000);
         Assert.Equal((true, 0), (senders[1].TryDrop(), memory.Bytes));
     }
 
@@ -79,9 +79,9 @@ public sealed class ReplySenderTests
     {
         var (memory, output) = (new ReplyMemory(new ReplyBudget(1000)), new SlowOutput());
         var (sender, others) = (new ReplySender(output, memory), new SharedBytes(new byte[2000]));
-        memory.Hold(others);
+        memory.Hold(new ReplyPart(others.Memory, others));
         Send(sender, new ReplyPart(new byte[10]));
-        memory.Release(others);
+        memory.Release(new ReplyPart(others.Memory, others));
         output.Read(100);
 
         Send(sender, new ReplyPart(new byte[10]));
@@ -93,7 +93,7 @@ public sealed class ReplySenderTests
     private static void Send(ReplySender sender, ReplyPart part)
     {
         var batch = new ReplyBatch();
-        Assert.True(sender.TryAdd(part));
+        Assert.True(sender.TryAdd(part, batch));
         sender.Complete(batch, isAwaited: false);
         batch.Send();
     }
@@ -117,7 +117,7 @@ public sealed class ReplySenderTests
             IsAwaited = false;
         }
 
-        public WriteResult Write(ReplyQueue replies)
+        public WriteResult Write(ReplyQueue replies, int share)
         {
             Assert.False(IsAwaited);
             var taken = replies.Peek(_room);

@@ -45,10 +45,11 @@ public sealed class ReplyBudgetTests
     }
 
     [Fact]
-    public void A_later_read_that_fits_does_not_pass_one_that_waits_unless_its_client_leaves()
+    public void A_slow_readers_read_that_fits_does_not_pass_one_that_waits_unless_its_client_leaves()
     {
         var other = _server.Connect();
-        Hold(Limit - 100_000);
+        other.Connection.BehindUntil = new Instant(long.MaxValue);
+        Hold(Limit - 525_000);
         _client.Send(Ask.GetData("/large"));
 
         other.Send(Ask.GetData("/medium"));

@@ -1,0 +1,23 @@
+namespace Quoll.Hosting.Clients;
+
+/// <summary>Counts the buffers of the requests that the peer has not taken, on any thread.</summary>
+internal sealed class RequestMemory(long limit)
+{
+    /// <summary>Buffers up to this size are a part of each connection's own memory, and need no room here.</summary>
+    public const int Small = 2048;
+
+    private long _bytes;
+
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    public long Limit => limit;
+
+    /// <summary>The room for reading more than a connection needs next. The other half is for large requests.</summary>
+    public long Spare => (limit / 2) - Bytes;
+
+    public void OnResized(long before, long after)
+    {
+        if (before > Small || after > Small)
+            Interlocked.Add(ref _bytes, (after > Small ? after : 0) - (before > Small ? before : 0));
+    }
+}

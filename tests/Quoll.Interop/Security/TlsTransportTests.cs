@@ -1,0 +1,80 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using Quoll.Interop.Servers;
+using Quoll.Protocol;
+
+namespace Quoll.Interop.Security;
+
+/// <summary>Slow, broken and half-closed TLS connections, on a server with the heap of a container of 128 MB.</summary>
+[Collection(nameof(Undisturbed))]
+public sealed class TlsTransportTests : IDisposable
+{
+    private readonly TestAuthority _authority = new();
+    private readonly int _port = LoopbackPorts.Free();
+    private readonly List<RawClient> _clients = [];
+
+    public void Dispose()
+    {
+        _clients.ForEach(client => client.Dispose());
+        _authority.Dispose();
+    }
+
+    [Theory, EachTransport]
+    public async Task Replies_that_the_socket_refuses_arrive_whole_before_the_close(Transport transport)
+    {
+        await using var server = await StartAsync(transport);
+        var (client, _, _) = await OpenAsync(receiveBuffer: 16 * 1024);
+        var data = new byte[900_000];
+        new Random(1).NextBytes(data);
+        await client.DoAsync(Ask.Create("/large", data));
+
+        var close = await client.SendAsync([.. Enumerable.Repeat(Ask.GetData("/large"), 5), Ask.Close]);
+
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(data, (await client.ReadReplyAsync()).Read().Buffer());
+        Assert.Equal(close, (await client.ReadReplyAsync()).Xid);
+        Assert.Null(await client.ReadFrameAsync());
+    }
+
+    [Theory, EachTransport]
+    public async Task Requests_before_close_notify_run_and_a_corrupt_record_ends_one_connection(Transport transport)
+    {
+        await using var server = await StartAsync(transport);
+        var (leaving, corrupt, other) = (await OpenAsync(), await OpenAsync(), (await OpenAsync()).Client);
+        await other.CallAsync(Ask.Exists("/last", watch: true));
+
+        await corrupt.Plain.SendAsync((byte[])[0x17, 3, 3, 0, 40, .. new byte[40]]);
+        await leaving.Client.SendAsync(Ask.Create("/last"));
+        await leaving.Tls.ShutdownAsync();
+
+        await corrupt.Plain.ReadToEndAsync();
+        await leaving.Plain.ReadToEndAsync();
+        Assert.Equal(Reply.EventXid, (await other.ReceiveAsync()).Xid);
+    }
+
+    [Theory, EachTransport]
+    public async Task More_large_writes_than_the_heap_holds_all_succeed(Transport transport)
+    {
+        await using var server = await StartAsync(transport);
+        var (writers, write) = (new List<RawClient>(), Ask.SetData("/", new byte[1_000_000]));
+        while (writers.Count < 100)
+            writers.Add((await OpenAsync()).Client);
+
+        var replies = await Task.WhenAll(writers.Select(writer => writer.CallAsync(write)));
+
+        Assert.All(replies, reply => Assert.Equal(ErrorCode.Ok, reply.Error));
+    }
+
+    private Task<ServerProcess> StartAsync(Transport transport) => ServerProcess.StartAsync(
+        transport.Kind, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000" }, transport.Setting,
+        $"secureClientPort={_port}", $"ssl.keyStore.location={_authority.Issue("CN=server", ["localhost"])}",
+        "ssl.clientAuth=none", "maxClientCnxns=0", "maxSessionTimeout=600000");
+
+    private async Task<(RawClient Client, SslStream Tls, RawClient Plain)> OpenAsync(int receiveBuffer = 0)
+    {
+        var plain = await RawClient.DialAsync(_port, receiveBuffer);
+        var tls = await TlsSocket.SecureAsync(new NetworkStream(plain.Socket), key: null);
+        _clients.AddRange(plain, await RawClient.OpenAsync(tls, timeout: 600_000));
+        return (_clients[^1], tls, plain);
+    }
+}

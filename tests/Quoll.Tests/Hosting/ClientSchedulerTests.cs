@@ -1,0 +1,141 @@
+using Quoll.Core;
+using Quoll.Protocol;
+using static Quoll.Tests.Hosting.ScheduledServer;
+
+namespace Quoll.Tests.Hosting;
+
+/// <summary>Events and requests take bounded memory, and back pressure affects only the clients causing it.</summary>
+public sealed class ClientSchedulerTests
+{
+    private const int Persistent = 0, Recursive = 1;
+    private static readonly MemoryLimits Limits = new() { Replies = 16 << 20 };
+    private readonly ScheduledServer _server = new(Limits);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Watchers_of_interleaved_subtrees_share_the_events_and_each_gets_exactly_its_own(int seed)
+    {
+        var (random, writer, watchers) = (new Random(seed), _server.Connect(), _server.Connect(120));
+        string[] parents = ["/a", "/b", "/c"];
+        Array.ForEach(parents, parent => writer.Do(Ask.Create(parent)));
+        for (var i = 0; i < watchers.Count; i++)
+            watchers[i].Do(Ask.AddWatch(parents[i % 3], i % 2 == 0 ? Recursive : Persistent));
+        var paths = Enumerable.Range(0, 3000)
+            .Select(number => $"{parents[random.Next(3)]}/{number}{new string('n', random.Next(40))}").ToList();
+
+        writer.Do(Ask.Multi([.. paths.Select(path => Ask.Create(path))]));
+
+        // Copies would take 5 MB.
+        Assert.InRange(_server.Clients.Memory.Bytes, 200_000, 700_000);
+        Assert.InRange(_server.MostEffects, 120, 122);
+        foreach (var (i, watcher) in watchers.Index())
+        {
+            var own = paths.Where(path => path.StartsWith(parents[i % 3], StringComparison.Ordinal));
+            Reply[] events = [.. watcher.Read(random.Next(99)), .. watcher.Read(random.Next(9999)), .. watcher.Read()];
+            Assert.Equal(own.Select(path => i % 2 == 0 ? path : parents[i % 3]), events.Select(PathOf));
+        }
+
+        Assert.Equal(0, _server.Clients.Memory.Bytes);
+    }
+
+    [Fact]
+    public void The_events_of_many_transactions_are_spread_over_steps()
+    {
+        var (writer, watchers) = (_server.Connect(), _server.Connect(200));
+        watchers.ForEach(watcher => watcher.Do(Ask.AddWatch("/", Recursive)));
+        _server.DiskHangs = true;
+        writer.Send(Enumerable.Repeat(Ask.SetData("/", "x"), 400));
+
+        _server.DiskHangs = false;
+        _server.Run();
+
+        Assert.InRange(_server.MostEffects, 200, 6000);
+        Assert.All(watchers, watcher => Assert.Equal(400, watcher.Read().Count));
+    }
+
+    [Theory]
+    [InlineData(600_000, 60)]
+    [InlineData(20_000, 600)]
+    public void Large_requests_wait_in_their_sockets_and_keep_their_sessions(int size, int count)
+    {
+        var (healthy, writers) = (_server.Connect(), _server.Connect(count));
+        var request = Socket.Frames(Ask.SetData("/", new byte[size]));
+        _server.DiskHangs = true;
+        writers.ForEach(writer => writer.Send(request.AsSpan(0, size / 2)));
+        writers.ForEach(writer => writer.Send(request.AsSpan(size / 2)));
+        healthy.Do(Ask.Exists("/"));
+        Assert.InRange(_server.Unsynced.Count * size, size, Limits.Requests + size);
+
+        _server.Pass(15_000);
+        _server.DiskHangs = false;
+        _server.Run();
+
+        Assert.All(writers, writer => Assert.True(_server.Peer.HasSession(writer.Client!.SessionId)));
+        Assert.All(writers, writer => Assert.Equal(ErrorCode.Ok, Assert.Single(writer.Read()).Error));
+        Assert.InRange(_server.MostReceived, size, Limits.Received);
+        Assert.Equal(0, _server.Clients.Received.Bytes);
+    }
+
+    [Fact]
+    public void A_client_that_stops_within_a_request_is_closed_only_when_others_need_its_room()
+    {
+        var (stopped, next) = (_server.Connect((int)(Limits.Received >> 20) - 1), _server.Connect());
+        var request = Socket.Frames(Ask.SetData("/", new byte[900_000]));
+        stopped.ForEach(writer => writer.Send(request.AsSpan(0, 10_000)));
+        _server.Pass(3_000);
+        next.Do(Ask.SetData("/", new byte[20_000]));
+        Assert.DoesNotContain(stopped, writer => writer.IsClosed);
+
+        stopped[0].Send(request.AsSpan(10_000, 100));
+        next.Send(request);
+        _server.Pass(200);
+
+        Assert.Single(next.Read());
+        Assert.Equal([stopped[0]], stopped.Where(writer => !writer.IsClosed));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_client_that_is_far_behind_with_its_replies_keeps_its_session_by_pings(bool pings)
+    {
+        var client = _server.Connect();
+        client.Do(Ask.Create("/item", new byte[1000]));
+        client.Send(Enumerable.Repeat(Ask.GetData("/item"), 12_000));
+
+        for (var seconds = 0; seconds < 30; seconds += 3)
+        {
+            _server.Pass(3_000);
+            client.Send(Enumerable.Repeat(Ask.Ping, pings ? 1 : 0));
+        }
+
+        Assert.Equal(pings, _server.Peer.HasSession(client.Client!.SessionId));
+        Assert.Equal(pings ? 12_010 : 0, client.Read().Count);
+    }
+
+    [Theory]
+    [InlineData(900_000, 3)]
+    [InlineData(100_000, 20)]
+    [InlineData(10_000, 200)]
+    public void A_healthy_client_never_waits_for_slow_readers_and_those_all_finish(int size, int reads)
+    {
+        var (healthy, slow) = (_server.Connect(), _server.Connect(40));
+        healthy.Do(Ask.Create("/large", new byte[size]));
+        healthy.Do(Ask.Create("/config", new byte[20_000]));
+        slow.ForEach(reader => reader.Send(Enumerable.Repeat(Ask.GetData("/large"), reads)));
+
+        var answers = 0;
+        for (var second = 0; second < 120; second++)
+        {
+            healthy.Do(Ask.GetData("/config"));
+            _server.Pass(1_000);
+            answers += slow.Sum(reader => reader.Read(200_000).Count);
+            Assert.InRange(_server.Clients.Memory.Bytes, 0, Limits.Replies);
+        }
+
+        Assert.Equal(slow.Count * reads, answers);
+    }
+
+    private static string PathOf(Reply watched) => new BytesReader(watched.Body[(2 * sizeof(int))..]).String();
+}
