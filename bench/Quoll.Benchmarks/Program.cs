@@ -7,10 +7,13 @@ using BenchmarkDotNet.Loggers;
 using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.Emit;
 using Perfolizer.Horology;
+using Quoll.Benchmarks;
 using Quoll.Benchmarks.Clients;
 
 if (args is ["client", ..])
     return await ClientLoad.RunAsync(args[1..]);
+if (args is ["churn"])
+    return TreeChurn.Run();
 
 // Short runs, so that all benchmarks take a few minutes. They compare one part before and after a change, not the last percent.
 var job = new Job("Short")

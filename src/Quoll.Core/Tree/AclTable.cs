@@ -59,9 +59,8 @@ internal sealed class AclList(AclRow[] entries)
 internal sealed class AclTable
 {
     public const int OpenToAll = 0;
-    private readonly List<AclList?> _lists = [];
+    private readonly PagedTable<AclList?> _lists = new();
     private readonly Dictionary<byte[], int> _byBytes;
-    private readonly Stack<int> _free = new();
 
     public AclTable(ulong seed)
     {
@@ -91,16 +90,8 @@ internal sealed class AclTable
         var list = new AclList(entries);
         if (_byBytes.TryGetValue(list.Encoded, out var id))
             return id;
-        if (_free.TryPop(out id))
-        {
-            _lists[id] = list;
-        }
-        else
-        {
-            id = _lists.Count;
-            _lists.Add(list);
-        }
-
+        id = _byBytes.Count == 0 ? OpenToAll : _lists.Allocate();
+        _lists[id] = list;
         _byBytes.Add(list.Encoded, id);
         Size += list.Size;
         _ = list.Grants;
@@ -118,18 +109,17 @@ internal sealed class AclTable
     {
         if (id == OpenToAll || --_lists[id]!.References > 0)
             return;
-        _byBytes.Remove(_lists[id]!.Encoded);
+        _byBytes.RemoveAndShrink(_lists[id]!.Encoded);
         Size -= _lists[id]!.Size;
-        _lists[id] = null;
-        _free.Push(id);
+        _lists.Free(id);
     }
 
     /// <summary>The lists in use except the open one, with their keys in a snapshot.</summary>
     public IEnumerable<(long Key, AclList List)> All(int from = 1)
     {
-        for (var id = Math.Max(from, 1); id < _lists.Count; id++)
+        for (var id = Math.Max(from, 1); id < _lists.End; id++)
         {
-            if (_lists[id] is { } list)
+            if (_lists.IsThere(id) && _lists[id] is { } list)
                 yield return (id, list);
         }
     }

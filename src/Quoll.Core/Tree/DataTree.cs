@@ -7,7 +7,8 @@ namespace Quoll.Core.Tree;
 /// <summary>
 /// The znodes, packed in tables of plain numbers and bytes: about 200 bytes for a znode of 100, and hardly any objects for the garbage
 /// collector. A znode is referred to by its number; 0 means "no such znode". Methods change exactly what a transaction changes, without
-/// checks: these were made before.
+/// checks: these were made before. Any change may move other znodes in memory, so no span or reference to a row may be
+/// held across it. Numbers stay valid, and reads move nothing.
 /// </summary>
 internal sealed class DataTree : IHashChains
 {
@@ -79,6 +80,13 @@ internal sealed class DataTree : IHashChains
 
     /// <summary>Memory that the znodes take, including free space for more, in bytes.</summary>
     public long Reserved => _blobs.Reserved + _nodes.Reserved + _branches.Reserved;
+
+    /// <summary>
+    /// The bytes of memory of the znodes, their index and their ACLs, without kept lists of children and the buffers of
+    /// a snapshot. It is usually below <see cref="Size"/>. After any changes it is at most 6 MB plus 1.35 times that,
+    /// or 1.75 times if the znodes are nearly empty and each has had children or a change of its ACL.
+    /// </summary>
+    public long Memory => Reserved + _index.Reserved + Acls.Size;
 
     public ref ZnodeRow this[int node] => ref _nodes[node];
 
@@ -213,7 +221,7 @@ internal sealed class DataTree : IHashChains
         z.HasWidePath = !Ascii.IsValid(path);
         z.NameLength = name.Length;
         z.Hash = HashIndex.Hash(_seed, parent, name);
-        z.Blob = _blobs.Allocate(name.Length + data.Length);
+        z.Blob = _blobs.Allocate(name.Length + data.Length, node);
         z.DataLength = dataIsNull ? -1 : data.Length;
         var blob = _blobs.Span(z.Blob, name.Length + data.Length);
         name.CopyTo(blob);
@@ -246,6 +254,9 @@ internal sealed class DataTree : IHashChains
 
     /// <summary>Reserves room for this many znodes, which are about to be added.</summary>
     public void Expect(int count) => _index.Reserve(count);
+
+    /// <summary>Frees the room for expected znodes that have not come.</summary>
+    public void EndExpecting() => _index.Shrink(int.MaxValue);
 
     /// <summary>Removes a znode without children; its parent's stat stays as it is.</summary>
     public void Remove(int node, ReadOnlySpan<byte> path)
@@ -282,7 +293,7 @@ internal sealed class DataTree : IHashChains
         Count--;
         DataSize -= path.Length + Math.Max(z.DataLength, 0);
         Acls.Release(z.Acl);
-        _blobs.Free(z.Blob);
+        FreeBlob(z.Blob);
         _nodes.Free(node);
     }
 
@@ -409,6 +420,12 @@ internal sealed class DataTree : IHashChains
         return ref _branches[z.Branch];
     }
 
+    private void FreeBlob(SlabRef blob)
+    {
+        if (_blobs.Free(blob) is > 0 and var moved)
+            _nodes[moved].Blob = blob;
+    }
+
     private void ReplaceData(int node, ReadOnlySpan<byte> data, bool dataIsNull)
     {
         ref var z = ref _nodes[node];
@@ -416,15 +433,17 @@ internal sealed class DataTree : IHashChains
         DataSize += growth;
         ZnodeBytes += growth;
         if (growth != 0)
-        {
             AddToAncestors(z, 0, growth);
-            var blob = _blobs.Allocate(z.NameLength + data.Length);
+        var length = z.NameLength + data.Length;
+        if (!SlabStore.FitsInPlace(length - growth, length))
+        {
+            var blob = _blobs.Allocate(length, node);
             _blobs.Span(z.Blob, z.NameLength).CopyTo(_blobs.Span(blob, z.NameLength));
-            _blobs.Free(z.Blob);
+            FreeBlob(z.Blob);
             z.Blob = blob;
         }
 
-        data.CopyTo(_blobs.Span(z.Blob, z.NameLength + data.Length)[z.NameLength..]);
+        data.CopyTo(_blobs.Span(z.Blob, length)[z.NameLength..]);
         z.DataLength = dataIsNull ? -1 : data.Length;
     }
 }

@@ -41,7 +41,7 @@ internal sealed class Database
 
     /// <summary>The size up to which this server, as the leader, lets the tree grow.</summary>
     public long TreeLimit => Math.Max(
-        TreeSize.LimitOf(Tree, Options.Memory),
+        Options.Memory.TreeSize,
         IsOversized ? Math.Max(TreeSize.SizeThatFills(Tree, Options.Memory.OversizedTree), _leastLimit ?? 0) : 0);
 
     public Quotas Quotas { get; }

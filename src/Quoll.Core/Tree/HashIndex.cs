@@ -14,18 +14,24 @@ internal interface IHashChains
 
 /// <summary>
 /// Linear hashing (Litwin 1980) over entries that carry their own chain link: the table grows by one bucket at a time, so that no
-/// insertion ever waits for a rehash. It stores four bytes a bucket and nothing per entry.
+/// insertion ever waits for a rehash, and shrinks likewise. It stores four bytes a bucket and nothing per entry.
 /// </summary>
 internal sealed class HashIndex(IHashChains entries)
 {
     private const int PageBits = 12;
     private const int FirstBuckets = 16;
 
+    /// <summary>An index of this size is not worth shrinking.</summary>
+    private const int KeptBuckets = 1 << 16;
+
     private int[][] _pages = [new int[1 << PageBits]];
     private int _buckets = FirstBuckets;
     private int _round = FirstBuckets;   // buckets at the beginning of this round of splits: a power of two
 
     public int Count { get; private set; }
+
+    /// <summary>The bytes of the buckets.</summary>
+    public long Reserved => (long)_buckets * sizeof(int);
 
     /// <summary>The first entry of the chain for this hash; 0 if the chain is empty.</summary>
     public int First(uint hash) => Bucket(BucketOf(hash));
@@ -62,6 +68,14 @@ internal sealed class HashIndex(IHashChains entries)
         }
 
         Count--;
+        Shrink(2);
+    }
+
+    /// <summary>Removes at most so many buckets, while there are more than two for each entry.</summary>
+    public void Shrink(int most)
+    {
+        for (; most > 0 && _buckets > Math.Max(KeptBuckets, 2L * Count); most--)
+            Merge();
     }
 
     /// <summary>
@@ -102,6 +116,26 @@ internal sealed class HashIndex(IHashChains entries)
     }
 
     private ref int Bucket(int index) => ref _pages[index >> PageBits][index & ((1 << PageBits) - 1)];
+
+    // Undoes the last split.
+    private void Merge()
+    {
+        if (_buckets == _round)
+            _round /= 2;
+        _buckets--;
+        ref var last = ref Bucket(_buckets);
+        ref var head = ref Bucket(_buckets - _round);
+        while (last != 0)
+        {
+            var entry = last;
+            last = entries.NextOf(entry);
+            entries.SetNext(entry, head);
+            head = entry;
+        }
+
+        if (_buckets % (1 << PageBits) == 0)
+            _pages[_buckets >> PageBits] = null!;
+    }
 
     // Divides the next bucket of the round between itself and a new last bucket.
     private void Split()

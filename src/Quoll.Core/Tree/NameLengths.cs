@@ -27,7 +27,7 @@ internal sealed class NameLengths(DataTree tree)
     {
         var surplus = _surplus.GetValueOrDefault(parent) + (change * (name.Length - Of(name)));
         if (surplus == 0)
-            _surplus.Remove(parent);
+            _surplus.RemoveAndShrink(parent);
         else
             _surplus[parent] = surplus;
     }

@@ -3,8 +3,9 @@ using System.Runtime.InteropServices;
 namespace Quoll.Core.Tree;
 
 /// <summary>
-/// Stores many small byte strings in few large arrays, so that a million znodes are some hundred objects to the garbage collector. Each
-/// page serves one size class; freed slots are reused by their class, and empty pages are freed.
+/// Stores many small byte strings in few large arrays, so that a million znodes are some hundred objects to the garbage
+/// collector. The pages of a size class form a stack without gaps: the last string of the class moves into each slot
+/// that is freed. So a span is valid only until the next call of <see cref="Free"/>.
 /// </summary>
 internal sealed class SlabStore
 {
@@ -15,69 +16,74 @@ internal sealed class SlabStore
     private const int MaxSlot = 64 * 1024;
     private const int SpareLimit = 4;
     private const int None = -1;
+
+    /// <summary>A slot ends with the number of its owner, who must be told when the bytes move.</summary>
+    private const int OwnerBytes = sizeof(int);
     private const int Classes = (MaxLinear / Grain) + 64;
 
     private readonly List<Page> _pages = [default];   // page 0 is never used: a default reference means "nothing"
     private readonly Stack<int> _freeIds = new();
     private readonly Stack<byte[]> _spare = new();
-    private readonly int[] _open = new int[Classes];
-    private readonly long[] _reservedByClass = new long[Classes];
+    private readonly SizeClass[] _classes = new SizeClass[Classes];
 
     /// <summary>Bytes held in pages, used or not.</summary>
     public long Reserved { get; private set; }
 
-    public SlabRef Allocate(int size)
+    /// <summary>True if a string can change from one size to the other in its slot.</summary>
+    public static bool FitsInPlace(int before, int after) =>
+        before == after || (Math.Max(before, after) <= MaxSlot && ClassOf(before) == ClassOf(after));
+
+    /// <summary>Allocates bytes for an owner, whose number is above 0.</summary>
+    public SlabRef Allocate(int size, int owner)
     {
         if (size == 0)
             return default;
         if (size > MaxSlot)
-            return new SlabRef(AddPage(new byte[size], size, slots: 1, sizeClass: None), 0);
+            return new SlabRef(AddPage(new Page { Bytes = new byte[size], Class = None }), 0);
 
-        var (sizeClass, slotSize) = ClassOf(size);
-        var id = _open[sizeClass];
-        if (id == 0)
-            id = OpenPage(sizeClass, slotSize);
-        ref var page = ref At(id);
-        int offset;
-        if (page.FreeHead != None)
+        var (number, capacity) = ClassOf(size);
+        ref var sizeClass = ref _classes[number];
+        if (sizeClass.Top == 0 || At(sizeClass.Top).IsFull)
         {
-            offset = page.FreeHead;
-            page.FreeHead = MemoryMarshal.Read<int>(page.Bytes.AsSpan(offset));
-        }
-        else
-        {
-            offset = page.Fresh * page.SlotSize;
-            page.Fresh++;
+            sizeClass.Top = sizeClass.Empty != 0 ? sizeClass.Empty : OpenPage(number, capacity + OwnerBytes);
+            sizeClass.Empty = 0;
         }
 
-        if (++page.Live == page.Slots)
-            Unlink(id);
-        return new SlabRef(id, offset);
+        ref var page = ref At(sizeClass.Top);
+        var offset = page.Used;
+        page.Used += page.SlotSize;
+        MemoryMarshal.Write(page.Bytes.AsSpan(offset + capacity), in owner);
+        return new SlabRef(sizeClass.Top, offset);
     }
 
-    public void Free(SlabRef reference)
+    /// <summary>
+    /// Frees bytes. Returns the owner whose bytes have moved into their place, and who must use this reference from now
+    /// on; 0 if nothing has moved.
+    /// </summary>
+    public int Free(SlabRef reference)
     {
         if (reference.Page == 0)
-            return;
-        ref var page = ref At(reference.Page);
-        if (page.SizeClass == None)
+            return 0;
+        if (At(reference.Page).Class == None)
         {
             Release(reference.Page);
-            return;
+            return 0;
         }
 
-        MemoryMarshal.Write(page.Bytes.AsSpan(reference.Offset), page.FreeHead);
-        page.FreeHead = reference.Offset;
-        if (page.Live-- == page.Slots)
-            Link(reference.Page);
-
-        // The only page of a class stays if it is small: a lock's znode comes and goes all the time.
-        if (page.Live == 0 && _reservedByClass[page.SizeClass] > FirstPageSize)
+        ref var sizeClass = ref _classes[At(reference.Page).Class];
+        ref var top = ref At(sizeClass.Top);
+        top.Used -= top.SlotSize;
+        var moved = 0;
+        if (reference.Page != sizeClass.Top || reference.Offset != top.Used)
         {
-            _reservedByClass[page.SizeClass] -= page.Bytes.Length;
-            Unlink(reference.Page);
-            Release(reference.Page);
+            var last = top.Bytes.AsSpan(top.Used, top.SlotSize);
+            last.CopyTo(Span(reference, last.Length));
+            moved = MemoryMarshal.Read<int>(last[^OwnerBytes..]);
         }
+
+        if (top.Used <= top.Bytes.Length / 2)
+            Shrink(ref sizeClass);
+        return moved;
     }
 
     public Span<byte> Span(SlabRef reference, int length) =>
@@ -86,7 +92,7 @@ internal sealed class SlabStore
     private ref Page At(int id) => ref CollectionsMarshal.AsSpan(_pages)[id];
 
     // Steps of 16 bytes up to 2 KB; above that, eight sizes to each doubling: at most an eighth is wasted.
-    private static (int Class, int SlotSize) ClassOf(int size)
+    private static (int Class, int Capacity) ClassOf(int size)
     {
         if (size <= MaxLinear)
         {
@@ -101,22 +107,43 @@ internal sealed class SlabStore
     }
 
     // Pages grow with their class. Otherwise a few znodes of many sizes would take 40 MB.
-    private int OpenPage(int sizeClass, int slotSize)
+    private int OpenPage(int number, int slotSize)
     {
-        var size = (int)Math.Clamp(_reservedByClass[sizeClass] / 4, Math.Max(FirstPageSize, slotSize), PageSize);
-        var bytes = size < PageSize ? GC.AllocateUninitializedArray<byte>(size - (size % slotSize))
-            : _spare.TryPop(out var spare) ? spare
-            : GC.AllocateUninitializedArray<byte>(PageSize);
-        _reservedByClass[sizeClass] += bytes.Length;
-        var id = AddPage(bytes, slotSize, bytes.Length / slotSize, sizeClass);
-        Link(id);
-        return id;
+        ref var sizeClass = ref _classes[number];
+        var size = (int)Math.Clamp(sizeClass.Reserved / 8, Math.Max(FirstPageSize, slotSize), PageSize);
+        if (size < PageSize || slotSize > FirstPageSize)
+            size -= size % slotSize;
+        var bytes = size == PageSize && _spare.TryPop(out var spare)
+            ? spare
+            : GC.AllocateUninitializedArray<byte>(size);
+        sizeClass.Reserved += size;
+        return AddPage(new Page { Bytes = bytes, SlotSize = slotSize, Class = number, Below = sizeClass.Top });
     }
 
-    private int AddPage(byte[] bytes, int slotSize, int slots, int sizeClass)
+    // An empty page stays until the one below it is half empty, and the only page of a class stays if it is small:
+    // a lock's znode comes and goes all the time.
+    private void Shrink(ref SizeClass sizeClass)
     {
-        var page = new Page { Bytes = bytes, SlotSize = slotSize, Slots = slots, SizeClass = sizeClass, FreeHead = None };
-        Reserved += bytes.Length;
+        ReleaseEmpty(ref sizeClass);
+        if (At(sizeClass.Top).Used > 0)
+            return;
+        (sizeClass.Empty, sizeClass.Top) = (sizeClass.Top, At(sizeClass.Top).Below);
+        if (sizeClass.Top == 0 && sizeClass.Reserved > FirstPageSize)
+            ReleaseEmpty(ref sizeClass);
+    }
+
+    private void ReleaseEmpty(ref SizeClass sizeClass)
+    {
+        if (sizeClass.Empty == 0)
+            return;
+        sizeClass.Reserved -= At(sizeClass.Empty).Bytes.Length;
+        Release(sizeClass.Empty);
+        sizeClass.Empty = 0;
+    }
+
+    private int AddPage(Page page)
+    {
+        Reserved += page.Bytes.Length;
         if (_freeIds.TryPop(out var id))
         {
             At(id) = page;
@@ -137,42 +164,34 @@ internal sealed class SlabStore
         _freeIds.Push(id);
     }
 
-    private void Link(int id)
+    private struct SizeClass
     {
-        ref var page = ref At(id);
-        ref var head = ref _open[page.SizeClass];
-        page.Next = head;
-        page.Previous = 0;
-        if (head != 0)
-            At(head).Previous = id;
-        head = id;
-    }
-
-    private void Unlink(int id)
-    {
-        ref var page = ref At(id);
-        if (page.Previous != 0)
-            At(page.Previous).Next = page.Next;
-        else if (_open[page.SizeClass] == id)
-            _open[page.SizeClass] = page.Next;
-        if (page.Next != 0)
-            At(page.Next).Previous = page.Previous;
-        page.Next = page.Previous = 0;
+        public long Reserved;
+        public int Top;     // the page with the last string; all pages below it are full
+        public int Empty;   // the page above it, if that is still kept
     }
 
     private struct Page
     {
         public byte[] Bytes;
         public int SlotSize;
-        public int Slots;
-        public int SizeClass;
-        public int Live;
-        public int Fresh;      // slots never handed out begin here
-        public int FreeHead;   // freed slots, linked through their first four bytes
-        public int Next;       // pages of the class that have room
-        public int Previous;
+        public int Class;
+        public int Used;    // bytes
+        public int Below;
+
+        public readonly bool IsFull => Used + SlotSize > Bytes.Length;
     }
 }
 
 /// <summary>The place of some bytes in a <see cref="SlabStore"/>. The default value refers to no bytes.</summary>
-internal readonly record struct SlabRef(int Page, int Offset);
+[StructLayout(LayoutKind.Sequential, Pack = 2)]
+internal readonly struct SlabRef(int page, int offset)
+{
+    /// <summary>All offsets are multiples of this, so 16 bits cover a page.</summary>
+    private const int Unit = 4;
+
+    public readonly int Page = page;
+    private readonly ushort _units = (ushort)(offset / Unit);
+
+    public int Offset => _units * Unit;
+}

@@ -11,7 +11,7 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
 
     /// <summary>
     /// An estimate of a znode's bytes in a snapshot, halved because the log after it may add as many znodes again. The index reserves four
-    /// bytes for each estimated znode; if znodes are larger, some of these stay unused.
+    /// bytes for each estimated znode; if znodes are larger, the excess is freed at the end.
     /// </summary>
     private const int BytesOfZnode = 96;
 
@@ -95,6 +95,7 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
                 database.Tree.Acls.Release(id);
         }
 
+        database.Tree.EndExpecting();
         database.LastProcessed = zxid;
         database.AclChanges.SnapshotZxid = zxid;
         database.CheckLoadedDigest();

@@ -36,10 +36,6 @@ internal static class TreeSize
         return (owner == 0 ? own : 2L * own) + ZnodePath.Name(path).Length + Math.Max(dataLength, 0);
     }
 
-    /// <summary>The limit falls if the tree's pages have more gaps than the memory allows for.</summary>
-    public static long LimitOf(DataTree tree, MemoryLimits limits) =>
-        Math.Clamp(limits.Tables - Math.Max(tree.Reserved - tree.Size, 0), 0, limits.TreeSize);
-
     /// <summary>True if the tree cannot have reached its size under this limit. A tree that is only full can.</summary>
     public static bool HasOutgrown(DataTree tree, long limit) =>
         tree.ZnodeBytes - UncheckedGrowth > limit || tree.Size - UncheckedGrowth > AclAllowance * limit;

@@ -3,9 +3,10 @@ using System.Runtime.InteropServices;
 namespace Quoll.Core.Tree;
 
 /// <summary>
-/// A znode's fixed part, 88 bytes. Fields that most znodes do not need (for children, an owner or changed ACLs) are in a
+/// A znode's fixed part, 84 bytes. Fields that most znodes do not need (for children, an owner or changed ACLs) are in a
 /// <see cref="Branch"/>. Numbers refer to entries of the tree's tables; 0 is "none".
 /// </summary>
+[StructLayout(LayoutKind.Sequential, Pack = 4)]
 internal struct ZnodeRow
 {
     public long Czxid;
@@ -20,9 +21,9 @@ internal struct ZnodeRow
     public int HashNext;
     public uint Hash;           // of the parent and the name; stored, so that the index can move entries without reading names
     public int Branch;
-    public SlabRef Blob;        // the name, then the data
     public int DataLength;      // -1: null, which clients can distinguish from empty
     public uint ContentCrc;     // CRC-32 over path and data: the first part of the znode's digest
+    public SlabRef Blob;        // the name, then the data
     public byte Namespace;      // the slot of its top-level znode in the NamespaceTable
     public bool HasWidePath;    // its path is not ASCII
     private int _nameLength;    // bit 31: the snapshot mark

@@ -150,7 +150,7 @@ internal sealed class WatchTable : ISessionPaths
     {
         var at = _paths.Allocate();
         ref var entry = ref _paths[at];
-        entry.Name = _names.Allocate(path.Length);
+        entry.Name = _names.Allocate(path.Length, at);
         entry.Length = path.Length;
         path.CopyTo(_names.Span(entry.Name, path.Length));
         _byPath.Add(at);
@@ -243,7 +243,8 @@ internal sealed class WatchTable : ISessionPaths
     {
         _byPath.Remove(path);
         _pathBytes -= _paths[path].Length;
-        _names.Free(_paths[path].Name);
+        if (_names.Free(_paths[path].Name) is > 0 and var moved)
+            _paths[moved].Name = _paths[path].Name;
         _paths.Free(path);
     }
 

@@ -99,13 +99,13 @@ public sealed class TreeLimitTests
     }
 
     [Fact]
-    public void Gaps_in_the_pages_lower_the_limit()
+    public void Scattered_survivors_do_not_fill_the_tree()
     {
-        var limits = new MemoryLimits { TreeSize = 4 << 20, Tables = 6 << 20 };
+        var limits = new MemoryLimits { TreeSize = 4 << 20 };
         var server = new PeerDriver(new PeerOptions { Memory = limits });
         var client = server.Connect();
 
-        // Every sixth znode stays, and keeps a page that no other size can use.
+        // Every sixth znode of each size stays.
         for (var size = 1000; size < 1100; size += 16)
         {
             string[] paths = [.. Enumerable.Range(0, 1200).Select(number => $"/{size}-{number}")];
@@ -113,7 +113,8 @@ public sealed class TreeLimitTests
             client.Call(Ask.Multi([.. paths.Where((_, i) => i % 6 != 0).Select(path => Ask.Delete(path))]));
         }
 
-        Assert.InRange(server.Peer.Introspection.Tree.Reserved, 4 << 20, 7 << 20);
+        Assert.InRange(server.Peer.Introspection.Tree.Reserved, 1 << 20, 3 << 20);
+        Assert.True(client.Sees("/1096-0"));
     }
 
     [Fact]

@@ -37,6 +37,25 @@ public sealed class HashIndexTests
             Assert.Equal(model.Contains(word), Contains(index, chains, word));
     }
 
+    [Fact]
+    public void An_index_shrinks_with_its_entries_and_can_grow_again()
+    {
+        var chains = new Words();
+        var index = new HashIndex(chains);
+        var words = Enumerable.Range(1, 20_000).ToList();
+        words.ForEach(index.Add);
+        index.Reserve(140_000);
+
+        words[..10_000].ForEach(index.Remove);
+        Assert.Equal(120_000 * sizeof(int), index.Reserved);
+        index.Shrink(int.MaxValue);
+        Assert.Equal(256 * 1024, index.Reserved);
+        Assert.Equal(words[10_000..], words.Where(word => Contains(index, chains, word)));
+
+        index.Reserve(140_000);
+        Assert.Equal(words[10_000..], words.Where(word => Contains(index, chains, word)));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

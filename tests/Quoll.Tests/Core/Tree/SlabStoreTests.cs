@@ -13,7 +13,8 @@ public sealed class SlabStoreTests
     {
         var prng = new Prng(11);
         var store = new SlabStore();
-        var live = new List<(SlabRef Reference, int Length, byte Fill)>();
+        var live = new List<int>();
+        var owners = new Dictionary<int, (SlabRef Reference, int Length, byte Fill)>();
 
         for (var step = 0; step < 60_000; step++)
         {
@@ -22,27 +23,30 @@ public sealed class SlabStoreTests
             {
                 var length = LengthFor(prng);
                 var fill = (byte)prng.Below(256);
-                var reference = store.Allocate(length);
+                var reference = store.Allocate(length, step + 1);
                 store.Span(reference, length).Fill(fill);
-                live.Add((reference, length, fill));
+                owners[step + 1] = (reference, length, fill);
+                live.Add(step + 1);
             }
             else
             {
                 var at = (int)prng.Below(live.Count);
-                AssertFilled(store, live[at]);
-                store.Free(live[at].Reference);
+                Free(live[at]);
                 live[at] = live[^1];
                 live.RemoveAt(live.Count - 1);
             }
         }
 
-        foreach (var entry in live)
-        {
-            AssertFilled(store, entry);
-            store.Free(entry.Reference);
-        }
-
+        live.ForEach(Free);
         Assert.InRange(store.Reserved, 0, KeptPages);
+
+        void Free(int owner)
+        {
+            AssertFilled(store, owners[owner]);
+            if (store.Free(owners[owner].Reference) is > 0 and var moved)
+                owners[moved] = owners[moved] with { Reference = owners[owner].Reference };
+            owners.Remove(owner);
+        }
     }
 
     [Fact]
@@ -51,12 +55,13 @@ public sealed class SlabStoreTests
         var store = new SlabStore();
         foreach (var length in Enumerable.Range(1, 5_000).Concat([8191, 8192, 8193, 65_535, 65_536, 65_537, 1_000_000]))
         {
-            var first = store.Allocate(length);
-            var second = store.Allocate(length);
+            var first = store.Allocate(length, 1);
+            var second = store.Allocate(length, 2);
             store.Span(first, length).Fill(1);
             store.Span(second, length).Fill(2);
             AssertFilled(store, (first, length, 1));
-            store.Free(first);
+            if (store.Free(first) == 2)
+                second = first;
             AssertFilled(store, (second, length, 2));
             store.Free(second);
         }
@@ -69,7 +74,7 @@ public sealed class SlabStoreTests
     {
         var store = new SlabStore();
 
-        var nothing = store.Allocate(0);
+        var nothing = store.Allocate(0, 1);
 
         Assert.True(store.Span(nothing, 0).IsEmpty);
         store.Free(nothing);
