@@ -19,6 +19,7 @@ public sealed class QuorumPeer
     private readonly StandaloneLeader? _alone;
     private readonly Participant? _member;
     private OrderlyStop? _stop;
+    private Zxid? _postponedSync;
 
     /// <param name="options">The configuration of the peer.</param>
     /// <param name="recovered">The state that was read from disk.</param>
@@ -165,6 +166,18 @@ public sealed class QuorumPeer
     /// <summary>The log is on disk up to this transaction.</summary>
     public void OnSynced(Zxid zxid)
     {
+        // Nothing is applied before its sync, so this slows the changes to the pace of the snapshot.
+        _postponedSync = zxid;
+        if (!_replica.Snapshots.IsBehind)
+            CompleteSync();
+    }
+
+    // Each other completion of the log calls this first, because the roles rely on their order.
+    private void CompleteSync()
+    {
+        if (_postponedSync is not { } zxid)
+            return;
+        _postponedSync = null;
         if (_member is not null)
         {
             _member.OnSynced(zxid);
@@ -180,6 +193,8 @@ public sealed class QuorumPeer
     {
         _replica.OnSnapshotWritten();
         _member?.Roles.Leader?.OnSyncGoesOn();
+        if (!_replica.Snapshots.IsBehind)
+            CompleteSync();
     }
 
     /// <summary>A snapshot is complete on disk, under its name.</summary>
@@ -255,13 +270,25 @@ public sealed class QuorumPeer
     internal void OnRejoinRequested() => _member?.Roles.OnRejoinRequested();
 
     /// <summary>The first of the epochs that are being saved is on disk.</summary>
-    public void OnEpochSaved() => _member?.OnEpochSaved();
+    public void OnEpochSaved()
+    {
+        CompleteSync();
+        _member?.OnEpochSaved();
+    }
 
     /// <summary>The state was read from disk again, after a truncation if one was requested.</summary>
-    public void OnReloaded(RecoveredState state) => Ensemble.OnReloaded(state);
+    public void OnReloaded(RecoveredState state)
+    {
+        CompleteSync();
+        Ensemble.OnReloaded(state);
+    }
 
     /// <summary>The history on disk is now the leader's; all other files were removed.</summary>
-    public void OnHistoryAdopted() => Ensemble.OnHistoryAdopted();
+    public void OnHistoryAdopted()
+    {
+        CompleteSync();
+        Ensemble.OnHistoryAdopted();
+    }
 
     /// <summary>The server <paramref name="from"/> has sent a message to the election port.</summary>
     public void OnNotification(long from, ReadOnlySpan<byte> message) => Ensemble.OnNotification(from, message);

@@ -51,6 +51,14 @@ internal sealed class SnapshotWriter
     /// <summary>The number of buffers that the disk has not written yet.</summary>
     public int Unwritten => _unwritten;
 
+    /// <summary>
+    /// Changes have copied znodes faster than the disk writes them: more than an eighth of the tree's limit waits.
+    /// </summary>
+    public bool IsBehind => _database.Tree.Snapshot is { Running: true } cursor
+        && cursor.FullBuffers + _unwritten > MaxBuffers;
+
+    private long MaxBuffers => Math.Max(_database.Options.Memory.TreeSize / 8 / SnapshotCursor.MaxBuffer, 2);
+
     /// <summary>Snapshots begun since the start.</summary>
     public int Begun { get; private set; }
 

@@ -4,7 +4,7 @@ using Quoll.Storage;
 namespace Quoll.Hosting;
 
 /// <summary>
-/// Carries out a peer's effects on its snapshots, in order, beside the log: changes never wait for a snapshot. The host decides when. A
+/// Carries out a peer's effects on its snapshots, in order, beside the log. The host decides when. A
 /// snapshot that fails is abandoned, because the log has everything and may need the space.
 /// </summary>
 internal sealed class SnapshotLane(ServerFiles files, IFileEvents events) : IDisposable

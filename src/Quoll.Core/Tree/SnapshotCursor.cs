@@ -9,7 +9,9 @@ namespace Quoll.Core.Tree;
 /// </summary>
 internal sealed class SnapshotCursor(DataTree tree)
 {
-    private const int MaxBuffer = 2_000_000;
+    /// <summary>A buffer is full once it has so many bytes.</summary>
+    public const int MaxBuffer = 2_000_000;
+
     private readonly List<int> _ancestors = [];
     private readonly List<LaneBuffer> _full = [];
     private LaneBuffer _filling = new();
@@ -22,6 +24,9 @@ internal sealed class SnapshotCursor(DataTree tree)
     public bool Mark { get; private set; }
 
     public bool Running { get; private set; }
+
+    /// <summary>The full buffers that wait for <see cref="TakeSlices"/>.</summary>
+    public int FullBuffers => _full.Count;
 
     /// <summary>Begins a snapshot; the caller writes the part before the znodes.</summary>
     public LaneBuffer Begin()

@@ -136,6 +136,33 @@ public sealed class SnapshotTests
         Assert.Equal(expected, TreeModel.Of(Load(_driver.Snapshot!, zxid)));
     }
 
+    [Fact]
+    public void Writes_wait_while_too_many_copies_wait_for_the_disk()
+    {
+        var options = new PeerOptions { Memory = new MemoryLimits { TreeSize = 32 << 20 } };
+        var state = new RecoveredState(options);
+        var driver = new PeerDriver(options, state);
+        var (writer, reader) = (driver.Connect(), driver.Connect());
+        for (var i = 0; i < 60; i++)
+            writer.Do(Ask.Create($"/{i}", new string('x', 100_000)));
+        var (expected, zxid) = (TreeModel.Of(state), driver.Peer.LastProcessed);
+        driver.SnapshotDiskIsSlow = true;
+        driver.Peer.BeginSnapshot();
+
+        for (var i = 0; i < 60; i++)
+        {
+            writer.Send(Ask.SetData($"/{i}", "new"));
+            driver.SyncAll();
+        }
+
+        Assert.InRange(writer.Replies.Count, 40, 45);
+        Assert.Equal("new", reader.DataOf("/0"));
+        driver.SnapshotDiskIsSlow = false;
+        driver.Collect();
+        Assert.Equal(60, writer.Replies.Count);
+        Assert.Equal(expected, TreeModel.Of(Load(driver.Snapshot!, zxid)));
+    }
+
     private void Change(Prng prng, int times)
     {
         for (var i = 0; i < times; i++)
