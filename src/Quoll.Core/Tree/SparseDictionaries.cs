@@ -5,7 +5,7 @@ internal static class SparseDictionaries
 {
     private const int KeptCapacity = 4096;
 
-    /// <summary>Removes a key, and shrinks a dictionary that is mostly empty. That costs less than its growth.</summary>
+    /// <summary>Removes a key, and shrinks a mostly empty dictionary. That costs less than its growth.</summary>
     public static void RemoveAndShrink<TKey, TValue>(this Dictionary<TKey, TValue> dictionary, TKey key)
         where TKey : notnull
     {
