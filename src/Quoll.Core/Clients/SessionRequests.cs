@@ -51,6 +51,8 @@ internal sealed class SessionRequests
     /// <summary>The number of requests that <see cref="RequestThrottle"/> lets wait.</summary>
     public int Throttled { get; set; }
 
+    public bool HasQueued => _entries.Count > 0;
+
     /// <summary>True if a new read must wait.</summary>
     public bool IsBusy => SentAhead > 0 || _entries.Count > 0;
 

@@ -34,10 +34,11 @@ internal sealed class RequestGate(
 
     private readonly ServingState _state = context.State;
 
-    public bool IsOverLimit => !_state.AuditHasCapacity
-        || pipeline.ChangesUnderWay + throttle.Count > options.OutstandingLimit || HasTooManyBytes;
+    public bool IsOverLimit => !_state.AuditHasCapacity || HasTooManyChanges || ExcessBytes > 0;
 
-    private bool HasTooManyBytes => pipeline.OutstandingBytes + throttle.Bytes > options.OutstandingBytesLimit;
+    private bool HasTooManyChanges => pipeline.ChangesUnderWay + throttle.Count > options.OutstandingLimit;
+
+    private long ExcessBytes => pipeline.OutstandingBytes + throttle.Bytes - options.OutstandingBytesLimit;
 
     /// <summary>Why the request must stay in its socket, where TCP slows the client down.</summary>
     public WaitReason Admit(Client client, Instant now) => _state.Mode switch
@@ -59,8 +60,8 @@ internal sealed class RequestGate(
         ClientState.CreatingSession => WaitReason.Login,
         ClientState.Open when client.Tickets == TicketState.Checking => WaitReason.Login,
         ClientState.Open when !_state.AuditHasCapacity => WaitReason.Audit,
-        ClientState.Open when client.Outstanding > 0 && IsOverLimit => WaitReason.Busy,
-        ClientState.Open when client.NextLength > SmallRequest && HasTooManyBytes => WaitReason.Busy,
+        ClientState.Open when client.Outstanding > 0 && HasTooManyChanges => WaitReason.Busy,
+        ClientState.Open when ExcessBytes > AllowedExcess(client) => WaitReason.Busy,
         ClientState.Open when client.Session?.Requests is { AwaitsBudget: true, Outstanding: > MaxBehindWaitingRead } =>
             WaitReason.Budget,
         _ => WaitReason.None,
@@ -79,4 +80,12 @@ internal sealed class RequestGate(
     public bool IsOverdue(Session session, Instant now) =>
         now - session.ActiveAt >= session.Timeout - (session.Timeout / 100)
         && _state.Term.Lease is not null && pipeline.Sessions.Shared is TouchedSessions && !session.IsLocal;
+
+    // Requests that are queued behind a slow reader's replies may stay for long, and must not stop other sessions.
+    private long AllowedExcess(Client client) => client switch
+    {
+        { Outstanding: 0, NextLength: <= SmallRequest } => long.MaxValue,
+        { Session.Requests.HasQueued: true } => 0,
+        _ => Math.Min(pipeline.QueuedBytes, options.OutstandingBytesLimit),
+    };
 }

@@ -71,6 +71,9 @@ internal sealed class RequestPipeline
 
     public long OutstandingBytes => Proposals.Bytes + _backlog.Bytes + _writes.Bytes;
 
+    /// <summary>The part of those that waits behind other requests, or for room for its replies.</summary>
+    public long QueuedBytes => _backlog.Bytes;
+
     /// <summary>The client lane was full before everything committed was applied and answered.</summary>
     public bool HasMore => _ready.Count > 0 || Proposals.TryPeekCommitted(out _);
 

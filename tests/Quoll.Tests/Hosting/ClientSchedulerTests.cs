@@ -137,5 +137,20 @@ public sealed class ClientSchedulerTests
         Assert.Equal(slow.Count * reads, answers);
     }
 
+    [Fact]
+    public void The_queued_requests_of_a_slow_reader_do_not_stop_large_writes_of_others()
+    {
+        var (healthy, slow) = (_server.Connect(), _server.Connect());
+        var write = Ask.SetData("/", new byte[500_000]);
+        healthy.Do(write);
+        _server.DiskHangs = true;
+        slow.Send([Ask.Create("/a"), .. Enumerable.Repeat(Ask.GetData("/"), 20), .. Enumerable.Repeat(write, 20)]);
+        _server.DiskHangs = false;
+
+        healthy.Do(write);
+
+        Assert.Equal(41, slow.Read().Count);
+    }
+
     private static string PathOf(Reply watched) => new BytesReader(watched.Body[(2 * sizeof(int))..]).String();
 }
