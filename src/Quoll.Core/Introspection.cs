@@ -106,6 +106,13 @@ public sealed class Introspection
 
     internal Connections.RateLimiter Limiter => _replica.Limiter;
 
+    /// <summary>The use of each part of the memory at the start of this step, and its present limit.</summary>
+    internal IEnumerable<(MemoryPart Part, long Used, long Limit)> MemoryShares =>
+        from part in Enum.GetValues<MemoryPart>()
+        select (part, Memory.UseOf(part), part == MemoryPart.Tree ? TreeLimit : Memory.LimitOf(part));
+
+    internal MemoryAccount Memory => _peer.Outbox.Memory;
+
     internal ReplyBudget ReplyBudget => _peer.Outbox.Clients.Budget;
 
     /// <summary>True if the ACL of a znode allows this to one of the identities.</summary>

@@ -8,6 +8,15 @@ internal sealed record MemoryLimits
     /// <summary>For the buffers of the log, of sockets and of the runtime.</summary>
     private const long Fixed = 32 * Megabyte;
 
+    /// <summary>The part of the heap that the <see cref="MemoryAccount"/> divides.</summary>
+    public long Usable { get; init; } = long.MaxValue / 4;
+
+    /// <summary>The memory beside the heap, which only connections use.</summary>
+    public long Outside { get; init; }
+
+    /// <summary>If not 0, one answer may be as large as this, even if <see cref="Replies"/> is less.</summary>
+    public long LargestAnswer { get; init; }
+
     /// <summary>The largest <see cref="Tree.DataTree.Size"/> up to which the leader lets the tree grow.</summary>
     public long TreeSize { get; init; } = long.MaxValue;
 
@@ -35,6 +44,9 @@ internal sealed record MemoryLimits
     /// <summary>Requests that have left their sockets, and that the peer has not taken.</summary>
     public long Received => Math.Min(Replies / 4, 256 * Megabyte);
 
+    /// <summary>The znodes that wait for a snapshot. A raised limit of the tree adds no memory for them.</summary>
+    public long SnapshotCopies => Math.Min(TreeSize, Usable / 2) / 8;
+
     /// <summary>A list of children is less than half of the tree's size, so that even a full queue fits.</summary>
     /// <param name="heap">The memory that the heap may take.</param>
     /// <param name="treeSize">The operator's limit for the tree; 0 if there is none.</param>
@@ -43,6 +55,7 @@ internal sealed record MemoryLimits
         var usable = Math.Max(heap - Fixed, heap / 3);
         return new MemoryLimits
         {
+            Usable = usable,
             TreeSize = treeSize > 0 ? treeSize : usable / 2,
             OversizedTree = treeSize > 0 ? 0 : Math.Min(usable, heap / 100 * 85),
             Tables = Math.Clamp(treeSize, usable / 2, long.MaxValue / 2) / 2 * 3,
@@ -51,4 +64,21 @@ internal sealed record MemoryLimits
             RecentChanges = Math.Min(usable / 64, 4 * Megabyte),
         };
     }
+
+    /// <summary>
+    /// The heap that a part gets whatever the others use. Apart from the tree and the watches, which share
+    /// <see cref="Tables"/>, these add up to at most a quarter of <see cref="Usable"/>.
+    /// </summary>
+    public long GuaranteeOf(MemoryPart part) => part switch
+    {
+        MemoryPart.Tree => TreeSize,
+        MemoryPart.Watches or MemoryPart.Requests => Usable / 32,
+        MemoryPart.Sessions => Usable / 128,
+        MemoryPart.Connections or MemoryPart.Admin => Usable / 64,
+        MemoryPart.RecentChanges => RecentChanges,
+        MemoryPart.Received => Received,
+        MemoryPart.Replies => ReplyBudget.PeakOf(Math.Min(Usable / 32, Replies)),
+        MemoryPart.Learners => Math.Min(Usable / 64 * 3, Learners),
+        _ => throw new ArgumentOutOfRangeException(nameof(part)),
+    };
 }

@@ -15,6 +15,8 @@ public sealed class Outbox
 {
     public ClientLane Clients { get; } = new();
 
+    internal MemoryAccount Memory { get; } = new(new MemoryLimits());
+
     public DiskLane Disk { get; } = new();
 
     /// <summary>Messages to the other servers of the ensemble.</summary>
@@ -254,6 +256,9 @@ public readonly record struct Notice(NoticeKind Kind, long Id, long Value, strin
 
     /// <summary>For <see cref="NoticeKind.SessionRefused"/>: too many sessions begin at once.</summary>
     internal bool IsThrottled { get; init; }
+
+    /// <summary>For <see cref="NoticeKind.SessionRefused"/>: the part that has no room for the client.</summary>
+    internal MemoryPart? FullPart { get; init; }
 
     /// <summary>For <see cref="NoticeKind.RoleEnded"/>: why.</summary>
     internal EndCause Cause { get; init; }

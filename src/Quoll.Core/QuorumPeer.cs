@@ -27,7 +27,8 @@ public sealed class QuorumPeer
     /// <param name="wallClock">Milliseconds since 1970, for timestamps and for session ids that were never used before.</param>
     public QuorumPeer(PeerOptions options, RecoveredState recovered, Instant now, long wallClock)
     {
-        Outbox.Clients.Budget = new ReplyBudget(options.Memory.Replies);
+        Outbox.Clients.Budget = new ReplyBudget(options.Memory.Replies, options.Memory.LargestAnswer);
+        Outbox.Memory.Limits = options.Memory;
         _replica = new Replica(options, recovered, Outbox, now, wallClock);
         Introspection = new Introspection(this, _replica, Outbox.Clients.Stats);
         if (options.Ensemble is null)
@@ -94,6 +95,7 @@ public sealed class QuorumPeer
     /// </summary>
     public void Advance(Instant now, long wallClock)
     {
+        ReportMemory(now);
         _replica.Advance(now, wallClock);
         _member?.Advance(now);
         _stop?.Advance(now);
@@ -339,6 +341,28 @@ public sealed class QuorumPeer
         var error = route.RaiseSequence(parent, next);
         zxid = route.Newest;
         return error;
+    }
+
+    /// <inheritdoc cref="Connections.Dismissals.ShedForMemory"/>
+    internal void ShedForMemory(Func<Client, long> sizeOf)
+    {
+        if (Serves && Outbox.Memory.ExcessOf(MemoryPart.Connections) > 0)
+            _replica.Service.Dismissals.ShedForMemory(Outbox.Memory.LimitOf(MemoryPart.Connections), sizeOf);
+    }
+
+    private void ReportMemory(Instant now)
+    {
+        var (account, service, budget) = (Outbox.Memory, _replica.Service, Outbox.Clients.Budget);
+        long sessions = service.Database.Sessions.Count + service.Sessions.Local.Count;
+        account.Limits = service.Database.Options.Memory;
+        account.Report(MemoryPart.Tree, service.Database.Tree.Size);
+        account.Report(MemoryPart.Watches, service.Pipeline.Watches.Size);
+        account.Report(MemoryPart.Sessions, sessions * MemoryAccount.OfSession);
+        account.Report(MemoryPart.Requests, service.Gate.Bytes * MemoryAccount.CopiesOfRequest);
+        account.Report(MemoryPart.Replies, budget.Held);
+        account.Report(MemoryPart.Learners, Master?.BacklogBytes ?? 0);
+        account.DivideRequests(_replica.ServerCount);
+        budget.Resize(account.LimitOf(MemoryPart.Replies), now);
     }
 
     private Participant Ensemble => _member ?? throw new InvalidOperationException("this server is not in an ensemble");

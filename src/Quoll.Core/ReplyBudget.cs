@@ -1,13 +1,20 @@
 namespace Quoll.Core;
 
 /// <summary>One limit for the replies that wait for all clients. Reads with large answers wait for room.</summary>
-internal sealed class ReplyBudget(long limit)
+internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
 {
+    /// <summary>The time (ms) within which the host has either sent an answer, or counts it as held.</summary>
+    private const int HandOverTime = 1000;
+
+    private long _oversized;   // an answer that is larger than the present limit
+    private Instant _oversizedAt;
+    private Instant _now;
+
     /// <summary>Smaller answers never wait, so that pings and ordinary reads go on.</summary>
     public long SmallAnswer { get; } = Math.Min(16 * 1024, limit / 1024);
 
     /// <summary>A larger answer is refused. 128 MB are far more than clients accept.</summary>
-    public long MaxAnswer { get; } = Math.Min(128 * 1024 * 1024, limit);
+    public long MaxAnswer { get; } = Math.Min(128 * 1024 * 1024, Math.Max(limit, largestAnswer));
 
     /// <summary>
     /// A change is held back while the answers to its session's earlier reads are larger than this. Applying the change
@@ -21,10 +28,29 @@ internal sealed class ReplyBudget(long limit)
     public long LimitOfSlowReaders => limit - (limit / 4);
 
     /// <summary>Answers that cannot wait, and events, may take the server this far beyond the limit.</summary>
-    public long HardLimit => limit + (limit / 2);
+    public long HardLimit => Math.Max(limit, _oversized) + (limit / 2);
 
     /// <summary>The bytes that the host holds for clients. It sets this before each step.</summary>
     public long Held { get; set; }
+
+    /// <summary>The most that waits under a limit: the hard limit, and the events of one more step.</summary>
+    public static long PeakOf(long bytes) => bytes / 4 * 7;
+
+    /// <summary>Follows the replies' share of the <see cref="MemoryAccount"/>.</summary>
+    public void Resize(long peak, Instant now)
+    {
+        (limit, _now) = (peak / 7 * 4, now);
+        if (Held < _oversized && now - _oversizedAt > HandOverTime)
+            _oversized = 0;
+    }
+
+    /// <summary>False if the answer is too large. A long list of children must fit even a reduced limit.</summary>
+    public bool TryAllow(long size)
+    {
+        if (size > limit && size <= MaxAnswer)
+            (_oversized, _oversizedAt) = (Math.Max(size, _oversized), _now);
+        return size <= MaxAnswer;
+    }
 
     /// <summary>The size of the largest answer that fits beside those of the current step.</summary>
     public long RoomBeside(ClientLane lane, long reserved = 0)
@@ -35,6 +61,6 @@ internal sealed class ReplyBudget(long limit)
 
         // On a busy server, something always waits. The largest answers must get their turn all the same.
         var used = lane.BudgetUsed;
-        return used <= limit / 8 ? limit : limit - reserved - used;
+        return used <= limit / 8 ? Math.Max(limit, MaxAnswer) : limit - reserved - used;
     }
 }

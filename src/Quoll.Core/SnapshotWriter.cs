@@ -57,7 +57,7 @@ internal sealed class SnapshotWriter
     public bool IsBehind => _database.Tree.Snapshot is { Running: true } cursor
         && cursor.FullBuffers + _unwritten > MaxBuffers;
 
-    private long MaxBuffers => Math.Max(_database.Options.Memory.TreeSize / 8 / SnapshotCursor.MaxBuffer, 2);
+    private long MaxBuffers => Math.Max(_database.Options.Memory.SnapshotCopies / SnapshotCursor.MaxBuffer, 2);
 
     /// <summary>Snapshots begun since the start.</summary>
     public int Begun { get; private set; }

@@ -162,6 +162,15 @@ internal static partial class ServerLogMessages
         + "and the last {Reserve} are reserved for the log, snapshots and other servers")]
     public static partial void DescriptorsShort(this ILogger logger, long max, long reserve);
 
+    [LoggerMessage(681, LogLevel.Warning,
+        "the tree is larger than the {Megabytes} MB that fit memory.high (systemd's MemoryHigh), so the heap may now "
+        + "exceed that limit, and the kernel may slow this server down; raise the limit, or delete znodes")]
+    public static partial void TreeOutgrowsMemoryHigh(this ILogger logger, long megabytes);
+
+    [LoggerMessage(682, LogLevel.Warning,
+        "could not set the limit of the heap to {Megabytes} MB for memory.high; set DOTNET_GCHeapHardLimit instead")]
+    public static partial void HeapLimitNotSet(this ILogger logger, long megabytes);
+
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
     public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);
 }

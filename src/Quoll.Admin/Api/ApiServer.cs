@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
+using Quoll.Core;
 using Quoll.Protocol;
 using Quoll.Server.Status;
 using Quoll.Storage;
@@ -18,6 +19,7 @@ internal sealed class ApiServer : IDisposable
     private readonly ServerViews _views;
     private readonly TreeQuestions _tree;
     private readonly RecentEvents _events;
+    private readonly MemoryAccount _memory;
     private readonly ApiRoute[] _routes;
 
     public ApiServer(AdminSubject subject, ServerViews views)
@@ -25,6 +27,7 @@ internal sealed class ApiServer : IDisposable
         var (configuration, counters, _, _, loop, gate) = subject;
         _guards = new Guards(configuration().Admin, gate, loop);
         _views = views;
+        _memory = loop.Memory;
         _events = counters.Events;
         var znodes = new ZnodeReader(loop);
         _tree = new TreeQuestions(znodes);
@@ -47,7 +50,13 @@ internal sealed class ApiServer : IDisposable
             Guards.CheckOrigin(request);
             var (topic, path) = Split(request.Path.Value![Root.Length..]);
             var route = RouteOf(HttpMethods.IsHead(request.Method) ? HttpMethods.Get : request.Method, topic);
-            return await route.Answer(new ApiRequest(await _guards.PassAsync(request, route.Needs), path, request));
+            var caller = await _guards.PassAsync(request, route.Needs);
+            var answer = await route.Answer(new ApiRequest(caller, path, request));
+
+            // A change has been made by now, so its answer must not be refused.
+            if (route.Method == HttpMethods.Get)
+                _memory.ReserveFor(request).Demand(AnswerMemory.OfText(answer.Text));
+            return answer;
         }
         catch (ApiException e)
         {

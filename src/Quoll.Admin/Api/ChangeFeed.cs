@@ -4,8 +4,10 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
+using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Protocol;
+using Quoll.Server;
 using Quoll.Storage;
 
 namespace Quoll.Admin.Api;
@@ -20,6 +22,7 @@ internal sealed class ChangeFeed(
     Func<ReadOnlyMemory<byte>, CancellationToken, Task> send)
 {
     private const int MaxFeeds = 32;
+    private const int BufferBytes = 512 * 1024;
     private static readonly SemaphoreSlim Places = new(MaxFeeds);
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MarkEvery = TimeSpan.FromSeconds(1);
@@ -34,6 +37,8 @@ internal sealed class ChangeFeed(
     /// <exception cref="ApiException">The feed cannot start; nothing was sent.</exception>
     public async Task RunAsync(CancellationToken left)
     {
+        using var memory = new MemoryReservation(subject.Loop.Memory, MemoryPart.Admin);
+        memory.Demand(BufferBytes);
         if (!await Places.WaitAsync(TimeSpan.Zero, CancellationToken.None))
             throw Unavailable("busy", $"This server has {MaxFeeds} feeds already.");
         try

@@ -31,7 +31,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         Change("DELETE", "sessions", (caller, path, _) => EndAsync(caller, path), ApiJson.Default.EndedAnswer),
     ];
 
-    private static ApiRoute Change<TBody>(
+    private ApiRoute Change<TBody>(
         string method, string topic, JsonTypeInfo<TBody> body, Func<Caller, string, TBody, Task<HttpAnswer>> change) =>
         new(method, topic, Clearance.Writer, async asked => await change(asked.Caller, asked.Path, await ReadAsync(asked.Request, body)));
 
@@ -90,6 +90,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         if (existing is not ("skip" or "replace" or "plan"))
             throw ApiException.BadRequest("existing: expected skip, replace or plan.");
         request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = MaxImport;
+        loop.Memory.ReserveBody(request);
         using var lines = StrictText.Open(request.Body);
         try
         {
@@ -113,8 +114,9 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         return new RestoredAnswer(undo.Count);
     }
 
-    private static async Task<T> ReadAsync<T>(HttpRequest request, JsonTypeInfo<T> type)
+    private async Task<T> ReadAsync<T>(HttpRequest request, JsonTypeInfo<T> type)
     {
+        loop.Memory.ReserveBody(request);
         try
         {
             return await JsonSerializer.DeserializeAsync(request.Body, type, request.HttpContext.RequestAborted)

@@ -6,6 +6,7 @@ using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol.Records;
+using Quoll.Server;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Admin.Api;
@@ -85,21 +86,26 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
 
         async IAsyncEnumerable<FoundZnode> ReadAsync(string? parent)
         {
-            var paths = new Queue<string>(parent is null ? [root] : await ChildrenAsync(parent, identities));
-            while (paths.Count > 0)
+            using var memory = znodes.Reserve();
+            var all = parent is null ? [root] : await ChildrenAsync(parent, identities, memory);
+            foreach (var paths in all.Chunk(Slice).Select(chunk => new Queue<string>(chunk)))
             {
-                stop.ThrowIfCancellationRequested();
-                foreach (var znode in await znodes.AskAsync(about => ReadSlice(about, paths, hasData, identities)))
-                    yield return znode;
+                while (paths.Count > 0)
+                {
+                    stop.ThrowIfCancellationRequested();
+                    foreach (var znode in await znodes.AskAsync(about => ReadSlice(about, paths, hasData, identities)))
+                        yield return znode;
+                }
             }
         }
     }
 
-    private async Task<IEnumerable<string>> ChildrenAsync(string parent, ProvedIdentity[] identities)
+    private async Task<IEnumerable<string>> ChildrenAsync(
+        string parent, ProvedIdentity[] identities, MemoryReservation memory)
     {
         try
         {
-            var names = await znodes.NamesAsync(parent, identities);
+            var names = await znodes.NamesAsync(parent, identities, memory);
             return names.Select(name => $"{parent.TrimEnd('/')}/{name}").Where(path => !ZnodeCopy.IsOfServer(path));
         }
         catch (ApiException e) when (e.Code == "no-node")

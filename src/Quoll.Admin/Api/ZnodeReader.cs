@@ -6,6 +6,7 @@ using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
+using Quoll.Server;
 using Quoll.Server.Loop;
 using Quoll.Server.Status;
 
@@ -17,6 +18,7 @@ internal sealed class ZnodeReader(PeerLoop loop)
     private const int MaxData = 256 * 1024;
     private const int Slice = 2000;
     private const int Attempts = 5;
+    private const long BytesOfName = 48;
     private const int Kept = 1000;
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(4);
     private SortedNames? _newest;
@@ -50,7 +52,8 @@ internal sealed class ZnodeReader(PeerLoop loop)
 
     public async Task<ChildrenAnswer> ListAsync(string path, string? after, int limit, ProvedIdentity[] identities)
     {
-        var names = await NamesAsync(path, identities);
+        using var memory = Reserve();
+        var names = await NamesAsync(path, identities, memory);
         var from = string.IsNullOrEmpty(after) ? 0 : Array.BinarySearch(names, after, StringComparer.Ordinal);
         from = from < 0 ? ~from : string.IsNullOrEmpty(after) ? 0 : from + 1;
         var page = names.AsSpan(from, Math.Min(limit, names.Length - from)).ToArray();
@@ -78,7 +81,7 @@ internal sealed class ZnodeReader(PeerLoop loop)
     };
 
     // The server keeps children in no order. A long list is copied in slices, so that no client waits for it.
-    public async Task<string[]> NamesAsync(string path, ProvedIdentity[] identities)
+    public async Task<string[]> NamesAsync(string path, ProvedIdentity[] identities, MemoryReservation memory)
     {
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
@@ -89,6 +92,8 @@ internal sealed class ZnodeReader(PeerLoop loop)
                 {
                     var (tree, parent) = Find(about, path, Permissions.Read, identities);
                     var stat = tree.PersistedStatOf(parent);
+                    if (next < 0 && attempt == 0 && tree.Lists.IsLong(parent))
+                        memory.Demand((2 * tree.Lists.SizeOf(parent)) + (BytesOfName * tree.ChildCountOf(parent)));
                     if (next < 0 && _newest is var (known, at, kept) && known == path && at == stat.Pzxid)
                     {
                         names.AddRange(kept);
@@ -120,6 +125,9 @@ internal sealed class ZnodeReader(PeerLoop loop)
         throw new ApiException(
             StatusCodes.Status503ServiceUnavailable, "too-much", $"The children of {path} change faster than they can be read.");
     }
+
+    /// <summary>Begins a reservation for <see cref="NamesAsync"/>.</summary>
+    public MemoryReservation Reserve() => new(loop.Memory, MemoryPart.Admin);
 
     /// <summary>Returns the data of a znode, or null if there is no such znode.</summary>
     public Task<byte[]?> FindDataAsync(string path, ProvedIdentity[] identities) => AskAsync(about =>

@@ -24,9 +24,9 @@ internal sealed class AdminCommands(AdminSubject subject)
     [
         new("configuration", "conf", "config") { Ask = (own, _) => own.Configuration },
         new("connection_stat_reset", "crst") { Ask = (_, asked) => ResetConnections(asked.About) },
-        new("connections", "cons") { Ask = (_, asked) => Clients(asked.About) },
+        new("connections", "cons") { Ask = (_, asked) => Clients(asked.About), Needs = AnswerMemory.OfClients(448) },
         new("dirs") { Ask = (own, _) => own.Directories },
-        new("dump") { Ask = (own, asked) => own.Dump(asked), Scans = PathScan.Ephemerals },
+        new("dump") { Ask = (own, asked) => own.Dump(asked), Scans = PathScan.Ephemerals, Needs = AnswerMemory.OfDump },
         new("environment", "env", "envi") { Ask = (_, _) => SystemProperties(Environments.All()), NeedsService = false },
         new("get_trace_mask", "gtmk") { Ask = (own, _) => own.TraceMask, NeedsService = false },
         new("hash") { Ask = (_, asked) => Digests(asked.About) },
@@ -41,7 +41,11 @@ internal sealed class AdminCommands(AdminSubject subject)
         new("server_stats", "srvr") { Ask = (own, asked) => own.ServerStats(asked.About, withClients: false) },
         new("set_trace_mask", "stmk") { Ask = (own, asked) => own.SetTraceMask(asked.Query["traceMask"]), NeedsService = false },
         new("stat_reset", "srst") { Ask = (own, asked) => own.Reset(asked.About) },
-        new("stats", "stat") { Ask = (own, asked) => own.ServerStats(asked.About, withClients: true) },
+        new("stats", "stat")
+        {
+            Ask = (own, asked) => own.ServerStats(asked.About, withClients: true),
+            Needs = AnswerMemory.OfClients(160),
+        },
         new("system_properties", "sysp") { Ask = (_, _) => SystemProperties(Environments.OfSystem()) },
         new("voting_view") { Ask = (own, _) => EnsembleView.Voters(own.Config.Quorum) },
         new("watch_summary", "wchs") { Ask = (_, asked) => Watches(asked.About.DataWatches) },
@@ -59,21 +63,26 @@ internal sealed class AdminCommands(AdminSubject subject)
 
     private string? Fault => _counters.Fault;
 
-    /// <exception cref="ApiException">The answer would name znodes, and the caller is not admitted.</exception>
+    /// <exception cref="ApiException">The caller may not see znodes, or the answer does not fit.</exception>
     public async Task<string> AnswerAsync(string name, HttpRequest request)
     {
         if (Array.Find(All, command => command.Name == name || command.ShortNames.Contains(name)) is not { } command)
             return Write(name, _ => $"Unknown command: {name}");
+        var memory = subject.Loop.Memory.ReserveFor(request);
         PathScan? paths = null;
         if (command.Scans is { } table)
         {
             var caller = subject.Gate.Identify(request);
             subject.Gate.Admit(caller);
-            paths = await new PathScan(table, caller.Identities).RunAsync(subject.Loop);
+            paths = await new PathScan(table, caller.Identities) { Memory = memory }.RunAsync(subject.Loop);
+            if (paths.LacksMemory)
+                throw ApiException.NoMemory();
             if (!paths.IsComplete)
                 return Write(command.Name, _ => NotServing);
         }
 
+        if (!await AnswerMemory.TryReserveAsync(command.Needs, subject.Loop, memory))
+            throw ApiException.NoMemory();
         var answer = await subject.Loop.AskAsync(peer => peer.Serves || !command.NeedsService
             ? command.Ask(this, new Question(peer.Introspection, request.Query, paths))
             : _ => NotServing);
@@ -290,6 +299,9 @@ internal sealed class AdminCommands(AdminSubject subject)
 
         /// <summary>False if the command is also answered while the server serves no clients.</summary>
         public bool NeedsService { get; init; } = true;
+
+        /// <summary>The memory for the answer, apart from its paths. Answers of a fixed size need none.</summary>
+        public Func<Introspection, long>? Needs { get; init; }
 
         /// <summary>Selects the table whose paths the answer has. The gate and the ACLs decide who sees them.</summary>
         public Func<Introspection, ISessionPaths?>? Scans { get; init; }

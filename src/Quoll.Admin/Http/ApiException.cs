@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Shapes;
+using Quoll.Server.Status;
 
 namespace Quoll.Admin.Http;
 
@@ -18,6 +19,9 @@ internal sealed class ApiException(int status, string code, string text) : Excep
     public static ApiException NoNode(string path) => new(StatusCodes.Status404NotFound, "no-node", $"There is no {path}.");
 
     public static ApiException NoAuth(string text) => new(StatusCodes.Status403Forbidden, "no-auth", text);
+
+    public static ApiException NoMemory() =>
+        new(StatusCodes.Status503ServiceUnavailable, "busy", $"The request is refused because {AnswerMemory.Refusal}");
 
     public static ApiException Changed(string text, ZnodeAnswer? now = null) =>
         new(StatusCodes.Status409Conflict, "changed", text) { Znode = now };

@@ -94,6 +94,8 @@ public sealed class Client
     /// <summary>The client has read this server's feature flags, and takes it for a ClickHouse Keeper.</summary>
     internal bool ExpectsKeeper { get; set; }
 
+    internal bool IsOnLoopback => Address is "127.0.0.1" or "::1";
+
     /// <summary>Set by the host while the client does not accept data: its waiting reads are not answered.</summary>
     internal bool IsFull { get; set; }
 

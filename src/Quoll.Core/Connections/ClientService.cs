@@ -295,8 +295,9 @@ internal sealed class ClientService : ISessionEvents
     // A watch that the server dropped would leave its client waiting. A closed connection tells it.
     private void LimitWatches()
     {
-        var limits = _options.Memory;
-        var limit = limits.Tables - Math.Min(Database.Tree.Size, limits.TreeSize);
+        if (Pipeline.Watches.Size == 0)
+            return;
+        var limit = _outbox.Memory.LimitOf(MemoryPart.Watches);
         while (Pipeline.Watches.Size > limit && Pipeline.Watches.Largest is { } client)
         {
             _outbox.Notices.Add(new Notice(NoticeKind.TooManyWatches, client.SessionId, limit, client.Address));

@@ -22,7 +22,8 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     /// </summary>
     /// <param name="count">The number of connections to close.</param>
     /// <param name="spared">The client that asks for it, if any.</param>
-    public int Shed(int count, Client? spared)
+    /// <param name="why">The reason, for the log.</param>
+    public int Shed(int count, Client? spared, string why = "as an operator has asked")
     {
         var chosen = Candidates.Where(client => client != spared)
             .OrderBy(client => database.Tree.Owned.FirstEphemeral(client.SessionId) != 0)
@@ -30,7 +31,18 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
             .ThenBy(client => client.Stats.LastResponse)
             .Take(count)
             .ToList();
-        return Dismiss(chosen, "as an operator has asked");
+        return Dismiss(chosen, why);
+    }
+
+    /// <summary>
+    /// Takes back the memory that connections have borrowed from the tree. Those that are already closing do not count,
+    /// because they linger until their clients react.
+    /// </summary>
+    public void ShedForMemory(long limit, Func<Client, long> sizeOf)
+    {
+        var (all, local) = (Candidates.Sum(sizeOf), Candidates.Where(client => client.IsOnLoopback).Sum(sizeOf));
+        if (all - Math.Min(local, MemoryAccount.ForOperators) > limit + (MemoryAccount.ForOperators / 4))
+            Shed((int)Math.Ceiling(Candidates.Count() * (all - limit) / (double)all), null, "because memory is short");
     }
 
     /// <summary>Dismisses the clients whose changes a full disk has refused, so that they try another server.</summary>

@@ -71,6 +71,14 @@ internal sealed class Handshake
             return;
         }
 
+        if (FullPartFor(client, isNew: request.SessionId == 0) is { } part)
+        {
+            var notice = new Notice(NoticeKind.SessionRefused, request.SessionId, 1, client.Address);
+            _outbox.Notices.Add(notice with { FullPart = part });
+            _service.Disconnect(client);
+            return;
+        }
+
         var options = _database.Options;
         if (_admission.Options != options.Admission)
             _admission = new SessionAdmission(options.Admission);
@@ -129,6 +137,15 @@ internal sealed class Handshake
         12 => "pass_opentelemetry_tracing_context",
         _ => null,
     };
+
+    // A shell on the server's own machine may use half of the operators' reserve. The rest is for four-letter words.
+    private MemoryPart? FullPartFor(Client client, bool isNew)
+    {
+        var reserve = client.IsOnLoopback ? MemoryAccount.ForOperators / 2 : 0;
+        if (_outbox.Memory.ExcessOf(MemoryPart.Connections) > reserve)
+            return MemoryPart.Connections;
+        return isNew && _outbox.Memory.ExcessOf(MemoryPart.Sessions) >= reserve ? MemoryPart.Sessions : null;
+    }
 
     // Clears Closing: the leader may have refused a close from here because the session had moved to another server.
     private Session Living(long sessionId, int timeout, Zxid movedAt)

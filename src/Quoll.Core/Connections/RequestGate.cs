@@ -34,11 +34,14 @@ internal sealed class RequestGate(
 
     private readonly ServingState _state = context.State;
 
+    /// <summary>The length of the requests in progress.</summary>
+    public long Bytes => pipeline.OutstandingBytes + throttle.Bytes;
+
     public bool IsOverLimit => !_state.AuditHasCapacity || HasTooManyChanges || ExcessBytes > 0;
 
     private bool HasTooManyChanges => pipeline.ChangesUnderWay + throttle.Count > options.OutstandingLimit;
 
-    private long ExcessBytes => pipeline.OutstandingBytes + throttle.Bytes - options.OutstandingBytesLimit;
+    private long ExcessBytes => Bytes - Math.Min(options.OutstandingBytesLimit, context.Outbox.Memory.RequestLimit);
 
     /// <summary>Why the request must stay in its socket, where TCP slows the client down.</summary>
     public WaitReason Admit(Client client, Instant now) => _state.Mode switch

@@ -144,7 +144,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         if (error != ErrorCode.Ok)
             return error;
         var size = _tree.Lists.SizeOf(node);
-        if (size > lane.Budget.MaxAnswer)
+        if (!lane.Budget.TryAllow(size))
             return TooLarge;
         var isLong = _tree.Lists.IsLong(node);
         var list = isLong ? LongList(node) : null;
@@ -388,7 +388,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     // Returns the error if the server cannot answer. Otherwise the answer must be the next frame.
     private ErrorCode? Reserve(long size) =>
-        size > lane.Budget.MaxAnswer ? TooLarge : lane.TryReserve(size) ? null : NoRoom;
+        !lane.Budget.TryAllow(size) ? TooLarge : lane.TryReserve(size) ? null : NoRoom;
 
     private JuteWriter Begin(scoped in ClientRequest read) => lane.BeginReply(read.Xid, Zxid, ErrorCode.Ok);
 

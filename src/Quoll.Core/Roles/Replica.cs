@@ -59,6 +59,8 @@ internal sealed class Replica
 
     public ClientRegistry Clients => _context.Clients;
 
+    public int ServerCount => Math.Max(_members?.Members.Count ?? 0, 1);
+
     public RateLimiter Limiter { get; }
 
     /// <summary>

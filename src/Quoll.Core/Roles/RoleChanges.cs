@@ -49,7 +49,7 @@ internal sealed class RoleChanges : ILearnerHost
             Features = MemberFeatures.Of(options, members),
             CanHandOver = options.LeaderTimeout > 0 && options.ElectionAlg != ElectionAlgorithm.Basic,
             Preference = new LeaderPreference(options.PreferredLeaders, options.PreferredLeaderDelay),
-            BacklogLimit = options.Memory.Learners,
+            BacklogLimit = () => outbox.Memory.LimitOf(MemoryPart.Learners),
             UnappliedLimit = options.OutstandingBytesLimit,
             LongestStep = replica.LongestStep,
             SnapshotChoice = new SnapshotChoice(

@@ -55,7 +55,7 @@ internal sealed record Ensemble(
     public LeaderPreference Preference { get; init; } = new([], 0);
 
     /// <inheritdoc cref="MemoryLimits.Learners"/>
-    public long BacklogLimit { get; init; } = long.MaxValue;
+    public Func<long> BacklogLimit { get; init; } = () => long.MaxValue;
 
     /// <summary>While more bytes than this are not applied, the server waits for its own disk.</summary>
     public long UnappliedLimit { get; init; } = long.MaxValue;

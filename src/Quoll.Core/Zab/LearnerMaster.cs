@@ -27,6 +27,18 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
 {
     public List<LearnerHandler> Learners => Set.All;
 
+    /// <summary>The bytes that wait for all learners. Each step reads this, so it allocates nothing.</summary>
+    public long BacklogBytes
+    {
+        get
+        {
+            var total = 0L;
+            foreach (var learner in Learners)
+                total += learner.Backlog.Bytes;
+            return total;
+        }
+    }
+
     public abstract long Epoch { get; }
 
     public abstract Proposals Proposals { get; }
@@ -279,16 +291,15 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
     // The quorum that has acknowledged the transaction has no backlog, so this never ends the epoch.
     private void CountBacklogs(in Proposal committed)
     {
-        var total = 0L;
         foreach (var learner in Learners)
         {
             var lacksIt = learner.State == HandlerState.Active && learner.Acked < committed.Zxid;
             if (lacksIt && learner.Backlog.Add(committed, learner.Pings))
                 Ping(learner);
-            total += learner.Backlog.Bytes;
         }
 
-        if (total > Ensemble.BacklogLimit && Learners.MaxBy(learner => learner.Backlog.Bytes) is { } slowest)
+        var isOverLimit = BacklogBytes is > 0 and var total && total > Ensemble.BacklogLimit();
+        if (isOverLimit && Learners.MaxBy(learner => learner.Backlog.Bytes) is { } slowest)
         {
             Refuse(slowest, $"its network or disk cannot keep up: {slowest.Backlog.Bytes >> 20} MB of committed "
                 + "transactions wait for it in memory. It will reconnect and catch up from this server's disk");

@@ -54,6 +54,7 @@ internal sealed class ClientScheduler
     public void Advance(Instant now, long wallClock)
     {
         (_now, _peerHasMore, _lane.Budget.Held) = (now, false, Memory.Bytes);
+        _peer.Outbox.Memory.Report(MemoryPart.Received, Received.Bytes);
         _peer.Advance(now, wallClock);
         while (NextTurn <= now)
             Wake(_paused.Dequeue());

@@ -22,6 +22,8 @@ internal sealed class ClientListener(
     Func<ServerConfig> configuration, PeerLoop loop, FourLetterWords words, RefusalLog refusals,
     ConnectionSecurity? security)
 {
+    private const string NoMemory = "the memory for connections is used up; see docs/operate/memory.md";
+
     /// <summary>The number of connections of each address, and of each owner of a certificate.</summary>
     private readonly ConcurrentDictionary<string, int> _bySource = new();
     private readonly ConcurrentDictionary<ConnectionContext, byte> _open = new();
@@ -43,6 +45,7 @@ internal sealed class ClientListener(
     {
         var address = AddressOf(connection.RemoteEndPoint);
         var fromHere = Enter(address);
+        using var memory = new MemoryReservation(loop.Memory, MemoryPart.Connections);
         _open.TryAdd(connection, 0);
         try
         {
@@ -50,7 +53,7 @@ internal sealed class ClientListener(
             {
                 connection.Abort();
             }
-            else if (LimitReached(fromHere) is { } reason)
+            else if (LimitReached(fromHere, memory) is { } reason)
             {
                 Refuse(address, reason);
                 connection.Abort();
@@ -116,11 +119,13 @@ internal sealed class ClientListener(
             _bySource.TryRemove(new KeyValuePair<string, int>(source, 0));
     }
 
-    private string? LimitReached(int fromHere)
+    private string? LimitReached(int fromHere, MemoryReservation memory)
     {
         var limits = Config.Limits;
         if (limits.ConnectionsPerAddress > 0 && fromHere > limits.ConnectionsPerAddress)
             return $"it has {limits.ConnectionsPerAddress} connections already (maxClientCnxns)";
+        if (!memory.TryAdd(MemoryAccount.OfConnection))
+            return NoMemory;
         return limits.Connections > 0 && Open > limits.Connections
             ? $"the server has {limits.Connections} connections already (maxCnxns)"
             : null;
@@ -181,6 +186,13 @@ internal sealed class ClientListener(
     private async Task ServeSecureAsync(ConnectionContext plain, string address, SequencePosition start)
     {
         plain.Transport.Input.AdvanceTo(start);
+        using var memory = new MemoryReservation(loop.Memory, MemoryPart.Connections);
+        if (!memory.TryAdd(MemoryAccount.OfTls))
+        {
+            Refuse(address, NoMemory);
+            return;
+        }
+
         try
         {
             await using var connection = await SecureAsync(plain);

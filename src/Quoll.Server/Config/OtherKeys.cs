@@ -57,7 +57,7 @@ internal static class OtherKeys
         Warn("request_stale_connection_check", "waiting requests of closed connections are always dropped", "true"),
         Warn("request_stale_latency_check", "throttled_op_wait_time limits how long a request waits", "false"),
         Warn("largeRequestThreshold", "large requests wait until those before them are done; none is refused", "-1"),
-        Warn("largeRequestMaxBytes", "at most 64 MB of requests are in progress at once; others wait in their sockets"),
+        Warn("largeRequestMaxBytes", "a large request waits in its socket until the server has memory for it"),
         Warn("messageTracker.Enabled", "messages are not kept for error reports", "false"),
         Warn("audit.impl.class", "Quoll cannot load a Java class; the audit log is a file (audit.file)",
             "org.apache.zookeeper.audit.Slf4jAuditLogger", "org.apache.zookeeper.audit.Log4jAuditLogger"),

@@ -10,9 +10,9 @@ internal static class PeerSettings
     private const int MaxLimit = int.MaxValue / 2;
 
     /// <summary>The memory that .NET lets the heap take: the machine's, or three quarters of a container's.</summary>
-    public static long Heap => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+    public static long Heap => ProcessMemory.Own.MaxHeap;
 
-    public static PeerOptions Of(ServerConfig config) => Of(config, MemoryLimits.Of(Heap, config.Limits.TreeSize));
+    public static PeerOptions Of(ServerConfig config) => Of(config, ProcessMemory.Own.Divide(config.Limits.TreeSize));
 
     private static PeerOptions Of(ServerConfig config, MemoryLimits memory) => config.Peer with
     {

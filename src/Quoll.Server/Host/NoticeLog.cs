@@ -22,6 +22,9 @@ internal static class NoticeLog
                 $"session 0x{id:x} expired: its client sent nothing for {value} ms"),
             NoticeKind.SessionReattached => new(23, Debug,
                 $"session 0x{id:x} reconnected, timeout {value} ms, from {text}"),
+            NoticeKind.SessionRefused when notice.FullPart is { } part => new(680, Warning,
+                $"refused {text}: the memory for {(part == MemoryPart.Sessions ? "sessions" : "connections")} is "
+                + $"used up; see docs/operate/memory.md"),
             NoticeKind.SessionRefused when notice.IsThrottled =>
                 new(91, Warning, $"refused {text}: more sessions begin at once than connection_throttle_tokens allows"),
             NoticeKind.SessionRefused => new(24, Information,

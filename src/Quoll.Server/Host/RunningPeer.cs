@@ -91,6 +91,8 @@ internal sealed class RunningPeer
     {
         Loop.Enqueue(new Input(InputKind.Tick));
         Loop.Post(peer => _treeWatch.Look(peer.Introspection, PeerLoop.Now));
+        Loop.Post(peer => peer.ShedForMemory(client => MemoryAccount.OfConnection
+            + (client.Host is ClientConnection { IsSecure: true } ? MemoryAccount.OfTls : 0)));
         _diskWatch.Look(_log.WaitsFor);
         if (Options.Ensemble is not null && _measuring.IsCompleted)
             _measuring = Task.Run(ReportRoomForFiles);
@@ -146,8 +148,10 @@ internal sealed class RunningPeer
             OnUnfinished = slow => logger.RequestUnfinished(slow.Client!.SessionId, slow.Client.Address),
             OnTooLong = (sender, length) => refusals.OnTooLong(sender.Client!.Address, length, config.Limits.MaxFrame),
         };
+        var heapLimit = new SoftHeapLimit(ProcessMemory.Own, logger, SoftHeapLimit.TrySet);
         return new PeerLoop(_peer, options, _log, _snapshots, _context.OnNotice, Fail)
         {
+            OnStep = () => heapLimit.Look(_peer.Serves, _peer.Introspection.Tree.Size),
             OnAudited = refusals.Take,
             Tickets = KerberosAcceptor.Open(config.Sasl, ReplayCache.In(config.Storage.DataDir)),
         };

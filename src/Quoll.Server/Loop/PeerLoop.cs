@@ -58,6 +58,11 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
 
     public ClientScheduler Clients { get; }
 
+    public MemoryAccount Memory => _peer.Outbox.Memory;
+
+    /// <summary>Runs at the start of each step.</summary>
+    public Action? OnStep { get; init; }
+
     public RequestSamples Samples { get; } = new();
 
     /// <summary>The links to other servers; null for a standalone server.</summary>
@@ -256,6 +261,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         var count = 0;
         while (count < BatchSize && _inbox.TryDequeue(out _batch[count]))
             count++;
+        OnStep?.Invoke();
         Clients.Advance(Now, WallClock);
         for (var i = 0; i < count; i++)
         {

@@ -19,6 +19,7 @@ internal sealed class FourLetterWords(
     Func<IReadOnlyList<IPEndPoint>> bound, ServerMetrics metrics)
 {
     private const uint TelnetClose = 0xfff4fffd;
+    private const int SentAtOnce = 32 * 1024;
     private const string NotServing = "This ZooKeeper instance is not currently serving requests\n";
 
     /// <summary>
@@ -29,12 +30,13 @@ internal sealed class FourLetterWords(
     {
         ["cnsl"] = new((words, _) => () => words.Counters.Tools?.Console() ?? "null") { NeedsService = false },
         ["conf"] = new((words, _) => words.Configuration),
-        ["cons"] = new((_, asked) => Connections(asked)),
+        ["cons"] = new((_, asked) => Connections(asked)) { Needs = AnswerMemory.OfClients(128) },
         ["crst"] = new((_, asked) => ResetConnections(asked.About)),
         ["dirs"] = new((words, _) => words.Directories),
         ["dump"] = new((words, asked) => new SessionDump(asked.About, words.HasLocalSessions, asked.Paths!).ToString)
         {
             Scans = PathScan.Ephemerals,
+            Needs = AnswerMemory.OfDump,
         },
         ["envi"] = new((_, _) => Environments.Render) { NeedsService = false },
         ["gtmk"] = new((words, _) => words.TraceMask) { NeedsService = false },
@@ -45,7 +47,10 @@ internal sealed class FourLetterWords(
         ["ruok"] = new((words, _) => words.Health) { NeedsService = false },
         ["srst"] = new((words, asked) => words.Reset(asked.About)),
         ["srvr"] = new((words, asked) => words.Server(asked)),
-        ["stat"] = new((words, asked) => words.Server(asked, withClients: true)),
+        ["stat"] = new((words, asked) => words.Server(asked, withClients: true))
+        {
+            Needs = AnswerMemory.OfClients(32),
+        },
         ["stmk"] = new((words, asked) => words.SetTraceMask(asked.Rest)) { NeedsService = false },
         ["wchc"] = new((_, asked) => new WatchReport(asked.Paths!).ByConnection) { Scans = PathScan.Watches },
         ["wchp"] = new((_, asked) => new WatchReport(asked.Paths!).ByPath) { Scans = PathScan.Watches },
@@ -85,24 +90,57 @@ internal sealed class FourLetterWords(
     /// <param name="rest">The bytes after the word.</param>
     /// <param name="loop">Runs the peer.</param>
     /// <param name="connection">The operator's connection, which Apache's server counts among those of clients.</param>
+    /// <returns>The bytes that remain to be sent.</returns>
     public async Task<ReadOnlyMemory<byte>> AnswerAsync(
         string word, ReadOnlySequence<byte> rest, PeerLoop loop, ConnectionContext connection)
     {
         Counters.Words++;
-        if (word == ViewQuestion.Word)
-            return Encoding.UTF8.GetBytes(await ViewAsync(rest, connection));
-        var from = connection.RemoteEndPoint;
+        using var memory = new MemoryReservation(loop.Memory, MemoryPart.Admin);
+        var answer = Encoding.UTF8.GetBytes(word == ViewQuestion.Word
+            ? await ViewAsync(rest, connection, memory)
+            : await TextAsync(word, rest, loop, connection.RemoteEndPoint, memory));
+        if (answer.Length <= SentAtOnce)
+            return answer;
+        await SendAsync(answer, connection);
+        return default;
+    }
+
+    // A large answer keeps its reservation until the caller has taken it, or has lost the connection for not reading.
+    private async Task SendAsync(ReadOnlyMemory<byte> answer, ConnectionContext connection)
+    {
+        using var late = new CancellationTokenSource(Config.Listen.SessionlessTimeout);
+        try
+        {
+            for (var sent = 0; sent < answer.Length; sent += SentAtOnce)
+            {
+                var part = answer.Slice(sent, Math.Min(SentAtOnce, answer.Length - sent));
+                if ((await connection.Transport.Output.WriteAsync(part, late.Token)).IsCompleted)
+                    return;
+            }
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException)
+        {
+            connection.Abort();
+        }
+    }
+
+    private async Task<string> TextAsync(
+        string word, ReadOnlySequence<byte> rest, PeerLoop loop, EndPoint? from, MemoryReservation memory)
+    {
         if (!Config.Commands.Contains(word) && !(word is "mntr" or "hist" or "cnsl" && await _members.HasAsync(from)))
-            return Encoding.UTF8.GetBytes($"{word} is not executed because it is not in the whitelist.\n");
+            return $"{word} is not executed because it is not in the whitelist.\n";
         var asked = All[word];
-        var paths = asked.Scans is { } table ? await new PathScan(table).RunAsync(loop) : null;
+        var paths = asked.Scans is { } table ? await new PathScan(table) { Memory = memory }.RunAsync(loop) : null;
+        if (paths is { LacksMemory: true } || !await AnswerMemory.TryReserveAsync(asked.Needs, loop, memory))
+            return $"{word} is not executed because {AnswerMemory.Refusal}\n";
         var answer = await loop.AskAsync(peer => (peer.Serves && paths?.IsComplete != false) || !asked.NeedsService
             ? asked.Ask(this, new Question(peer.Introspection, rest, from, paths))
             : WithoutService(asked, ConflictText.Of(peer.Introspection, Config)));
-        return Encoding.UTF8.GetBytes(answer());
+        return answer();
     }
 
-    private async Task<string> ViewAsync(ReadOnlySequence<byte> rest, ConnectionContext connection)
+    private async Task<string> ViewAsync(
+        ReadOnlySequence<byte> rest, ConnectionContext connection, MemoryReservation memory)
     {
         var (from, to) = ((IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)connection.LocalEndPoint!);
         if (await ViewQuestion.ReadLineAsync(connection, rest, Config.Listen.SessionlessTimeout) is not { } line)
@@ -116,7 +154,8 @@ internal sealed class FourLetterWords(
                     throw new IOException("The caller has left.");
             },
         };
-        return Counters.Tools is { } tools ? await tools.ViewAsync(question) : "it is still starting\n";
+        var text = Counters.Tools is { } tools ? await tools.ViewAsync(question) : "it is still starting\n";
+        return memory.TryAdd(AnswerMemory.OfText(text)) ? text : $"{AnswerMemory.Refusal}\n";
     }
 
     private static Func<string> WithoutService(Word word, string? conflict) =>
@@ -195,6 +234,9 @@ internal sealed class FourLetterWords(
 
         /// <summary>The answer while the server serves no clients.</summary>
         public string WithoutService { get; init; } = NotServing;
+
+        /// <summary>The memory for the answer, apart from its paths. Answers of a fixed size need none.</summary>
+        public Func<Introspection, long>? Needs { get; init; }
 
         /// <summary>Selects a table whose paths are copied in slices before the command runs; null for none.</summary>
         public Func<Introspection, ISessionPaths?>? Scans { get; init; }

@@ -73,6 +73,16 @@ internal static class MetricTable
         TurnRow.OwnGauge(
             "quoll_reply_budget_bytes", "bytes", "While so much waits, reads with large answers wait, too.",
             s => s.About.ReplyBudget.Limit),
+        TurnRow.OwnGauge(
+            "quoll_memory_account_bytes", "bytes", "The memory that all parts share.",
+            s => s.About.Memory.Limits.Usable + s.About.Memory.Limits.Outside),
+        TurnRow.Labelled(
+            "quoll_memory_used_bytes", MetricKind.Gauge, "bytes", "The memory that each part uses.",
+            s => TurnRow.By<MemoryPart>([.. s.About.MemoryShares.Select(each => each.Used)])) with { InMntr = false },
+        TurnRow.Labelled(
+            "quoll_memory_limit_bytes", MetricKind.Gauge, "bytes",
+            "The memory that each part may use now, including what it can borrow.",
+            s => TurnRow.By<MemoryPart>([.. s.About.MemoryShares.Select(each => each.Limit)])) with { InMntr = false },
 
         // Requests
         TurnRow.Latency("readlatency", "Time of reads.", s => s.Requests.ReadLatency),

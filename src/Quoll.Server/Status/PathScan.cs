@@ -20,6 +20,12 @@ internal sealed class PathScan(Func<Introspection, ISessionPaths?> tableOf, Prov
     private ISessionPaths? _table;
     private int _row;
 
+    /// <summary>Counts the paths and the answer that they will become; null for no limit.</summary>
+    public MemoryReservation? Memory { get; init; }
+
+    /// <summary>True if the scan has ended because the answer would not fit.</summary>
+    public bool LacksMemory { get; private set; }
+
     /// <summary>The number of paths that the caller may not see.</summary>
     public int Withheld { get; private set; }
 
@@ -52,12 +58,13 @@ internal sealed class PathScan(Func<Introspection, ISessionPaths?> tableOf, Prov
         if (_table != table)
             return false;
         var guard = identities is null ? null : new NameGuard(about, identities);
-        var (end, bytes) = (Math.Max(_row - RowsInSlice, 0), 0);
+        var (end, bytes, count) = (Math.Max(_row - RowsInSlice, 0), 0, 0);
         for (; _row > end && bytes < BytesInSlice; _row--)
         {
             if (table.At(_row) is not var (session, path))
                 continue;
             bytes += path.Length;
+            count++;
             if (guard?.Shows(path) == false)
                 Withheld++;
             else if (_paths.TryGetValue(session, out var paths))
@@ -66,6 +73,9 @@ internal sealed class PathScan(Func<Introspection, ISessionPaths?> tableOf, Prov
                 _paths[session] = [path];
         }
 
+        LacksMemory = Memory?.TryAdd(((long)bytes * AnswerMemory.Copies) + (count * AnswerMemory.OfPath)) == false;
+        if (LacksMemory)
+            return false;
         IsComplete = _row <= 0;
         return !IsComplete;
     }

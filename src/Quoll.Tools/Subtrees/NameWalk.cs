@@ -9,17 +9,25 @@ internal static class NameWalk
         IAsyncEnumerable<T> root, Func<T, IAsyncEnumerable<T>?> childrenOf)
     {
         var open = new Stack<IAsyncEnumerator<T>>([root.GetAsyncEnumerator()]);
-        while (open.TryPeek(out var siblings))
+        try
         {
-            if (!await siblings.MoveNextAsync())
+            while (open.TryPeek(out var siblings))
             {
-                await open.Pop().DisposeAsync();
-                continue;
-            }
+                if (!await siblings.MoveNextAsync())
+                {
+                    await open.Pop().DisposeAsync();
+                    continue;
+                }
 
-            yield return siblings.Current;
-            if (childrenOf(siblings.Current) is { } children)
-                open.Push(children.GetAsyncEnumerator());
+                yield return siblings.Current;
+                if (childrenOf(siblings.Current) is { } children)
+                    open.Push(children.GetAsyncEnumerator());
+            }
+        }
+        finally
+        {
+            while (open.TryPop(out var unfinished))
+                await unfinished.DisposeAsync();
         }
     }
 }

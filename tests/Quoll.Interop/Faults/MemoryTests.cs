@@ -105,6 +105,23 @@ public sealed class MemoryTests
         Assert.Equal(error, (await client.CreateAsync("/second", new byte[60_000])).Error);
     }
 
+    [Fact]
+    public async Task A_large_report_is_sent_whole_and_one_that_does_not_fit_is_refused()
+    {
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, SmallHeap, "4lw.commands.whitelist=*");
+        using var client = await RawClient.OpenAsync(server.Port);
+        var path = "/" + new string('w', 200_000);
+        await client.CallAsync(Ask.Exists(path, watch: true));
+        Assert.Equal($"0x{client.SessionId:x}\n\t{path}\n\n", await server.AskAsync("wchc"));
+
+        for (var watch = 0; watch < 100; watch++)
+            await client.CallAsync(Ask.Exists($"{path}{watch}", watch: true));
+
+        Assert.Contains("too little free memory", await server.AskAsync("wchc"), StringComparison.Ordinal);
+        Assert.Contains($"{client.SessionId:x}", await server.AskAsync("cons"), StringComparison.Ordinal);
+    }
+
     private static Task<ServerProcess> StartAsync(Transport transport) => ServerProcess.StartAsync(
         transport.Kind, SmallHeap, transport.Setting, "forceSync=no", "maxSessionTimeout=600000", "snapCount=20000");
 

@@ -1,0 +1,105 @@
+namespace Quoll.Core;
+
+/// <summary>
+/// The use and the limit of each part of a server's memory, in bytes. A part always gets its guaranteed share, and may
+/// borrow what the others neither use nor are guaranteed. The tree lends all that it does not use, and takes it back by
+/// growing. So a limit can fall below the use, and the part's own back pressure then reduces the use.
+/// </summary>
+/// <remarks>
+/// The peer reports its parts at the start of each step, and the host reports the others. Each part has one writer at a
+/// time, so a reader on another thread at worst sees a use that is slightly out of date.
+/// </remarks>
+internal sealed class MemoryAccount
+{
+    /// <summary>An idle connection with its buffers for small requests, and with its socket in the kernel.</summary>
+    public const int OfConnection = 12 * 1024;
+
+    /// <summary>The additional memory of a connection with TLS. Most of it is OpenSSL's.</summary>
+    public const int OfTls = 52 * 1024;
+
+    public const int OfSession = 512;
+
+    /// <summary>Connections may exceed their limit by this much, so that operators and probes still get in.</summary>
+    public const int ForOperators = 2 * 1024 * 1024;
+
+    /// <summary>A request is also a proposal, and lies in the buffers of the log and of links.</summary>
+    public const int CopiesOfRequest = 4;
+
+    private const int Parts = (int)MemoryPart.Admin + 1;
+
+    private readonly long[] _used = new long[Parts];
+    private readonly long[] _guaranteed = new long[Parts];
+
+    public MemoryAccount(MemoryLimits limits) => Limits = limits;
+
+    public MemoryLimits Limits
+    {
+        get;
+        set
+        {
+            if (ReferenceEquals(field, value))
+                return;
+            field = value;
+            for (var part = 0; part < Parts; part++)
+                _guaranteed[part] = value.GuaranteeOf((MemoryPart)part);
+            Report(MemoryPart.RecentChanges, value.RecentChanges);
+        }
+    }
+
+    /// <summary>The bytes of requests that this server may have in progress, without their copies.</summary>
+    public long RequestLimit { get; private set; } = long.MaxValue;
+
+    /// <summary>The bytes of connections that were accepted although even the reserve was in use.</summary>
+    public long Overdraft { get; set; }
+
+    public long UseOf(MemoryPart part) => _used[(int)part];
+
+    /// <summary>The bytes by which a part is above its limit; negative if it has room.</summary>
+    public long ExcessOf(MemoryPart part) => UseOf(part) - LimitOf(part);
+
+    public long LimitOf(MemoryPart part) => part switch
+    {
+        MemoryPart.Tree => Limits.TreeSize,
+        MemoryPart.Watches =>
+            Math.Min(RoomFor(part), Limits.Tables - Math.Min(UseOf(MemoryPart.Tree), Limits.TreeSize)),
+        MemoryPart.Sessions => Math.Min(RoomFor(part), Limits.Usable / 4),
+        MemoryPart.Connections => WithOutside(RoomFor(part)),
+        MemoryPart.RecentChanges => Limits.RecentChanges,
+        MemoryPart.Received => Limits.Received,
+
+        // Replies come and go in large arrays, for which the garbage collector needs free space.
+        MemoryPart.Replies => Math.Min(RoomFor(part, spare: Limits.Usable / 8), ReplyBudget.PeakOf(Limits.Replies)),
+        MemoryPart.Learners => Math.Min(RoomFor(part), Limits.Learners),
+        _ => RoomFor(part),
+    };
+
+    public void Report(MemoryPart part, long bytes) => _used[(int)part] = bytes;
+
+    /// <summary>The leader cannot delay forwarded requests, so each server admits only its part of the share.</summary>
+    public void DivideRequests(int servers) =>
+        RequestLimit = LimitOf(MemoryPart.Requests) / (CopiesOfRequest * servers);
+
+    private static bool IsLasting(MemoryPart part) => part <= MemoryPart.Connections;
+
+    private long RoomFor(MemoryPart part, long spare = 0)
+    {
+        // Lasting parts can shrink only by closing connections. A burst of traffic or an oversized tree must not cause
+        // that, so they count these only with their regular shares.
+        var tree = UseOf(MemoryPart.Tree);
+        var room = Limits.Usable - spare - (IsLasting(part) ? Math.Min(tree, Limits.Usable / 2) : tree);
+        for (var other = MemoryPart.Watches; other <= MemoryPart.Admin; other++)
+        {
+            var givesWay = IsLasting(part) && !IsLasting(other);
+            if (other != part)
+                room -= Math.Max(_guaranteed[(int)other], givesWay ? 0 : HeapOf(other));
+        }
+
+        return Math.Max(room, _guaranteed[(int)part]);
+    }
+
+    // About half of a connection's memory belongs to the kernel and to OpenSSL, and so lies outside the heap.
+    private long HeapOf(MemoryPart part) =>
+        UseOf(part) - (part == MemoryPart.Connections ? Math.Min(UseOf(part) / 2, Limits.Outside) : 0);
+
+    private long WithOutside(long heap) => heap + Math.Min(heap, Limits.Outside);
+}

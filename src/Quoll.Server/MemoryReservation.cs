@@ -1,0 +1,47 @@
+using Quoll.Core;
+
+namespace Quoll.Server;
+
+/// <summary>Counts the memory of one connection or answer until it is disposed, on any thread.</summary>
+internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) : IDisposable
+{
+    private static readonly Lock Gate = new();
+    private long _bytes;
+    private long _overdraft;
+
+    /// <summary>Returns false, and adds nothing, if the part has no room.</summary>
+    public bool TryAdd(long bytes)
+    {
+        var allowedExcess = part == MemoryPart.Connections ? MemoryAccount.ForOperators : 0;
+        lock (Gate)
+        {
+            if (bytes > 0 && account.ExcessOf(part) + bytes > allowedExcess)
+            {
+                // The limit can fall far below the use. A few probes must get in until connections have been closed.
+                if (account.Overdraft + bytes > allowedExcess / 2)
+                    return false;
+                account.Overdraft += bytes;
+                _overdraft += bytes;
+            }
+
+            Add(bytes);
+            return true;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (Gate)
+        {
+            Add(-_bytes);
+            account.Overdraft -= _overdraft;
+            _overdraft = 0;
+        }
+    }
+
+    private void Add(long bytes)
+    {
+        _bytes += bytes;
+        account.Report(part, account.UseOf(part) + bytes);
+    }
+}

@@ -1,0 +1,42 @@
+using Quoll.Core;
+using Quoll.Protocol.Platform;
+
+namespace Quoll.Server;
+
+/// <summary>The memory that this process may use, in bytes.</summary>
+/// <param name="MaxHeap">.NET's limit: the machine's memory, 75% of a container's, or the operator's.</param>
+/// <param name="Physical">The use at which .NET considers the machine or the container full, usually 90%.</param>
+/// <param name="High">The cgroup's <c>memory.high</c>, above which the kernel throttles the process.</param>
+internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
+{
+    /// <summary>The smallest heap that .NET itself chooses for a container.</summary>
+    private const long MinHeap = 20 * 1024 * 1024;
+
+    public static ProcessMemory Own { get; } = Read();
+
+    /// <summary>The heap from which the shares derive.</summary>
+    public long Heap => High is { } high ? Math.Min(MaxHeap, Math.Max(high / 4 * 3, MinHeap)) : MaxHeap;
+
+    /// <summary>The tree keeps the limit of <see cref="MaxHeap"/>, so no write fails earlier.</summary>
+    /// <param name="treeSize">The operator's limit for the tree; 0 if there is none.</param>
+    public MemoryLimits Divide(long treeSize = 0)
+    {
+        var ofTree = MemoryLimits.Of(MaxHeap, treeSize);
+        return MemoryLimits.Of(Heap, ofTree.TreeSize) with
+        {
+            OversizedTree = ofTree.OversizedTree,
+            LargestAnswer = ofTree.Replies,
+            Outside = Math.Max(Math.Min(Physical, (High ?? long.MaxValue) / 10 * 9) - Heap, 0),
+        };
+    }
+
+    private static ProcessMemory Read()
+    {
+        string[] settings = ["DOTNET_GCHeapHardLimit", "DOTNET_GCHeapHardLimitPercent"];
+        var isExplicit = settings.Any(name => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name)));
+        var info = GC.GetGCMemoryInfo();
+        return new ProcessMemory(
+            info.TotalAvailableMemoryBytes, info.HighMemoryLoadThresholdBytes,
+            isExplicit ? null : ControlGroup.MemoryHigh());
+    }
+}

@@ -1,0 +1,121 @@
+using Quoll.Core;
+using Quoll.Server;
+
+namespace Quoll.Tests.Core;
+
+public sealed class MemoryAccountTests
+{
+    private const long Megabyte = 1 << 20;
+    private const string Remote = "192.0.2.1";
+
+    [Fact]
+    public void All_parts_at_their_limits_fit_any_container_from_128_MB_to_1_TB()
+    {
+        var (random, parts) = (new Random(1), Enum.GetValues<MemoryPart>());
+        for (var container = 128 * Megabyte; container <= 1L << 40; container *= 2)
+        {
+            var limits = In(container);
+            Assert.InRange(parts.Sum(limits.GuaranteeOf), 0, limits.Usable);
+            for (var round = 0; round < 100; round++)
+            {
+                // Each part takes all it may, and then gives back what later ones have claimed.
+                var account = new MemoryAccount(limits);
+                random.Shuffle(parts);
+                foreach (var part in parts)
+                    account.Report(part, account.LimitOf(part));
+                foreach (var part in parts)
+                    account.Report(part, Math.Min(account.UseOf(part), account.LimitOf(part)));
+
+                Assert.All(parts, part => Assert.True(account.UseOf(part) >= limits.GuaranteeOf(part)));
+                Assert.InRange(parts.Sum(account.UseOf), 0, (container / 10 * 9) - (32 * Megabyte));
+            }
+        }
+    }
+
+    [Fact]
+    public void In_512_MB_thousands_of_TLS_clients_fit_beside_a_tree_and_slow_readers()
+    {
+        var account = new MemoryAccount(In(512 * Megabyte));
+        account.Report(MemoryPart.Tree, 100 * Megabyte);
+        account.Report(MemoryPart.Replies, account.LimitOf(MemoryPart.Replies));
+        const long Clients = 3000L * (MemoryAccount.OfConnection + MemoryAccount.OfTls);
+
+        using (var memory = new MemoryReservation(account, MemoryPart.Connections))
+            Assert.Equal((true, false), (memory.TryAdd(Clients), memory.TryAdd(Clients)));
+
+        Assert.Equal(0, account.UseOf(MemoryPart.Connections));
+        Assert.Equal(176 * Megabyte, account.LimitOf(MemoryPart.Tree));
+        Assert.Equal(164 * Megabyte, account.LimitOf(MemoryPart.Watches));
+        Assert.Equal(22 * Megabyte, account.LimitOf(MemoryPart.Received));
+    }
+
+    [Fact]
+    public void Beyond_the_share_of_connections_only_a_local_client_gets_a_session()
+    {
+        var server = new PeerDriver(new PeerOptions { Memory = In(128 * Megabyte) });
+        var (account, refused) = (server.Peer.Introspection.Memory, server.Open(Remote));
+        using (var others = new MemoryReservation(account, MemoryPart.Connections))
+        {
+            Assert.True(others.TryAdd(account.LimitOf(MemoryPart.Connections) + 1));
+            refused.SendConnect(10_000);
+            server.Connect();
+        }
+
+        Assert.True(refused.IsClosed);
+        Assert.Contains(server.Notices, notice => notice.FullPart == MemoryPart.Connections);
+        server.Connect(address: Remote);
+    }
+
+    [Fact]
+    public void Beyond_the_share_of_sessions_an_old_one_can_still_be_resumed()
+    {
+        var limits = new MemoryLimits { Usable = 128 * MemoryAccount.OfSession };
+        var server = new PeerDriver(new PeerOptions { Memory = limits });
+        var (first, refused) = (server.Connect(address: Remote), server.Open(Remote));
+        server.Jump(1);
+
+        refused.SendConnect(10_000);
+
+        Assert.Equal(first.SessionId, server.Reattach(first).SessionId);
+        Assert.True(refused.IsClosed);
+    }
+
+    [Fact]
+    public void A_growing_tree_takes_back_what_connections_have_borrowed()
+    {
+        var server = new PeerDriver(new PeerOptions { Memory = In(128 * Megabyte) });
+        var (account, client) = (server.Peer.Introspection.Memory, server.Connect());
+        using var others = new MemoryReservation(account, MemoryPart.Connections);
+        Assert.True(others.TryAdd(account.LimitOf(MemoryPart.Connections)));
+        server.Peer.ShedForMemory(_ => account.UseOf(MemoryPart.Connections));
+        for (var znode = 0; znode < 6; znode++)
+            client.Do(Ask.Create($"/{znode}", new string('x', 1_000_000)));
+        server.Jump(1);
+
+        server.Peer.ShedForMemory(_ => account.UseOf(MemoryPart.Connections));
+        server.Jump(1);
+
+        Assert.True(client.IsClosed);
+        using var probe = new MemoryReservation(account, MemoryPart.Connections);
+        Assert.Equal((true, false), (probe.TryAdd(MemoryAccount.OfConnection), probe.TryAdd(Megabyte)));
+    }
+
+    [Fact]
+    public void The_largest_answer_fits_a_reduced_budget_for_as_long_as_it_waits()
+    {
+        var budget = new ReplyBudget(16_000);
+        budget.Resize(ReplyBudget.PeakOf(2000), new Instant(0));
+        Assert.Equal(16_000, budget.RoomBeside(new ClientLane()));
+        Assert.Equal((true, false), (budget.TryAllow(16_000), budget.TryAllow(16_001)));
+
+        foreach (var (held, hardLimit) in new[] { (16_000, 17_000), (0, 3000) })
+        {
+            budget.Held = held;
+            budget.Resize(ReplyBudget.PeakOf(2000), new Instant(5000));
+            Assert.Equal(hardLimit, budget.HardLimit);
+        }
+    }
+
+    private static MemoryLimits In(long container) =>
+        new ProcessMemory(container / 4 * 3, container / 10 * 9, High: null).Divide();
+}
