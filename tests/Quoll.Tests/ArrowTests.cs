@@ -71,11 +71,16 @@ public class ArrowTests
         ["Queues"] = ["Shared"],
         ["RunOnce"] = ["Shared"],
         ["Simulator"] = ["Hosting", "Core", "Storage", "Client", "Recipes", "Protocol"],
-        ["Tests"] = [.. Product, "DistributedLock", "Fuzz", "Simulator", "Aliases"],
+        ["Tests"] = [.. Product, "DistributedLock", "Fuzz", "Simulator", "Aliases", "TestKit"],
         ["Integrations.Tests"] = [.. Integrations, "Testing"],
-        ["Fuzz"] = ["Hosting", "Core", "Storage", "Server", "Protocol"],
-        ["Interop"] = ["Server", "Client", "Recipes", "Extensions", "DistributedLock", "Cli", "Differential", "AspireHost"],
-        ["Differential"] = [],
+        ["Fuzz"] = ["Hosting", "Core", "Storage", "Server", "Protocol", "TestKit"],
+        ["Interop"] =
+        [
+            "Server", "Client", "Recipes", "Extensions", "DistributedLock", "Cli", "Differential", "AspireHost",
+            "Simulator", "TestKit",
+        ],
+        ["Differential"] = ["TestKit"],
+        ["TestKit"] = ["Protocol"],
     };
 
     [Fact]
