@@ -13,7 +13,7 @@ public static class DifferentialRun
 
     public static async Task<DifferentialReport> RunAsync(DifferentialOptions options, CancellationToken cancel = default)
     {
-        await using var corruptor = options.CorruptRepliesTo is { } type ? ReplyCorruptor.Start(options.Right, type) : null;
+        await using var corruptor = options.CorruptRepliesTo is { } type ? new ReplyCorruptor(options.Right, type) : null;
         return await new Run(corruptor is null ? options : options with { Right = corruptor.Endpoint }).GoAsync(cancel);
     }
 

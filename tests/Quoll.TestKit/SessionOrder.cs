@@ -26,6 +26,12 @@ internal sealed class SessionOrder
         }
     }
 
+    public void ForgetWatches()
+    {
+        lock (_gate)
+            _watched.Clear();
+    }
+
     public void OnReply(Reply reply)
     {
         Assert.True(reply.Zxid >= LastZxid, $"a reply with the zxid {reply.Zxid:x} (error {reply.Error}) follows one with {LastZxid:x}");

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text.Json;
+using Quoll.Protocol;
 
 namespace Quoll.Differential.Wire;
 
@@ -51,37 +53,7 @@ internal static class Opcode
         type is Exists or GetData or GetAcl or GetChildren or Sync or Ping or GetChildren2 or CheckWatches or RemoveWatches or MultiRead
             or GetEphemerals or GetAllChildrenNumber or AddWatch or WhoAmI;
 
-    public static string Name(int type) => type switch
-    {
-        Create => "create",
-        Delete => "delete",
-        Exists => "exists",
-        GetData => "getData",
-        SetData => "setData",
-        GetAcl => "getACL",
-        SetAcl => "setACL",
-        GetChildren => "getChildren",
-        Sync => "sync",
-        Ping => "ping",
-        GetChildren2 => "getChildren2",
-        Check => "check",
-        Multi => "multi",
-        Create2 => "create2",
-        Reconfig => "reconfig",
-        CheckWatches => "checkWatches",
-        RemoveWatches => "removeWatches",
-        CreateContainer => "createContainer",
-        CreateTtl => "createTTL",
-        MultiRead => "multiRead",
-        Auth => "auth",
-        SetWatches => "setWatches",
-        Sasl => "sasl",
-        GetEphemerals => "getEphemerals",
-        GetAllChildrenNumber => "getAllChildrenNumber",
-        SetWatches2 => "setWatches2",
-        AddWatch => "addWatch",
-        WhoAmI => "whoAmI",
-        CloseSession => "closeSession",
-        _ => "op" + type.ToString(CultureInfo.InvariantCulture),
-    };
+    public static string Name(int type) => Enum.GetName((OpCode)type) is { } name
+        ? JsonNamingPolicy.CamelCase.ConvertName(name)
+        : "op" + type.ToString(CultureInfo.InvariantCulture);
 }

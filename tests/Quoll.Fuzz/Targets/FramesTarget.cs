@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Quoll.Core;
 using Quoll.Hosting;
+using Quoll.TestKit;
 
 namespace Quoll.Fuzz.Targets;
 
@@ -46,19 +47,15 @@ internal sealed class FramesTarget : IFuzzTarget
 
     public byte[] Join(IReadOnlyList<byte[]> parts)
     {
-        var joined = new List<byte>();
-        Span<byte> length = stackalloc byte[4];
+        var joined = new Bytes();
         foreach (var part in parts.Where(part => part.Length > 0))
         {
-            joined.Add(part[0]);
-            if (part[0] % Kinds >= SyncOne)
-                continue;
-            BinaryPrimitives.WriteInt32BigEndian(length, part.Length - 1);
-            joined.AddRange(length);
-            joined.AddRange(part.AsSpan(1));
+            joined.Byte(part[0]);
+            if (part[0] % Kinds < SyncOne)
+                joined.Buffer(part[1..]);
         }
 
-        return [.. joined];
+        return joined.ToArray();
     }
 
     public string Run(byte[] input)

@@ -4,6 +4,7 @@ using Quoll.Hosting;
 using Quoll.Protocol;
 using Quoll.Protocol.Checksums;
 using Quoll.Storage;
+using Quoll.TestKit;
 
 namespace Quoll.Fuzz.Targets;
 
@@ -23,7 +24,7 @@ internal sealed class LogTarget : IFuzzTarget
         var client = server.Open();
         server.Send(client, Requests.Connect());
         server.SyncAll();
-        foreach (var change in Requests.Changes().Append(Requests.Of(99, OpCode.CloseSession, static (ref _) => { })))
+        foreach (var change in Requests.Changes().Append(Requests.Of(99, Ask.Close)))
             server.Send(client, change);
         server.SyncAll();
         byte[] header = [.. "ZKLG"u8, 0, 0, 0, 2, .. new byte[8]];
@@ -52,28 +53,17 @@ internal sealed class LogTarget : IFuzzTarget
 
     public byte[] Join(IReadOnlyList<byte[]> parts)
     {
-        var joined = new List<byte>();
-        Span<byte> prefix = stackalloc byte[PrefixLength];
-        foreach (var (at, part) in parts.Index())
+        var joined = new Bytes().Raw(parts.Count > 0 ? parts[0] : []);
+        foreach (var (at, part) in parts.Index().Skip(1))
         {
-            if (at == 0)
-            {
-                joined.AddRange(part);
-                continue;
-            }
-
             // Numbers the transactions again, except those to which a mutation gave an unusual zxid.
             var txn = part;
             if (txn.Length >= 20 && BinaryPrimitives.ReadInt64BigEndian(txn.AsSpan(12)) is > 0 and < 1000)
                 BinaryPrimitives.WriteInt64BigEndian((txn = [.. part]).AsSpan(12), at);
-            BinaryPrimitives.WriteInt64BigEndian(prefix, Adler32.Append(1, txn));
-            BinaryPrimitives.WriteInt32BigEndian(prefix[8..], txn.Length);
-            joined.AddRange(prefix);
-            joined.AddRange(txn);
-            joined.Add(0x42);
+            joined.Long(Adler32.Append(1, txn)).Buffer(txn).Byte(0x42);
         }
 
-        return [.. joined];
+        return joined.ToArray();
     }
 
     public string Run(byte[] input)

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.IO.Compression;
 using Quoll.Core;
 using Quoll.Hosting;
@@ -8,6 +7,7 @@ using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 using Quoll.Storage;
 using Quoll.Storage.Compression;
+using Quoll.TestKit;
 
 namespace Quoll.Fuzz.Targets;
 
@@ -78,7 +78,7 @@ internal sealed class SnapshotTarget : IFuzzTarget
 
     public byte[] Join(IReadOnlyList<byte[]> parts)
     {
-        var plain = new List<byte>();
+        var plain = new Bytes();
         var tails = 0;
         foreach (var part in parts.Skip(1))
         {
@@ -87,19 +87,19 @@ internal sealed class SnapshotTarget : IFuzzTarget
             {
                 if (tails++ == 0)
                     End(plain);
-                plain.AddRange(part);
+                plain.Raw(part);
                 Seal(plain);
             }
             else
             {
-                plain.AddRange(part);
+                plain.Raw(part);
             }
         }
 
         if (tails == 0)
             End(plain);
         var kind = parts.Count > 0 && parts[0].Length > 0 ? parts[0][0] % 3 : 0;
-        return Pack([.. plain], (SnapshotCompression)kind);
+        return Pack(plain.ToArray(), (SnapshotCompression)kind);
     }
 
     public string Run(byte[] input)
@@ -142,19 +142,9 @@ internal sealed class SnapshotTarget : IFuzzTarget
         return disk.Get(DataFiles.Snapshots(disk, StateCheck.Directory)[^1].Path);
     }
 
-    private static void End(List<byte> plain)
-    {
-        plain.AddRange("\0\0\0\u0001/"u8);
-        Seal(plain);
-    }
+    private static void End(Bytes plain) => Seal(plain.String("/"));
 
-    private static void Seal(List<byte> plain)
-    {
-        Span<byte> seal = stackalloc byte[SealLength];
-        BinaryPrimitives.WriteInt64BigEndian(seal, Adler32.Append(1, [.. plain]));
-        "\0\0\0\u0001/"u8.CopyTo(seal[8..]);
-        plain.AddRange(seal);
-    }
+    private static void Seal(Bytes plain) => plain.Long(Adler32.Append(1, plain.ToArray())).String("/");
 
     private static SnapshotCompression CompressionOf(ReadOnlySpan<byte> input) =>
         input.StartsWith<byte>([0x1F, 0x8B]) ? SnapshotCompression.Gzip

@@ -37,24 +37,6 @@ public sealed class SnappyPipe : IAsyncLifetime
         return RunAsync(new ProcessStartInfo("java", arguments), input);
     }
 
-    private static async Task<byte[]> RunAsync(ProcessStartInfo start, byte[] input)
-    {
-        start.RedirectStandardInput = true;
-        start.RedirectStandardOutput = true;
-        start.RedirectStandardError = true;
-        using var process = Process.Start(start)!;
-
-        // Serve all three pipes at once: a full buffer in one of them would block both processes.
-        var cancel = TestContext.Current.CancellationToken;
-        var output = new MemoryStream();
-        var copying = process.StandardOutput.BaseStream.CopyToAsync(output, cancel);
-        var errors = process.StandardError.ReadToEndAsync(cancel);
-        await process.StandardInput.BaseStream.WriteAsync(input, cancel);
-        process.StandardInput.Close();
-        await copying;
-        await process.WaitForExitAsync(cancel);
-
-        Assert.True(process.ExitCode == 0, await errors);
-        return output.ToArray();
-    }
+    private static Task<byte[]> RunAsync(ProcessStartInfo start, byte[] input) =>
+        Task.Run(() => CommandRun.Of(start, input).Success().Bytes);
 }

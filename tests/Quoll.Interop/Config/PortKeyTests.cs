@@ -1,7 +1,6 @@
 using System.Net;
 using Quoll.Interop.Admin;
 using Quoll.Interop.Security;
-using Quoll.Interop.Servers;
 using static Quoll.Interop.Config.Observations;
 
 namespace Quoll.Interop.Config;

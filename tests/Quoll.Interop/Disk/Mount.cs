@@ -114,24 +114,10 @@ internal sealed class Mount : IDisposable
     private void Attach(string point, params string[] how)
     {
         Directory.CreateDirectory(point);
-        if (Output("mount", [.. how, point]) is var (exitCode, output) && exitCode != 0)
-            Assert.Skip($"this test needs to mount a file system, and was refused: {output}");
+        if (CommandRun.Of("mount", [.. how, point]) is { ExitCode: not 0 } run)
+            Assert.Skip($"this test needs to mount a file system, and was refused: {run.Errors}");
         _mounted.Add(point);
     }
 
-    private static void Run(string program, params string[] arguments)
-    {
-        if (Output(program, arguments) is var (exitCode, output) && exitCode != 0)
-            throw new InvalidOperationException($"{program} {string.Join(' ', arguments)}: {exitCode}: {output}");
-    }
-
-    private static (int ExitCode, string Output) Output(string program, string[] arguments)
-    {
-        var command = new ProcessStartInfo(program, arguments) { RedirectStandardError = true, RedirectStandardOutput = true };
-        using var process = Process.Start(command)!;
-        var output = process.StandardError.ReadToEndAsync();
-        process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return (process.ExitCode, output.GetAwaiter().GetResult().Trim());
-    }
+    private static void Run(string program, params string[] arguments) => CommandRun.Of(program, arguments).Success();
 }

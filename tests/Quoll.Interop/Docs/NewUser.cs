@@ -31,7 +31,7 @@ public sealed class NewUser : IDisposable
     }
 
     /// <summary>The repository's directory.</summary>
-    internal static string Root => field ??= FindRoot();
+    internal static string Root => SourceRoot.Directory;
 
     private string Project => Path.Combine(_directory, "hold-a-lock");
 
@@ -187,17 +187,5 @@ public sealed class NewUser : IDisposable
         command.Environment.Remove("DOTNET_TC_CallCounting");
         using var run = ClientProgram.StartBuild(command);
         await run.FinishAsync();
-    }
-
-    private static string FindRoot()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(directory.FullName, "Quoll.slnx")))
-        {
-            directory = directory.Parent
-                ?? throw new InvalidOperationException($"Quoll.slnx is not above {AppContext.BaseDirectory}: the tests need their sources");
-        }
-
-        return directory.FullName;
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Text.RegularExpressions;
 using Quoll.Interop.Servers;
@@ -171,13 +170,10 @@ internal sealed partial class Lan : IDisposable
 
     private static (int Code, string Said) Run(string[] arguments)
     {
-        var command = new ProcessStartInfo("ip", arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
         try
         {
-            using var ip = Process.Start(command)!;
-            var said = ip.StandardOutput.ReadToEnd() + ip.StandardError.ReadToEnd();
-            ip.WaitForExit();
-            return (ip.ExitCode, said);
+            var ip = CommandRun.Of("ip", arguments);
+            return (ip.ExitCode, ip.Output + ip.Errors);
         }
         catch (System.ComponentModel.Win32Exception e)
         {

@@ -40,15 +40,13 @@ internal static partial class DigestCheck
         Assert.Equal(ErrorCode.Ok, read.Error);
         var parser = read.Read();
         var data = parser.Buffer();
-        var (czxid, mzxid, ctime, mtime) = (parser.Long(), parser.Long(), parser.Long(), parser.Long());
-        var (version, cversion, aversion, owner) = (parser.Int(), parser.Int(), parser.Int(), parser.Long());
-        var (_, children, pzxid) = (parser.Int(), parser.Int(), parser.Long());
+        var stat = parser.Stat();
 
         // The server stores how many children were ever created; the cversion that it reports also counts deletions.
-        var creations = (cversion + children) / 2;
+        var creations = (stat.Cversion + stat.Children) / 2;
         return Crc32.HashToUInt32(new Bytes().Raw(Encoding.UTF8.GetBytes(path == "/" ? "" : path)).Raw(data)
-            .Long(czxid).Long(mzxid).Long(pzxid).Long(ctime).Long(mtime)
-            .Int(version).Int(creations).Int(aversion).Long(StoredOwner(path) ?? owner).ToArray());
+            .Long(stat.Czxid).Long(stat.Mzxid).Long(stat.Pzxid).Long(stat.Ctime).Long(stat.Mtime)
+            .Int(stat.Version).Int(creations).Int(stat.Aversion).Long(StoredOwner(path) ?? stat.Owner).ToArray());
     }
 
     // The server does not report the owner of containers and of znodes with a TTL, so the tests put it into their names.

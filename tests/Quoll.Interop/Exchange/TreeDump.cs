@@ -15,20 +15,8 @@ internal static class TreeDump
     /// Returns all znodes except some. Reads again if a znode is deleted meanwhile because its session ends, or if the server closes its
     /// connections, for example for an election.
     /// </summary>
-    public static Task<string[]> OfAsync(ServerProcess server, params string[] leftOut) => Deadline.PollAsync(
-        WaitTimeout, "all znodes can be read",
-        async () =>
-        {
-            try
-            {
-                return await ReadAsync(server, leftOut);
-            }
-            catch (IOException)
-            {
-                return null;
-            }
-        },
-        () => server.Output);
+    public static Task<string[]> OfAsync(ServerProcess server, params string[] leftOut) => Deadline.RetryAsync(
+        WaitTimeout, "all znodes can be read", () => ReadAsync(server, leftOut), () => server.Output);
 
     /// <summary>Gives a session all permissions.</summary>
     public static async Task LogInAsSuperAsync(RawSession session) =>

@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
@@ -11,19 +11,12 @@ namespace Quoll.Interop.Faults;
 /// <param name="znodes">The number of znodes.</param>
 internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
 {
-    private const int Get = 4;
-    private const int Set = 5;
-    private const int Children = 8;
     private const int AtOnce = 40;
     private readonly Random _random = new(own);
-    private readonly Queue<(int Xid, int Type, int Znode, long Value, bool Watches)> _sent = new();
-    private readonly Dictionary<int, long> _watched = [];   // the change that the client had seen when it set the watch
-    private readonly long[] _seen = new long[znodes];
+    private readonly Queue<(int Xid, OpCode Type, int Znode, long Value, bool Watches)> _sent = new();
+    private readonly SessionOrder _order = new();
     private RawClient? _connection;
-    private BufferedStream? _input;
     private long _value;
-    private long _zxid;
-    private int _xid;
 
     public long Answers { get; private set; }
 
@@ -38,23 +31,19 @@ internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
                 await ConnectAsync();
             await SendAsync();
             while (_sent.Count > 0)
-                Check(await ReadFrameAsync());
+                Check(await _connection!.ReceiveAsync());
         }
     }
 
-    public void Dispose()
-    {
-        _input?.Dispose();
-        _connection?.Dispose();
-    }
+    public void Dispose() => _connection?.Dispose();
 
     // The session moves to the new connection, and the old one is closed without a word. Or a new session begins.
     private async Task ConnectAsync()
     {
         var old = _connection;
         _connection = await RawClient.OpenAsync(port, resumes: _random.Next(2) == 0 ? old : null);
-        _input = new BufferedStream(new System.Net.Sockets.NetworkStream(_connection.Socket), 64 * 1024);
-        _watched.Clear();
+        _connection.ReadAhead();
+        _order.ForgetWatches();
         old?.Dispose();
     }
 
@@ -64,63 +53,37 @@ internal sealed class OrderWitness(int port, int own, int znodes) : IDisposable
         var writes = _random.Next(3) == 0;
         for (var count = _random.Next(1, AtOnce); count > 0; count--)
         {
-            var type = writes && _random.Next(4) == 0 ? Set : _random.Next(10) == 0 ? Children : Get;
-            var znode = type == Set || _random.Next(3) == 0 ? own : _random.Next(znodes);
-            var watches = type == Get && _random.Next(8) == 0;
-            var request = new Bytes().Int(++_xid).Int(type).String(type == Children ? "/order" : PathOf(znode));
-            if (type == Set)
-                request.Buffer(BitConverter.GetBytes(++_value)).Int(-1);
-            else
-                request.Bool(watches);
-            batch.Raw(request.ToFrame());
-            _sent.Enqueue((_xid, type, znode, _value, watches));
+            var type = writes && _random.Next(4) == 0 ? OpCode.SetData
+                : _random.Next(10) == 0 ? OpCode.GetChildren : OpCode.GetData;
+            var znode = type == OpCode.SetData || _random.Next(3) == 0 ? own : _random.Next(znodes);
+            var watches = type == OpCode.GetData && _random.Next(8) == 0;
+            batch.Raw(_connection!.Frame(type == OpCode.SetData
+                ? Ask.SetData(PathOf(znode), BitConverter.GetBytes(++_value))
+                : Ask.Read(type, type == OpCode.GetChildren ? "/order" : PathOf(znode), watches)));
+            _sent.Enqueue((_connection.LastXid, type, znode, _value, watches));
         }
 
         await _connection!.SendAsync(batch.ToArray());
     }
 
-    private async Task<byte[]> ReadFrameAsync()
+    private void Check(Reply reply)
     {
-        var length = new byte[sizeof(int)];
-        await _input!.ReadExactlyAsync(length, TestContext.Current.CancellationToken);
-        var frame = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
-        await _input.ReadExactlyAsync(frame, TestContext.Current.CancellationToken);
-        return frame;
-    }
-
-    private void Check(byte[] frame)
-    {
-        var answer = new BytesReader(frame);
-        var (xid, zxid, error) = (answer.Int(), answer.Long(), answer.Int());
-        if (xid == -1)
+        if (reply.Xid == Reply.EventXid)
         {
-            answer.Int();
-            answer.Int();
-            _watched.Remove(int.Parse(answer.String()[PathOf(0)[..^1].Length..], System.Globalization.CultureInfo.InvariantCulture));
+            _order.OnEvent(reply);
             return;
         }
 
         var sent = _sent.Dequeue();
-        Assert.Equal((sent.Xid, 0), (xid, error));
-        Assert.True(zxid >= _zxid, $"the answer has 0x{zxid:x}, and the one before had 0x{_zxid:x}");
-        _zxid = zxid;
+        Assert.Equal((sent.Xid, ErrorCode.Ok), (reply.Xid, reply.Error));
+        _order.OnReply(reply);
         Answers++;
-        if (sent.Type == Get)
-            CheckData(sent.Znode, sent.Value, sent.Watches, answer);
-    }
-
-    private void CheckData(int znode, long value, bool watches, BytesReader answer)
-    {
+        if (sent.Type != OpCode.GetData)
+            return;
+        var answer = reply.Read();
         var data = BitConverter.ToInt64(answer.Buffer());
-        answer.Long();
-        var changed = answer.Long();
-        if (znode == own)
-            Assert.Equal(value, data);
-        Assert.True(changed >= _seen[znode], $"znode {znode} was at 0x{_seen[znode]:x} before, and now is at 0x{changed:x}");
-        _seen[znode] = changed;
-        if (_watched.TryGetValue(znode, out var watched))
-            Assert.True(changed == watched, $"znode {znode} has changed, and its watch has not fired");
-        if (watches)
-            _watched.TryAdd(znode, changed);
+        if (sent.Znode == own)
+            Assert.Equal(sent.Value, data);
+        _order.OnRead(PathOf(sent.Znode), answer.Stat().Mzxid, sent.Watches);
     }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
 
@@ -46,6 +45,4 @@ internal sealed class Witness : IDisposable
         TimeSpan.FromSeconds(60), $"{path} is gone", async () => await _session.GetAsync(path) is null, () => server.Output);
 
     public void Dispose() => _session.Dispose();
-
-    public static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 }

@@ -1,4 +1,3 @@
-using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Frameworks;
 

@@ -1,7 +1,5 @@
 using System.Text.Json.Nodes;
 using Quoll.Interop.Clients;
-using Quoll.Interop.Ensembles;
-using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Frameworks;
 

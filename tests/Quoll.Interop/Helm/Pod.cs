@@ -26,9 +26,7 @@ internal sealed class Pod : IDisposable
         var start = place.Enter(new ProcessStartInfo(
             Path.Combine(PackagingScript.Source, "tests/Quoll.Interop/Helm/pod.sh"),
             [image.Path, _point.Path, _user, .. mounts, "--", .. _environment, .. _container.Texts("command")]));
-        start.RedirectStandardOutput = start.RedirectStandardError = true;
-        _process = Process.Start(start)!;
-        Log.Follow(_process);
+        _process = Log.Start(start);
     }
 
     public JsonNode Template { get; }

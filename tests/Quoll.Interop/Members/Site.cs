@@ -105,19 +105,15 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
         var reply = await session.CreateAsync($"/{name}", "");
         RawSession.ThrowIfGone(reply);
         Assert.True(reply.Error is 0 or ErrorCode.NodeExists, $"error {reply.Error}");
+        return reply;
     });
 
     /// <summary>The children of the root that clients have created.</summary>
-    public async Task<string[]> NamesAsync(int number)
+    public Task<string[]> NamesAsync(int number) => InSessionAsync(number, async session =>
     {
-        string[] names = [];
-        await InSessionAsync(number, async session =>
-        {
-            RawSession.ThrowIfGone(await session.SyncAsync());
-            names = await session.ChildrenAsync("/");
-        });
-        return [.. names.Except(["zookeeper"]).Order(StringComparer.Ordinal)];
-    }
+        RawSession.ThrowIfGone(await session.SyncAsync());
+        return (await session.ChildrenAsync("/")).Except(["zookeeper"]).Order(StringComparer.Ordinal).ToArray();
+    });
 
     /// <summary>Checks that these servers serve, and have exactly these names, which are in alphabetical order.</summary>
     public async Task AssertNamesAsync(string names, params int[] numbers)
@@ -154,13 +150,7 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
     }
 
     /// <summary>Replaces the data of a stopped server by a copy of another's.</summary>
-    public void CopyData(ServerProcess from, int to)
-    {
-        var directory = Directory.CreateDirectory(this[to].VersionDirectory);
-        Array.ForEach(directory.GetFiles(), file => file.Delete());
-        foreach (var file in Directory.GetFiles(from.VersionDirectory))
-            File.Copy(file, Path.Combine(directory.FullName, Path.GetFileName(file)));
-    }
+    public void CopyData(ServerProcess from, int to) => this[to].CopyData(from);
 
     /// <summary>Runs a test on a new site.</summary>
     public static async Task RunAsync(ServerKind kind, Func<Site, Task> test)
@@ -177,19 +167,12 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
         _ports.GetValueOrDefault(number) ?? (_ports[number] = $"{LoopbackPorts.Free()}:{LoopbackPorts.Free()}");
 
     // A server closes its connections at each election.
-    private Task InSessionAsync(int number, Func<RawSession, Task> work) =>
-        Deadline.UntilAsync(WaitTimeout, $"server {number} answers", async () =>
+    private Task<T> InSessionAsync<T>(int number, Func<RawSession, Task<T>> work)
+        where T : class => Deadline.RetryAsync(WaitTimeout, $"server {number} answers", async () =>
         {
-            try
-            {
-                using var session = await RawSession.OpenAsync(this[number].EndPoint, Scribes.WaitTimeout);
-                await work(session);
-                RawSession.ThrowIfGone(await session.CloseAsync());
-                return true;
-            }
-            catch (IOException)
-            {
-                return false;
-            }
+            using var session = await RawSession.OpenAsync(this[number].EndPoint, Scribes.WaitTimeout);
+            var result = await work(session);
+            RawSession.ThrowIfGone(await session.CloseAsync());
+            return result;
         });
 }

@@ -17,10 +17,7 @@ internal sealed class Container : IAsyncDisposable
     {
         (_environment, _user) = (environment, user);
         var start = place.Enter(CleanRoot.Enter(image.Path, _point, files, user, ["env", .. environment, .. command]));
-        start.RedirectStandardOutput = true;
-        start.RedirectStandardError = true;
-        _process = Process.Start(start)!;
-        _output.Follow(_process);
+        _process = _output.Start(start);
     }
 
     /// <summary>Starts the image's entry point.</summary>

@@ -71,7 +71,7 @@ internal sealed class FaultyWire
     }
 
     /// <summary>Counts a request; returns true if its reply must be lost.</summary>
-    internal bool OnSent(OpCode kind)
+    private bool OnSent(OpCode kind)
     {
         lock (_gate)
         {
@@ -90,7 +90,7 @@ internal sealed class FaultyWire
         try
         {
             await socket.ConnectAsync(host, port, cancellation);
-            var stream = new FrameStream(new NetworkStream(socket, ownsSocket: true), this);
+            var stream = new FrameStream(socket, OnSent, (kind, frame) => Deliver(kind, frame));
             lock (_gate)
             {
                 if (_isCut)

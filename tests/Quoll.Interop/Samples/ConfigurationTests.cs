@@ -1,5 +1,4 @@
 using Quoll.Interop.Clients;
-using Quoll.Interop.Ensembles;
 using Quoll.Interop.Recipes;
 
 namespace Quoll.Interop.Samples;

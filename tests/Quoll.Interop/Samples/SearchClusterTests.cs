@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Interop.Clients;
-using Quoll.Interop.Ensembles;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 

@@ -93,10 +93,8 @@ public sealed class TestRealm : IAsyncLifetime
         }
 
         var command = Command("/usr/sbin/krb5kdc", "-n");
-        command.RedirectStandardOutput = true;
-        _server = Process.Start(command)!;
+        _server = _output.Start(command);
         AppDomain.CurrentDomain.ProcessExit += OnProcessExit;
-        _output.Follow(_server);
         await Deadline.UntilAsync(
             TimeSpan.FromSeconds(30), "the key server gives a ticket", async () => await TryAsync(
                 "/usr/bin/kinit", "-k", "-t", KeysOf("alice"), "alice") == 0, _output.ToString);

@@ -24,6 +24,20 @@ internal static class Deadline
         }
     }
 
+    /// <summary>Repeats the work while it throws an <see cref="IOException"/>, as when a connection breaks.</summary>
+    public static Task<T> RetryAsync<T>(TimeSpan within, string what, Func<Task<T>> work, Func<string>? explain = null)
+        where T : class => PollAsync<T>(within, what, async () =>
+        {
+            try
+            {
+                return await work();
+            }
+            catch (IOException)
+            {
+                return null;
+            }
+        }, explain);
+
     public static Task UntilAsync(TimeSpan within, string what, Func<Task<bool>> probe, Func<string>? explain = null) =>
         PollAsync(within, what, async () => await probe() ? what : null, explain);
 }

@@ -8,22 +8,14 @@ namespace Quoll.Interop.Servers;
 /// </summary>
 internal sealed record DoctorVerdict(string Output)
 {
-    private static readonly TimeSpan EndsWithin = TimeSpan.FromMinutes(2);
-
     /// <summary>Runs doctor with the arguments, the environment and the namespace of a <c>serve</c> command.</summary>
     public static DoctorVerdict For(ProcessStartInfo serve)
     {
         var arguments = serve.ArgumentList.Select(word => word == "serve" ? "doctor" : word).Append("--offline");
-        var command = new ProcessStartInfo(serve.FileName, arguments)
-        {
-            WorkingDirectory = serve.WorkingDirectory,
-            RedirectStandardOutput = true,
-        };
+        var command = new ProcessStartInfo(serve.FileName, arguments) { WorkingDirectory = serve.WorkingDirectory };
         foreach (var (name, value) in serve.Environment)
             command.Environment[name] = value;
-        using var process = Process.Start(command)!;
-        using var limit = new Timer(_ => process.Kill(), null, EndsWithin, Timeout.InfiniteTimeSpan);
-        return new DoctorVerdict(process.StandardOutput.ReadToEnd());
+        return new DoctorVerdict(CommandRun.Of(command).Output);
     }
 
     public void AssertStarts() => Assert.True(Says("serve would start"), $"serve starts, but doctor said:\n{Output}");

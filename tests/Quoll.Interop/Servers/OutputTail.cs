@@ -14,8 +14,10 @@ internal sealed class OutputTail
     /// <summary>All lines that are kept. The stack traces of a few refused connections can push a line out of the text.</summary>
     public string Whole => Last(MaxLines);
 
-    public void Add(string line)
+    public void Add(string? line)
     {
+        if (line is null)
+            return;
         lock (_gate)
         {
             if (_lines.Count == MaxLines)
@@ -25,18 +27,16 @@ internal sealed class OutputTail
         }
     }
 
-    public void Follow(Process process)
+    /// <summary>Starts a process, and collects its output and errors.</summary>
+    public Process Start(ProcessStartInfo command)
     {
-        process.OutputDataReceived += (_, read) => AddIfAny(read.Data);
-        process.ErrorDataReceived += (_, read) => AddIfAny(read.Data);
+        command.RedirectStandardOutput = command.RedirectStandardError = true;
+        var process = Process.Start(command)!;
+        process.OutputDataReceived += (_, read) => Add(read.Data);
+        process.ErrorDataReceived += (_, read) => Add(read.Data);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-    }
-
-    public void AddIfAny(string? line)
-    {
-        if (line is not null)
-            Add(line);
+        return process;
     }
 
     public override string ToString() => Last(ShownLines);

@@ -72,39 +72,20 @@ internal sealed class ServerProcess : IAsyncDisposable
         StartAsync(kind, new Dictionary<string, string>(), settings);
 
     /// <summary>Starts a server with additional environment variables.</summary>
-    public static async Task<ServerProcess> StartAsync(
-        ServerKind kind, IReadOnlyDictionary<string, string> environment, params string[] settings)
-    {
-        var server = new ServerProcess(kind, ServerPlace.Loopback, environment, settings);
-        try
-        {
-            await server.StartAsync();
-            return server;
-        }
-        catch
-        {
-            await server.DisposeAsync();
-            throw;
-        }
-    }
+    public static Task<ServerProcess> StartAsync(
+        ServerKind kind, IReadOnlyDictionary<string, string> environment, params string[] settings) =>
+        new ServerProcess(kind, ServerPlace.Loopback, environment, settings).StartOrDisposeAsync();
 
     /// <summary>Starts another server, of any kind, on a copy of this one's data.</summary>
-    public static async Task<ServerProcess> StartOnCopyAsync(ServerProcess of, ServerKind kind, params string[] settings)
+    public static Task<ServerProcess> StartOnCopyAsync(ServerProcess of, ServerKind kind, params string[] settings) =>
+        new ServerProcess(kind, ServerPlace.Loopback, of._environment, settings).StartOrDisposeAsync(of);
+
+    /// <summary>Replaces the data of this stopped server by a copy of another's.</summary>
+    public void CopyData(ServerProcess from)
     {
-        var server = new ServerProcess(kind, ServerPlace.Loopback, of._environment, settings);
-        try
-        {
-            Directory.CreateDirectory(server.VersionDirectory);
-            foreach (var file in Directory.GetFiles(of.VersionDirectory))
-                File.Copy(file, Path.Combine(server.VersionDirectory, Path.GetFileName(file)));
-            await server.StartAsync();
-            return server;
-        }
-        catch
-        {
-            await server.DisposeAsync();
-            throw;
-        }
+        Array.ForEach(Directory.CreateDirectory(VersionDirectory).GetFiles(), file => file.Delete());
+        foreach (var file in Directory.GetFiles(from.VersionDirectory))
+            File.Copy(file, Path.Combine(VersionDirectory, Path.GetFileName(file)));
     }
 
     /// <summary>Rewrites zoo.cfg, which takes effect at the next start.</summary>
@@ -169,16 +150,13 @@ internal sealed class ServerProcess : IAsyncDisposable
 
         _furtherPorts = FurtherPorts.In(File.ReadLines(ConfigFile));
         var command = Place.Enter(ServerCommand.For(Kind, _home.File("zoo.cfg")));
-        command.RedirectStandardOutput = true;
-        command.RedirectStandardError = true;
         command.WorkingDirectory = _home.Path;
         foreach (var (name, value) in _environment)
             command.Environment[name] = value;
 
         var configuration = Kind == ServerKind.Quoll ? File.ReadAllText(ConfigFile) : _examined;
         (_verdict, _examined) = (configuration == _examined ? null : DoctorVerdict.For(command), configuration);
-        _process = Process.Start(command)!;
-        _output.Follow(_process);
+        _process = _output.Start(command);
     }
 
     public string ConfigFile => _home.File("zoo.cfg");
@@ -298,6 +276,22 @@ internal sealed class ServerProcess : IAsyncDisposable
         Kill();
         _home.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    private async Task<ServerProcess> StartOrDisposeAsync(ServerProcess? original = null)
+    {
+        try
+        {
+            if (original is not null)
+                CopyData(original);
+            await StartAsync();
+            return this;
+        }
+        catch
+        {
+            await DisposeAsync();
+            throw;
+        }
     }
 
     private async Task<bool> IsServingAsync()

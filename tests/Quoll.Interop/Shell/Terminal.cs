@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Shell;
@@ -50,15 +49,7 @@ internal sealed class Terminal : IDisposable
 
     private string Run(string[] arguments, bool mayFail = false)
     {
-        using var tmux = Process.Start(new ProcessStartInfo("tmux", ["-L", _socket, .. arguments])
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        var printed = tmux.StandardOutput.ReadToEnd();
-        var errors = tmux.StandardError.ReadToEnd();
-        tmux.WaitForExit();
-        Assert.True(mayFail || tmux.ExitCode == 0, $"tmux {string.Join(' ', arguments)}: {errors}");
-        return printed;
+        var tmux = CommandRun.Of("tmux", ["-L", _socket, .. arguments]);
+        return (mayFail ? tmux : tmux.Success()).Output;
     }
 }

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using Quoll.Client;
 using Quoll.Client.Requests;
 using Quoll.Client.Session;
@@ -7,6 +5,7 @@ using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 using Quoll.Testing;
+using Quoll.Tests.Storage;
 
 namespace Quoll.Tests.Client;
 
@@ -99,19 +98,13 @@ internal sealed class MachineDriver
         return Step(machine => machine.OnOpened(machine.Connection));
     }
 
-    public MachineDriver Greet(long session = SessionId, double timeout = 9, bool readOnly = false) => Hear((ref writer) =>
-    {
-        writer.Write(new ConnectResponse(0, (int)(timeout * 1000), session, new byte[16]));
-        writer.WriteBool(readOnly);
-    });
+    public MachineDriver Greet(long session = SessionId, double timeout = 9, bool readOnly = false) =>
+        Hear(new Bytes().Int(0).Int((int)(timeout * 1000)).Long(session).Buffer(new byte[16]).Bool(readOnly));
 
     public MachineDriver Lose(string why = "it broke") => Step(machine => machine.OnClosed(machine.Connection, why));
 
-    public MachineDriver Answer(int xid, long zxid = 1, ErrorCode error = ErrorCode.Ok, Body? body = null) => Hear((ref writer) =>
-    {
-        writer.Write(new ReplyHeader(xid, zxid, (int)error));
-        body?.Invoke(ref writer);
-    });
+    public MachineDriver Answer(int xid, long zxid = 1, ErrorCode error = ErrorCode.Ok, Txns.Body? body = null) =>
+        Hear(new Bytes().Int(xid).Long(zxid).Int((int)error).Raw(body is null ? [] : Txns.Encode(body)));
 
     public MachineDriver Notify(EventType type, string path) => Answer(ReservedXid.Notification, -1, ErrorCode.Ok, (ref writer) =>
         writer.Write(new WatcherEvent((int)type, 3, System.Text.Encoding.UTF8.GetBytes(path))));
@@ -139,26 +132,13 @@ internal sealed class MachineDriver
         return this;
     }
 
-    public delegate void Body(ref JuteWriter writer);
-
-    private MachineDriver Hear(Body frame)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new JuteWriter(output);
-        frame(ref writer);
-        writer.Commit();
-        return Step(machine => machine.OnFrame(machine.Connection, output.WrittenSpan));
-    }
+    private MachineDriver Hear(Bytes frame) => Step(machine => machine.OnFrame(machine.Connection, frame.ToArray()));
 
     private void Take()
     {
-        var bytes = Effects.Output.WrittenSpan;
-        while (bytes.Length > 0)
-        {
-            var length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-            Sent.Enqueue(bytes.Slice(4, length).ToArray());
-            bytes = bytes[(4 + length)..];
-        }
+        var frames = new BytesReader(Effects.Output.WrittenSpan.ToArray());
+        while (frames.Left > 0)
+            Sent.Enqueue(frames.Buffer()!);
 
         Effects.Output.ResetWrittenCount();
         Dialed = Effects.Dial ?? (Effects.Drop ? null : Dialed);

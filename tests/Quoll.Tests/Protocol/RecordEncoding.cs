@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Reflection;
 using Quoll.Protocol.Jute;
 
@@ -12,19 +11,19 @@ internal static class RecordEncoding
 
     public static byte[] Random(Type record, Random random)
     {
-        var bytes = new List<byte>();
+        var bytes = new Bytes();
         Append(bytes, record, random);
-        return [.. bytes];
+        return bytes.ToArray();
     }
 
-    private static void Append(List<byte> bytes, Type type, Random random)
+    private static void Append(Bytes bytes, Type type, Random random)
     {
         if (type == typeof(int))
-            AppendInt(bytes, random.Next(int.MinValue, int.MaxValue));
+            bytes.Int(random.Next(int.MinValue, int.MaxValue));
         else if (type == typeof(long))
-            AppendLong(bytes, random.NextInt64(long.MinValue, long.MaxValue));
+            bytes.Long(random.NextInt64(long.MinValue, long.MaxValue));
         else if (type == typeof(bool))
-            bytes.Add((byte)random.Next(2));
+            bytes.Byte((byte)random.Next(2));
         else if (type == typeof(JuteBytes))
             AppendBytes(bytes, random);
         else if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(JuteVector<>))
@@ -33,7 +32,7 @@ internal static class RecordEncoding
             AppendFields(bytes, type, random);
     }
 
-    private static void AppendFields(List<byte> bytes, Type record, Random random)
+    private static void AppendFields(Bytes bytes, Type record, Random random)
     {
         Assert.NotNull(record.GetCustomAttribute<JuteRecordAttribute>());
         var constructor = record.GetConstructors().Single(candidate => candidate.GetParameters().Length > 0);
@@ -42,33 +41,19 @@ internal static class RecordEncoding
     }
 
     // Null, empty, or random bytes.
-    private static void AppendBytes(List<byte> bytes, Random random)
+    private static void AppendBytes(Bytes bytes, Random random)
     {
         var length = random.Next(4) switch { 0 => -1, 1 => 0, _ => random.Next(1, 20) };
-        AppendInt(bytes, length);
+        bytes.Int(length);
         for (var i = 0; i < length; i++)
-            bytes.Add((byte)random.Next(256));
+            bytes.Byte((byte)random.Next(256));
     }
 
-    private static void AppendVector(List<byte> bytes, Type element, Random random)
+    private static void AppendVector(Bytes bytes, Type element, Random random)
     {
         var count = random.Next(4) switch { 0 => -1, 1 => 0, _ => random.Next(1, 4) };
-        AppendInt(bytes, count);
+        bytes.Int(count);
         for (var i = 0; i < count; i++)
             Append(bytes, element, random);
-    }
-
-    private static void AppendInt(List<byte> bytes, int value)
-    {
-        Span<byte> four = stackalloc byte[4];
-        BinaryPrimitives.WriteInt32BigEndian(four, value);
-        bytes.AddRange(four);
-    }
-
-    private static void AppendLong(List<byte> bytes, long value)
-    {
-        Span<byte> eight = stackalloc byte[8];
-        BinaryPrimitives.WriteInt64BigEndian(eight, value);
-        bytes.AddRange(eight);
     }
 }

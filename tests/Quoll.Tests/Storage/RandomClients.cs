@@ -1,8 +1,4 @@
-using System.Text;
-using Quoll.Core.Tree;
 using Quoll.Protocol;
-using Quoll.Protocol.Jute;
-using Quoll.Protocol.Records;
 
 namespace Quoll.Tests.Storage;
 
@@ -39,14 +35,15 @@ internal sealed class RandomClients
             case 0:
                 _clients.Remove(client);
                 _clients.Add(_server.Connect());
-                _server.Send(client, OpCode.CloseSession, static (ref _) => { });
+                _server.Send(client, Ask.Close);
                 break;
             case < 6:
-                _server.Send(client, OpCode.Multi, WriteMulti);
+                var parts = Enumerable.Range(0, _random.Next(1, 5))
+                    .Select(_ => RandomAsk(_random.Next(6) == 0 ? OpCode.Check : RandomOp()));
+                _server.Send(client, Ask.Multi([.. parts]));
                 break;
             default:
-                var op = RandomOp();
-                _server.Send(client, op, (ref writer) => WriteBody(ref writer, op));
+                _server.Send(client, RandomAsk(RandomOp()));
                 break;
         }
     }
@@ -59,20 +56,7 @@ internal sealed class RandomClients
         Create("/zookeeper/quota/a/zookeeper_stats", "count=0,bytes=0");
         _server.Sync();
 
-        void Create(string path, string data) => _server.Send(_clients[0], OpCode.Create, (ref writer) =>
-            writer.Write(new CreateRequest(Encoding.UTF8.GetBytes(path), Encoding.UTF8.GetBytes(data), RandomAcl().Vector, 0)));
-    }
-
-    private void WriteMulti(ref JuteWriter writer)
-    {
-        for (var count = _random.Next(1, 5); count > 0; count--)
-        {
-            var op = _random.Next(6) == 0 ? OpCode.Check : RandomOp();
-            writer.Write(new MultiHeader((int)op, false, -1));
-            WriteBody(ref writer, op);
-        }
-
-        writer.Write(new MultiHeader(-1, true, -1));
+        void Create(string path, string data) => _server.Send(_clients[0], Ask.Create(path, data, acl: RandomAcl()));
     }
 
     private OpCode RandomOp() => _random.Next(12) switch
@@ -86,42 +70,30 @@ internal sealed class RandomClients
         _ => OpCode.SetData,
     };
 
-    private void WriteBody(ref JuteWriter writer, OpCode op)
+    private Ask RandomAsk(OpCode op)
     {
         var path = RandomPath();
         var version = _random.Next(3) == 0 ? _random.Next(3) : -1;
-        switch (op)
+        return op switch
         {
-            case OpCode.Create or OpCode.Create2:
-                writer.Write(new CreateRequest(path, RandomData(), RandomAcl().Vector, _random.Next(4)));
-                break;
-            case OpCode.CreateContainer:
-                writer.Write(new CreateRequest(path, RandomData(), RandomAcl().Vector, (int)CreateMode.Container));
-                break;
-            case OpCode.CreateTtl:
-                writer.Write(new CreateTtlRequest(path, RandomData(), RandomAcl().Vector, _random.Next(5, 7), 1_000_000));
-                break;
-            case OpCode.Delete:
-                writer.Write(new DeleteRequest(path, version));
-                break;
-            case OpCode.SetData:
-                writer.Write(new SetDataRequest(path, RandomData(), version));
-                break;
-            case OpCode.SetAcl:
-                writer.Write(new SetAclRequest(path, RandomAcl().Vector, version));
-                break;
-            case OpCode.Check:
-                writer.Write(new CheckVersionRequest(path, version));
-                break;
-        }
+            OpCode.Create or OpCode.Create2 => new Ask(op, Znode().Int(_random.Next(4))),
+            OpCode.CreateContainer => new Ask(op, Znode().Int((int)CreateMode.Container)),
+            OpCode.CreateTtl => new Ask(op, Znode().Int(_random.Next(5, 7)).Long(1_000_000)),
+            OpCode.Delete => Ask.Delete(path, version),
+            OpCode.SetData => Ask.SetData(path, RandomData(), version),
+            OpCode.SetAcl => Ask.SetAcl(path, version, RandomAcl()),
+            _ => Ask.Check(path, version),
+        };
+
+        Bytes Znode() => new Bytes().String(path).Buffer(RandomData()).Acl(RandomAcl());
     }
 
-    private byte[] RandomPath()
+    private string RandomPath()
     {
         var path = "";
         for (var depth = _random.Next(1, 4); depth > 0; depth--)
             path += $"/{Names[_random.Next(Names.Length)]}";
-        return Encoding.UTF8.GetBytes(_random.Next(50) == 0 ? "/" : path);
+        return _random.Next(50) == 0 ? "/" : path;
     }
 
     private byte[]? RandomData()
@@ -134,10 +106,10 @@ internal sealed class RandomClients
     }
 
     // Each ACL allows everything to everybody, so that later changes are not refused.
-    private AclList RandomAcl() => new(
+    private AclLine[] RandomAcl() =>
         [
-            new AclRow(Permissions.All, "world", "anyone"),
+            AclLine.Open,
             .. Enumerable.Range(0, Math.Max(_random.Next(6) - 3, 0))
-                .Select(_ => new AclRow(Permissions.Read, "ip", $"10.0.0.{_random.Next(6)}")),
-        ]);
+                .Select(_ => new AclLine((int)Permissions.Read, "ip", $"10.0.0.{_random.Next(6)}")),
+        ];
 }

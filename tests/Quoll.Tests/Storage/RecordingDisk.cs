@@ -7,6 +7,9 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
 {
     private int _files;
 
+    /// <summary>Runs before each new name, new length, write or sync. It may throw to prevent the change.</summary>
+    public Action BeforeChange { get; init; } = () => { };
+
     public List<Action<PowerCut>> Changes { get; } = [];
 
     /// <summary>Directories in the order in which they were created and synced.</summary>
@@ -24,6 +27,7 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
 
     public void SyncDirectory(string directory)
     {
+        BeforeChange();
         inner.SyncDirectory(directory);
         DirectoryChanges.Add($"sync {directory}");
         Changes.Add(cut => cut.SyncDirectory(directory));
@@ -31,6 +35,7 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
 
     public IDiskFile Create(string path, bool direct = false)
     {
+        BeforeChange();
         var file = new RecordedFile(this, inner.Create(path, direct), _files++);
         Changes.Add(cut => cut.Create(file.Number, path));
         return file;
@@ -45,12 +50,14 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
 
     public void Rename(string from, string to)
     {
+        BeforeChange();
         inner.Rename(from, to);
         Changes.Add(cut => cut.Rename(from, to));
     }
 
     public void Delete(string path)
     {
+        BeforeChange();
         inner.Delete(path);
         Changes.Add(cut => cut.Delete(path));
     }
@@ -67,6 +74,7 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
 
         public void Write(long offset, ReadOnlySpan<byte> bytes)
         {
+            disk.BeforeChange();
             file.Write(offset, bytes);
             var copy = bytes.ToArray();
             disk.Changes.Add(cut => cut.Write(Number, (int)offset, copy));
@@ -74,6 +82,7 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
 
         public bool TryReserve(long length)
         {
+            disk.BeforeChange();
             var before = Length;
             var done = file.TryReserve(length);
             if (Length != before)
@@ -83,12 +92,14 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
 
         public void Truncate(long length)
         {
+            disk.BeforeChange();
             file.Truncate(length);
             disk.Changes.Add(cut => cut.SetLength(Number, (int)length));
         }
 
         public void Sync()
         {
+            disk.BeforeChange();
             file.Sync();
             disk.Changes.Add(cut => cut.Sync(Number));
         }

@@ -1,10 +1,6 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using Quoll.Core;
 using Quoll.Hosting;
 using Quoll.Protocol;
-using Quoll.Protocol.Jute;
-using Quoll.Protocol.Records;
 using Quoll.Storage;
 
 namespace Quoll.Tests.Storage;
@@ -67,26 +63,22 @@ internal sealed class ServerOnDisk : IDisposable
     {
         Tick();
         var client = Peer.OnConnected("10.0.0.1", null);
-        Peer.OnFrame(client, Encode(static (ref writer) => writer.Write(new ConnectRequest(0, 0, 10_000, 0, new byte[16]))));
+        Peer.OnFrame(client, TestKit.Ask.Connect(timeout: 10_000).ToArray());
         Take();
         return client;
     }
 
-    public void Send(Client client, OpCode op, Txns.Body body)
+    public void Send(Client client, Ask ask)
     {
         Tick();
-        Peer.OnFrame(client, Encode((ref writer) =>
-        {
-            writer.Write(new RequestHeader(1, (int)op));
-            body(ref writer);
-        }));
+        Peer.OnFrame(client, ask.WithXid(1).ToArray());
         Take();
     }
 
     /// <summary>Sends a request, syncs, and returns the reply's error.</summary>
     public ErrorCode Ask(Client client, OpCode op, Txns.Body body)
     {
-        Send(client, op, body);
+        Send(client, new Ask(op, Txns.Encode(body)));
         Sync();
         return _errors[client];
     }
@@ -167,21 +159,8 @@ internal sealed class ServerOnDisk : IDisposable
     // Every frame but the first of a connection has its error after the xid and the zxid.
     private void TakeReplies(in ClientEffect effect)
     {
-        var bytes = Peer.Outbox.Clients.Bytes.Written.Slice(effect.Offset, effect.Length);
-        while (!bytes.IsEmpty)
-        {
-            var length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-            _errors[effect.Client] = (ErrorCode)BinaryPrimitives.ReadInt32BigEndian(bytes[16..]);
-            bytes = bytes[(4 + length)..];
-        }
-    }
-
-    private static byte[] Encode(Txns.Body body)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new JuteWriter(output);
-        body(ref writer);
-        writer.Commit();
-        return output.WrittenSpan.ToArray();
+        var frames = new BytesReader(Peer.Outbox.Clients.Bytes.Written.Slice(effect.Offset, effect.Length).ToArray());
+        while (frames.Left > 0)
+            _errors[effect.Client] = Reply.Parse(frames.Buffer()!).Error;
     }
 }

@@ -1,8 +1,5 @@
-using System.Buffers;
-using System.Text;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
-using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 using Quoll.Storage;
 
@@ -49,57 +46,23 @@ internal sealed class SnapshotBuilder(long zxid)
     public string Write(IDisk disk, SnapshotCompression compression = SnapshotCompression.None)
     {
         using var file = new SnapshotFileWriter(disk, LogFiles.Directory, new Zxid(zxid), compression);
-        file.Write(Encode((ref writer) =>
-        {
-            WriteTables(ref writer);
-            foreach (var (path, data, aclKey, stat) in _znodes)
-            {
-                writer.WriteBytes(Encoding.UTF8.GetBytes(path));
-                writer.WriteBytes(data is null ? default : new JuteBytes(Encoding.UTF8.GetBytes(data)));
-                writer.WriteLong(aclKey);
-                writer.Write(stat);
-            }
-
-            writer.WriteBytes("/"u8);
-        }));
+        var body = new Bytes().Int(_sessions.Count);
+        foreach (var (id, timeout) in _sessions)
+            body.Long(id).Int(timeout);
+        body.Int(_acls.Count);
+        foreach (var (key, entries) in _acls)
+            body.Long(key).Raw(Txns.Encode((ref writer) => writer.Write(new AclList(entries).Vector)));
+        foreach (var (path, data, aclKey, stat) in _znodes)
+            body.String(path).String(data).Long(aclKey).Raw(Txns.Encode((ref writer) => writer.Write(stat)));
+        file.Write(body.String("/").ToArray());
         file.Seal();
         if (_digest is var (at, version, digest))
         {
-            file.Write(Encode((ref writer) =>
-            {
-                writer.WriteLong(at);
-                writer.Write(new TxnDigest(version, (long)digest));
-            }));
+            file.Write(new Bytes().Long(at).Int(version).Long((long)digest).ToArray());
             file.Seal();
         }
 
         file.Complete();
         return file.FilePath;
-    }
-
-    private void WriteTables(ref JuteWriter writer)
-    {
-        writer.WriteInt(_sessions.Count);
-        foreach (var (id, timeout) in _sessions)
-        {
-            writer.WriteLong(id);
-            writer.WriteInt(timeout);
-        }
-
-        writer.WriteInt(_acls.Count);
-        foreach (var (key, entries) in _acls)
-        {
-            writer.WriteLong(key);
-            writer.Write(new AclList(entries).Vector);
-        }
-    }
-
-    private static byte[] Encode(Txns.Body body)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new JuteWriter(output);
-        body(ref writer);
-        writer.Commit();
-        return output.WrittenSpan.ToArray();
     }
 }

@@ -14,11 +14,14 @@ internal static class Txns
 
     public delegate void Body(ref JuteWriter writer);
 
-    public static byte[] Of(long zxid, OpCode type, Body body, long session = 0)
+    public static byte[] Of(long zxid, OpCode type, Body body, long session = 0) =>
+        Of(zxid, type, new Bytes().Raw(Encode(body)), session);
+
+    /// <summary>Returns the bytes that the server's own codec writes.</summary>
+    public static byte[] Encode(Body body)
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new JuteWriter(output);
-        writer.Write(new TxnHeader(session, 0, zxid, zxid * 1000, (int)type));
         body(ref writer);
         writer.Commit();
         return output.WrittenSpan.ToArray();
@@ -58,39 +61,20 @@ internal static class Txns
     public static byte[] CreateSession(long zxid, long session, int timeout = 10_000) =>
         Of(zxid, OpCode.CreateSession, (ref writer) => writer.Write(new CreateSessionTxn(timeout)), session);
 
-    public static byte[] CloseSession(long zxid, long session, params string[] paths) => Of(zxid, OpCode.CloseSession, (ref writer) =>
-    {
-        writer.WriteInt(paths.Length);
-        foreach (var path in paths)
-            writer.WriteBytes(Bytes(path));
-    }, session);
+    public static byte[] CloseSession(long zxid, long session, params string[] paths) =>
+        Of(zxid, OpCode.CloseSession, new Bytes().Strings(paths), session);
 
     /// <summary>A multi of other transactions. Of their headers, only the type is kept.</summary>
-    public static byte[] Multi(long zxid, params byte[][] parts) => Of(zxid, OpCode.Multi, (ref writer) =>
-    {
-        writer.WriteInt(parts.Length);
-        foreach (var part in parts)
-        {
-            writer.WriteRaw(part.AsSpan(28, 4));
-            writer.WriteBytes(part.AsSpan(32));
-        }
-    });
+    public static byte[] Multi(long zxid, params byte[][] parts) => Of(zxid, OpCode.Multi, parts.Aggregate(
+        new Bytes().Int(parts.Length), (body, part) => body.Raw(part.AsSpan(28, 4)).Buffer(part[32..])));
 
-    public static byte[] WithDigest(byte[] txn, ulong digest, int version = TreeDigest.Version)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        var writer = new JuteWriter(output);
-        writer.WriteRaw(txn);
-        writer.Write(new TxnDigest(version, (long)digest));
-        writer.Commit();
-        return output.WrittenSpan.ToArray();
-    }
+    public static byte[] WithDigest(byte[] txn, ulong digest, int version = TreeDigest.Version) =>
+        new Bytes().Raw(txn).Int(version).Long((long)digest).ToArray();
 
-    public static Zxid ZxidOf(byte[] txn)
-    {
-        var reader = new JuteReader(txn);
-        return new Zxid(TxnHeader.Read(ref reader).Zxid);
-    }
+    public static Zxid ZxidOf(byte[] txn) => new(new BytesReader(txn[12..20]).Long());
+
+    private static byte[] Of(long zxid, OpCode type, Bytes body, long session = 0) =>
+        new Bytes().Long(session).Int(0).Long(zxid).Long(zxid * 1000).Int((int)type).Raw(body.ToArray()).ToArray();
 
     private static void CreateBody(ref JuteWriter writer, string path, int parentCVersion, AclRow[] acl, bool ephemeral) =>
         writer.Write(new CreateTxn(Bytes(path), Bytes("data"), new AclList(acl).Vector, ephemeral, parentCVersion));

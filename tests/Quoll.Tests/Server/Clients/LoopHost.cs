@@ -74,7 +74,7 @@ internal sealed class LoopHost : IFileEvents, IDisposable
             writerScheduler: PipeScheduler.Inline, pauseWriterThreshold: window,
             resumeWriterThreshold: window / 2, useSynchronizationContext: false));
         var context = new DefaultConnectionContext(
-            "test", new Ends(toServer.Reader, toClient.Writer), new Ends(toClient.Reader, toServer.Writer));
+            "test", new Duplex(toServer.Reader, toClient.Writer), new Duplex(toClient.Reader, toServer.Writer));
         var connection = new PipeConnection(context, Loop, "127.0.0.1");
         return new PipeClient(context, toServer.Writer, toClient.Reader, ServeAsync());
 
@@ -89,14 +89,6 @@ internal sealed class LoopHost : IFileEvents, IDisposable
         _connections.Dispose();
         _data.Dispose();
         Directory.Delete(_directory, recursive: true);
-    }
-
-    /// <summary>The ends of two pipes, used as one connection.</summary>
-    internal sealed class Ends(PipeReader input, PipeWriter output) : IDuplexPipe
-    {
-        public PipeReader Input { get; } = input;
-
-        public PipeWriter Output { get; } = output;
     }
 
     /// <summary>A standalone server has no elections.</summary>

@@ -27,7 +27,7 @@ public sealed class PeerLinkTests
         // No data arrives, so the server notices only on sending that the connection is broken.
         var quiet = new Pipe();
         var context = new DefaultConnectionContext(
-            "test", new LoopHost.Ends(quiet.Reader, dialed.Output), new LoopHost.Ends(quiet.Reader, dialed.Output));
+            "test", new Duplex(quiet.Reader, dialed.Output), new Duplex(quiet.Reader, dialed.Output));
         var link = new PeerLink(host.Loop, host.Links);
         var run = link.RunAsync(context, _ => { });
         there.LingerState = new LingerOption(true, 0);
@@ -49,7 +49,7 @@ public sealed class PeerLinkTests
         using var host = new LoopHost();
         var (quiet, pipe) = (new Pipe(), new Pipe());
         var context = new DefaultConnectionContext(
-            "test", new LoopHost.Ends(quiet.Reader, pipe.Writer), new LoopHost.Ends(pipe.Reader, quiet.Writer));
+            "test", new Duplex(quiet.Reader, pipe.Writer), new Duplex(pipe.Reader, quiet.Writer));
         var link = new PeerLink(host.Loop, host.Links);
         var run = link.RunAsync(context, _ => { });
         var part = new byte[1024 * 1024];

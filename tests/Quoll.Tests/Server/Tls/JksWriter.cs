@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -10,12 +9,10 @@ internal static class JksWriter
 {
     public static byte[] Trust(string password, params X509Certificate2[] certificates)
     {
-        List<byte> bytes = [0xfe, 0xed, 0xfe, 0xed, .. Int32(2), .. Int32(certificates.Length)];
+        var store = new Bytes().Raw([0xfe, 0xed, 0xfe, 0xed]).Int(2).Int(certificates.Length);
         foreach (var certificate in certificates)
-        {
-            bytes.AddRange([.. Int32(2), .. Text("alias"), .. new byte[sizeof(long)], .. Text("X.509")]);
-            bytes.AddRange([.. Int32(certificate.RawData.Length), .. certificate.RawData]);
-        }
+            store.Int(2).Raw(Text("alias")).Long(0).Raw(Text("X.509")).Buffer(certificate.RawData);
+        var bytes = store.ToArray();
 
 #pragma warning disable CA5350 // The format demands SHA-1.
         return [.. bytes, .. SHA1.HashData([.. Encoding.BigEndianUnicode.GetBytes(password), .. "Mighty Aphrodite"u8, .. bytes])];
@@ -23,11 +20,4 @@ internal static class JksWriter
     }
 
     private static byte[] Text(string text) => [0, (byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
-
-    private static byte[] Int32(int value)
-    {
-        var bytes = new byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32BigEndian(bytes, value);
-        return bytes;
-    }
 }

@@ -13,22 +13,17 @@ using static Quoll.TestKit.CertificateMaker;
 namespace Quoll.Tests.Server.Tls;
 
 /// <summary>A server's certificates with their files and log, and clients that connect in memory.</summary>
-public abstract class SecurityScratch : ILogger, IDisposable
+public abstract class SecurityScratch : StoreScratch, ILogger
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("quoll-security-").FullName;
     private readonly ConcurrentQueue<string> _log = new();
     private Certificates? _certificates;
 
     protected SecurityScratch()
     {
-        Maker = new CertificateMaker(Clock.GetUtcNow());
+        // Handshakes check certificates by the real time.
+        Clock = new TestClock(DateTimeOffset.UtcNow);
         Authority = Maker.Authority("CA");
     }
-
-    // Handshakes check certificates by the real time.
-    private protected TestClock Clock { get; } = new(DateTimeOffset.UtcNow);
-
-    private protected CertificateMaker Maker { get; }
 
     private protected X509Certificate2 Authority { get; }
 
@@ -36,10 +31,10 @@ public abstract class SecurityScratch : ILogger, IDisposable
 
     private protected string Logged => string.Join('\n', _log);
 
-    public virtual void Dispose()
+    public override void Dispose()
     {
         _certificates?.Dispose();
-        Directory.Delete(_directory, recursive: true);
+        base.Dispose();
         GC.SuppressFinalize(this);
     }
 
@@ -51,14 +46,6 @@ public abstract class SecurityScratch : ILogger, IDisposable
 
     IDisposable? ILogger.BeginScope<TState>(TState state) => null;
 
-    private protected string Write(string name, string content)
-    {
-        var path = Path.Combine(_directory, name);
-        File.WriteAllText(path, content);
-        File.SetLastWriteTimeUtc(path, Clock.GetUtcNow().UtcDateTime.AddMinutes(-1));
-        return path;
-    }
-
     private protected void WriteKey(X509Certificate2 certificate, params X509Certificate2[] chain) =>
         Write("server.pem", KeyPem(certificate) + Pem([certificate, .. chain]));
 
@@ -67,17 +54,17 @@ public abstract class SecurityScratch : ILogger, IDisposable
     /// <summary>Loads the files for the host "a", with settings for clients, or for servers if there is <c>sslQuorum=true</c>.</summary>
     private protected void Start(params string[] settings)
     {
-        if (!File.Exists(Path.Combine(_directory, "server.pem")))
+        if (!File.Exists(PathOf("server.pem")))
             WriteKey(Maker.Issue(Authority, "a"));
-        if (!File.Exists(Path.Combine(_directory, "ca.pem")))
+        if (!File.Exists(PathOf("ca.pem")))
             WriteTrust(Authority);
         Write("myid", "1");
         var (prefix, ports) = settings.Contains("sslQuorum=true")
             ? ("ssl.quorum.", "server.1=a:2888:3888;2181\nserver.2=b:2888:3888;2181\ninitLimit=5\nsyncLimit=2")
             : ("ssl.", "secureClientPort=2281");
         var file = Write("zoo.cfg", string.Join('\n', [
-            $"dataDir={_directory}", ports, $"{prefix}keyStore.location={_directory}/server.pem",
-            $"{prefix}trustStore.location={_directory}/ca.pem", $"{prefix}handshakeDetectionTimeoutMillis=60000", .. settings]));
+            $"dataDir={PathOf("")}", ports, $"{prefix}keyStore.location={PathOf("server.pem")}",
+            $"{prefix}trustStore.location={PathOf("ca.pem")}", $"{prefix}handshakeDetectionTimeoutMillis=60000", .. settings]));
         var read = ServerConfigReader.Read(file, [], _ => null);
         Assert.Empty(read.Errors);
         _certificates = new Certificates(read.Config!.Tls, this, Clock);
@@ -113,6 +100,4 @@ public abstract class SecurityScratch : ILogger, IDisposable
             await dialled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
-
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -8,12 +8,13 @@ namespace Quoll.Tests.Server.Tls;
 public abstract class StoreScratch : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("quoll-stores-").FullName;
+    private CertificateMaker? _maker;
 
-    private protected TestClock Clock { get; } = new();
+    private protected TestClock Clock { get; init; } = new();
 
-    private protected CertificateMaker Maker => field ??= new CertificateMaker(Clock.GetUtcNow());
+    private protected CertificateMaker Maker => _maker ??= new CertificateMaker(Clock.GetUtcNow());
 
-    public void Dispose()
+    public virtual void Dispose()
     {
         Directory.Delete(_directory, recursive: true);
         GC.SuppressFinalize(this);

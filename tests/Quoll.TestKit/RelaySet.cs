@@ -2,16 +2,15 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using Quoll.Interop.Servers;
 
-namespace Quoll.Interop.Ensembles;
+namespace Quoll.TestKit;
 
 /// <summary>Relays connections to servers. A test can delay them, limit their speed, or cut them.</summary>
 internal sealed class RelaySet : IAsyncDisposable
 {
     private const int Chunk = 16 * 1024;
-    private readonly Dictionary<IPEndPoint, TcpListener> _listeners = [];
-    private readonly ConcurrentStack<(IPEndPoint Server, MemoryStream Bytes)> _heard = new();
+    private readonly Dictionary<EndPoint, TcpListener> _listeners = [];
+    private readonly ConcurrentStack<(EndPoint Server, MemoryStream Bytes)> _heard = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentBag<Socket> _sockets = [];
     private volatile bool _isCut;
@@ -22,8 +21,11 @@ internal sealed class RelaySet : IAsyncDisposable
     /// <summary>The bandwidth of a connection in each direction.</summary>
     public int BytesPerSecond { get; set; } = int.MaxValue;
 
+    /// <summary>Opens the stream to a server. A <see cref="FrameStream"/> can change the replies.</summary>
+    public Func<Socket, NetworkStream> OpenStream { get; init; } = socket => new NetworkStream(socket);
+
     /// <summary>Returns the loopback port that is relayed to a server's port.</summary>
-    public int To(IPEndPoint server)
+    public int To(EndPoint server)
     {
         if (!_listeners.TryGetValue(server, out var listener))
         {
@@ -49,7 +51,7 @@ internal sealed class RelaySet : IAsyncDisposable
     public void Mend() => _isCut = false;
 
     /// <summary>The first bytes that were sent to a server on each connection to it, the latest first.</summary>
-    public IEnumerable<byte[]> Heard(IPEndPoint server) => _heard.Where(each => each.Server.Equals(server))
+    public IEnumerable<byte[]> Heard(EndPoint server) => _heard.Where(each => each.Server.Equals(server))
         .Select(each =>
         {
             lock (each.Bytes)
@@ -64,7 +66,7 @@ internal sealed class RelaySet : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task AcceptAsync(TcpListener listener, IPEndPoint server)
+    private async Task AcceptAsync(TcpListener listener, EndPoint server)
     {
         try
         {
@@ -77,7 +79,7 @@ internal sealed class RelaySet : IAsyncDisposable
         }
     }
 
-    private async Task RelayAsync(Socket caller, IPEndPoint server)
+    private async Task RelayAsync(Socket caller, EndPoint server)
     {
         using var called = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         using (caller)
@@ -92,7 +94,8 @@ internal sealed class RelaySet : IAsyncDisposable
                 await called.ConnectAsync(server, _stop.Token);
                 var heard = new MemoryStream();
                 _heard.Push((server, heard));
-                await Task.WhenAll(PumpAsync(caller, called, heard), PumpAsync(called, caller));
+                await using NetworkStream near = new(caller), far = OpenStream(called);
+                await Task.WhenAll(PumpAsync(near, far, heard), PumpAsync(far, near));
             }
             catch (Exception e) when (IsEnd(e))
             {
@@ -101,7 +104,7 @@ internal sealed class RelaySet : IAsyncDisposable
         }
     }
 
-    private async Task PumpAsync(Socket from, Socket to, MemoryStream? heard = null)
+    private async Task PumpAsync(NetworkStream from, NetworkStream to, MemoryStream? heard = null)
     {
         // Bounded: a slow receiver slows the sender.
         var underway = Channel.CreateBounded<(byte[] Bytes, DateTime Due)>(256);
@@ -109,7 +112,7 @@ internal sealed class RelaySet : IAsyncDisposable
         var buffer = new byte[Chunk];
         try
         {
-            while (await from.ReceiveAsync(buffer, _stop.Token) is > 0 and var read)
+            while (await from.ReadAsync(buffer, _stop.Token) is > 0 and var read)
             {
                 Note(heard, buffer.AsSpan(0, read));
                 await underway.Writer.WriteAsync((buffer[..read], DateTime.UtcNow + Delay), _stop.Token);
@@ -122,7 +125,7 @@ internal sealed class RelaySet : IAsyncDisposable
         }
     }
 
-    private async Task SendAsync(ChannelReader<(byte[] Bytes, DateTime Due)> underway, Socket to)
+    private async Task SendAsync(ChannelReader<(byte[] Bytes, DateTime Due)> underway, NetworkStream to)
     {
         var free = DateTime.MinValue;
         await foreach (var (bytes, due) in underway.ReadAllAsync(_stop.Token))
@@ -130,11 +133,11 @@ internal sealed class RelaySet : IAsyncDisposable
             var at = due > free ? due : free;
             if (at - DateTime.UtcNow is { Ticks: > 0 } wait)
                 await Task.Delay(wait, _stop.Token);
-            await to.SendAsync(bytes, _stop.Token);
+            await to.WriteAsync(bytes, _stop.Token);
             free = DateTime.UtcNow + TimeSpan.FromSeconds((double)bytes.Length / BytesPerSecond);
         }
 
-        to.Shutdown(SocketShutdown.Send);
+        to.Socket.Shutdown(SocketShutdown.Send);
     }
 
     private static void Note(MemoryStream? heard, ReadOnlySpan<byte> bytes)
@@ -148,5 +151,6 @@ internal sealed class RelaySet : IAsyncDisposable
         }
     }
 
-    private static bool IsEnd(Exception e) => e is SocketException or OperationCanceledException or ObjectDisposedException;
+    private static bool IsEnd(Exception e) =>
+        e is IOException or SocketException or OperationCanceledException or ObjectDisposedException;
 }

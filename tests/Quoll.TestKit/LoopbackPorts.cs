@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Quoll.Interop.Servers;
+namespace Quoll.TestKit;
 
 /// <summary>
 /// Hands out ports. The port of a stopped server looks free to other processes that run tests. So each process takes its ports from blocks

@@ -1,4 +1,4 @@
-namespace Quoll.Tests;
+namespace Quoll.TestKit;
 
 /// <summary>The root of the repository that this test assembly was built from.</summary>
 internal static class SourceRoot
