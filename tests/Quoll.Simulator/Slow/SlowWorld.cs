@@ -77,10 +77,17 @@ internal sealed class SlowWorld
     public static bool AreServed(IEnumerable<SteadyClient> readers, long since) =>
         readers.All(reader => reader.Open is not null && reader.ServedAt > since);
 
+    // A server refuses a client that has seen a later change than it has applied. The writer then picks any server.
     public void MoveBulkWriter(SimServer server)
     {
-        BulkWriter.MoveTo(server);
-        Await(() => BulkWriter.Open is not null, Timeout, "a writer is not connected");
+        var deadline = _simulation.Now + (Timeout * 1000L);
+        do
+        {
+            BulkWriter.MoveTo(server);
+            Await(() => BulkWriter.Open is not null, Timeout, "a writer is not connected");
+            Require(_simulation.Now < deadline, $"server {server.Id} keeps refusing a writer");
+        }
+        while (BulkWriter.Open?.Server != server.Id && _simulation.Violations.Count == 0);
     }
 
     public void WriteBulk(int bytes) => BulkWriter.SendBulk(bytes / BulkValueSize, BulkValueSize);
