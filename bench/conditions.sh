@@ -1,8 +1,8 @@
 #!/bin/bash
 # Compares three servers of Quoll with three of Apache ZooKeeper 3.9 under bad conditions. Prints Markdown.
 #   bench/conditions.sh [--write] [--logs FOLDER] [row...]
-# Rows: slow-links slow-follower slow-observer sites-100 sites-260 slow-disks throttled mass-expiry reconnects
-#       far-leader-stopped leader-killed leader-frozen; all by default.
+# Rows: slow-links slow-follower slow-observer sites-100 sites-260 slow-disks slow-readers throttled mass-expiry
+#       reconnects far-leader-stopped leader-killed leader-frozen; all by default.
 # APACHE_39_CLASSPATH is the class path of Apache's 3.9; without it, only Quoll runs. --logs keeps the servers' logs.
 # --write updates the table in docs/internals/benchmarks.md. Needs root, iproute2 and Python 3.11.
 cd "$(dirname "$0")/.."
@@ -73,6 +73,7 @@ launch_member() { # kind number row
   case $3 in
     slow-disks) pinned+=("LD_PRELOAD=$work/stalldisk.so" "QUOLL_STALL=$home/stall" QUOLL_STALL_MS=1500) ;;
     slow-observer) pinned+=(DOTNET_GCHeapHardLimit="$(printf %x $((256 << 20)))"); heap=256m ;;
+    slow-readers) pinned+=(DOTNET_GCHeapHardLimit="$(printf %x $((384 << 20)))"); heap=384m ;;
   esac
   HEAP=$heap launch "$1-$2"
   # The table counts the servers that end, so the shell need not report them.

@@ -1,6 +1,7 @@
 """The clients whose requests are timed. They have a process of their own, so that generating load does not delay them.
 
-The arguments are the session timeout and lists of servers, such as 2,3,1. Each list gets two readers and a writer.
+The arguments are the session timeout, a path, and lists of servers, such as 2,3,1. Each list gets two readers and a
+writer. The readers get the value at the path, or call exists if the path is empty.
 They run until standard input ends. The result is printed as JSON.
 """
 
@@ -9,7 +10,7 @@ import json
 import sys
 import time
 
-from client import Client, Request, read, sync, write
+from client import Client, Request, get, read, sync, write
 
 WARM_UP_REQUESTS = 100
 PATIENCE_SECONDS = 15
@@ -46,8 +47,8 @@ def longest(applications: list[Application]) -> str:
     return f"{mark}{max(each.longest for each in applications) * 1000:.0f}"
 
 
-async def main(timeout: int, lists: list[str]) -> None:
-    readers = [Application(servers, timeout, read(), 0.02) for servers in lists * 2]
+async def main(timeout: int, path: str, lists: list[str]) -> None:
+    readers = [Application(servers, timeout, get(path) if path else read(), 0.02) for servers in lists * 2]
     writers = [Application(servers, timeout, write(100), 0.01) for servers in lists]
     applications = readers + writers
     await asyncio.wait_for(asyncio.gather(*(each.warm_up() for each in applications)), 60)
@@ -69,4 +70,4 @@ async def main(timeout: int, lists: list[str]) -> None:
 
 
 if __name__ == "__main__":
-    asyncio.run(main(int(sys.argv[1]), sys.argv[2:]))
+    asyncio.run(main(int(sys.argv[1]), sys.argv[2], sys.argv[3:]))

@@ -4,7 +4,7 @@ import asyncio
 import struct
 from collections import deque
 
-CREATE, EXISTS, SET_DATA, SYNC, PING, MULTI = 1, 3, 5, 9, 11, 14
+CREATE, EXISTS, GET_DATA, SET_DATA, SYNC, PING, MULTI = 1, 3, 4, 5, 9, 11, 14
 PING_XID, EPHEMERAL = -2, 1
 SESSION_ERRORS = (-4, -112, -118)  # ConnectionLoss, SessionExpired, SessionMoved
 DISCONNECTED = (OSError, asyncio.IncompleteReadError)
@@ -15,9 +15,9 @@ def sized(data: bytes) -> bytes:
     return struct.pack(">i", len(data)) + data
 
 
-def create(path: str, flags: int = 0) -> Request:
+def create(path: str, flags: int = 0, size: int = 0) -> Request:
     open_acl = struct.pack(">ii", 1, 31) + sized(b"world") + sized(b"anyone")
-    return CREATE, sized(path.encode()) + sized(b"") + open_acl + struct.pack(">i", flags)
+    return CREATE, sized(path.encode()) + sized(bytes(size)) + open_acl + struct.pack(">i", flags)
 
 
 def write(size: int) -> Request:
@@ -26,6 +26,10 @@ def write(size: int) -> Request:
 
 def read() -> Request:
     return EXISTS, sized(b"/data") + b"\0"
+
+
+def get(path: str) -> Request:
+    return GET_DATA, sized(path.encode()) + b"\0"
 
 
 def sync() -> Request:

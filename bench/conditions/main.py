@@ -4,12 +4,13 @@ import asyncio
 import itertools
 import os
 import signal
+import socket
 import sys
 import time
 from collections.abc import Awaitable, Callable
 from functools import partial
 
-from client import EPHEMERAL, Client, create, multi, read, write
+from client import DISCONNECTED, EPHEMERAL, Client, create, get, multi, read, write
 from trial import VOTERS, Trial, status
 
 ALL_LINKS = list(itertools.combinations(VOTERS, 2))
@@ -102,6 +103,29 @@ async def slow_disks(trial: Trial) -> None:
         mark.unlink()
 
 
+async def slow_readers(trial: Trial) -> None:
+    trial.load_clients = [Client(trial.followers[:1], 40) for _ in range(100)]
+    for path, size in (("/large", 900_000), ("/config", 20_000)):
+        await trial.load_clients[0].ask(create(path, size=size))
+    await asyncio.gather(*(client.connect() for client in trial.load_clients))
+    await trial.begin(trial.followers[:1], path="/config")
+
+    async def read_slowly(client: Client) -> None:
+        client.writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
+        for _ in range(10):
+            client.send(get("/large"))
+        try:
+            while True:
+                await client.reader.readexactly(20_000)
+                await asyncio.sleep(0.1)
+        except DISCONNECTED:
+            client.closed += 1
+
+    await completes(asyncio.gather(*map(read_slowly, trial.load_clients)), 20)
+    for client in trial.load_clients:
+        client.disconnect()
+
+
 async def throttled(trial: Trial) -> None:
     await trial.begin()
     for _ in range(100):
@@ -175,6 +199,7 @@ ROWS: dict[str, Callable[[Trial], Awaitable[None]]] = {
     "sites-100": partial(sites, 100),
     "sites-260": partial(sites, 260),
     "slow-disks": slow_disks,
+    "slow-readers": slow_readers,
     "throttled": throttled,
     "mass-expiry": mass_expiry,
     "reconnects": reconnects,

@@ -64,9 +64,11 @@ class Trial:
         await client.ask(create("/data"))
         client.disconnect()
 
-    async def begin(self, lists: Iterable[object] = ("1,2,3", "2,3,1", "3,1,2"), timeout: int = 10) -> None:
+    async def begin(
+        self, lists: Iterable[object] = ("1,2,3", "2,3,1", "3,1,2"), timeout: int = 10, path: str = ""
+    ) -> None:
         """Starts the applications, with these lists of servers. Everything is counted from here."""
-        self.applications = await start_program("applications.py", timeout, *lists)
+        self.applications = await start_program("applications.py", timeout, path, *lists)
         self.first_epoch = self._epoch()
 
     async def slow_down(self, pairs: Iterable[tuple[int, int]], round_trip_ms: int = 0, megabits: int = 1000) -> None:
