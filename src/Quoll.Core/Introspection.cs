@@ -175,6 +175,8 @@ public sealed class Introspection
 
     public int Outstanding => _replica.Service.Pipeline.Outstanding;
 
+    internal long OutstandingBytes => _replica.Service.Pipeline.OutstandingBytes;
+
     public int ConnectionCount => _replica.Clients.Count;
 
     /// <summary>Frames that clients have sent since the start or the last reset.</summary>
@@ -226,6 +228,8 @@ public sealed class Introspection
 
     /// <summary>Watches of all kinds.</summary>
     public int WatchCount => Watches.Count;
+
+    internal long WatchBytes => Watches.Size;
 
     /// <summary>The data watches.</summary>
     internal ISessionPaths WatchedPaths => Watches.Data;

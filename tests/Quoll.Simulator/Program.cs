@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quoll.Core.Election;
 using Quoll.Simulator;
+using Quoll.Simulator.Memory;
 using Quoll.Simulator.Mutants;
 using Quoll.Simulator.Operators;
 using Quoll.Simulator.Programs;
@@ -82,7 +83,15 @@ SeedLoop.Define(slow, (parsed, seed) =>
     return new SeedResult(string.Join(' ', run.Met), violations, run.Trace, run.Reached);
 });
 
-Command[] kinds = [programs, operators, silence, sessions, elections, datagrams, slow];
+var memory = new Command("memory", "Combines loads that need memory, on servers with small limits.") { seconds };
+SeedLoop.Define(memory, (_, seed) =>
+{
+    var run = new MemoryRun(seed);
+    var violations = run.Run();
+    return new SeedResult(run.Summary, violations, run.Trace, run.Reached);
+});
+
+Command[] kinds = [programs, operators, silence, sessions, elections, datagrams, slow, memory];
 foreach (var command in kinds.Append(MutantCommand.Create()))
     root.Subcommands.Add(command);
 return await root.Parse(args).InvokeAsync();

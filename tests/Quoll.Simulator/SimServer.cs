@@ -84,6 +84,9 @@ internal sealed class SimServer
 
     public ServerRules Rules { get; }
 
+    /// <summary>Null before the first life.</summary>
+    public MemoryChecker? Account { get; private set; }
+
     public SimDiskLanes Lanes { get; }
 
     /// <summary>Null while it is down.</summary>
@@ -283,6 +286,7 @@ internal sealed class SimServer
         OnRead(state);
         PausedUntil = BusyUntil = 0;
         Rules.OnStarted();
+        Account = new MemoryChecker(_simulation, this);
         _simulation.Network.Names.OnStarted(this);
 
         // An election by datagrams numbers its questions from the seed. Each life has a new seed, so that no late answer fits.
@@ -390,6 +394,7 @@ internal sealed class SimServer
         var replies = ReplyBatch.Begin();
         Clients!.Dispatch(replies);
         replies.Send();
+        Account!.AfterStep();
         Lanes.Wake();
     }
 

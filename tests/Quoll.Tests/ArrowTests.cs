@@ -70,7 +70,7 @@ public class ArrowTests
         ["Membership"] = ["Shared"],
         ["Queues"] = ["Shared"],
         ["RunOnce"] = ["Shared"],
-        ["Simulator"] = ["Hosting", "Core", "Storage", "Client", "Recipes", "Protocol"],
+        ["Simulator"] = ["Hosting", "Core", "Storage", "Client", "Recipes", "Protocol", "TestKit"],
         ["Tests"] = [.. Product, "DistributedLock", "Fuzz", "Simulator", "Aliases", "TestKit"],
         ["Integrations.Tests"] = [.. Integrations, "Testing"],
         ["Fuzz"] = ["Hosting", "Core", "Storage", "Server", "Protocol", "TestKit"],

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The nightly tier: the tiers systems and apache39, the manual's commands that build, an upgrade from the last release,
-# the protocol's models, and ClickHouse's client. Then all mutants, new seeds of the simulator, and the fuzzers run
-# within a budget of time. These three need only the SDK.
+# the protocol's models, ClickHouse's client, and the memory search. Then all mutants, new seeds of the simulator, and
+# the fuzzers run within a budget of time. These three need only the SDK.
 minutes=60
 
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
@@ -35,6 +35,7 @@ simulations=(
   "datagrams"
   "slow"
   "slow --only Links"
+  "memory"
   "program each"
   "program chaos"
 )
@@ -139,6 +140,26 @@ run_models() {
   fi
 }
 
+# Usage: search_memory MEGABYTES
+search_memory() {
+  artifacts/bin/Quoll.Interop/release/Quoll.Interop memory-search --program "$logs/native/quoll" \
+    --memory "$1" --seed "$seed" --seconds $((minutes * 20)) --logs "$results/memory-search"
+}
+
+# The search needs the native program, because a JIT compiler would take much of a small server's memory.
+run_memory_search() {
+  local megabytes
+  if ! command -v gcc > /dev/null; then
+    leave_out "the memory search" "  because this machine lacks gcc"
+    return
+  fi
+  run_part native dotnet publish src/Quoll.Cli --output "$logs/native" --verbosity quiet -p:RunAnalyzers=false
+  for megabytes in 128 512; do
+    run_part "memory-$megabytes" search_memory "$megabytes"
+    covered "memory search: $(tail -n 1 "$logs/memory-$megabytes.log")"
+  done
+}
+
 . tests/tiers/systems.sh
 . tests/tiers/apache39.sh
 run_part manual test_manual
@@ -149,9 +170,10 @@ if command -v npm > /dev/null; then
 else
   leave_out "ClickHouse's client" "  because this machine lacks npm"
 fi
+rm -rf "$results"
+run_memory_search
 began=$SECONDS
 
-rm -rf "$results"
 dotnet build tests/Quoll.Simulator --configuration Release
 dotnet build tests/Quoll.Fuzz --configuration Release
 mkdir -p "$results"

@@ -51,6 +51,12 @@ internal static class ProcFiles
         return long.Parse(words[1], CultureInfo.InvariantCulture) * 1024;
     }
 
+    /// <summary>The most resident memory that the process has had; 0 if it has ended.</summary>
+    public static long PeakResidentBytes(int process) =>
+        TextOf($"/proc/{process}/status")?.Split("VmHWM:") is [_, var rest]
+            ? long.Parse(rest.Split("kB")[0], CultureInfo.InvariantCulture) * 1024
+            : 0;
+
     public static int Threads(int process, string name) =>
         Directory.GetDirectories($"/proc/{process}/task").Count(thread => TextOf($"{thread}/comm") == $"{name}\n");
 

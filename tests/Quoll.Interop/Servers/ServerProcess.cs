@@ -222,6 +222,9 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <summary>The resident memory.</summary>
     public long ResidentBytes() => ProcFiles.ResidentBytes(_process!.Id);
 
+    /// <inheritdoc cref="ProcFiles.PeakResidentBytes"/>
+    public long PeakResidentBytes() => ProcFiles.PeakResidentBytes(_process!.Id);
+
     /// <summary>Restarts the server while a client holds a session.</summary>
     public async Task RestartUnderAsync(ClientProgram client)
     {

@@ -15,11 +15,7 @@ internal sealed record Greeting(long Epoch, long Committed, bool IsReadOnly);
 internal sealed class SimConnection(Simulation simulation, SimServer server, ISimClient client)
     : ClientChannel(server.Clients!)
 {
-    /// <summary>The bytes that a slow line's socket takes.</summary>
-    private const int SocketSize = 200;
-
     private readonly int _life = server.Life;
-    private readonly long _rate = simulation.Traits.SlowLines && simulation.Chance(0.5) ? simulation.Between(2, 40) : 0;   // bytes a ms
     private readonly Checks.SessionPromises.Line _promises = simulation.Ledger.Promises.Watch(server);
     private readonly FrameBuffer _socket = new();   // requests that the server has not read
     private readonly FrameBuffer _written = new();
@@ -32,6 +28,16 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     private bool _awaitsRoom;
     private bool _left;       // the client has left, and the server knows it
     private bool _closed;
+
+    /// <summary>The bytes per millisecond that the client reads; 0 for no limit.</summary>
+    public long ReadRate { get; init; } =
+        simulation.Traits.SlowLines && simulation.Chance(0.5) ? simulation.Between(2, 40) : 0;
+
+    /// <summary>The bytes per millisecond that the client writes; 0 for no limit.</summary>
+    public long WriteRate { get; init; }
+
+    /// <summary>The bytes that a slow line's socket takes.</summary>
+    public int SocketSize { get; init; } = 200;
 
     /// <summary>False once the server has stopped. The client is not notified.</summary>
     public bool IsAlive => server.Life == _life;
@@ -53,6 +59,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     public void Connect(byte[] request) => Up(() =>
     {
+        server.Account!.OnConnected(this);
         Report(ChannelEvent.Opened);
         Append(_socket, request, _ => { });
         ResumeReceiving();
@@ -64,7 +71,10 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     public void Send(byte[] frame, Action<SimServer> onArrival, Action<SimServer> onTaken)
     {
         _promises.OnSent(frame);
-        Up(Arrive, () => TryRead(frame, onArrival, onTaken));
+        if (WriteRate > 0)
+            SendSlowly(frame, onArrival + onTaken);
+        else
+            Up(Arrive, () => TryRead(frame, onArrival, onTaken));
 
         void Arrive()
         {
@@ -125,7 +135,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         // A reply to a closed socket causes a reset, which discards the requests that wait for the rate limit.
         if (_left && Client!.Pace is not null)
             return WriteResult.Failed;
-        var isSlow = _rate > 0 && !_left;
+        var isSlow = ReadRate > 0 && !_left;
         while (replies.Length > 0 && (!isSlow || _waiting < SocketSize))
         {
             var bytes = replies.Peek(isSlow ? SocketSize : int.MaxValue);
@@ -153,6 +163,20 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     }
 
     protected override void OnAborted() => Finish();
+
+    private void SendSlowly(byte[] frame, Action<SimServer> onTaken)
+    {
+        Up(() => _onTaken.Enqueue(onTaken));
+        foreach (var piece in Wire.Encode((ref writer) => writer.WriteBytes(frame)).Chunk(SocketSize / 2))
+        {
+            _lastUp += piece.Length * 1000 / WriteRate;
+            Up(() =>
+            {
+                _socket.Append(piece);
+                ResumeReceiving();
+            });
+        }
+    }
 
     private void InStep(Action what)
     {
@@ -201,7 +225,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     private void Wait(int bytes)
     {
         _waiting += bytes;
-        _lineIsFree = Math.Max(_lineIsFree, simulation.Now) + (bytes * 1000 / _rate);
+        _lineIsFree = Math.Max(_lineIsFree, simulation.Now) + (bytes * 1000 / ReadRate);
         simulation.After(_lineIsFree - simulation.Now, () =>
         {
             _waiting -= bytes;

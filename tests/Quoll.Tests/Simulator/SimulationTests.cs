@@ -3,6 +3,7 @@ using Quoll.Core.Clients;
 using Quoll.Core.Election;
 using Quoll.Core.Requests;
 using Quoll.Simulator;
+using Quoll.Simulator.Memory;
 using Quoll.Simulator.Operators;
 using Quoll.Simulator.Slow;
 
@@ -151,6 +152,16 @@ public sealed class SimulationTests
     [MemberData(nameof(Hardships))]
     public void A_slow_ensemble_keeps_its_leader_its_sessions_and_its_locks(Hardship hardship) =>
         Assert.All([4, 10], seed => Assert.Empty(new SlowRun(seed, hardship).Run(rounds: 2)));
+
+    [Fact]
+    public void Servers_with_little_memory_keep_their_bounds_and_recover_from_each_kind_of_load()
+    {
+        int[] seeds = [1, 5, 7, 26];
+        var simulated = Enum.GetValues<LoadKind>().Except([LoadKind.Admin, LoadKind.Tls]);
+
+        Assert.Empty(simulated.Except(seeds.SelectMany(LoadPlan.Draw)));
+        Assert.All(seeds, seed => Assert.Empty(new MemoryRun(seed).Run()));
+    }
 
     // Selects seeds by their traits, because any change of the servers gives a fixed seed another run.
     private static void RunWith(
