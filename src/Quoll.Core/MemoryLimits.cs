@@ -26,7 +26,7 @@ internal sealed record MemoryLimits
     /// </summary>
     public long OversizedTree { get; init; }
 
-    /// <summary>The tree may take this much together with the gaps in its pages, or with the watches.</summary>
+    /// <summary>The tree may take this much together with the watches.</summary>
     public long Tables { get; init; } = long.MaxValue;
 
     /// <summary>All replies and events that wait for their clients.</summary>

@@ -41,7 +41,9 @@ internal sealed class RequestGate(
 
     private bool HasTooManyChanges => pipeline.ChangesUnderWay + throttle.Count > options.OutstandingLimit;
 
-    private long ExcessBytes => Bytes - Math.Min(options.OutstandingBytesLimit, context.Outbox.Memory.RequestLimit);
+    private long ExcessBytes => Bytes - MaxBytes;
+
+    private long MaxBytes => Math.Min(options.OutstandingBytesLimit, context.Outbox.Memory.RequestLimit);
 
     /// <summary>Why the request must stay in its socket, where TCP slows the client down.</summary>
     public WaitReason Admit(Client client, Instant now) => _state.Mode switch
@@ -89,6 +91,6 @@ internal sealed class RequestGate(
     {
         { Outstanding: 0, NextLength: <= SmallRequest } => long.MaxValue,
         { Session.Requests.HasQueued: true } => 0,
-        _ => Math.Min(pipeline.QueuedBytes, options.OutstandingBytesLimit),
+        _ => Math.Min(pipeline.QueuedBytes, MaxBytes + options.MaxTxn),
     };
 }
