@@ -226,9 +226,12 @@ public sealed class ClientLane
     }
 
     /// <summary>Sends a reply whose body is shared, with a stat behind it if there is one.</summary>
-    internal void Reply(Client client, int xid, long zxid, SharedBytes body, in Stat? stat)
+    /// <remarks>A buffer's length precedes it. The encoding of a list includes its count.</remarks>
+    internal void Reply(Client client, int xid, long zxid, SharedBytes body, in Stat? stat, bool isBuffer = false)
     {
         var writer = BeginReply(xid, zxid, ErrorCode.Ok);
+        if (isBuffer)
+            writer.WriteInt(body.Length);
         var length = (int)writer.Written + body.Length + (stat is null ? 0 : StatLength);
         PatchFrame(ref writer, 0, length - sizeof(int));
         Count(client, length);

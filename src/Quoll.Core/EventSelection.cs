@@ -27,7 +27,7 @@ internal sealed class EventSelection
     public void Skip(int from, int to)
     {
         if (_skipped.Length < to / BytesOfBit)
-            _skipped.Length = 2 * (to / BytesOfBit);
+            _skipped.Length = (to + (to / 4)) / BytesOfBit;
         for (var bit = from / BytesOfBit; bit < to / BytesOfBit; bit++)
             _skipped[bit] = true;
         Omitted += to - from;

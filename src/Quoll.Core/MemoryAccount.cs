@@ -52,6 +52,9 @@ internal sealed class MemoryAccount
     /// <summary>The bytes of connections that were accepted although even the reserve was in use.</summary>
     public long Overdraft { get; set; }
 
+    /// <summary>The bytes of connections that belong to OpenSSL, and that the garbage collector cannot see.</summary>
+    public long Native { get; set; }
+
     public long UseOf(MemoryPart part) => _used[(int)part];
 
     /// <summary>The bytes by which a part is above its limit; negative if it has room.</summary>

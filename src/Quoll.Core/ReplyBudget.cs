@@ -52,6 +52,9 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
         return size <= MaxAnswer;
     }
 
+    /// <summary>New readers may fill the budget before they turn out slow, so prompt ones may exceed it.</summary>
+    public long RoomOfPrompt(ClientLane lane) => RoomBeside(lane, reserved: -limit / 4);
+
     /// <summary>The size of the largest answer that fits beside those of the current step.</summary>
     public long RoomBeside(ClientLane lane, long reserved = 0)
     {

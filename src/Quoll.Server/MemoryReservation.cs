@@ -7,10 +7,15 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
 {
     private static readonly Lock Gate = new();
     private long _bytes;
+    private long _native;
     private long _overdraft;
 
+    public long Bytes => _bytes;
+
     /// <summary>Returns false, and adds nothing, if the part has no room.</summary>
-    public bool TryAdd(long bytes)
+    /// <param name="bytes">The memory.</param>
+    /// <param name="native">The part of it that is OpenSSL's.</param>
+    public bool TryAdd(long bytes, long native = 0)
     {
         var allowedExcess = part == MemoryPart.Connections ? MemoryAccount.ForOperators : 0;
         lock (Gate)
@@ -24,7 +29,7 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
                 _overdraft += bytes;
             }
 
-            Add(bytes);
+            Add(bytes, native);
             return true;
         }
     }
@@ -33,15 +38,17 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
     {
         lock (Gate)
         {
-            Add(-_bytes);
+            Add(-_bytes, -_native);
             account.Overdraft -= _overdraft;
             _overdraft = 0;
         }
     }
 
-    private void Add(long bytes)
+    private void Add(long bytes, long native)
     {
         _bytes += bytes;
+        _native += native;
+        account.Native += native;
         account.Report(part, account.UseOf(part) + bytes);
     }
 }

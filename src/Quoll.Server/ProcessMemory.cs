@@ -12,10 +12,16 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
     /// <summary>The smallest heap that .NET itself chooses for a container.</summary>
     private const long MinHeap = 20 * 1024 * 1024;
 
+    /// <summary>The program's code, its stacks and the runtime's tables.</summary>
+    private const long Program = 16 * 1024 * 1024;
+
     public static ProcessMemory Own { get; } = Read();
 
     /// <summary>The heap from which the shares derive.</summary>
     public long Heap => High is { } high ? Math.Min(MaxHeap, Math.Max(high / 4 * 3, MinHeap)) : MaxHeap;
+
+    /// <summary>The largest heap that fits beside so many bytes of OpenSSL's.</summary>
+    public long HeapBeside(long native) => Math.Clamp(Physical - Program - native, MaxHeap - native, MaxHeap);
 
     /// <summary>The tree keeps the limit of <see cref="MaxHeap"/>, so no write fails earlier.</summary>
     /// <param name="treeSize">The operator's limit for the tree; 0 if there is none.</param>
@@ -26,7 +32,7 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
         {
             OversizedTree = ofTree.OversizedTree,
             LargestAnswer = ofTree.Replies,
-            Outside = Math.Max(Math.Min(Physical, (High ?? long.MaxValue) / 10 * 9) - Heap, 0),
+            Outside = Math.Max(Math.Min(Physical, (High ?? long.MaxValue) / 10 * 9) - Program - Heap, 0),
         };
     }
 

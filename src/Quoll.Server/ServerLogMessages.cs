@@ -168,7 +168,7 @@ internal static partial class ServerLogMessages
     public static partial void TreeOutgrowsMemoryHigh(this ILogger logger, long megabytes);
 
     [LoggerMessage(682, LogLevel.Warning,
-        "could not set the limit of the heap to {Megabytes} MB for memory.high; set DOTNET_GCHeapHardLimit instead")]
+        "could not set the limit of the heap to {Megabytes} MB, as memory.high or the TLS connections require")]
     public static partial void HeapLimitNotSet(this ILogger logger, long megabytes);
 
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]

@@ -31,6 +31,13 @@ internal sealed class AnswerSizes(DataTree tree, AccessControl access)
         return node != 0 && tree.Lists.IsLong(node) ? node : 0;
     }
 
+    /// <summary>The large value or the cached list that answers a read; null if the answer needs a copy.</summary>
+    public SharedBytes? SharedOf(in ClientRequest read) => read.Op switch
+    {
+        OpCode.GetData when Readable(read) is > 0 and var node => tree.SharedDataOf(node),
+        _ => LongListOf(read) is > 0 and var node ? tree.Lists.Find(node) : null,
+    };
+
     /// <summary>The beginning of all paths that <c>getEphemerals</c> lists.</summary>
     public static ReadOnlySpan<byte> EphemeralPrefix(ReadOnlySpan<byte> given)
     {

@@ -14,7 +14,7 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
     private const int Handicap = 10_000;
 
     /// <summary>A prompt reader passes the queue if there is room for so many answers like its own.</summary>
-    private const int AnswersInRoom = 4;
+    private const int AnswersInRoom = 8;
 
     private readonly PriorityQueue<SessionRequests, (long Time, long Number)> _queue = new();
     private long _queued;
@@ -41,7 +41,7 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
     /// <summary>True if the answer fits beside those in a lane, and need not queue. Changes nothing.</summary>
     public bool Admits(in ClientRequest read, ClientLane beside) =>
         (!IsAwaited && Fits(read, RoomFor(read.Client, beside)))
-        || IsWithin(read, IsSlow(read.Client) ? 0 : lane.Budget.RoomBeside(beside) / AnswersInRoom);
+        || IsWithin(read, IsSlow(read.Client) ? 0 : lane.Budget.RoomOfPrompt(beside) / AnswersInRoom);
 
     /// <summary>True if the server can answer a read that cannot wait.</summary>
     public bool AdmitsUrgent(in ClientRequest read) => Fits(read, lane.Budget.HardLimit - lane.BudgetUsed);
@@ -60,9 +60,8 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
 
     private bool IsSlow(Client client) => client.BehindUntil > clock.Real;
 
-    // Many new readers may all turn out to be slow, so even prompt ones leave some room for smaller answers.
-    private long RoomFor(Client client, ClientLane beside) => lane.Budget.RoomBeside(
-        beside, reserved: IsSlow(client) ? lane.Budget.Limit - lane.Budget.LimitOfSlowReaders : lane.Budget.Limit / 64);
+    private long RoomFor(Client client, ClientLane beside) =>
+        lane.Budget.RoomBeside(beside, IsSlow(client) ? lane.Budget.Limit - lane.Budget.LimitOfSlowReaders : 0);
 
     // Measuring a long multi in each step would slow the server down.
     private bool FitsNow(in WaitingRequest read)
@@ -74,8 +73,7 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
 
     private bool Fits(in ClientRequest read, long room) => IsWithin(read, room) || IsShared(read);
 
-    private bool IsShared(in ClientRequest read) =>
-        sizes.LongListOf(read) is > 0 and var node && database.Tree.Lists.Find(node) is { } list && lane.Shares(list);
+    private bool IsShared(in ClientRequest read) => sizes.SharedOf(read) is { } bytes && lane.Shares(bytes);
 
     private bool IsWithin(in ClientRequest read, long room)
     {

@@ -108,11 +108,17 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         if (error != ErrorCode.Ok)
             return error;
         ref var znode = ref _tree[node];
-        if (Reserve(znode.DataLength) is { } refusal)
-            return refusal;
+        if (!lane.Budget.TryAllow(znode.DataLength))
+            return TooLarge;
         Count(znode, request.Path, Math.Max(znode.DataLength, 0));
         if (request.Watch)
             Watch(watches.Data, request.Path.Span, read.Client);
+        if (_tree.SharedDataOf(node) is { } shared)
+        {
+            lane.Reply(read.Client, read.Xid, Zxid, shared, _tree.StatOf(node), isBuffer: true);
+            return ErrorCode.Ok;
+        }
+
         var writer = Begin(read);
         var data = znode.DataLength < 0 ? default : new JuteBytes(_tree.DataOf(node));
         writer.Write(new GetDataResponse(data, _tree.StatOf(node)));

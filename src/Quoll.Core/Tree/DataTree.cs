@@ -252,6 +252,10 @@ internal sealed class DataTree : IHashChains
         return node;
     }
 
+    /// <summary>A large value, which stays as it is when the znode changes; null for a small one.</summary>
+    public SharedBytes? SharedDataOf(int node) =>
+        _nodes[node].DataLength > 0 ? _blobs.Share(_nodes[node].Blob, _nodes[node].NameLength) : null;
+
     /// <summary>Reserves room for this many znodes, which are about to be added.</summary>
     public void Expect(int count) => _index.Reserve(count);
 
@@ -435,7 +439,7 @@ internal sealed class DataTree : IHashChains
         if (growth != 0)
             AddToAncestors(z, 0, growth);
         var length = z.NameLength + data.Length;
-        if (!SlabStore.FitsInPlace(length - growth, length))
+        if (!SlabStore.FitsInPlace(length - growth, length) || _blobs.IsShared(z.Blob))
         {
             var blob = _blobs.Allocate(length, node);
             _blobs.Span(z.Blob, z.NameLength).CopyTo(_blobs.Span(blob, z.NameLength));

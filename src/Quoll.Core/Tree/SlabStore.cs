@@ -89,6 +89,19 @@ internal sealed class SlabStore
     public Span<byte> Span(SlabRef reference, int length) =>
         length == 0 ? default : At(reference.Page).Bytes.AsSpan(reference.Offset, length);
 
+    /// <summary>
+    /// Returns the end of a string that has an array of its own, without a copy; null for a shorter one. Two readers
+    /// may get different objects, which only makes the bytes count twice.
+    /// </summary>
+    public SharedBytes? Share(SlabRef reference, int from)
+    {
+        ref var page = ref At(reference.Page);
+        return page.Class == None ? page.Shared ??= new SharedBytes(page.Bytes.AsMemory(from)) : null;
+    }
+
+    /// <summary>True if replies may still refer to the string, so that it must not be overwritten.</summary>
+    public bool IsShared(SlabRef reference) => At(reference.Page).Shared is not null;
+
     private ref Page At(int id) => ref CollectionsMarshal.AsSpan(_pages)[id];
 
     // Steps of 16 bytes up to 2 KB; above that, eight sizes to each doubling: at most an eighth is wasted.
@@ -158,7 +171,7 @@ internal sealed class SlabStore
     {
         ref var page = ref At(id);
         Reserved -= page.Bytes.Length;
-        if (page.Bytes.Length == PageSize && _spare.Count < SpareLimit)
+        if (page.Bytes.Length == PageSize && page.Shared is null && _spare.Count < SpareLimit)
             _spare.Push(page.Bytes);
         page = default;
         _freeIds.Push(id);
@@ -174,6 +187,7 @@ internal sealed class SlabStore
     private struct Page
     {
         public byte[] Bytes;
+        public SharedBytes? Shared;
         public int SlotSize;
         public int Class;
         public int Used;    // bytes

@@ -18,6 +18,9 @@ internal enum ChannelEvent
     /// <summary>The client has not taken its replies, and the server has no memory to keep them.</summary>
     Overflowed,
 
-    /// <summary>The transport receives nothing more.</summary>
+    /// <summary>The client sends nothing more, but may still read the replies that wait.</summary>
+    HalfClosed,
+
+    /// <summary>The transport has ended the connection.</summary>
     Closed,
 }

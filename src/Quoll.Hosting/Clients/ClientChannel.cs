@@ -78,10 +78,13 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
 
     public Instant ReceivedAt { get; set; }
 
+    public Instant FrameBeganAt { get; set; }
+
     /// <summary>The time since which replies wait for the client without a break.</summary>
     public Instant? BehindSince { get; set; }
 
-    public ReplySender Replies => field ??= new ReplySender(this, scheduler.Memory);
+    public ReplySender Replies =>
+        field ?? Interlocked.CompareExchange(ref field, new ReplySender(this, scheduler.Memory), null) ?? field;
 
     /// <summary>The time by which the client must have a session and all required identities.</summary>
     public Instant? LoginDeadline { get; set; }
@@ -100,19 +103,21 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     public bool IsClosed => State >= ChannelState.Closed;
 
     /// <summary>The transport has reported bytes.</summary>
-    public void TakeArrived()
+    public void TakeArrived(Instant now)
     {
+        (ReceivedAt, FrameBeganAt) = (now, Requests.Bytes.IsEmpty ? now : FrameBeganAt);
         Requests.TakeAll(Arrived);
         IsReceiving = false;
     }
 
-    /// <summary>Lets the transport receive again. The rest of a large frame has its room by now.</summary>
+    /// <summary>Lets the transport receive again.</summary>
     public void Receive()
     {
         if (IsReceiving)
             return;
-        var small = RequestMemory.Small - Requests.Bytes.Length;
-        var needed = small > 0 ? small : (int)Math.Clamp(Requests.Missing, 0, MaxWindow);
+        var needed = Requests.IsReserved
+            ? (int)Math.Clamp(Requests.Missing, 0, MaxWindow)
+            : RequestMemory.Small - Requests.Bytes.Length;
         (_tightWindow, IsReceiving) = (needed > 0 ? needed : RequestMemory.Small, true);
         ResumeReceiving();
     }

@@ -78,8 +78,7 @@ internal sealed class ClientScheduler
                 return;
             case ChannelEvent.Received:
                 _peer.OnClientMoved(channel.Client!);
-                channel.TakeArrived();
-                channel.ReceivedAt = _now;
+                channel.TakeArrived(_now);
                 if (channel.Awaits is Awaiting.Bytes or Awaiting.Reader)
                     Enqueue(channel);
                 return;
@@ -97,6 +96,10 @@ internal sealed class ClientScheduler
                 channel.Replies.OnFlushed();
                 channel.StalledSince = null;
                 _peer.OnClientMoved(channel.Client!);
+                break;
+            case ChannelEvent.HalfClosed:
+                channel.Enter(ChannelState.Closing);
+                Wake(channel);
                 break;
             case ChannelEvent.Overflowed:
                 channel.AbortAsTooSlow();
@@ -200,7 +203,7 @@ internal sealed class ClientScheduler
             if (!channel.IsClosed)
                 _peer.OnFrame(channel.Client!, requests.Frame);
             requests.RemoveFrame();
-            _large.Release(channel);
+            _large.Release(channel, _now);
         }
 
         if (channel.State != ChannelState.Open)
@@ -214,7 +217,7 @@ internal sealed class ClientScheduler
     private void Discard(ClientChannel channel)
     {
         channel.Requests.Clear();
-        _large.Release(channel);
+        _large.Release(channel, _now);
     }
 
     // The kernel shows a very slow reader's progress only every minute or so, but its pings show that it lives.

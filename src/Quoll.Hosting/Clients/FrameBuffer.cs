@@ -27,6 +27,8 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
     /// <summary>The size of the array that the whole first frame needs.</summary>
     public long Needed => (long)System.Numerics.BitOperations.RoundUpToPowerOf2(sizeof(int) + (ulong)Announced);
 
+    public bool IsReserved => _reserved > 0;
+
     /// <summary>Counts the whole first frame, until it is removed.</summary>
     public void Reserve() => Resize(_bytes, Needed);
 

@@ -5,70 +5,87 @@ namespace Quoll.Hosting.Clients;
 
 /// <summary>
 /// Lets a large request leave its socket only when there is room for all of it. Without such a reservation, the halves
-/// of many requests could fill the memory, and none could ever be completed.
+/// of many requests could fill the memory, and none could ever be completed. Slow senders keep their room for long, so
+/// together they get only half of it.
 /// </summary>
 internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
 {
-    /// <summary>A request passes the queue if there is room for so many like it.</summary>
+    /// <summary>A fast sender's request passes the queue if there is room for so many like it.</summary>
     private const int RequestsInRoom = 8;
 
-    private readonly Queue<(ClientChannel Channel, Instant Since)> _waiting = [];
-    private readonly HashSet<ClientChannel> _holders = [];
+    /// <summary>A sender is slow if the first bytes of a request take longer than this (ms).</summary>
+    private const int ProbeBytes = 32 * 1024, ProbeTime = 100;
+
+    private readonly Queue<ClientChannel> _fast = [];
+    private readonly Queue<ClientChannel> _slow = [];
+    private readonly Dictionary<ClientChannel, long> _holders = [];   // each with its part of _heldBySlow
+    private long _heldBySlow;
+    private Instant _countedAt;
+    private int _waiting;   // at that time
 
     /// <summary>The connections that keep others waiting.</summary>
-    public ClientChannel[] InTheWay => _waiting.Count > 0 ? [.. _holders] : [];
+    public ClientChannel[] InTheWay => _fast.Count + _slow.Count > 0 ? [.. _holders.Keys] : [];
 
-    /// <summary>True if the connection may receive more of its first frame. Otherwise it is in the queue.</summary>
+    private long Free => memory.Limit - memory.Bytes;
+
+    /// <summary>True if the connection may receive more of its first frame. Otherwise it is in a queue.</summary>
     public bool TryContinue(ClientChannel channel, Instant now)
     {
-        // An announcement alone reserves nothing, because it costs the client only four bytes.
-        if (channel.Requests.Bytes.Length < RequestMemory.Small || _holders.Contains(channel))
+        var unreserved = Free > memory.Limit / 3 ? ProbeBytes : RequestMemory.Small;
+        if (channel.Requests.Bytes.Length < unreserved || channel.Requests.IsReserved)
             return true;
-        var mayPass = channel.Requests.Needed * RequestsInRoom <= memory.Limit - memory.Bytes;
-        if (mayPass || (_waiting.Count == 0 && Fits(channel)))
-        {
-            Reserve(channel, now);
-            return true;
-        }
-
-        _waiting.Enqueue((channel, now));
-        return false;
+        var isSlow = now - channel.FrameBeganAt > ProbeTime;
+        if (isSlow || channel.Requests.Needed * RequestsInRoom > Free)
+            (isSlow ? _slow : _fast).Enqueue(channel);
+        else
+            Reserve(channel, isSlow: false, now);
+        return channel.Requests.IsReserved;
     }
 
-    /// <summary>Reserves room for the first connection of the queue, and returns that; null if there is none.</summary>
+    /// <summary>Reserves room for the request whose turn it is, and returns its connection; null for none.</summary>
     public ClientChannel? CallNext(Instant now)
     {
-        while (_waiting.TryPeek(out var first) && first.Channel.Awaits != Awaiting.Room)
-            _waiting.Dequeue();
-        if (!_waiting.TryPeek(out var next) || !Fits(next.Channel))
+        peer.Outbox.Clients.Stats.OnWaited(WaitReason.Budget, (now - _countedAt) * _waiting);
+        (_countedAt, _waiting) = (now, _fast.Count + _slow.Count);
+        var (fast, slow) = (FirstOf(_fast), FirstOf(_slow));
+        if (_heldBySlow > 0 && _heldBySlow + slow?.Requests.Needed > memory.Limit / 2)
+            slow = null;
+        var next = slow is null || fast?.FrameBeganAt < slow.FrameBeganAt ? fast : slow;
+
+        // Some room is left for smaller requests. One request always fits, however large jute.maxbuffer is.
+        if (next is null || (_holders.Count > 0 && next.Requests.Needed > Free - (memory.Limit / 16)))
             return null;
-        peer.Outbox.Clients.Stats.OnWaited(WaitReason.Budget, now - _waiting.Dequeue().Since);
-        Reserve(next.Channel, now);
-        return next.Channel;
+        Reserve((next == slow ? _slow : _fast).Dequeue(), isSlow: next == slow, now);
+        return next;
     }
 
     /// <summary>The connection's first frame was taken or dropped.</summary>
-    public void Release(ClientChannel channel)
+    public void Release(ClientChannel channel, Instant now)
     {
-        if (_holders.Count > 0)
-            _holders.Remove(channel);
+        channel.FrameBeganAt = now;
+        if (_holders.Count > 0 && _holders.Remove(channel, out var held))
+            _heldBySlow -= held;
     }
 
     /// <summary>A client that the server does not read is not silent.</summary>
     public void RenewWaiting()
     {
-        foreach (var (channel, _) in _waiting)
+        foreach (var channel in _fast.Concat(_slow))
             peer.OnClientMoved(channel.Client!);
     }
 
-    // An eighth is left for smaller requests. One request always fits, however large jute.maxbuffer is.
-    private bool Fits(ClientChannel channel) =>
-        _holders.Count == 0 || memory.Bytes + channel.Requests.Needed <= memory.Limit - (memory.Limit / 8);
+    private static ClientChannel? FirstOf(Queue<ClientChannel> queue)
+    {
+        ClientChannel? first;
+        while (queue.TryPeek(out first) && first.Awaits != Awaiting.Room)
+            queue.Dequeue();
+        return first;
+    }
 
-    private void Reserve(ClientChannel channel, Instant now)
+    private void Reserve(ClientChannel channel, bool isSlow, Instant now)
     {
         channel.Requests.Reserve();
         channel.ReceivedAt = now;
-        _holders.Add(channel);
+        _heldBySlow += _holders[channel] = isSlow ? channel.Requests.Needed : 0;
     }
 }

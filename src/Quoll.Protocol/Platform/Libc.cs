@@ -107,6 +107,13 @@ internal static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "setenv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int SetVariable(string name, string value, int overwrites);
 
+    /// <summary>Returns freed native memory to the system, which glibc does only on request.</summary>
+    public static void TrimNativeHeap()
+    {
+        if (NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "malloc_trim", out var trim))
+            ((delegate* unmanaged<nuint, int>)trim)(0);
+    }
+
     /// <summary>A <c>timespec</c>. Both parts are C's long, which has 32 bits on a 32-bit system.</summary>
     public readonly record struct Time(nint Seconds, nint Nanoseconds);
 

@@ -187,7 +187,7 @@ internal sealed class ClientListener(
     {
         plain.Transport.Input.AdvanceTo(start);
         using var memory = new MemoryReservation(loop.Memory, MemoryPart.Connections);
-        if (!memory.TryAdd(MemoryAccount.OfTls))
+        if (!memory.TryAdd(MemoryAccount.OfTls, native: MemoryAccount.OfTls))
         {
             Refuse(address, NoMemory);
             return;
@@ -293,7 +293,11 @@ internal sealed class ClientListener(
             return;
         if (connection is SecureConnection { Plain: AcceptedSocket socket })
         {
-            await new EpollConnection(connection, socket, loop, address).RunAsync(first);
+            using var buffers = new RecordBuffers(loop.Memory);
+            var polled = new EpollConnection(connection, socket, loop, address) { Buffers = buffers };
+            await polled.RunAsync(first);
+            if (polled.LacksMemory)
+                Refuse(address, $"it sends a large TLS record, and {NoMemory}");
             return;
         }
 

@@ -35,6 +35,12 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
         AfterHandshake,
     }
 
+    /// <summary>Null without TLS.</summary>
+    public RecordBuffers? Buffers { get; init; }
+
+    /// <summary>The connection was closed, because there was no memory for a large TLS record.</summary>
+    public bool LacksMemory { get; private set; }
+
     /// <summary>Serves the connection until it ends.</summary>
     /// <param name="first">With TLS: the bytes that were read from its pipe.</param>
     public Task RunAsync(ReadOnlySequence<byte> first = default)
@@ -43,7 +49,7 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
         {
             Arrived.Append(first.ToArray());
             (_tls, _reading) = (secure.LeavePipes(), Reading.AfterHandshake);
-            _records = new RecordSender(socket, _tls, Loop.Clients.Memory);
+            _records = new RecordSender(socket, _tls, Buffers!, Loop.Clients.Memory);
         }
 
         Post(ChannelEvent.Opened);
@@ -121,11 +127,22 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
 
     private void Read(bool endFollows)
     {
-        var scratch = socket.Poller.Scratch.AsMemory(0, Window);
+        if (_tls is { Pending: >= RecordBuffers.SmallRecord } && !Buffers!.TryReceiveLarge())
+        {
+            LacksMemory = true;
+            socket.Abort();
+        }
+
+        var window = Buffers is { ReceivesLarge: false } ? Math.Min(Window, RecordBuffers.SmallRecord) : Window;
+        var scratch = socket.Poller.Scratch.AsMemory(0, window);
         var count = _tls is { HasEnded: true } ? 0 : socket.Receive(scratch.Span);
         if (count > 0 && !IsClosed)
         {
             OnReceived(scratch[..count], hasMore: count == scratch.Length || endFollows);
+        }
+        else if (count == 0 && State <= ChannelState.Closing && !Replies.IsIdle)
+        {
+            Report(ChannelEvent.HalfClosed);
         }
         else if (count != AcceptedSocket.WouldBlock)
         {
@@ -141,6 +158,12 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
             Arrived.Append(bytes.Span);
         else
             _tls.Decrypt(bytes, Arrived);
+
+        // Pipelined requests are read faster in large pieces.
+        if (bytes.Length == RecordBuffers.SmallRecord)
+            Buffers?.TryReceiveLarge();
+        else if (!hasMore && _tls is { Pending: 0 })
+            Buffers!.OnDrained();
 
         // The poller then reports the socket again, and the connection ends after these requests.
         if (_tls is { HasEnded: true })

@@ -8,7 +8,7 @@ namespace Quoll.Server.Epoll;
 /// Encrypts and sends a client's replies. They stay in their queue until the socket has taken their records, so the
 /// rules for slow readers are those of plain connections. Refused records count in the budget for replies, too.
 /// </summary>
-internal sealed class RecordSender(AcceptedSocket socket, MemoryTls tls, ReplyMemory memory)
+internal sealed class RecordSender(AcceptedSocket socket, MemoryTls tls, RecordBuffers buffers, ReplyMemory memory)
 {
     private const int BytesAtOnce = 64 * 1024;
     private const int BytesAtOnceIfTight = 4 * 1024;
@@ -22,7 +22,9 @@ internal sealed class RecordSender(AcceptedSocket socket, MemoryTls tls, ReplyMe
         while (share > 0 && replies.Length > 0)
         {
             var plain = replies.Peek(Math.Min(share, memory.IsTight ? BytesAtOnceIfTight : BytesAtOnce));
-            var result = Send(_refused.Length > 0 ? _refused.Peek(int.MaxValue) : tls.Encrypt(plain, out _encrypted));
+            var result = Send(_refused.Length > 0
+                ? _refused.Peek(int.MaxValue)
+                : tls.Encrypt(plain, buffers.RecordLengthFor(plain.Length), out _encrypted));
             if (result != WriteResult.All)
                 return result;
             replies.Remove(_encrypted);

@@ -92,6 +92,7 @@ internal sealed class RunningPeer
         Loop.Enqueue(new Input(InputKind.Tick));
         Loop.Post(peer => _treeWatch.Look(peer.Introspection, PeerLoop.Now));
         Loop.Post(peer => peer.ShedForMemory(client => MemoryAccount.OfConnection
+            + ((client.Host as Epoll.EpollConnection)?.Buffers?.Bytes ?? 0)
             + (client.Host is ClientConnection { IsSecure: true } ? MemoryAccount.OfTls : 0)));
         _diskWatch.Look(_log.WaitsFor);
         if (Options.Ensemble is not null && _measuring.IsCompleted)
@@ -151,7 +152,7 @@ internal sealed class RunningPeer
         var heapLimit = new SoftHeapLimit(ProcessMemory.Own, logger, SoftHeapLimit.TrySet);
         return new PeerLoop(_peer, options, _log, _snapshots, _context.OnNotice, Fail)
         {
-            OnStep = () => heapLimit.Look(_peer.Serves, _peer.Introspection.Tree.Size),
+            OnStep = () => heapLimit.Look(_peer.Serves, _peer.Introspection.Tree.Size, _peer.Outbox.Memory.Native),
             OnAudited = refusals.Take,
             Tickets = KerberosAcceptor.Open(config.Sasl, ReplayCache.In(config.Storage.DataDir)),
         };

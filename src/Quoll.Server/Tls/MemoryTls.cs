@@ -32,17 +32,21 @@ internal sealed class MemoryTls(TlsStream stream, byte[] unread) : IValueTaskSou
     /// <summary>The other side has sent close_notify, or a corrupt record.</summary>
     public bool HasEnded { get; private set; }
 
+    /// <summary>The bytes that were received since the last record was complete.</summary>
+    public int Pending { get; private set; }
+
     /// <summary>Decrypts received bytes. The first call passes none, and gets what came with the handshake.</summary>
     public void Decrypt(ReadOnlyMemory<byte> records, FrameBuffer into)
     {
         _records = records.IsEmpty ? _records : records;
+        Pending += _records.Length;
         ContinueRead();
         try
         {
             while (!HasEnded && TryRead(_decrypted ??= new byte[TlsStream.MaxRecord]) is { } count)
             {
                 into.Append(_decrypted.AsSpan(0, count));
-                HasEnded = count == 0;
+                (HasEnded, Pending) = (count == 0, 0);
             }
         }
         catch (Exception e) when (IsFailure(e))
@@ -55,9 +59,10 @@ internal sealed class MemoryTls(TlsStream stream, byte[] unread) : IValueTaskSou
 
     /// <summary>Encrypts some frames, or parts of them (see <see cref="TlsStream.EndRecordsWithFrames"/>).</summary>
     /// <param name="frames">The next bytes for the other side.</param>
+    /// <param name="maxRecord">The most bytes in one record.</param>
     /// <param name="taken">The number of them that were encrypted.</param>
     /// <returns>The records, valid until this thread's next call; empty if the connection is broken.</returns>
-    public ReadOnlySpan<byte> Encrypt(ReadOnlySpan<byte> frames, out int taken)
+    public ReadOnlySpan<byte> Encrypt(ReadOnlySpan<byte> frames, int maxRecord, out int taken)
     {
         (_encrypted ??= new()).ResetWrittenCount();
         taken = 0;
@@ -65,7 +70,7 @@ internal sealed class MemoryTls(TlsStream stream, byte[] unread) : IValueTaskSou
         {
             for (var records = 0; taken < frames.Length && records < RecordsAtOnce; records++)
             {
-                var length = _frames.Advance(frames[taken..Math.Min(frames.Length, taken + TlsStream.MaxRecord)]);
+                var length = _frames.Advance(frames[taken..Math.Min(frames.Length, taken + maxRecord)]);
                 stream.Write(frames.Slice(taken, length));
                 taken += length;
             }

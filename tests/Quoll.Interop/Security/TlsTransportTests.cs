@@ -65,6 +65,21 @@ public sealed class TlsTransportTests : IDisposable
         Assert.All(replies, reply => Assert.Equal(ErrorCode.Ok, reply.Error));
     }
 
+    [Fact]
+    public async Task A_client_that_ends_its_sending_half_still_gets_a_waiting_reply()
+    {
+        await using var server = await StartAsync(Transport.Epoll);
+        var (client, _, plain) = await OpenAsync(receiveBuffer: 16 * 1024);
+        await client.DoAsync(Ask.Create("/large", new byte[900_000]));
+
+        await client.SendAsync(Ask.GetData("/large"));
+        await server.UntilAsync("the answer is under way", () => plain.Socket.Available > 0);
+        plain.FinishSending();
+
+        Assert.Equal(900_000, (await client.ReadReplyAsync()).Read().Buffer()!.Length);
+        Assert.Null(await client.ReadFrameAsync());
+    }
+
     private Task<ServerProcess> StartAsync(Transport transport) => ServerProcess.StartAsync(
         transport.Kind, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000" }, transport.Setting,
         $"secureClientPort={_port}", $"ssl.keyStore.location={_authority.Issue("CN=server", ["localhost"])}",

@@ -82,12 +82,12 @@ public sealed class ClientSchedulerTests
     {
         var (stopped, next) = (_server.Connect((int)(Limits.Received >> 20) - 1), _server.Connect());
         var request = Socket.Frames(Ask.SetData("/", new byte[900_000]));
-        stopped.ForEach(writer => writer.Send(request.AsSpan(0, 10_000)));
+        stopped.ForEach(writer => writer.Send(request.AsSpan(0, 40_000)));
         _server.Pass(3_000);
         next.Do(Ask.SetData("/", new byte[20_000]));
         Assert.DoesNotContain(stopped, writer => writer.IsClosed);
 
-        stopped[0].Send(request.AsSpan(10_000, 100));
+        stopped[0].Send(request.AsSpan(40_000, 100));
         next.Send(request);
         _server.Pass(200);
 
@@ -123,7 +123,9 @@ public sealed class ClientSchedulerTests
         var (healthy, slow) = (_server.Connect(), _server.Connect(40));
         healthy.Do(Ask.Create("/large", new byte[size]));
         healthy.Do(Ask.Create("/config", new byte[20_000]));
-        slow.ForEach(reader => reader.Send(Enumerable.Repeat(Ask.GetData("/large"), reads)));
+
+        // Unlike those of getData, these answers are never shared.
+        slow.ForEach(reader => reader.Send(Enumerable.Repeat(Ask.MultiRead(Ask.GetData("/large")), reads)));
 
         var answers = 0;
         for (var second = 0; second < 120; second++)
@@ -131,7 +133,7 @@ public sealed class ClientSchedulerTests
             healthy.Do(Ask.GetData("/config"));
             _server.Pass(1_000);
             answers += slow.Sum(reader => reader.Read(200_000).Count);
-            Assert.InRange(_server.Clients.Memory.Bytes, 0, Limits.Replies);
+            Assert.InRange(_server.Clients.Memory.Bytes, 0, Limits.Replies / 4 * 5);
         }
 
         Assert.Equal(slow.Count * reads, answers);
@@ -150,6 +152,37 @@ public sealed class ClientSchedulerTests
         healthy.Do(write);
 
         Assert.Equal(41, slow.Read().Count);
+    }
+
+    [Theory]
+    [InlineData(900_000)]
+    [InlineData((256 * 1024) - 5)]   // with the name, as long as a page that the tree would reuse
+    public void Slow_readers_share_a_large_value_and_get_it_as_it_was(int size)
+    {
+        var (writer, slow, before) = (_server.Connect(), _server.Connect(50), new string('a', size));
+        writer.Do(Ask.Create("/large", before));
+        slow.ForEach(reader => reader.Send(Ask.GetData("/large")));
+
+        writer.Do(Ask.SetData("/large", new string('b', size)));
+        for (var i = 0; i < 3000; i++)
+            writer.Do(Ask.Create($"/n{i}", new byte[1000]));
+
+        Assert.InRange(_server.Clients.Memory.Bytes, size, size + 50_000);
+        Assert.All(slow, reader => Assert.Equal(before, Assert.Single(reader.Read()).Read().String()));
+    }
+
+    [Fact]
+    public void A_large_write_passes_slow_uploads_and_those_all_finish()
+    {
+        var (healthy, slow) = (_server.Connect(), _server.Connect(8));
+        foreach (var piece in Socket.Frames(Ask.SetData("/", new byte[600_000])).Chunk(20_000))
+        {
+            slow.ForEach(writer => writer.Send(piece.AsSpan()));
+            _server.Pass(1_000);
+            healthy.Do(Ask.SetData("/", new byte[600_000]));
+        }
+
+        Assert.All(slow, writer => Assert.Single(writer.Read()));
     }
 
     private static string PathOf(Reply watched) => new BytesReader(watched.Body[(2 * sizeof(int))..]).String();

@@ -50,5 +50,18 @@ public sealed class MemoryHighTests : IDisposable
         }
     }
 
+    [Fact]
+    public void The_heap_gives_way_to_the_memory_of_TLS_connections()
+    {
+        var (heap, memory) = (768L, Memory with { High = null });
+        var limit = new SoftHeapLimit(memory, NullLogger.Instance, bytes => (heap = bytes >> 20) > 0);
+
+        foreach (var (native, expected) in new[] { (100L, 768), (400, 528), (390, 528), (0, 768) })
+        {
+            limit.Look(serves: true, treeSize: 0, native << 20);
+            Assert.Equal(expected, heap);
+        }
+    }
+
     public void Dispose() => _mount.Delete(recursive: true);
 }

@@ -17,6 +17,7 @@ public sealed class ReplyBudgetTests
         _client.Do(Ask.Create("/medium", new string('x', 10_000)));
         _client.Do(Ask.Create("/large/" + new string('n', 400_000), mode: CreateMode.Ephemeral));
         _client.Heard.Clear();
+        _client.Connection.BehindUntil = new Instant(long.MaxValue);
     }
 
     private static Ask[] LargeReads =>
