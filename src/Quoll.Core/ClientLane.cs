@@ -61,8 +61,11 @@ public sealed class ClientLane
     private (int Start, int End) _events;   // the last frames that all are events
 
     /// <summary>True if the host has enough to send, or the step is long enough: all that can wait must wait.</summary>
-    public bool IsFull =>
-        Bytes.Length + _encoded + (Effects.Count * EffectSize) >= Math.Min(FullAt, Budget.Limit / 32) || Work.IsAtLimit;
+    public bool IsFull => OwesEvents || Work.IsAtLimit
+        || Bytes.Length + _encoded + (Effects.Count * EffectSize) >= Math.Min(FullAt, Budget.Limit / 32);
+
+    /// <summary>The last transaction has more events, and no client may see its result before these.</summary>
+    internal bool OwesEvents { get; set; }
 
     internal StepWork Work { get; } = new();
 

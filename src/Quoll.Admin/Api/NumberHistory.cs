@@ -49,6 +49,7 @@ internal sealed class NumberHistory : IAsyncDisposable
 
     private async Task SampleAsync()
     {
+        _overview.BeginCounting();
         while (await _timer.WaitForNextTickAsync())
         {
             try

@@ -48,6 +48,10 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         };
     }
 
+    /// <summary>Without this, the waits before the first report would never be shown.</summary>
+    public void BeginCounting() =>
+        subject.Loop.Post(peer => _recent.WaitsOf("", MetricTable.WaitsOf(peer.Introspection), PeerLoop.WallClock));
+
     /// <param name="files">The open files, which take time to count.</param>
     /// <param name="identities">The caller's; null if the report must name no znode.</param>
     public async Task<OwnReport> ReportAsync(OpenFiles files, ProvedIdentity[]? identities)

@@ -94,6 +94,7 @@ internal sealed class ClientService : ISessionEvents
     /// <summary>Counts the time since the last step for what waits, and closes what has waited too long.</summary>
     public void Advance(long passed)
     {
+        Pipeline.ContinueEvents();
         if (State.Mode == ServingMode.Closed)
             return;
 

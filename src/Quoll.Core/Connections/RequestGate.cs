@@ -37,7 +37,8 @@ internal sealed class RequestGate(
     /// <summary>The length of the requests in progress.</summary>
     public long Bytes => pipeline.OutstandingBytes + throttle.Bytes;
 
-    public bool IsOverLimit => !_state.AuditHasCapacity || HasTooManyChanges || ExcessBytes > 0;
+    public bool IsOverLimit =>
+        context.Outbox.Clients.OwesEvents || !_state.AuditHasCapacity || HasTooManyChanges || ExcessBytes > 0;
 
     private bool HasTooManyChanges => pipeline.ChangesUnderWay + throttle.Count > options.OutstandingLimit;
 
@@ -65,6 +66,7 @@ internal sealed class RequestGate(
         ClientState.CreatingSession => WaitReason.Login,
         ClientState.Open when client.Tickets == TicketState.Checking => WaitReason.Login,
         ClientState.Open when !_state.AuditHasCapacity => WaitReason.Audit,
+        ClientState.Open when context.Outbox.Clients.OwesEvents && client.NextLength > 0 => WaitReason.Busy,
         ClientState.Open when client.Outstanding > 0 && HasTooManyChanges => WaitReason.Busy,
         ClientState.Open when ExcessBytes > AllowedExcess(client) => WaitReason.Busy,
         ClientState.Open when client.Session?.Requests is { AwaitsBudget: true, Outstanding: > MaxBehindWaitingRead } =>

@@ -38,6 +38,7 @@ internal sealed class RequestPipeline
         _state = state;
         _outbox = outbox;
         Watches = watches;
+        outbox.Clients.OwesEvents = false;   // an earlier pipeline's connections are closed
         Stats.Namespaces = database.Tree.Namespaces;
         _audit = database.Options.Audits ? new AuditTrail(outbox.Audited) : null;
         _digests = new DigestNotices(database, outbox.Notices);
@@ -75,7 +76,7 @@ internal sealed class RequestPipeline
     public long QueuedBytes => _backlog.Bytes;
 
     /// <summary>The client lane was full before everything committed was applied and answered.</summary>
-    public bool HasMore => _ready.Count > 0 || Proposals.TryPeekCommitted(out _);
+    public bool HasMore => _outbox.Clients.OwesEvents || _ready.Count > 0 || Proposals.TryPeekCommitted(out _);
 
     public bool HasDeferredReads => _ready.Count > 0;
 
@@ -147,6 +148,13 @@ internal sealed class RequestPipeline
             AnswerWaiting(session.Requests);
     }
 
+    /// <summary>Once in each step: goes on with the events of a transaction that has too many for one.</summary>
+    public void ContinueEvents()
+    {
+        if (_outbox.Clients.OwesEvents)
+            Watches.Trigger(Applier.Changes, Applier.Header.Zxid, mayPause: _state.Serves);
+    }
+
     /// <summary>Applies committed transactions in order and answers their requests, until the client lane is full.</summary>
     public void ApplyCommitted()
     {
@@ -166,7 +174,7 @@ internal sealed class RequestPipeline
             // A learner must have applied all of its history when it begins to serve.
             if (_state.Serves)
                 _outbox.Clients.Work.Add(Applier.Results.Count + Applier.Changes.All.Length);
-            Watches.Trigger(Applier.Changes, proposal.Zxid.Value);
+            Watches.Trigger(Applier.Changes, proposal.Zxid.Value, mayPause: _state.Serves && !IsAskedByWatcher());
             _audit?.OnEphemeralsEnded(Applier.Header.ClientId, Applier.Changes);
             if (!digestMatches)
                 _digests.OnMismatch(proposal.Zxid, Now);
@@ -211,6 +219,10 @@ internal sealed class RequestPipeline
         if (write.Became(TxnHeader.Read(ref reader)))
             AnswerWaiting(requests, isForced: true);
     }
+
+    // The reply to a change is sent at once, and must follow its client's events.
+    private bool IsAskedByWatcher() => _writes.TryPeek(out var write)
+        && write is { Client.WatchCount: > 0, Op: not OpCode.CloseSession } && write.Became(Applier.Header);
 
     private void AnswerAdmitted()
     {

@@ -143,16 +143,15 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// The time (ms) that a slow server may need to close the largest session, if it has as many watchers as this one.
-    /// All other transactions are no larger than a request.
+    /// The time (ms) that a slow server may need to close the largest session. All other transactions are no larger
+    /// than a request.
     /// </summary>
     public long LongestStep()
     {
-        const int DeletesInMillisecond = 100, EventsOfDelete = 50;
+        const int DeletesInMillisecond = 100;
         var owned = Database.Tree.Owned;
-        var factor = 1L + (Math.Min(Service.Pipeline.Watches.Data.RecursiveCount, Clients.Count) / EventsOfDelete);
-        var mayMatter = factor * owned.EphemeralCount / DeletesInMillisecond > _options.LeaderTimeout;
-        return mayMatter ? factor * owned.MostOfOneSession / DeletesInMillisecond : 0;
+        var mayMatter = owned.EphemeralCount / DeletesInMillisecond > _options.LeaderTimeout;
+        return mayMatter ? owned.MostOfOneSession / DeletesInMillisecond : 0;
     }
 
     /// <summary>Replaces the state by one that was read from disk or sent by a leader.</summary>

@@ -19,6 +19,7 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
     private readonly ClientLane _lane = outbox.Clients;
     private readonly List<Client> _fired = [];
     private long _trigger;
+    private int _next;   // the first change whose watches have not fired
 
     public WatchTable Data { get; } = new(options.Seed, isData: true, clients.At);
 
@@ -46,11 +47,18 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
         Children.RemoveAll(client);
     }
 
-    /// <summary>Fires the watches on what one transaction has changed.</summary>
-    public void Trigger(ZnodeChanges changes, long zxid)
+    /// <summary>Fires the watches on what one transaction has changed, or on as much as one step may.</summary>
+    /// <param name="changes">The changes. While <see cref="ClientLane.OwesEvents"/>, they must be the same.</param>
+    /// <param name="zxid">The transaction.</param>
+    /// <param name="mayPause">False if all events must be sent now.</param>
+    public void Trigger(ZnodeChanges changes, long zxid, bool mayPause)
     {
-        foreach (var (type, place, acl) in changes.All)
+        var (work, bytes) = (_lane.Work.Visits + StepWork.Limit, _lane.Bytes.Length + (_lane.Budget.Limit / 32));
+        for (_next = _lane.OwesEvents ? _next : 0; _next < changes.All.Length; _next++)
         {
+            if (mayPause && (_lane.Work.Visits > work || _lane.Bytes.Length > bytes))
+                break;
+            var (type, place, acl) = changes.All[_next];
             var path = changes.PathAt(place);
             _trigger++;
             if (Data.WatchCount > 0 && type != EventType.NodeChildrenChanged)
@@ -67,6 +75,8 @@ internal sealed class WatchManager(PeerOptions options, Outbox outbox, ClientReg
                 Send(type, path, zxid, acl);
             }
         }
+
+        _lane.OwesEvents = _next < changes.All.Length;
     }
 
     /// <summary>Sends an event that a client missed while it was disconnected. Such events have no zxid.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using System.Threading.Tasks.Sources;
 using Quoll.Hosting.Clients;
 
@@ -105,7 +106,7 @@ internal sealed class MemoryTls(TlsStream stream, byte[] unread) : IValueTaskSou
         _moreRecords.OnCompleted(continuation, state, token, flags);
 
     private static bool IsFailure(Exception e) =>
-        e is IOException or AuthenticationException or InvalidOperationException;
+        e is IOException or AuthenticationException or InvalidOperationException or CryptographicException;
 
     // The stream goes on within SetResult.
     private void ContinueRead()

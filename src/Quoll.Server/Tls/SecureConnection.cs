@@ -78,7 +78,8 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
             await SayGoodbyeAsync().WaitAsync(GoodbyeTimeout);
         }
         catch (Exception e)
-            when (e is IOException or OperationCanceledException or InvalidOperationException or TimeoutException or NotSupportedException)
+            when (e is IOException or OperationCanceledException or InvalidOperationException or TimeoutException or NotSupportedException
+                or System.Security.Cryptography.CryptographicException)
         {
             // The connection has ended already, or the other side does not read what was sent before.
             _plain.Abort();

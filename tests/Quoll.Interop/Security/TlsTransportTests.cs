@@ -50,6 +50,8 @@ public sealed class TlsTransportTests : IDisposable
         await corrupt.Plain.ReadToEndAsync();
         await leaving.Plain.ReadToEndAsync();
         Assert.Equal(Reply.EventXid, (await other.ReceiveAsync()).Xid);
+        Assert.Equal(0, await server.StopAsync());
+        Assert.DoesNotContain("exception", server.Output, StringComparison.OrdinalIgnoreCase);
     }
 
     [Theory, EachTransport]

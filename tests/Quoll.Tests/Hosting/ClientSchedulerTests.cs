@@ -185,5 +185,26 @@ public sealed class ClientSchedulerTests
         Assert.All(slow, writer => Assert.Single(writer.Read()));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void No_reply_passes_the_events_of_a_transaction_that_takes_several_steps(bool writerWatches)
+    {
+        var (writer, watchers) = (_server.Connect(), _server.Connect(400));
+        watchers.AddRange(writerWatches ? [writer] : []);
+        watchers.ForEach(watcher => watcher.Do(Ask.AddWatch("/", Recursive)));
+        var paths = Enumerable.Range(0, 3000).Select(number => $"/{number}").ToList();
+        _server.DiskHangs = true;
+        writer.Send(Ask.Multi([.. paths.Select(path => Ask.Create(path))]));
+        _server.DiskHangs = false;
+
+        watchers[0].Send(Ask.Exists(paths[^1]));
+
+        var heard = (writerWatches ? writer : watchers[0]).Read();
+        Assert.Equal(paths, heard[..^1].Select(PathOf));
+        Assert.Equal((1, ErrorCode.Ok), (heard[^1].Xid, heard[^1].Error));
+        Assert.Equal(writerWatches, _server.MostWork > 2 * StepWork.Limit);
+    }
+
     private static string PathOf(Reply watched) => new BytesReader(watched.Body[(2 * sizeof(int))..]).String();
 }

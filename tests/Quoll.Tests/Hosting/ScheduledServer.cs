@@ -26,6 +26,8 @@ internal sealed class ScheduledServer
 
     public int MostEffects { get; private set; }
 
+    public long MostWork { get; private set; }
+
     public long MostReceived { get; private set; }
 
     public Socket Connect()
@@ -56,6 +58,7 @@ internal sealed class ScheduledServer
                 Unsynced.Clear();
             }
 
+            MostWork = Math.Max(MostWork, Peer.Outbox.Clients.Work.Visits);
             Clients.Feed();
             Unsynced.AddRange(Peer.Outbox.Disk.Effects.Where(effect => effect.Kind == DiskEffectKind.Append));
             MostEffects = Math.Max(MostEffects, Peer.Outbox.Clients.Effects.Count);
