@@ -12,6 +12,7 @@ internal sealed class EventSelection
     /// <summary>An event is longer than this, so at most one begins within the bytes of each bit.</summary>
     private const int BytesOfBit = 32;
 
+    private const int MinGrowth = 256;
     private const int Overhead = 96;
 
     private readonly BitArray _skipped = new(0);
@@ -27,7 +28,7 @@ internal sealed class EventSelection
     public void Skip(int from, int to)
     {
         if (_skipped.Length < to / BytesOfBit)
-            _skipped.Length = (to + (to / 4)) / BytesOfBit;
+            _skipped.Length = ((to + (to / 4)) / BytesOfBit) + MinGrowth;
         for (var bit = from / BytesOfBit; bit < to / BytesOfBit; bit++)
             _skipped[bit] = true;
         Omitted += to - from;

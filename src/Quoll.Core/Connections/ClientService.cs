@@ -286,7 +286,10 @@ internal sealed class ClientService : ISessionEvents
         {
             Sessions.Touch(client.Session!);
             client.HasRequested = true;
+            var watched = client.WatchBytes;
             _throttle.Submit(client, header, reader.Rest);
+            if (client.WatchBytes > watched)
+                LimitWatches();
         }
     }
 

@@ -116,7 +116,7 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
         if (IsReceiving)
             return;
         var needed = Requests.IsReserved
-            ? (int)Math.Clamp(Requests.Missing, 0, MaxWindow)
+            ? (int)Math.Clamp(Requests.Expected, 0, MaxWindow)
             : RequestMemory.Small - Requests.Bytes.Length;
         (_tightWindow, IsReceiving) = (needed > 0 ? needed : RequestMemory.Small, true);
         ResumeReceiving();

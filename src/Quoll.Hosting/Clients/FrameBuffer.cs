@@ -29,8 +29,11 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
 
     public bool IsReserved => _reserved > 0;
 
-    /// <summary>Counts the whole first frame, until it is removed.</summary>
-    public void Reserve() => Resize(_bytes, Needed);
+    /// <summary>The bytes of the first frame that have their room, but have not arrived.</summary>
+    public long Expected => Math.Min(Missing, _reserved - Bytes.Length);
+
+    /// <summary>Counts so many bytes for the first frame, until it is removed.</summary>
+    public void Reserve(long size) => Resize(_bytes, size);
 
     /// <summary>The first frame, without its length.</summary>
     public ReadOnlySpan<byte> Frame => Bytes.Slice(sizeof(int), (int)Announced);

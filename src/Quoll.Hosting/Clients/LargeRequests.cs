@@ -31,15 +31,14 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
     /// <summary>True if the connection may receive more of its first frame. Otherwise it is in a queue.</summary>
     public bool TryContinue(ClientChannel channel, Instant now)
     {
-        var unreserved = Free > memory.Limit / 3 ? ProbeBytes : RequestMemory.Small;
-        if (channel.Requests.Bytes.Length < unreserved || channel.Requests.IsReserved)
+        if (channel.Requests.Bytes.Length < RequestMemory.Small || _holders.ContainsKey(channel) || TryProbe(channel))
             return true;
         var isSlow = now - channel.FrameBeganAt > ProbeTime;
         if (isSlow || channel.Requests.Needed * RequestsInRoom > Free)
             (isSlow ? _slow : _fast).Enqueue(channel);
         else
             Reserve(channel, isSlow: false, now);
-        return channel.Requests.IsReserved;
+        return _holders.ContainsKey(channel);
     }
 
     /// <summary>Reserves room for the request whose turn it is, and returns its connection; null for none.</summary>
@@ -82,9 +81,20 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
         return first;
     }
 
+    // The beginning of a long request shows how fast its client sends.
+    private bool TryProbe(ClientChannel channel)
+    {
+        var requests = channel.Requests;
+        if (requests.Needed <= ProbeBytes || requests.Bytes.Length >= ProbeBytes)
+            return false;
+        if (Free > memory.Limit / 3)
+            requests.Reserve(ProbeBytes);
+        return requests.IsReserved;
+    }
+
     private void Reserve(ClientChannel channel, bool isSlow, Instant now)
     {
-        channel.Requests.Reserve();
+        channel.Requests.Reserve(channel.Requests.Needed);
         channel.ReceivedAt = now;
         _heldBySlow += _holders[channel] = isSlow ? channel.Requests.Needed : 0;
     }

@@ -27,7 +27,7 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
     private const int LargeGroup = 8;
 
     private readonly ConcurrentQueue<Input> _inbox = new();
-    private readonly Input[] _batch = new Input[BatchSize];
+    private readonly List<Input> _batch = [];
     private readonly Timer _timer;
     private readonly QuorumPeer _peer;
     private readonly LogThread _log;
@@ -251,31 +251,34 @@ internal sealed class PeerLoop : IThreadPoolWorkItem
         {
             foreach (var dropped in _batch)
                 (dropped.Subject as Question)?.Withdraw();
-            Array.Clear(_batch);
+            _batch.Clear();
             while (_inbox.TryDequeue(out var dropped))
                 (dropped.Subject as Question)?.Withdraw();
             return;
         }
 
+        // While the peer has work left, its steps are long. A ping must not wait for many of them behind other inputs.
+        var count = _peer.HasMore ? _inbox.Count : BatchSize;
+        while (_batch.Count < count && _inbox.TryDequeue(out var next))
+            _batch.Add(next);
+
         // The clock is read after the inputs have arrived, so that a pause in between cannot extend the lease.
-        var count = 0;
-        while (count < BatchSize && _inbox.TryDequeue(out _batch[count]))
-            count++;
         OnStep?.Invoke();
         Clients.Advance(Now, WallClock);
-        for (var i = 0; i < count; i++)
+        for (var i = 0; i < _batch.Count; i++)
         {
             (var input, _batch[i]) = (_batch[i], default);
             Take(input);
         }
 
+        _batch.Clear();
         Links?.Retry(_peer);
         Clients.Feed();
         Dispatch(replies);
-        if (Clients.NextTurn is not { } next || next >= _timerFiresAt)
+        if (Clients.NextTurn is not { } due || due >= _timerFiresAt)
             return;
-        _timerFiresAt = next;
-        _timer.Change(Math.Max(next - Now, 0), Timeout.Infinite);
+        _timerFiresAt = due;
+        _timer.Change(Math.Max(due - Now, 0), Timeout.Infinite);
     }
 
     private void Take(in Input input)
