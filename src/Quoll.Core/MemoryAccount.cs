@@ -25,6 +25,9 @@ internal sealed class MemoryAccount
     /// <summary>A request is also a proposal, and lies in the buffers of the log and of links.</summary>
     public const int CopiesOfRequest = 4;
 
+    /// <summary>Connections take seconds to close, so they leave the tree this much to grow meanwhile.</summary>
+    private const long Growth = 16 * 1024 * 1024;
+
     private const int Parts = (int)MemoryPart.Admin + 1;
 
     private readonly long[] _used = new long[Parts];
@@ -88,7 +91,7 @@ internal sealed class MemoryAccount
     {
         // Lasting parts can shrink only by closing connections. A burst of traffic or an oversized tree must not cause
         // that, so they count these only with their regular shares.
-        var tree = UseOf(MemoryPart.Tree);
+        var tree = UseOf(MemoryPart.Tree) + (part == MemoryPart.Connections ? Math.Min(Growth, Limits.Usable / 4) : 0);
         var room = Limits.Usable - spare - (IsLasting(part) ? Math.Min(tree, Limits.Usable / 2) : tree);
         for (var other = MemoryPart.Watches; other <= MemoryPart.Admin; other++)
         {

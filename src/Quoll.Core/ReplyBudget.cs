@@ -52,8 +52,12 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
         return size <= MaxAnswer;
     }
 
-    /// <summary>New readers may fill the budget before they turn out slow, so prompt ones may exceed it.</summary>
-    public long RoomOfPrompt(ClientLane lane) => RoomBeside(lane, reserved: -limit / 4);
+    /// <summary>
+    /// The largest answer with which a prompt reader passes the queue. Its socket takes 64 KB at once. Beyond that,
+    /// eight such answers must fit into 125% of the limit: new readers may fill the budget before they turn out slow.
+    /// </summary>
+    public long PromptAnswerBeside(ClientLane lane) =>
+        lane.Withheld is null ? Math.Max(4 * SmallAnswer, RoomBeside(lane, reserved: -limit / 4) / 8) : 0;
 
     /// <summary>The size of the largest answer that fits beside those of the current step.</summary>
     public long RoomBeside(ClientLane lane, long reserved = 0)

@@ -138,11 +138,12 @@ internal sealed class Handshake
         _ => null,
     };
 
-    // A shell on the server's own machine may use half of the operators' reserve. The rest is for four-letter words.
+    // A shell on the server's own machine may use half of the operators' reserve. The rest is for four-letter words,
+    // and for a few clients that would otherwise lose their sessions.
     private MemoryPart? FullPartFor(Client client, bool isNew)
     {
         var reserve = client.IsOnLoopback ? MemoryAccount.ForOperators / 2 : 0;
-        if (_outbox.Memory.ExcessOf(MemoryPart.Connections) > reserve)
+        if (_outbox.Memory.ExcessOf(MemoryPart.Connections) > reserve + (isNew ? 0 : MemoryAccount.ForOperators / 4))
             return MemoryPart.Connections;
         return isNew && _outbox.Memory.ExcessOf(MemoryPart.Sessions) >= reserve ? MemoryPart.Sessions : null;
     }

@@ -13,9 +13,6 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
     /// <summary>A slow reader lets the prompt ones pass that arrive within this time (ms) after it.</summary>
     private const int Handicap = 10_000;
 
-    /// <summary>A prompt reader passes the queue if there is room for so many answers like its own.</summary>
-    private const int AnswersInRoom = 8;
-
     private readonly PriorityQueue<SessionRequests, (long Time, long Number)> _queue = new();
     private long _queued;
     private SessionRequests? _called;
@@ -41,7 +38,7 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
     /// <summary>True if the answer fits beside those in a lane, and need not queue. Changes nothing.</summary>
     public bool Admits(in ClientRequest read, ClientLane beside) =>
         (!IsAwaited && Fits(read, RoomFor(read.Client, beside)))
-        || IsWithin(read, IsSlow(read.Client) ? 0 : lane.Budget.RoomOfPrompt(beside) / AnswersInRoom);
+        || IsWithin(read, IsSlow(read.Client) ? 0 : lane.Budget.PromptAnswerBeside(beside));
 
     /// <summary>True if the server can answer a read that cannot wait.</summary>
     public bool AdmitsUrgent(in ClientRequest read) => Fits(read, lane.Budget.HardLimit - lane.BudgetUsed);

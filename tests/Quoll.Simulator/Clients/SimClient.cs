@@ -287,7 +287,9 @@ internal sealed class SimClient : ISimClient, IInterruptible
         if (_stopped)
             return;
         var waitsTooLong = _outstanding.TryPeek(out var oldest) && _simulation.Now - Math.Max(oldest.Invoked, _repliedAt) > Timeout;
-        if (waitsTooLong && MustBeAnswered && _connection is { IsAlive: true, IsIdle: true })
+
+        // A server closes a replaced connection only after a delay, which may be longer than this client waits.
+        if (waitsTooLong && MustBeAnswered && _connection is { IsAlive: true, IsIdle: true, IsReplaced: false })
             _simulation.Report($"client {_number} waits for [{oldest}], though nothing is on its way and there are no faults");
         if (_connection is { IsAlive: false } || waitsTooLong)
             Interrupt();

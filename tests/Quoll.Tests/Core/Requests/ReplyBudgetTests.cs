@@ -137,6 +137,19 @@ public sealed class ReplyBudgetTests
         Assert.Equal((false, xid), (client.IsClosed, client.Replies[^1].Xid));
     }
 
+    [Fact]
+    public void A_prompt_reader_gets_a_modest_answer_although_events_exceed_the_budget()
+    {
+        var prompt = _server.Connect();
+        prompt.Do(Ask.Create("/modest", new string('x', 5_000)));
+        Hold(Limit / 2 * 3);
+
+        _client.Send(Ask.GetData("/modest"));
+
+        Assert.Equal(5_000, prompt.Do(Ask.GetData("/modest")).Read().Buffer()!.Length);
+        Assert.Empty(_client.Replies);
+    }
+
     private void Hold(long bytes)
     {
         _server.Peer.Outbox.Clients.Budget.Held = bytes;
