@@ -58,11 +58,11 @@ public sealed class ClientLane
     private long _shared;
     private long _eventBytes;   // counted for each receiver
     private long _encoded;
+    private long _earlier;   // filled before the current share began
     private (int Start, int End) _events;   // the last frames that all are events
 
     /// <summary>True if the host has enough to send, or the step is long enough: all that can wait must wait.</summary>
-    public bool IsFull => OwesEvents || Work.IsAtLimit
-        || Bytes.Length + _encoded + (Effects.Count * EffectSize) >= Math.Min(FullAt, Budget.Limit / 32);
+    public bool IsFull => OwesEvents || Work.IsAtLimit || Filled - _earlier >= Math.Min(FullAt, Budget.Limit / 32);
 
     /// <summary>The last transaction has more events, and no client may see its result before these.</summary>
     internal bool OwesEvents { get; set; }
@@ -92,10 +92,19 @@ public sealed class ClientLane
     /// <summary>Null unless frames are kept back, because they may show what is not committed.</summary>
     internal WithheldFrames? Withheld { get; private set; }
 
+    private long Filled => Bytes.Length + _encoded + (Effects.Count * EffectSize);
+
     public void Close(Client client)
     {
         if (Withheld?.TryDeferClose(client) != true)
             Add(new ClientEffect(ClientEffectKind.Close, client, 0, 0));
+    }
+
+    /// <summary>Lets the rest of the step do as much work, and add as many bytes, as a new step.</summary>
+    internal void BeginShare()
+    {
+        Work.Reset();
+        _earlier = Filled;
     }
 
     /// <summary>Keeps all further frames back, with the closes behind them.</summary>
@@ -137,7 +146,7 @@ public sealed class ClientLane
         Bytes.Clear();
         _unheld.Clear();
         Work.Reset();
-        _shared = _encoded = _unheldLength = _eventBytes = 0;
+        _shared = _encoded = _unheldLength = _eventBytes = _earlier = 0;
         _events = default;
     }
 

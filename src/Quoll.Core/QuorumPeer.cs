@@ -134,7 +134,7 @@ public sealed class QuorumPeer
     internal void BeforeFrames()
     {
         if (_replica.Service is { Pipeline.HasDeferredReads: false })
-            Outbox.Clients.Work.Reset();
+            Outbox.Clients.BeginShare();
     }
 
     /// <summary>Returns what a thread needs to read beside others.</summary>

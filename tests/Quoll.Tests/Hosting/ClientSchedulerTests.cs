@@ -40,16 +40,17 @@ public sealed class ClientSchedulerTests
     }
 
     [Fact]
-    public void The_events_of_many_transactions_are_spread_over_steps()
+    public void The_events_of_many_transactions_are_spread_over_steps_between_which_reads_are_answered()
     {
-        var (writer, watchers) = (_server.Connect(), _server.Connect(200));
+        var (writer, reader, watchers) = (_server.Connect(), _server.Connect(), _server.Connect(200));
         watchers.ForEach(watcher => watcher.Do(Ask.AddWatch("/", Recursive)));
         _server.DiskHangs = true;
         writer.Send(Enumerable.Repeat(Ask.SetData("/", "x"), 400));
 
         _server.DiskHangs = false;
-        _server.Run();
+        reader.Send(Ask.Exists("/"));
 
+        Assert.InRange(Assert.Single(reader.Read()).Read().Stat().Version, 1, 100);
         Assert.InRange(_server.MostEffects, 200, 6000);
         Assert.All(watchers, watcher => Assert.Equal(400, watcher.Read().Count));
     }
