@@ -112,7 +112,7 @@ public sealed class RequestMetricTests
     }
 
     [Fact]
-    public void The_slot_of_the_namespace_fits_the_row_of_a_znode() => Assert.Equal(88, Unsafe.SizeOf<ZnodeRow>());
+    public void The_slot_of_the_namespace_fits_the_row_of_a_znode() => Assert.Equal(84, Unsafe.SizeOf<ZnodeRow>());
 
     // The values above 0 whose keys have this part, with the rest of their keys.
     private string Mntr(string part)
