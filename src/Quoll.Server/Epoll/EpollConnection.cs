@@ -41,6 +41,10 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
     /// <summary>The connection was closed, because there was no memory for a large TLS record.</summary>
     public bool LacksMemory { get; private set; }
 
+    // A client that has closed its session may leave before the sending thread returns, and must not count any longer.
+    private bool HasUnsentReplies =>
+        Client is { State: Core.Requests.ClientState.Closed } ? Replies.Waiting > 0 : !Replies.IsIdle;
+
     /// <summary>Serves the connection until it ends.</summary>
     /// <param name="first">With TLS: the bytes that were read from its pipe.</param>
     public Task RunAsync(ReadOnlySequence<byte> first = default)
@@ -140,7 +144,7 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
         {
             OnReceived(scratch[..count], hasMore: count == scratch.Length || endFollows);
         }
-        else if (count == 0 && State <= ChannelState.Closing && !Replies.IsIdle)
+        else if (count == 0 && State <= ChannelState.Closing && HasUnsentReplies)
         {
             Report(ChannelEvent.HalfClosed);
         }
