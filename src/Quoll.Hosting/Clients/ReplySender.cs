@@ -42,7 +42,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     private int _batched;   // parts of its batch
     private long _refused;   // bytes that the last write has left
     private long _refusedCopies;
-    private volatile State _state;
+    private volatile int _state;   // .NET 8 has no atomic operations on enums
 
     private enum State
     {
@@ -68,15 +68,17 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     public long Copied => Volatile.Read(ref _refusedCopies) + (_waiting?.Copied ?? 0);
 
     /// <summary>True if the bytes wait for the client, and not for another thread.</summary>
-    public bool IsBlocked => _state == State.Blocked;
+    public bool IsBlocked => Current == State.Blocked;
 
     /// <summary>True if nothing is left to send.</summary>
-    public bool IsIdle => _state == State.Idle && Waiting == 0;
+    public bool IsIdle => Current == State.Idle && Waiting == 0;
+
+    private State Current { get => (State)_state; set => _state = (int)value; }
 
     /// <summary>On the turn: adds bytes behind the earlier ones. False if there is no memory for them.</summary>
     public bool TryAdd(in ReplyPart part, ReplyBatch batch)
     {
-        if (!_isInBatch && _state == State.Idle)
+        if (!_isInBatch && Current == State.Idle)
             Begin();
         if (_isInBatch)
         {
@@ -98,13 +100,13 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
         if (!_isInBatch)
         {
             var isNeeded = Waiting > 0 || isAwaited;
-            if (!isNeeded || Await() || _state != State.Idle || Waiting == 0)
+            if (!isNeeded || Await() || Current != State.Idle || Waiting == 0)
                 return;
             Begin();
         }
 
         if (isAwaited || _refused > 0)
-            _state = State.Awaited;
+            Current = State.Awaited;
         batch.Add(this);
         _isInBatch = false;
     }
@@ -116,15 +118,15 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
         if (Await())
             return false;
         _sending.Clear();
-        (_refused, _refusedCopies, _state) = (0, 0, State.Broken);
+        (_refused, _refusedCopies, Current) = (0, 0, State.Broken);
         return true;
     }
 
     /// <summary>On the turn: the connection has room again.</summary>
     public void OnFlushed()
     {
-        if (_state == State.Blocked)
-            _state = State.Idle;
+        if (Current == State.Blocked)
+            Current = State.Idle;
     }
 
     /// <summary>After the turn, on the thread that sends.</summary>
@@ -138,19 +140,19 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
             _ => (State.Broken, ChannelEvent.Failed),
         };
         (_refused, _refusedCopies) = (_sending.Length, _sending.Copied);
-        if (Interlocked.Exchange(ref _state, next) == State.Awaited || next != State.Idle)
+        if ((State)Interlocked.Exchange(ref _state, (int)next) == State.Awaited || next != State.Idle)
             output.Report(progress);
         if (next == State.Blocked)
             output.AwaitRoom();
     }
 
     // Asks for a report once the thread that writes has ended. False if none writes.
-    private bool Await() =>
-        Interlocked.CompareExchange(ref _state, State.Awaited, State.Writing) is State.Writing or State.Awaited;
+    private bool Await() => (State)Interlocked.CompareExchange(ref _state, (int)State.Awaited, (int)State.Writing)
+        is State.Writing or State.Awaited;
 
     private void Begin()
     {
         _waiting?.MoveTo(_sending);
-        (_isInBatch, _batched, _state) = (true, 0, State.Writing);
+        (_isInBatch, _batched, Current) = (true, 0, State.Writing);
     }
 }
