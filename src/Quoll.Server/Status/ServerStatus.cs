@@ -53,7 +53,7 @@ internal sealed class ServerStatus(Introspection about, ServerCounters counters,
     /// <inheritdoc cref="Introspection.LacksLease"/>
     public bool LacksLease { get; } = about.LacksLease;
 
-    /// <summary>What keeps the disk of the log from taking writes; null if it works.</summary>
+    /// <summary>The reason why the disk of the log takes no writes; null if it works.</summary>
     public string? DiskFault { get; } = about.IsDiskFull ? "full" : counters.Fault is null ? null : "hangs";
 
     public bool IsReadOnly { get; } = about.IsReadOnly;

@@ -5,7 +5,7 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Search;
 
-/// <summary>What the servers of all rounds run in: memory limits, certificates, and slow disks and links.</summary>
+/// <summary>The environment of all rounds: memory limits, certificates, and slow disks and links.</summary>
 internal sealed class SearchSite : IAsyncDisposable
 {
     private readonly string _program;

@@ -26,7 +26,7 @@ internal sealed class MemoryChecker(Simulation simulation, SimServer server)
     private long _largestTree;
     private long _steps;
 
-    /// <summary>What the server holds although it has no load; null if there is nothing.</summary>
+    /// <summary>The memory that the server holds although it has no load; null if there is none.</summary>
     public string? Leftover => (server.Clients!, server.Peer!.Introspection) switch
     {
         ({ Memory.Bytes: not 0 and var bytes }, _) => $"{bytes} bytes of replies",
