@@ -82,7 +82,7 @@ internal sealed class AdminServer(
                 SnapshotCommand.Name => await snapshot.AnswerAsync(request),
                 SnapshotCommand.Restore => await snapshot.RestoreAsync(request),
                 ShedCommand.Name => await shed.AnswerAsync(request),
-                _ => new HttpAnswer(StatusCodes.Status200OK, "application/json", await commands.AnswerAsync(name, request)),
+                _ => await commands.AnswerAsync(name, request),
             };
         }
         catch (ApiException e)

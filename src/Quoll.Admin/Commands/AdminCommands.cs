@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
@@ -16,6 +17,8 @@ internal sealed class AdminCommands(AdminSubject subject)
 {
     public const string NotServing = "This ZooKeeper instance is not currently serving requests";
 
+    private const int ShortReport = 64 * 1024;
+
     /// <summary>
     /// Each command. Its function runs on the peer's turn, and only copies what the answer needs. The function that it returns writes the
     /// answer's fields, and returns an error or null.
@@ -26,7 +29,7 @@ internal sealed class AdminCommands(AdminSubject subject)
         new("connection_stat_reset", "crst") { Ask = (_, asked) => ResetConnections(asked.About) },
         new("connections", "cons") { Ask = (_, asked) => Clients(asked.About), Needs = AnswerMemory.OfClients(448) },
         new("dirs") { Ask = (own, _) => own.Directories },
-        new("dump") { Ask = (own, asked) => own.Dump(asked), Scans = PathScan.Ephemerals, Needs = AnswerMemory.OfDump },
+        new("dump") { Report = new(PathScan.Ephemerals, Dump), Needs = AnswerMemory.OfDump },
         new("environment", "env", "envi") { Ask = (_, _) => SystemProperties(Environments.All()), NeedsService = false },
         new("get_trace_mask", "gtmk") { Ask = (own, _) => own.TraceMask, NeedsService = false },
         new("hash") { Ask = (_, asked) => Digests(asked.About) },
@@ -49,8 +52,14 @@ internal sealed class AdminCommands(AdminSubject subject)
         new("system_properties", "sysp") { Ask = (_, _) => SystemProperties(Environments.OfSystem()) },
         new("voting_view") { Ask = (own, _) => EnsembleView.Voters(own.Config.Quorum) },
         new("watch_summary", "wchs") { Ask = (_, asked) => Watches(asked.About.DataWatches) },
-        new("watches", "wchc") { Ask = (_, asked) => Watches(asked, byPath: false), Scans = PathScan.Watches },
-        new("watches_by_path", "wchp") { Ask = (_, asked) => Watches(asked, byPath: true), Scans = PathScan.Watches },
+        new("watches", "wchc")
+        {
+            Report = new(PathScan.Watches, (_, _, paths) => new WatchReport(paths).WriteByConnection()),
+        },
+        new("watches_by_path", "wchp")
+        {
+            Report = new(PathScan.Watches, (_, _, paths) => new WatchReport(paths).WriteByPath()),
+        },
         new("zabstate") { Ask = (own, asked) => own.ZabState(asked.About), NeedsService = false },
     ];
 
@@ -64,29 +73,19 @@ internal sealed class AdminCommands(AdminSubject subject)
     private string? Fault => _counters.Fault;
 
     /// <exception cref="ApiException">The caller may not see znodes, or the answer does not fit.</exception>
-    public async Task<string> AnswerAsync(string name, HttpRequest request)
+    public async Task<HttpAnswer> AnswerAsync(string name, HttpRequest request)
     {
         if (Array.Find(All, command => command.Name == name || command.ShortNames.Contains(name)) is not { } command)
-            return Write(name, _ => $"Unknown command: {name}");
+            return Ok(Write(name, _ => $"Unknown command: {name}"));
         var memory = subject.Loop.Memory.ReserveFor(request);
-        PathScan? paths = null;
-        if (command.Scans is { } table)
-        {
-            var caller = subject.Gate.Identify(request);
-            subject.Gate.Admit(caller);
-            paths = await new PathScan(table, caller.Identities) { Memory = memory }.RunAsync(subject.Loop);
-            if (paths.LacksMemory)
-                throw ApiException.NoMemory();
-            if (!paths.IsComplete)
-                return Write(command.Name, _ => NotServing);
-        }
-
         if (!await AnswerMemory.TryReserveAsync(command.Needs, subject.Loop, memory))
             throw ApiException.NoMemory();
+        if (command.Report is { } report)
+            return await ReportAsync(command.Name, report, request, memory);
         var answer = await subject.Loop.AskAsync(peer => peer.Serves || !command.NeedsService
-            ? command.Ask(this, new Question(peer.Introspection, request.Query, paths))
+            ? command.Ask!(this, new Question(peer.Introspection, request.Query))
             : _ => NotServing);
-        return Write(command.Name, answer);
+        return Ok(Write(command.Name, answer));
     }
 
     /// <summary>The numbers of <c>monitor</c> for Prometheus.</summary>
@@ -98,12 +97,8 @@ internal sealed class AdminCommands(AdminSubject subject)
         return MetricsText.Render(measurement.Status, named);
     }
 
-    public static string Write(string name, Func<Utf8JsonWriter, string?> answer) => AdminJson.Write(json =>
-    {
-        var error = answer(json);
-        json.WriteString("command", name);
-        json.WriteString("error", error);
-    });
+    public static string Write(string name, Func<Utf8JsonWriter, string?> answer) =>
+        AdminJson.Write(json => WriteEnd(json, name, answer(json)));
 
     public static Func<Utf8JsonWriter, string?> Fields(Action<Utf8JsonWriter> write) => json =>
     {
@@ -125,24 +120,43 @@ internal sealed class AdminCommands(AdminSubject subject)
         return null;
     }
 
-    private Func<Utf8JsonWriter, string?> Dump(Question asked)
+    private static HttpAnswer Ok(string json) => new(StatusCodes.Status200OK, "application/json", json);
+
+    private static void WriteEnd(Utf8JsonWriter json, string name, string? error, int withheld = 0)
     {
-        var dump = new SessionDump(asked.About, Config.Quorum.HasLocalSessions, asked.Paths!);
-        return Guarded(asked.Paths!, dump.Write);
+        if (withheld > 0)
+            json.WriteNumber("withheld_paths", withheld);
+        json.WriteString("command", name);
+        json.WriteString("error", error);
     }
 
-    private static Func<Utf8JsonWriter, string?> Watches(Question asked, bool byPath)
-    {
-        var report = new WatchReport(asked.Paths!);
-        return Guarded(asked.Paths!, byPath ? report.WriteByPath : report.WriteByConnection);
-    }
+    private static IEnumerable<Action<Utf8JsonWriter>> Dump(ServerConfig config, Introspection about, PathScan paths) =>
+        new SessionDump(about, config.Quorum.HasLocalSessions, paths).Write();
 
-    private static Func<Utf8JsonWriter, string?> Guarded(PathScan paths, Action<Utf8JsonWriter> write) => Fields(json =>
+    private async Task<HttpAnswer> ReportAsync(
+        string name, PathReport report, HttpRequest request, Server.MemoryReservation memory)
     {
-        write(json);
-        if (paths.Withheld > 0)
-            json.WriteNumber("withheld_paths", paths.Withheld);
-    });
+        var caller = subject.Gate.Identify(request);
+        subject.Gate.Admit(caller);
+        var paths = await new PathScan(report.Table, caller.Identities) { Memory = memory }.RunAsync(subject.Loop);
+        if (paths.LacksMemory)
+            throw ApiException.NoMemory();
+        var steps = await subject.Loop.AskAsync(peer =>
+            peer.Serves && paths.IsComplete ? report.Steps(Config, peer.Introspection, paths) : null);
+        if (steps is null)
+            return Ok(Write(name, _ => NotServing));
+        var pieces = AdminJson.Pieces(steps.Append(json => WriteEnd(json, name, error: null, paths.Withheld)));
+
+        // Short answers have a Content-Length, which simple scripts need.
+        return memory.Bytes < ShortReport ? Ok(string.Concat(pieces)) : Ok("") with
+        {
+            Write = async body =>
+            {
+                foreach (var piece in pieces)
+                    await body.WriteAsync(Encoding.UTF8.GetBytes(piece), request.HttpContext.RequestAborted);
+            },
+        };
+    }
 
     private static Func<Utf8JsonWriter, string?> Clients(Introspection about)
     {
@@ -291,11 +305,16 @@ internal sealed class AdminCommands(AdminSubject subject)
         return json => EnsembleView.WriteState(json, status, Config.Quorum, subject.Bound());
     }
 
-    private readonly record struct Question(Introspection About, IQueryCollection Query, PathScan? Paths);
+    private readonly record struct Question(Introspection About, IQueryCollection Query);
+
+    /// <summary>An answer with a table's paths, which is streamed. The gate and the ACLs decide who sees them.</summary>
+    private sealed record PathReport(
+        Func<Introspection, ISessionPaths?> Table,
+        Func<ServerConfig, Introspection, PathScan, IEnumerable<Action<Utf8JsonWriter>>> Steps);
 
     private sealed record Command(string Name, params string[] ShortNames)
     {
-        public required Func<AdminCommands, Question, Func<Utf8JsonWriter, string?>> Ask { get; init; }
+        public Func<AdminCommands, Question, Func<Utf8JsonWriter, string?>>? Ask { get; init; }
 
         /// <summary>False if the command is also answered while the server serves no clients.</summary>
         public bool NeedsService { get; init; } = true;
@@ -303,7 +322,7 @@ internal sealed class AdminCommands(AdminSubject subject)
         /// <summary>The memory for the answer, apart from its paths. Answers of a fixed size need none.</summary>
         public Func<Introspection, long>? Needs { get; init; }
 
-        /// <summary>Selects the table whose paths the answer has. The gate and the ACLs decide who sees them.</summary>
-        public Func<Introspection, ISessionPaths?>? Scans { get; init; }
+        /// <summary>Takes the place of <see cref="Ask"/>.</summary>
+        public PathReport? Report { get; init; }
     }
 }

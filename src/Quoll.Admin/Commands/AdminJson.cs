@@ -11,17 +11,32 @@ internal static partial class AdminJson
 {
     private static readonly JsonWriterOptions Options = new() { Indented = true, Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static string Write(Action<Utf8JsonWriter> write)
+    public static string Write(Action<Utf8JsonWriter> write) => string.Concat(Pieces([write]));
+
+    /// <summary>Runs the steps that write an object's fields only as fast as the caller takes the text.</summary>
+    public static IEnumerable<string> Pieces(IEnumerable<Action<Utf8JsonWriter>> steps)
     {
+        const int PieceLength = 16 * 1024;
         var bytes = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(bytes, Options))
+        using var json = new Utf8JsonWriter(bytes, Options);
+        json.WriteStartObject();
+        foreach (var step in steps)
         {
-            json.WriteStartObject();
-            write(json);
-            json.WriteEndObject();
+            if (bytes.WrittenCount + json.BytesPending > PieceLength)
+                yield return Take();
+            step(json);
         }
 
-        return Name().Replace(Encoding.UTF8.GetString(bytes.WrittenSpan), "$1 :");
+        json.WriteEndObject();
+        yield return Take();
+
+        string Take()
+        {
+            json.Flush();
+            var text = Name().Replace(Encoding.UTF8.GetString(bytes.WrittenSpan), "$1 :");
+            bytes.ResetWrittenCount();
+            return text;
+        }
     }
 
     // Each name begins a line, and no value has a line end.

@@ -12,7 +12,7 @@ internal static class AnswerMemory
     public const int Copies = 8;
 
     /// <summary>The objects around a path, and its session.</summary>
-    public const int OfPath = 128;
+    public const int OfPath = 96;
 
     private const int ShortText = 32 * 1024;
 
@@ -29,5 +29,5 @@ internal static class AnswerMemory
 
     /// <summary>For the sessions and connections in <c>dump</c>.</summary>
     public static long OfDump(Introspection about) =>
-        ((32L * (about.Sessions.Count + about.LocalSessionCount)) + (48L * about.ConnectionCount)) * Copies;
+        (32L * (about.Sessions.Count + about.LocalSessionCount) * Copies) + (8L * about.ConnectionCount);
 }

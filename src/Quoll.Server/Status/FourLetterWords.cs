@@ -33,7 +33,7 @@ internal sealed class FourLetterWords(
         ["cons"] = new((_, asked) => Connections(asked)) { Needs = AnswerMemory.OfClients(128) },
         ["crst"] = new((_, asked) => ResetConnections(asked.About)),
         ["dirs"] = new((words, _) => words.Directories),
-        ["dump"] = new((words, asked) => new SessionDump(asked.About, words.HasLocalSessions, asked.Paths!).ToString)
+        ["dump"] = new((words, asked) => new SessionDump(asked.About, words.HasLocalSessions, asked.Paths!).Text())
         {
             Scans = PathScan.Ephemerals,
             Needs = AnswerMemory.OfDump,
@@ -52,8 +52,8 @@ internal sealed class FourLetterWords(
             Needs = AnswerMemory.OfClients(32),
         },
         ["stmk"] = new((words, asked) => words.SetTraceMask(asked.Rest)) { NeedsService = false },
-        ["wchc"] = new((_, asked) => new WatchReport(asked.Paths!).ByConnection) { Scans = PathScan.Watches },
-        ["wchp"] = new((_, asked) => new WatchReport(asked.Paths!).ByPath) { Scans = PathScan.Watches },
+        ["wchc"] = new((_, asked) => new WatchReport(asked.Paths!).ByConnection()) { Scans = PathScan.Watches },
+        ["wchp"] = new((_, asked) => new WatchReport(asked.Paths!).ByPath()) { Scans = PathScan.Watches },
         ["wchs"] = new((_, asked) => WatchReport.Summary(asked.About)),
         [WordNames.TelnetClose] = new((_, _) => () => "") { NeedsService = false },
     };
@@ -96,47 +96,56 @@ internal sealed class FourLetterWords(
     {
         Counters.Words++;
         using var memory = new MemoryReservation(loop.Memory, MemoryPart.Admin);
-        var answer = Encoding.UTF8.GetBytes(word == ViewQuestion.Word
-            ? await ViewAsync(rest, connection, memory)
-            : await TextAsync(word, rest, loop, connection.RemoteEndPoint, memory));
-        if (answer.Length <= SentAtOnce)
-            return answer;
-        await SendAsync(answer, connection);
-        return default;
+        var texts = word == ViewQuestion.Word
+            ? [await ViewAsync(rest, connection, memory)]
+            : await TextAsync(word, rest, loop, connection.RemoteEndPoint, memory);
+        return await SendAsync(texts, connection);
     }
 
     // A large answer keeps its reservation until the caller has taken it, or has lost the connection for not reading.
-    private async Task SendAsync(ReadOnlyMemory<byte> answer, ConnectionContext connection)
+    private async Task<ReadOnlyMemory<byte>> SendAsync(IEnumerable<string> texts, ConnectionContext connection)
     {
-        using var late = new CancellationTokenSource(Config.Listen.SessionlessTimeout);
+        using var late = new CancellationTokenSource();
+        var unsent = new ArrayBufferWriter<byte>();
         try
         {
-            for (var sent = 0; sent < answer.Length; sent += SentAtOnce)
+            foreach (var text in texts)
             {
-                var part = answer.Slice(sent, Math.Min(SentAtOnce, answer.Length - sent));
-                if ((await connection.Transport.Output.WriteAsync(part, late.Token)).IsCompleted)
-                    return;
+                Encoding.UTF8.GetBytes(text, unsent);
+                if (unsent.WrittenCount <= SentAtOnce)
+                    continue;
+                for (var sent = 0; sent < unsent.WrittenCount; sent += SentAtOnce)
+                {
+                    late.CancelAfter(Config.Listen.SessionlessTimeout);
+                    var part = unsent.WrittenMemory.Slice(sent, Math.Min(SentAtOnce, unsent.WrittenCount - sent));
+                    if ((await connection.Transport.Output.WriteAsync(part, late.Token)).IsCompleted)
+                        return default;
+                }
+
+                unsent.ResetWrittenCount();
             }
+
+            return unsent.WrittenMemory;
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
             connection.Abort();
+            return default;
         }
     }
 
-    private async Task<string> TextAsync(
+    private async Task<IEnumerable<string>> TextAsync(
         string word, ReadOnlySequence<byte> rest, PeerLoop loop, EndPoint? from, MemoryReservation memory)
     {
         if (!Config.Commands.Contains(word) && !(word is "mntr" or "hist" or "cnsl" && await _members.HasAsync(from)))
-            return $"{word} is not executed because it is not in the whitelist.\n";
+            return [$"{word} is not executed because it is not in the whitelist.\n"];
         var asked = All[word];
         var paths = asked.Scans is { } table ? await new PathScan(table) { Memory = memory }.RunAsync(loop) : null;
         if (paths is { LacksMemory: true } || !await AnswerMemory.TryReserveAsync(asked.Needs, loop, memory))
-            return $"{word} is not executed because {AnswerMemory.Refusal}\n";
-        var answer = await loop.AskAsync(peer => (peer.Serves && paths?.IsComplete != false) || !asked.NeedsService
+            return [$"{word} is not executed because {AnswerMemory.Refusal}\n"];
+        return await loop.AskAsync(peer => (peer.Serves && paths?.IsComplete != false) || !asked.NeedsService
             ? asked.Ask(this, new Question(peer.Introspection, rest, from, paths))
-            : WithoutService(asked, ConflictText.Of(peer.Introspection, Config)));
-        return answer();
+            : [WithoutService(asked, ConflictText.Of(peer.Introspection, Config))]);
     }
 
     private async Task<string> ViewAsync(
@@ -158,8 +167,8 @@ internal sealed class FourLetterWords(
         return memory.TryAdd(AnswerMemory.OfText(text)) ? text : $"{AnswerMemory.Refusal}\n";
     }
 
-    private static Func<string> WithoutService(Word word, string? conflict) =>
-        () => conflict is null || word.WithoutService != NotServing
+    private static string WithoutService(Word word, string? conflict) =>
+        conflict is null || word.WithoutService != NotServing
             ? word.WithoutService
             : $"{NotServing}{ConflictText.Field}: {conflict}\n";
 
@@ -224,11 +233,21 @@ internal sealed class FourLetterWords(
         return TraceMask;
     }
 
+    private static IEnumerable<string> Later(Func<string> render)
+    {
+        yield return render();
+    }
+
     private readonly record struct Question(
         Introspection About, ReadOnlySequence<byte> Rest, EndPoint? From, PathScan? Paths);
 
-    private sealed record Word(Func<FourLetterWords, Question, Func<string>> Ask)
+    private sealed record Word(Func<FourLetterWords, Question, IEnumerable<string>> Ask)
     {
+        public Word(Func<FourLetterWords, Question, Func<string>> ask)
+            : this((words, asked) => Later(ask(words, asked)))
+        {
+        }
+
         /// <summary>False if the command is also answered while the server serves no clients.</summary>
         public bool NeedsService { get; init; } = true;
 

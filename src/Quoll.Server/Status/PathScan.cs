@@ -19,8 +19,9 @@ internal sealed class PathScan(Func<Introspection, ISessionPaths?> tableOf, Prov
     private readonly Dictionary<long, List<byte[]>> _paths = [];
     private ISessionPaths? _table;
     private int _row;
+    private int _longest;
 
-    /// <summary>Counts the paths and the answer that they will become; null for no limit.</summary>
+    /// <summary>Counts the copies of the paths; null for no limit.</summary>
     public MemoryReservation? Memory { get; init; }
 
     /// <summary>True if the scan has ended because the answer would not fit.</summary>
@@ -36,6 +37,8 @@ internal sealed class PathScan(Func<Introspection, ISessionPaths?> tableOf, Prov
     public IEnumerable<(long Session, List<byte[]> Paths)> BySession => _paths
         .OrderBy(session => session.Key)
         .Select(session => (session.Key, session.Value.Distinct(new BytesComparer((ulong)session.Key)).ToList()));
+
+    public int Count => _paths.Values.Sum(paths => paths.Count);
 
     public static ISessionPaths? Watches(Introspection about) => about.WatchedPaths;
 
@@ -58,13 +61,14 @@ internal sealed class PathScan(Func<Introspection, ISessionPaths?> tableOf, Prov
         if (_table != table)
             return false;
         var guard = identities is null ? null : new NameGuard(about, identities);
-        var (end, bytes, count) = (Math.Max(_row - RowsInSlice, 0), 0, 0);
+        var (end, bytes, count, longest) = (Math.Max(_row - RowsInSlice, 0), 0, 0, 0);
         for (; _row > end && bytes < BytesInSlice; _row--)
         {
             if (table.At(_row) is not var (session, path))
                 continue;
             bytes += path.Length;
             count++;
+            longest = Math.Max(longest, path.Length);
             if (guard?.Shows(path) == false)
                 Withheld++;
             else if (_paths.TryGetValue(session, out var paths))
@@ -73,7 +77,9 @@ internal sealed class PathScan(Func<Introspection, ISessionPaths?> tableOf, Prov
                 _paths[session] = [path];
         }
 
-        LacksMemory = Memory?.TryAdd(((long)bytes * AnswerMemory.Copies) + (count * AnswerMemory.OfPath)) == false;
+        var forSending = (long)Math.Max(longest - _longest, 0) * AnswerMemory.Copies;
+        _longest = Math.Max(longest, _longest);
+        LacksMemory = Memory?.TryAdd(bytes + (count * AnswerMemory.OfPath) + forSending) == false;
         if (LacksMemory)
             return false;
         IsComplete = _row <= 0;

@@ -16,7 +16,7 @@ internal sealed class SessionDump(Introspection about, bool hasLocal, PathScan e
     private readonly List<KeyValuePair<long, int>> _known = [.. about.Sessions];
     private readonly List<Core.Requests.Client> _clients = [.. about.Clients];
 
-    public override string ToString()
+    public IEnumerable<string> Text()
     {
         var text = new StringBuilder("SessionTracker dump:\n");
         if (hasLocal)
@@ -29,20 +29,23 @@ internal sealed class SessionDump(Introspection about, bool hasLocal, PathScan e
         var owners = ephemerals.BySession.ToList();
         text.Append("ephemeral nodes dump:\n");
         text.Append(CultureInfo.InvariantCulture, $"Sessions with Ephemerals ({owners.Count}):\n");
+        yield return text.ToString();
         foreach (var (session, paths) in owners)
         {
-            text.Append(CultureInfo.InvariantCulture, $"0x{session:x}:\n");
+            yield return $"0x{session:x}:\n";
             foreach (var path in paths)
-                text.Append('\t').Append(Encoding.UTF8.GetString(path)).Append('\n');
+                yield return WatchReport.LineOf(path);
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"Connections dump:\nConnections Sets (1)/({_clients.Count}):\n");
+        yield return $"Connections dump:\nConnections Sets (1)/({_clients.Count}):\n";
         foreach (var client in _clients)
-            text.Append(CultureInfo.InvariantCulture, $"\tip: {ClientReport.RemoteOf(client)} sessionId: 0x{client.SessionId:x}\n");
-        return text.ToString();
+            yield return $"\tip: {ClientReport.RemoteOf(client)} sessionId: 0x{client.SessionId:x}\n";
     }
 
-    public void Write(Utf8JsonWriter json)
+    public IEnumerable<Action<Utf8JsonWriter>> Write() =>
+        WatchReport.Write("session_id_to_ephemeral_paths", ephemerals).Prepend(WriteSessions);
+
+    private void WriteSessions(Utf8JsonWriter json)
     {
         json.WriteStartObject("expiry_time_to_session_ids");
         foreach (var (expiry, sessions) in _isTracker ? _local.Concat(_global) : _local)
@@ -54,7 +57,6 @@ internal sealed class SessionDump(Introspection about, bool hasLocal, PathScan e
         }
 
         json.WriteEndObject();
-        WatchReport.Write(json, "session_id_to_ephemeral_paths", ephemerals.BySession);
     }
 
     private static Func<(long Expiry, IReadOnlyList<long> Sessions), (long, IReadOnlyList<long>)> Dated(Introspection about) =>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Quoll.Core;
@@ -7,6 +6,7 @@ namespace Quoll.Server.Status;
 
 /// <summary>
 /// The answers to <c>wchs</c>, <c>wchc</c> and <c>wchp</c>. As in Apache's server, they cover data watches only.
+/// The long ones are produced while they are sent.
 /// </summary>
 internal sealed class WatchReport(PathScan watches)
 {
@@ -16,65 +16,53 @@ internal sealed class WatchReport(PathScan watches)
         return () => $"{connections} connections watching {paths} paths\nTotal watches:{watches}\n";
     }
 
-    /// <summary>Writes the paths of each session.</summary>
-    public static void Write(Utf8JsonWriter json, string name, IEnumerable<(long Session, List<byte[]> Paths)> paths)
+    /// <summary>Returns the steps that write the paths of each session.</summary>
+    public static IEnumerable<Action<Utf8JsonWriter>> Write(string name, PathScan paths) => Lists(
+        name, paths.BySession.Select(own => ($"{own.Session}", own.Paths)), (json, path) => json.WriteStringValue(path));
+
+    public IEnumerable<Action<Utf8JsonWriter>> WriteByConnection() => Write("session_id_to_watched_paths", watches);
+
+    public IEnumerable<Action<Utf8JsonWriter>> WriteByPath() =>
+        Lists("path_to_session_ids", Paths(), (json, session) => json.WriteNumberValue(session));
+
+    public IEnumerable<string> ByConnection() => watches.BySession
+        .SelectMany(own => own.Paths.Select(LineOf).Prepend($"0x{own.Session:x}\n"))
+        .Append("\n");
+
+    public IEnumerable<string> ByPath() => Paths()
+        .SelectMany(each => each.Sessions.Select(session => $"\t0x{session:x}\n").Prepend($"{each.Path}\n"))
+        .Append("\n");
+
+    public static string LineOf(byte[] path) => $"\t{Encoding.UTF8.GetString(path)}\n";
+
+    private static IEnumerable<Action<Utf8JsonWriter>> Lists<T>(
+        string name, IEnumerable<(string Key, List<T> Items)> lists, Action<Utf8JsonWriter, T> write)
     {
-        json.WriteStartObject(name);
-        foreach (var (session, own) in paths)
+        yield return json => json.WriteStartObject(name);
+        foreach (var (key, items) in lists)
         {
-            json.WriteStartArray($"{session}");
-            foreach (var path in own)
-                json.WriteStringValue(path);
-            json.WriteEndArray();
+            yield return json => json.WriteStartArray(key);
+            foreach (var item in items)
+                yield return json => write(json, item);
+            yield return json => json.WriteEndArray();
         }
 
-        json.WriteEndObject();
+        yield return json => json.WriteEndObject();
     }
 
-    public void WriteByConnection(Utf8JsonWriter json) => Write(json, "session_id_to_watched_paths", watches.BySession);
-
-    public void WriteByPath(Utf8JsonWriter json)
+    // Sorting in place takes a fraction of the memory that groups would.
+    private IEnumerable<(string Path, List<long> Sessions)> Paths()
     {
-        json.WriteStartObject("path_to_session_ids");
-        foreach (var path in Paths())
+        var all = new List<(byte[] Path, long Session)>(watches.Count);
+        all.AddRange(from own in watches.BySession from path in own.Paths select (path, own.Session));
+        all.Sort((one, other) => one.Path.AsSpan().SequenceCompareTo(other.Path));
+        for (var next = 0; next < all.Count;)
         {
-            json.WriteStartArray(path.Key);
-            foreach (var session in path)
-                json.WriteNumberValue(session);
-            json.WriteEndArray();
+            var (path, sessions) = (all[next].Path, new List<long>());
+            while (next < all.Count && all[next].Path.AsSpan().SequenceEqual(path))
+                sessions.Add(all[next++].Session);
+            sessions.Sort();
+            yield return (Encoding.UTF8.GetString(path), sessions);
         }
-
-        json.WriteEndObject();
     }
-
-    public string ByConnection()
-    {
-        var text = new StringBuilder();
-        foreach (var (session, paths) in watches.BySession)
-        {
-            text.Append(CultureInfo.InvariantCulture, $"0x{session:x}\n");
-            foreach (var path in paths)
-                text.Append('\t').Append(Encoding.UTF8.GetString(path)).Append('\n');
-        }
-
-        return text.Append('\n').ToString();
-    }
-
-    public string ByPath()
-    {
-        var text = new StringBuilder();
-        foreach (var path in Paths())
-        {
-            text.Append(path.Key).Append('\n');
-            foreach (var session in path)
-                text.Append(CultureInfo.InvariantCulture, $"\t0x{session:x}\n");
-        }
-
-        return text.Append('\n').ToString();
-    }
-
-    private IEnumerable<IGrouping<string, long>> Paths() =>
-        (from watching in watches.BySession
-         from path in watching.Paths
-         group watching.Session by Encoding.UTF8.GetString(path)).OrderBy(path => path.Key, StringComparer.Ordinal);
 }
