@@ -17,6 +17,9 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
 
     public static ProcessMemory Own { get; } = Read();
 
+    /// <summary>A sandbox may deny access to the cgroup's files, and the server must start there, too.</summary>
+    public string? WhyHighIsUnknown { get; init; }
+
     /// <summary>The heap from which the shares derive.</summary>
     public long Heap => High is { } high ? Math.Min(MaxHeap, Math.Max(high / 4 * 3, MinHeap)) : MaxHeap;
 
@@ -41,8 +44,14 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
         string[] settings = ["DOTNET_GCHeapHardLimit", "DOTNET_GCHeapHardLimitPercent"];
         var isExplicit = settings.Any(name => !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name)));
         var info = GC.GetGCMemoryInfo();
-        return new ProcessMemory(
-            info.TotalAvailableMemoryBytes, info.HighMemoryLoadThresholdBytes,
-            isExplicit ? null : ControlGroup.MemoryHigh());
+        var memory = new ProcessMemory(info.TotalAvailableMemoryBytes, info.HighMemoryLoadThresholdBytes, High: null);
+        try
+        {
+            return isExplicit ? memory : memory with { High = ControlGroup.MemoryHigh() };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return memory with { WhyHighIsUnknown = e.Message };
+        }
     }
 }

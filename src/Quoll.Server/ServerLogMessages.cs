@@ -171,6 +171,9 @@ internal static partial class ServerLogMessages
         "could not set the limit of the heap to {Megabytes} MB, as memory.high or the TLS connections require")]
     public static partial void HeapLimitNotSet(this ILogger logger, long megabytes);
 
+    [LoggerMessage(683, LogLevel.Warning, "cannot read the cgroup's memory.high, so the server may exceed it: {Why}")]
+    public static partial void MemoryHighUnknown(this ILogger logger, string why);
+
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
     public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);
 }

@@ -34,15 +34,5 @@ internal static class ControlGroup
     private static long? BytesOf(string text) =>
         long.TryParse(text, CultureInfo.InvariantCulture, out var bytes) && bytes > 0 ? bytes : null;
 
-    private static string[] LinesOf(string file)
-    {
-        try
-        {
-            return File.Exists(file) ? File.ReadAllLines(file) : [];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return [];   // a sandbox may hide these files, and the server must start there, too
-        }
-    }
+    private static string[] LinesOf(string file) => File.Exists(file) ? File.ReadAllLines(file) : [];
 }

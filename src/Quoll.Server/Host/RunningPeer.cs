@@ -149,6 +149,8 @@ internal sealed class RunningPeer
             OnUnfinished = slow => logger.RequestUnfinished(slow.Client!.SessionId, slow.Client.Address),
             OnTooLong = (sender, length) => refusals.OnTooLong(sender.Client!.Address, length, config.Limits.MaxFrame),
         };
+        if (ProcessMemory.Own.WhyHighIsUnknown is { } why)
+            logger.MemoryHighUnknown(why);
         var heapLimit = new SoftHeapLimit(ProcessMemory.Own, logger, SoftHeapLimit.TrySet);
         return new PeerLoop(_peer, options, _log, _snapshots, _context.OnNotice, Fail)
         {
