@@ -76,6 +76,9 @@ internal sealed class MemoryAccount
         // Replies come and go in large arrays, for which the garbage collector needs free space.
         MemoryPart.Replies => Math.Min(RoomFor(part, spare: Limits.Usable / 8), ReplyBudget.PeakOf(Limits.Replies)),
         MemoryPart.Learners => Math.Min(RoomFor(part), Limits.Learners),
+
+        // Watches and the tree may grow before the admitted requests are done.
+        MemoryPart.Requests => RoomFor(part, spare: Limits.Usable / 8),
         _ => RoomFor(part),
     };
 

@@ -96,7 +96,9 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     public long TouchedIn { get; set; }
 
     /// <summary>The client reads replies more slowly than the server produces them.</summary>
-    public bool IsFull => Replies.Waiting > (scheduler.Memory.IsTight ? 0 : scheduler.Options.MaxWaitingWhenRead);
+    public bool IsFull => scheduler.Memory.IsTight
+        ? Replies.Waiting > 0 || Replies.IsBlocked
+        : Replies.Waiting > scheduler.Options.MaxWaitingWhenRead;
 
     public bool IsClosing => State is ChannelState.Closing or ChannelState.Lingering;
 

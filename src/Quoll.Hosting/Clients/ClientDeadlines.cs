@@ -8,6 +8,9 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
     /// <summary>While others wait for the memory that a client holds, it must make progress in this time (ms).</summary>
     private const int Patience = 2_000;
 
+    /// <summary>It must also finish its request in this time. Clients with usual timeouts give up sooner.</summary>
+    private const int MaxUpload = 120_000;
+
     /// <summary>A client whose replies have waited so long (ms) is a slow reader, and stays one for a time.</summary>
     private const int SlowAfter = 500;
 
@@ -52,7 +55,8 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
             {
                 holder.AbortAsTooSlow();
             }
-            else if (holder is { Awaits: Awaiting.Bytes, IsClosed: false } && now - holder.ReceivedAt > Patience)
+            else if (holder is { Awaits: Awaiting.Bytes, IsClosed: false }
+                && (now - holder.ReceivedAt > Patience || now - holder.FrameBeganAt > MaxUpload))
             {
                 options.OnUnfinished(holder);
                 holder.Abort();

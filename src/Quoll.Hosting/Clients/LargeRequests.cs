@@ -95,7 +95,7 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
     private void Reserve(ClientChannel channel, bool isSlow, Instant now)
     {
         channel.Requests.Reserve(channel.Requests.Needed);
-        channel.ReceivedAt = now;
+        channel.FrameBeganAt = channel.ReceivedAt = now;
         _heldBySlow += _holders[channel] = isSlow ? channel.Requests.Needed : 0;
     }
 }

@@ -40,6 +40,17 @@ internal sealed class ReplyQueue(ReplyMemory memory)
         return _joined.AsSpan(0, count);
     }
 
+    /// <summary>Returns some first parts that are too long to copy them; none if <see cref="Peek"/> is faster.</summary>
+    public ReadOnlySpan<ReplyPart> PeekParts(int max, out int length)
+    {
+        const int MaxParts = 32, MinAverage = 1024;
+        var count = length = 0;
+        while (count < Math.Min(Parts.Length, MaxParts) && Parts[count] is { Selection: null } next
+            && next.Length <= max - length)
+            length += Parts[count++].Length;
+        return count > 1 && length > count * MinAverage ? Parts[..count] : [];
+    }
+
     public void Add(in ReplyPart part)
     {
         if (_end == _parts.Length)

@@ -59,6 +59,9 @@ internal static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "send", SetLastError = true)]
     public static partial nint Send(SafeHandle socket, ReadOnlySpan<byte> bytes, nint count, int flags);
 
+    [LibraryImport(Library, EntryPoint = "sendmsg", SetLastError = true)]
+    public static partial nint SendMessage(SafeHandle socket, in Message message, int flags);
+
     [LibraryImport(Library, EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Open(string path, int flags);
 
@@ -119,4 +122,18 @@ internal static unsafe partial class Libc
 
     /// <summary>A <c>pollfd</c>.</summary>
     public readonly record struct PollEntry(int Descriptor, short Wanted, short Happened);
+
+    /// <summary>An <c>iovec</c>.</summary>
+    public readonly record struct Vector(nint Start, nint Length);
+
+    /// <summary>A <c>msghdr</c> without address and control data.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 56)]
+    public struct Message
+    {
+        [FieldOffset(16)]
+        public Vector* Vectors;
+
+        [FieldOffset(24)]
+        public nint Count;
+    }
 }

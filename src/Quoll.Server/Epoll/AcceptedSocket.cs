@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
+using Quoll.Hosting.Clients;
 using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Epoll;
@@ -93,6 +94,13 @@ internal sealed class AcceptedSocket : ConnectionContext, IConnectionSocketFeatu
     public int Send(ReadOnlySpan<byte> bytes) =>
         ResultOf(Libc.Send(Socket.SafeHandle, bytes, bytes.Length, Libc.DontWait | Libc.NoSignal));
 
+    /// <summary>Sends the header, names and stat of a list in one call, without copying them.</summary>
+    public unsafe int SendTogether(ReadOnlySpan<ReplyPart> parts)
+    {
+        var vectors = stackalloc Libc.Vector[parts.Length];
+        return ResultOf(PinAndSend(parts, new Libc.Message { Vectors = vectors }));
+    }
+
     /// <summary>Repeats a call after each event of the socket, until it no longer has to wait.</summary>
     /// <exception cref="IOException">The call has failed.</exception>
     public async ValueTask<int> RetryAsync(Func<int> call, CancellationToken stop)
@@ -156,6 +164,18 @@ internal sealed class AcceptedSocket : ConnectionContext, IConnectionSocketFeatu
         if ((readiness & (Readiness.Ended | Readiness.Broken)) != 0)
             _ = _ended?.CancelAsync();
         Interlocked.Exchange(ref _nextEvent, null)?.SetResult();
+    }
+
+    // Each level keeps one part in its place until the call returns.
+    private unsafe nint PinAndSend(ReadOnlySpan<ReplyPart> parts, Libc.Message message)
+    {
+        if (parts.IsEmpty)
+            return Libc.SendMessage(Socket.SafeHandle, message, Libc.DontWait | Libc.NoSignal);
+        fixed (byte* start = parts[0].Bytes.Span)
+        {
+            message.Vectors[message.Count++] = new Libc.Vector((nint)start, parts[0].Length);
+            return PinAndSend(parts[1..], message);
+        }
     }
 
     private static int ResultOf(nint result) => result switch

@@ -80,19 +80,12 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
 
     public override WriteResult Write(ReplyQueue replies, int share)
     {
-        if (_records is not null)
-            return _records.Write(replies, share);
-        while (share > 0 && replies.Length > 0)
-        {
-            var bytes = replies.Peek(share);
-            var sent = socket.Send(bytes);
-            if (sent < 0)
-                return sent == AcceptedSocket.WouldBlock ? WriteResult.Blocked : WriteResult.Failed;
-            replies.Remove(sent);
-            share = sent < bytes.Length ? 0 : share - sent;
-        }
+        var result = _records?.Write(replies, share) ?? WritePlain(replies, share);
 
-        return replies.Length == 0 ? WriteResult.All : WriteResult.Blocked;
+        // Otherwise each slow reader would get one more reply than its socket takes, and keep it in the server's memory.
+        var isFull = result == WriteResult.All && Loop.Clients.Memory.IsTight
+            && !socket.Socket.Poll(0, SelectMode.SelectWrite);
+        return isFull ? WriteResult.Blocked : result;
     }
 
     // The room may have come before the flag was set.
@@ -127,6 +120,24 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
     {
         Context.Abort();
         socket.Poller.Rearm(socket);
+    }
+
+    private WriteResult WritePlain(ReplyQueue replies, int share)
+    {
+        while (share > 0 && replies.Length > 0)
+        {
+            var parts = replies.PeekParts(share, out var length);
+            var joined = parts.IsEmpty ? replies.Peek(share) : [];
+            (var sent, length) = parts.IsEmpty
+                ? (socket.Send(joined), joined.Length)
+                : (socket.SendTogether(parts), length);
+            if (sent < 0)
+                return sent == AcceptedSocket.WouldBlock ? WriteResult.Blocked : WriteResult.Failed;
+            replies.Remove(sent);
+            share = sent < length ? 0 : share - sent;
+        }
+
+        return replies.Length == 0 ? WriteResult.All : WriteResult.Blocked;
     }
 
     private void Read(bool endFollows)

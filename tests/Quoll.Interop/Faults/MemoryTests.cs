@@ -118,8 +118,38 @@ public sealed class MemoryTests
         for (var watch = 0; watch < 100; watch++)
             await client.CallAsync(Ask.Exists($"{path}{watch}", watch: true));
 
+        Assert.Equal(101, (await server.AskAsync("wchp")).Count(letter => letter == '/'));
+
+        for (var watch = 100; watch < 160; watch++)
+            await client.CallAsync(Ask.Exists($"{path}{watch}", watch: true));
+
         Assert.Contains("too little free memory", await server.AskAsync("wchc"), StringComparison.Ordinal);
         Assert.Contains($"{client.SessionId:x}", await server.AskAsync("cons"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Hundreds_of_slow_readers_keep_their_connections_beside_a_full_tree()
+    {
+        const int Reads = 30;
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, SmallHeap, "maxClientCnxns=0", "maxSessionTimeout=600000");
+        using var healthy = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+        await healthy.CreateAsync("/value", new byte[15_000]);
+        await FillAsync(healthy, "/" + new string('n', 2_000));
+        var readers = new List<RawClient>();
+        while (readers.Count < 900)
+        {
+            readers.Add(await RawClient.OpenAsync(server.Port, timeout: 600_000, receiveBuffer: 8192));
+            await readers[^1].SendAsync([.. Enumerable.Repeat(Ask.GetData("/value"), Reads)]);
+        }
+
+        await healthy.DoAsync(Ask.GetData("/value"));
+        await Task.WhenAll(readers.Select(async reader =>
+        {
+            using var closing = reader;
+            for (var i = 0; i < Reads; i++)
+                Assert.Equal(ErrorCode.Ok, (await reader.ReadReplyAsync()).Error);
+        }));
     }
 
     private static Task<ServerProcess> StartAsync(Transport transport) => ServerProcess.StartAsync(

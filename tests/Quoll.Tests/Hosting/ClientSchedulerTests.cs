@@ -96,6 +96,25 @@ public sealed class ClientSchedulerTests
         Assert.Equal([stopped[0]], stopped.Where(writer => !writer.IsClosed));
     }
 
+    [Fact]
+    public void Clients_that_send_byte_by_byte_keep_another_waiting_for_at_most_two_minutes()
+    {
+        var (trickling, next) = (_server.Connect((int)(Limits.Received >> 20) - 1), _server.Connect());
+        var request = Socket.Frames(Ask.SetData("/", new byte[900_000]));
+        trickling.ForEach(writer => writer.Send(request.AsSpan(0, 40_000)));
+        next.Send(request);
+
+        for (var second = 0; second < 120; second++)
+        {
+            trickling.ForEach(writer => writer.Send([(byte)0]));
+            _server.Pass(1_000);
+        }
+
+        Assert.Empty(next.Read());
+        _server.Pass(500);
+        Assert.Single(next.Read());
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
