@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.IO.Compression;
 using System.Net;
 using System.Net.Http.Headers;
@@ -13,8 +12,8 @@ internal static class OtlpCall
 {
     private const int MaxAnswerBytes = 1024 * 1024;
 
-    /// <summary>Returns the reason for a failure, or null. It never quotes the answer, which may echo a key.</summary>
-    public static async Task<string?> SendAsync(OtlpSettings settings, byte[] report, CancellationToken stop)
+    /// <summary>Returns null for a success.</summary>
+    public static async Task<OtlpFailure?> SendAsync(OtlpSettings settings, byte[] report, CancellationToken stop)
     {
         X509Certificate2Collection certificates = [];
         try
@@ -28,25 +27,25 @@ internal static class OtlpCall
             using var request = RequestOf(settings, settings.Compresses ? Compress(report) : report);
             using var response = await http.SendAsync(request, stop);
             if (!response.IsSuccessStatusCode)
-                return $"it answered {(int)response.StatusCode}";
-            return settings.Protocol == OtlpSettings.Grpc ? GrpcFaultOf(response) : null;
+                return OtlpFailure.OfHttp(response);
+            return settings.Protocol == OtlpSettings.Grpc ? OtlpFailure.OfGrpc(response) : null;
         }
         catch (OtlpException e)
         {
-            return e.Message;
+            return new(e.Message);
         }
         catch (HttpRequestException e)
         {
             return e switch
             {
-                { InnerException: AuthenticationException cause } => cause.Message,
-                { HttpRequestError: HttpRequestError.InvalidResponse } => $"it does not speak {settings.Protocol}",
-                _ => e.Message,
+                { InnerException: AuthenticationException cause } => new(cause.Message),
+                { HttpRequestError: HttpRequestError.InvalidResponse } => new($"it does not speak {settings.Protocol}"),
+                _ => new(e.Message, IsTransient: e.HttpRequestError != HttpRequestError.ConfigurationLimitExceeded),
             };
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            return $"it did not answer within {settings.TimeLimit.TotalMilliseconds} ms";
+            return new($"it did not answer within {settings.TimeLimit.TotalMilliseconds} ms");
         }
         finally
         {
@@ -79,16 +78,6 @@ internal static class OtlpCall
 
     private static ByteArrayContent ContentOf(byte[] body, string type) =>
         new(body) { Headers = { ContentType = new MediaTypeHeaderValue($"application/{type}") } };
-
-    // An answer without a body has the status in its headers.
-    private static string? GrpcFaultOf(HttpResponseMessage response)
-    {
-        var headers = response.Headers.Contains("grpc-status") ? response.Headers : response.TrailingHeaders;
-        var text = headers.TryGetValues("grpc-status", out var values) ? values.First() : null;
-        if (!int.TryParse(text, CultureInfo.InvariantCulture, out var status))
-            return "it answered without a gRPC status";
-        return status == 0 ? null : $"it answered with the gRPC status {status}";
-    }
 
     private static byte[] Compress(byte[] report)
     {

@@ -11,7 +11,13 @@ internal sealed class OtlpReport(OtlpSettings settings, string instance, DateTim
 {
     private const int Delta = 1;
     private const int Cumulative = 2;
-    private readonly Dictionary<(string Name, string? Label), (DateTimeOffset At, decimal Number)> _reported = [];
+    private readonly Dictionary<(string Name, string? Label), (DateTimeOffset At, decimal Number)> _measured = [];
+
+    /// <summary>The growth of each counter that no collector has accepted yet.</summary>
+    private readonly Dictionary<(string Name, string? Label), (DateTimeOffset Since, decimal Growth)> _unsent = [];
+
+    /// <summary>The collector has the last report, so the next deltas begin where that one ends.</summary>
+    public void OnAccepted() => _unsent.Clear();
 
     public byte[] Write(DateTimeOffset now, IEnumerable<Reading> readings)
     {
@@ -52,9 +58,11 @@ internal sealed class OtlpReport(OtlpSettings settings, string instance, DateTim
         {
             // A counter that has fallen was reset.
             var key = (reading.Metric.Name, reading.Label);
-            if (_reported.TryGetValue(key, out var last))
+            if (_measured.TryGetValue(key, out var last))
                 (since, number) = (last.At, number < last.Number ? number : number - last.Number);
-            _reported[key] = (now, reading.Number);
+            if (_unsent.TryGetValue(key, out var unsent))
+                (since, number) = (unsent.Since, unsent.Growth + number);
+            (_measured[key], _unsent[key]) = ((now, reading.Number), (since, number));
         }
 
         OtlpField value = reading.Metric.Format == Metric.Whole

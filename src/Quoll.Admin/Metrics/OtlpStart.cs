@@ -15,7 +15,7 @@ internal static class OtlpStart
         if (ReadSettings(environment, logger) is not { } collector)
             return null;
         var report = new OtlpReport(collector, $"{Environment.MachineName}:{bound()[0].Port}", counters.Started);
-        return new OtlpSender(collector, MeasureAsync, logger);
+        return new OtlpSender(collector, MeasureAsync, report.OnAccepted, logger);
 
         async Task<byte[]> MeasureAsync()
         {

@@ -49,6 +49,50 @@ public sealed class OtlpCallTests : OtlpScratch
         Assert.Equal(("gzip", "report"), (headers["grpc-encoding"], Unzip(body[5..])));
     }
 
+    [Theory]
+    [InlineData(400, "", new int[0])]
+    [InlineData(500, "", new int[0])]
+    [InlineData(503, "", new[] { 1, 2, 4, 8 })]
+    [InlineData(429, "5", new[] { 5, 5, 5, 8 })]
+    [InlineData(429, "3600", new int[0])]
+    public async Task Only_transient_failures_are_retried_and_within_bounds(int status, string after, int[] seconds)
+    {
+        await using var collector = await StartAsync(
+            response => (response.StatusCode, response.Headers.RetryAfter) = (status, after));
+        var pauses = new List<double>();
+
+        await OtlpRetries.SendAsync(() => AttemptAsync(collector, ""), TimeSpan.FromMinutes(10), pause =>
+        {
+            pauses.Add(pause.TotalSeconds);
+            return Task.CompletedTask;
+        });
+
+        Assert.Equal(seconds.Length + 1, _received.Count);
+        Assert.All(seconds.Zip(pauses), each => Assert.InRange(each.Second / each.First, 0.8, 1.2));
+    }
+
+    [Theory]
+    [InlineData("14", "", true, 0)]
+    [InlineData("3", "", false, 0)]
+    [InlineData("8", "", false, 0)]
+    [InlineData("8", "Gv8", false, 0)]
+    [InlineData("8", "CAgaMAoodHlwZS5nb29nbGVhcGlzLmNvbS9nb29nbGUucnBjLlJldHJ5SW5mbxIECgIIHg", true, 30)]
+    public async Task With_grpc_the_status_and_its_details_decide_about_a_retry(
+        string status, string details, bool isTransient, int seconds)
+    {
+        await using var collector = await StartAsync(Answer, port => port.Protocols = HttpProtocols.Http2);
+
+        var failure = await AttemptAsync(collector, "~PROTOCOL=grpc");
+
+        Assert.Equal((isTransient, TimeSpan.FromSeconds(seconds)), (failure!.IsTransient, failure.RetryAfter));
+
+        void Answer(HttpResponse response)
+        {
+            response.AppendTrailer("grpc-status", status);
+            response.AppendTrailer("grpc-status-details-bin", details);
+        }
+    }
+
     [Fact]
     public async Task Headers_do_not_follow_a_redirect()
     {
@@ -98,7 +142,10 @@ public sealed class OtlpCallTests : OtlpScratch
         return text.ReadToEnd();
     }
 
-    private Task<string?> SendAsync(WebApplication collector, string variables) => OtlpCall.SendAsync(
+    private async Task<string?> SendAsync(WebApplication collector, string variables) =>
+        (await AttemptAsync(collector, variables))?.Reason;
+
+    private Task<OtlpFailure?> AttemptAsync(WebApplication collector, string variables) => OtlpCall.SendAsync(
         Read($"~ENDPOINT={collector.Urls.Single()};{variables}")!, [.. "report"u8],
         TestContext.Current.CancellationToken);
 

@@ -30,7 +30,10 @@ public sealed class OtlpReportTests : OtlpScratch
     [InlineData("", "2:0:5 2:0:8 2:0:2")]
     [InlineData("LowMemory", "2:0:5 2:0:8 2:0:2")]
     [InlineData("Delta", "1:0:5 1:1000000:3 1:2000000:2")]
-    public void Counters_have_the_preferred_temporality_also_after_a_reset(string preference, string expected)
+    [InlineData("delta", "1:0:5 1:0:8 1:2000000:2", 1)]
+    [InlineData("delta", "1:0:5 1:1000000:3 1:1000000:5", 2)]
+    public void Counters_have_the_preferred_temporality_also_after_a_reset_or_a_failure(
+        string preference, string expected, int failsAt = 0)
     {
         var report = ReportWith($"~METRICS_TEMPORALITY_PREFERENCE={preference}");
 
@@ -39,6 +42,8 @@ public sealed class OtlpReportTests : OtlpScratch
         string Send(int at, int number)
         {
             var json = JsonNode.Parse(report.Write(Begin.AddMilliseconds(at), [new(Counter) { Number = number }]))!;
+            if (at != failsAt)
+                report.OnAccepted();
             var sum = json["resourceMetrics"]![0]!["scopeMetrics"]![0]!["metrics"]![0]!["sum"]!;
             var point = sum["dataPoints"]![0]!;
             return $"{sum["aggregationTemporality"]}:{point["startTimeUnixNano"]}:{point["asInt"]}";
