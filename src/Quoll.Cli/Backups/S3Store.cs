@@ -1,10 +1,10 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Security.Cryptography;
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Amazon.S3.Transfer;
 using Amazon.SecurityToken;
 using Quoll.Protocol.Platform;
 using Quoll.Tools.Backups;
@@ -16,7 +16,8 @@ internal sealed class S3Store : IBackupStore
 {
     public const string Scheme = "s3://";
     private const int Attempts = 3;
-    private const int PartSize = 64 << 20;
+    private const int MaxSingleUpload = 64 << 20;
+    private const int PartSize = 16 << 20;
     private readonly string _target;
     private readonly string _bucket;
     private readonly string _prefix;
@@ -45,7 +46,7 @@ internal sealed class S3Store : IBackupStore
         for (var isPartial = true; isPartial;)
         {
             var page = await WithinAsync(limit => client.ListObjectsV2Async(request, limit), stop);
-            files.AddRange((page.S3Objects ?? []).Select(file => new StoredFile(file.Key[_prefix.Length..], $"{file.Size} {file.ETag}")));
+            files.AddRange((page.S3Objects ?? []).Select(FileOf));
             isPartial = page.IsTruncated ?? throw new IOException($"{_target}: the answer is not a list of S3. Check the endpoint.");
             request.ContinuationToken = page.NextContinuationToken;
             if (isPartial && request.ContinuationToken is null)
@@ -86,7 +87,8 @@ internal sealed class S3Store : IBackupStore
         file.Position = 0;
         await AskAsync($"write {name}", async client =>
         {
-            await (file.Length > PartSize ? UploadPartsAsync(client, name, file, stop) : UploadAsync(client, name, file, stop));
+            var isLarge = file.Length > MaxSingleUpload;
+            await (isLarge ? UploadPartsAsync(client, name, file, stop) : UploadAsync(client, name, file, stop));
             return true;
         });
     }
@@ -99,6 +101,11 @@ internal sealed class S3Store : IBackupStore
         if (_client.IsValueCreated)
             _client.Value.Dispose();
     }
+
+    private StoredFile FileOf(S3Object file) => new(file.Key[_prefix.Length..], $"{file.Size} {file.ETag}")
+    {
+        IsArchived = file.StorageClass?.Value is "GLACIER" or "DEEP_ARCHIVE",
+    };
 
     // The SDK takes an empty variable for a value.
     private static string? Variable(string name)
@@ -119,16 +126,20 @@ internal sealed class S3Store : IBackupStore
         if (region is not null)
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
         if (endpoint is not null)
-            (config.ServiceURL, config.AuthenticationRegion) = (endpoint, region ?? RegionEndpoint.USEast1.SystemName);
+            (config.ServiceURL, config.AuthenticationRegion) = (endpoint, region ?? RegionOfProfile());
         if (config.ServiceURL is null)
             config.RegionEndpoint ??= RegionEndpoint.USEast1;
         config.ForcePathStyle = config.ServiceURL is not null;
         return new AmazonS3Client(config);
     }
 
+    // The region of an EC2 instance says nothing about another store, and asking for it takes seconds elsewhere.
+    private static string RegionOfProfile() =>
+        (FallbackRegionFactory.GetRegionEndpoint(includeInstanceMetadata: false) ?? RegionEndpoint.USEast1).SystemName;
+
     private async Task UploadAsync(AmazonS3Client client, string name, Stream file, CancellationToken stop)
     {
-        var sum = Convert.ToBase64String(await System.Security.Cryptography.SHA256.HashDataAsync(file, stop));
+        var sum = Convert.ToBase64String(await SHA256.HashDataAsync(file, stop));
         file.Position = 0;
         using var limit = Limit(stop);
         var request = new PutObjectRequest
@@ -146,20 +157,59 @@ internal sealed class S3Store : IBackupStore
         await WatchAsync(client.PutObjectAsync(request, limit.Token), stop);
     }
 
+    // The SDK's TransferUtility sends signed chunks, which stores such as Cloudflare R2 refuse.
     private async Task UploadPartsAsync(AmazonS3Client client, string name, Stream file, CancellationToken stop)
     {
+        var key = _prefix + name;
+        var id = (await WithinAsync(limit => client.InitiateMultipartUploadAsync(_bucket, key, limit), stop)).UploadId;
+        var upload = new CompleteMultipartUploadRequest { BucketName = _bucket, Key = key, UploadId = id };
+        upload.PartETags ??= [];
+        try
+        {
+            var buffer = new byte[PartSize];
+            while (await file.ReadAtLeastAsync(buffer, PartSize, throwOnEndOfStream: false, stop) is > 0 and var count)
+            {
+                using var part = new MemoryStream(buffer, 0, count);
+                upload.PartETags.Add(await UploadPartAsync(client, upload, part, stop));
+            }
+
+            await WithinAsync(limit => client.CompleteMultipartUploadAsync(upload, limit), stop);
+        }
+        catch
+        {
+            // Stores charge for abandoned parts. If this fails as well, the first error is the one to report.
+            Task abort = WithinAsync(
+                limit => client.AbortMultipartUploadAsync(_bucket, key, id, limit), CancellationToken.None);
+            await abort.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private async Task<PartETag> UploadPartAsync(
+        AmazonS3Client client, CompleteMultipartUploadRequest upload, MemoryStream part, CancellationToken stop)
+    {
+#pragma warning disable CA5351 // Object Lock demands a checksum for each part, and some stores accept only this one.
+        var sum = Convert.ToBase64String(await MD5.HashDataAsync(part, stop));
+#pragma warning restore CA5351
+        part.Position = 0;
+        var number = upload.PartETags.Count + 1;
         using var limit = Limit(stop);
-        using var transfer = new TransferUtility(client);
-        var request = new TransferUtilityUploadRequest
+        var request = new UploadPartRequest
         {
             BucketName = _bucket,
-            Key = _prefix + name,
-            InputStream = file,
-            AutoCloseStream = false,
-            PartSize = PartSize,
+            Key = upload.Key,
+            UploadId = upload.UploadId,
+            PartNumber = number,
+            PartSize = part.Length,
+            InputStream = part,
+            MD5Digest = sum,
+            DisableDefaultChecksumValidation = true,
+            UseChunkEncoding = false,
         };
-        request.UploadProgressEvent += (_, _) => limit.CancelAfter(_timeout);
-        await WatchAsync(transfer.UploadAsync(request, limit.Token), stop);
+        request.StreamTransferProgress += (_, _) => limit.CancelAfter(_timeout);
+        var sent = client.UploadPartAsync(request, limit.Token);
+        await WatchAsync(sent, stop);
+        return new PartETag(number, (await sent).ETag);
     }
 
     // Null if the connection has broken or stalled.
@@ -211,6 +261,10 @@ internal sealed class S3Store : IBackupStore
         catch (AmazonS3Exception e) when (e is { StatusCode: HttpStatusCode.NotFound, ErrorCode: not "NoSuchBucket" })
         {
             throw new FileNotFoundException($"{_target}: can't {what}: {e.Message}");
+        }
+        catch (AmazonS3Exception e) when (e.ErrorCode == "InvalidObjectState")
+        {
+            throw new InvalidDataException($"{_target}: can't {what}: it is archived. Retrieve it first.", e);
         }
         catch (Exception e) when (e is AmazonClientException or AmazonServiceException or HttpRequestException or System.Xml.XmlException)
         {

@@ -19,7 +19,7 @@ internal static class BackupRetention
         IBackupStore store, BackupRun newest, DateTimeOffset oldest, Action<string> remark, CancellationToken stop)
     {
         var list = await BackupList.ReadAsync(store, remark, stop);
-        var kept = await FirstNeededAsync(list, newest, oldest);
+        var kept = IsArchivedAt(list, oldest, remark) ? "" : await FirstNeededAsync(list, newest, oldest);
         if (list.Descriptions.Exists(file => IsBefore(file, kept)) && !await IsWholeAsync(store, list, kept, remark, stop))
             kept = "";
         var interrupted = BackupRun.NameAt(newest.Time - MaxBackupTime);
@@ -33,6 +33,16 @@ internal static class BackupRetention
     }
 
     private static bool IsBefore(string file, string name) => string.CompareOrdinal(file, name) < 0;
+
+    // Only the description says which older files a backup needs.
+    private static bool IsArchivedAt(BackupList list, DateTimeOffset time, Action<string> remark)
+    {
+        var description = list.Descriptions.ElementAtOrDefault(list.CountUpTo(time) - 1);
+        var isArchived = list.Files.Exists(file => file.IsArchived && file.Name == description);
+        if (isArchived)
+            remark($"Older backups stay: {description} is archived. Let a lifecycle rule delete them.");
+        return isArchived;
+    }
 
     // Backups that ran at the same time may build on different snapshots. Empty if everything is needed.
     private static async Task<string> FirstNeededAsync(BackupList list, BackupRun newest, DateTimeOffset oldest)

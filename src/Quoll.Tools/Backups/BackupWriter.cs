@@ -15,6 +15,9 @@ namespace Quoll.Tools.Backups;
 /// <param name="remark">Is told why the backup can't build on the last one, and what it can't prove.</param>
 internal sealed class BackupWriter(IBackupStore store, BackupSource source, TimeProvider clock, Action<string> remark)
 {
+    /// <summary>Lifecycle rules archive or delete old files, so new backups must not depend on them.</summary>
+    private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromDays(7);
+
     private readonly LogProof _log = new(source, clock);
 
     /// <summary>A new snapshot is saved when the log since the last one has more bytes than this, and than that snapshot.</summary>
@@ -50,7 +53,8 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
     }
 
     private bool IsDue(Zxid snapshot, BackupRun previous) =>
-        snapshot > previous.SnapshotZxid && previous.LogBytes > Math.Max(MuchLog, previous.SnapshotBytes);
+        string.CompareOrdinal(previous.Basis!.First, BackupRun.NameAt(clock.GetUtcNow() - MaxSnapshotAge)) < 0
+        || (snapshot > previous.SnapshotZxid && previous.LogBytes > Math.Max(MuchLog, previous.SnapshotBytes));
 
     private async Task<BackupRun?> FindPreviousAsync(BackupList list, DateTimeOffset time)
     {
@@ -62,6 +66,12 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
 
     private bool HasBasis(BackupList list, BackupRun previous)
     {
+        if (previous.Basis is { } basis && list.BasisOf(previous, basis.First).Any(file => file.IsArchived))
+        {
+            remark("This backup saves a snapshot: files of earlier backups were archived.");
+            return false;
+        }
+
         var isWhole = list.HasBasisOf(previous);
         if (!isWhole && previous.Basis is not null)
             remark("This backup saves a snapshot: files of earlier backups were deleted or changed. quoll backup verify checks them.");

@@ -3,7 +3,11 @@ namespace Quoll.Tools.Backups;
 /// <summary>A file in a store.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Version">A text that changes whenever somebody writes the file.</param>
-internal sealed record StoredFile(string Name, string Version);
+internal sealed record StoredFile(string Name, string Version)
+{
+    /// <summary>The file is in cold storage, from which it must be retrieved before it can be read.</summary>
+    public bool IsArchived { get; init; }
+}
 
 /// <summary>A place for backups: files in one list, each written once.</summary>
 internal interface IBackupStore : IDisposable

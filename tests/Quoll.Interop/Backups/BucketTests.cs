@@ -28,7 +28,7 @@ public sealed class BucketTests
         await client.CreateAsync("/a", "one");
         (await RunAsync(Secret, backup)).Success();
 
-        // This log is uploaded in two parts.
+        // This log is uploaded in parts.
         var data = new byte[1_000_000];
         new Random(1).NextBytes(data);
         for (var count = 0; count < 70; count++)
@@ -48,6 +48,45 @@ public sealed class BucketTests
         var refused = await RunAsync("another-secret", backup);
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("signature", refused.Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_large_upload_has_the_region_of_the_profile_and_no_chunks_and_is_aborted_if_it_fails()
+    {
+        const string Answer = "<Result><IsTruncated>false</IsTruncated><UploadId>u</UploadId></Result>";
+        var stop = TestContext.Current.CancellationToken;
+        using var home = new TempDirectory();
+        await File.WriteAllLinesAsync(home.File("config"),
+            ["[profile role]", "aws_access_key_id=quoll", $"aws_secret_access_key={Secret}", "region=eu-north-1"],
+            stop);
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        var data = new byte[1_000_000];
+        new Random(1).NextBytes(data);
+        for (var count = 0; count < 70; count++)
+            await client.CreateAsync($"/{count}", data);
+        using var store = new HttpListener { Prefixes = { $"http://127.0.0.1:{_port}/" } };
+        store.Start();
+
+        var backup = RunAsync(secret: null, ["backup", Target, "--data", server.ConfigFile], home.File("config"));
+
+        // The store keeps the small snapshot, and refuses the first part of the log.
+        using var received = new MemoryStream();
+        foreach (var method in (string[])["GET", "PUT", "GET", "POST", "PUT", "DELETE"])
+        {
+            var call = await store.GetContextAsync().WaitAsync(TimeSpan.FromMinutes(1), stop);
+            var (request, response) = (call.Request, call.Response);
+            await request.InputStream.CopyToAsync(received, stop);
+            Assert.Equal(method, request.HttpMethod);
+            Assert.Matches("/eu-north-1/", request.Headers["Authorization"]);
+            Assert.Matches("^[0-9a-f]{64}$", request.Headers["x-amz-content-sha256"]);
+            var isPart = request.QueryString["partNumber"] is not null;
+            Assert.Equal(isPart, request.Headers["Content-MD5"] is not null);
+            response.StatusCode = isPart ? 403 : 200;
+            response.Close(request.Url!.Query is "" ? received.ToArray() : Encoding.ASCII.GetBytes(Answer), true);
+        }
+
+        Assert.Equal(1, (await backup).ExitCode);
     }
 
     // The SDK blocks while it waits for the rest. That must not be on the thread that receives the rest.

@@ -32,7 +32,7 @@ public sealed class BackupWriterTests : IDisposable
         Assert.Single(_remarks);
     }
 
-    // A quiet server has one snapshot, so all its backups stay.
+    // A quiet server has one snapshot, so all its backups of a week stay.
     [Fact]
     public async Task The_requests_of_a_backup_with_keep_do_not_grow_with_the_number_of_backups()
     {
@@ -46,6 +46,34 @@ public sealed class BackupWriterTests : IDisposable
         }
 
         Assert.Equal(requests[10], requests[^1]);
+    }
+
+    [Fact]
+    public async Task A_quiet_server_has_its_snapshot_saved_again_each_week()
+    {
+        var saved = new List<bool>();
+        for (var count = 0; count < 4; count++)
+        {
+            saved.Add((await BackUpAsync()).Snapshot is not null);
+            _clock.Advance(TimeSpan.FromDays(4));
+        }
+
+        Assert.Equal([true, false, true, false], saved);
+    }
+
+    [Fact]
+    public async Task No_backup_builds_on_an_archived_file_and_keep_leaves_such_backups_alone()
+    {
+        var first = await BackUpAsync();
+        await BackUpAsync();
+        _store.Archived = first.Name;
+
+        var next = await BackUpAsync();
+
+        Assert.Equal(next.Name, next.Basis!.First);
+        Assert.Null((await BackUpAsync()).Snapshot);
+        Assert.Equal(0, await BackupRetention.DeleteBeforeAsync(_store, next, first.Time, _remarks.Add, Stop));
+        Assert.Equal(2, _remarks.Count(remark => remark.Contains("archived", StringComparison.Ordinal)));
     }
 
     public void Dispose()
@@ -64,7 +92,14 @@ public sealed class BackupWriterTests : IDisposable
     {
         public int Requests { get; set; }
 
-        public Task<IReadOnlyList<StoredFile>> ListAsync(CancellationToken stop) => Counted().ListAsync(stop);
+        /// <summary>The name of the backup whose files are listed as archived.</summary>
+        public string? Archived { get; set; }
+
+        public async Task<IReadOnlyList<StoredFile>> ListAsync(CancellationToken stop)
+        {
+            var files = await Counted().ListAsync(stop);
+            return [.. files.Select(file => file with { IsArchived = BackupRun.NameOf(file.Name) == Archived })];
+        }
 
         public Task ReadAsync(string name, Stream to, CancellationToken stop) => Counted().ReadAsync(name, to, stop);
 

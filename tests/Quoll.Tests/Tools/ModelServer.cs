@@ -18,6 +18,8 @@ internal sealed class SteppedClock : TimeProvider
 
     public DateTimeOffset Step() => Now += TimeSpan.FromMilliseconds(2);
 
+    public void Advance(TimeSpan time) => Now += time;
+
     public override DateTimeOffset GetUtcNow() => Now;
 
     public override long GetTimestamp() => _stamp += 60 * TimestampFrequency;
