@@ -19,6 +19,12 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     /// <summary>A user reads the output and types the input: colours, questions and progress are useful.</summary>
     public bool IsTerminal => isTerminal;
 
+    /// <summary>Results go to a terminal, even if the input is a script.</summary>
+    public bool EscapesOutput { get; init; }
+
+    /// <summary>Errors go to a terminal, even if results go to a file.</summary>
+    public bool EscapesErrors { get; init; }
+
     public TextReader Input => input;
 
     /// <summary>The console of this process.</summary>
@@ -27,7 +33,11 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
         Console.Error,
         // Console.In blocks its caller even if it is awaited.
         Console.IsInputRedirected ? StrictText.Open(Console.OpenStandardInput()) : Console.In,
-        !Console.IsInputRedirected && !Console.IsOutputRedirected);
+        !Console.IsInputRedirected && !Console.IsOutputRedirected)
+    {
+        EscapesOutput = !Console.IsOutputRedirected,
+        EscapesErrors = !Console.IsErrorRedirected,
+    };
 
     /// <summary>Writes a line of a result. For a file or a pipe, lines are buffered until the command ends, at the latest.</summary>
     public void Line(string text) => Write(output, text, null, isTerminal);
@@ -79,7 +89,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
         lock (_gate)
         {
             if (text is not null || _hasProgress)
-                errors.Write($"\r\e[K{text}");
+                errors.Write($"\r\e[K{Escape(text ?? "")}");
             errors.Flush();
             _hasProgress = text is not null;
         }
@@ -99,13 +109,21 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
         Editor = new LineEditor(new LineHistory(null), _ => []);
         try
         {
-            return Editor.Read($"{question} [y/N] ")?.Trim().ToUpperInvariant() is "Y" or "YES";
+            return Editor.Read($"{Escape(question)} [y/N] ")?.Trim().ToUpperInvariant() is "Y" or "YES";
         }
         finally
         {
             Editor = null;
         }
     }
+
+    // Clients choose data and user names, and a terminal would obey control characters in them. JSON stays valid.
+    private static string Escape(string text) => text.Any(IsCommand)
+        ? string.Concat(text.Replace("\r\n", "\n", StringComparison.Ordinal)
+            .Select(letter => IsCommand(letter) ? $"\\u{(int)letter:x4}" : $"{letter}"))
+        : text;
+
+    private static bool IsCommand(char letter) => char.IsControl(letter) && letter is not ('\n' or '\t');
 
     private void WriteError(string text, string? colour)
     {
@@ -116,6 +134,8 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
 
     private void Write(TextWriter writer, string text, string? colour, bool flush)
     {
+        if (writer == errors ? EscapesErrors : EscapesOutput)
+            text = Escape(text);
         lock (_gate)
         {
             if (Editor is not null || _hasProgress)
