@@ -254,6 +254,9 @@ public readonly record struct Notice(NoticeKind Kind, long Id, long Value, strin
     /// <summary>The details of <see cref="NoticeKind.QuotaExceeded"/>.</summary>
     internal QuotaExcess? Quota { get; init; }
 
+    /// <summary>For <see cref="NoticeKind.QuotaExceeded"/>: the value is the size of a reply above this one.</summary>
+    internal long? LargestReply { get; init; }
+
     /// <summary>For <see cref="NoticeKind.SessionRefused"/>: too many sessions begin at once.</summary>
     internal bool IsThrottled { get; init; }
 

@@ -66,7 +66,12 @@ internal sealed class ExtensionPrep(
         var start = reader;
         parts.Begin(OpCode.Create);
         var error = parts.End(create.Prepare(OpCode.CreateIfNotExists, ref reader, _context, parts.Txn));
-        return error == ErrorCode.NodeExists ? AddCheck(start.ReadBytes().Span) : error;
+        var path = start.ReadBytes().Span;
+
+        // ClickHouse sends this for all ancestors of a table, including those above the subtree that it owns.
+        if (error == ErrorCode.NoAuth && ZnodePath.IsValid(path) && pending.TryGet(path, out _))
+            return Allows(path, Permissions.Read) ? AddCheck(path) : error;
+        return error == ErrorCode.NodeExists ? AddCheck(path) : error;
     }
 
     private ErrorCode RemoveRecursive(ref JuteReader reader)

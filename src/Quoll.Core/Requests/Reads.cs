@@ -23,10 +23,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
 
     private const int BodyOffset = ErrorOffset + sizeof(int);
 
-    /// <summary>The error for an answer that can never fit the server's memory.</summary>
-    private const ErrorCode TooLarge = ErrorCode.MarshallingError;
-
-    /// <summary>The error for one that may fit later. Clients know that they may repeat such a read.</summary>
+    /// <summary>The error for an answer that may fit later. Clients know that they may repeat such a read.</summary>
     public const ErrorCode NoRoom = ErrorCode.OperationTimeout;
 
     /// <summary>Apache's metrics add a stat to each read, also if the answer has none.</summary>
@@ -37,6 +34,9 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     private readonly FilteredLists _filtered = new(database.Tree, access, lane.Work);
 
     public WatchSetter Watch { get; init; } = static (table, path, client) => table.Add(path, client, WatchModes.Standard);
+
+    /// <summary>Is told the client and the size of each answer that is refused as too large.</summary>
+    public Action<Client, long>? OnTooLarge { get; init; }
 
     /// <summary>Counts the reads by namespace.</summary>
     public NamespaceBytes Counted { get; init; } = database.Tree.Namespaces.Reads;
@@ -109,7 +109,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             return error;
         ref var znode = ref _tree[node];
         if (!lane.Budget.TryAllow(znode.DataLength))
-            return TooLarge;
+            return TooLarge(read, znode.DataLength);
         Count(znode, request.Path, Math.Max(znode.DataLength, 0));
         if (request.Watch)
             Watch(watches.Data, request.Path.Span, read.Client);
@@ -151,7 +151,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
             return error;
         var size = _tree.Lists.SizeOf(node);
         if (!lane.Budget.TryAllow(size))
-            return TooLarge;
+            return TooLarge(read, size);
         var isLong = _tree.Lists.IsLong(node);
         var list = isLong ? LongList(node) : null;
         if (isLong && list is null)
@@ -186,7 +186,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var error = FindFiltered(read, request.Path, filter, out var node);
         if (error != ErrorCode.Ok)
             return error;
-        if (Reserve(_tree.Lists.SizeOf(node)) is { } refusal)
+        if (Reserve(read, _tree.Lists.SizeOf(node)) is { } refusal)
             return refusal;
         if (request.Watch)
             Watch(watches.Children, request.Path.Span, read.Client);
@@ -248,7 +248,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         var prefix = AnswerSizes.EphemeralPrefix(PathRequest.Read(ref reader).Path.Span);
         if (reader.Malformed)
             return ErrorCode.MarshallingError;
-        if (Reserve(Sizes.Of(read)) is { } refusal)
+        if (Reserve(read, Sizes.Of(read)) is { } refusal)
             return refusal;
         var writer = Begin(read);
         writer.WriteInt(0);
@@ -297,7 +297,7 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     {
         if (!MultiRequest.IsWhole(read.Body, withExtensions: database.Features is not null))
             return ErrorCode.MarshallingError;
-        if (Reserve(Sizes.Of(read)) is { } refusal)
+        if (Reserve(read, Sizes.Of(read)) is { } refusal)
             return refusal;
         var writer = Begin(read);
         var reader = new JuteReader(read.Body);
@@ -393,8 +393,15 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         Counted.Add(znode.Namespace, NameLengths.OfPath(znode, path.Span) + bytes + StatBytes);
 
     // Returns the error if the server cannot answer. Otherwise the answer must be the next frame.
-    private ErrorCode? Reserve(long size) =>
-        !lane.Budget.TryAllow(size) ? TooLarge : lane.TryReserve(size) ? null : NoRoom;
+    private ErrorCode? Reserve(in ClientRequest read, long size) =>
+        !lane.Budget.TryAllow(size) ? TooLarge(read, size) : lane.TryReserve(size) ? null : NoRoom;
+
+    // The error for an answer that can never fit the server's memory.
+    private ErrorCode TooLarge(in ClientRequest read, long size)
+    {
+        OnTooLarge?.Invoke(read.Client, size);
+        return ErrorCode.MarshallingError;
+    }
 
     private JuteWriter Begin(scoped in ClientRequest read) => lane.BeginReply(read.Xid, Zxid, ErrorCode.Ok);
 

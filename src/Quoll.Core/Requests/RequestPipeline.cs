@@ -44,7 +44,10 @@ internal sealed class RequestPipeline
         _digests = new DigestNotices(database, outbox.Notices);
         Applier = new TxnApplier(database);
         Awaited = new AwaitedChanges(database);
-        _reads = new Reads(database, watches.Access, watches, outbox.Clients);
+        _reads = new Reads(database, watches.Access, watches, outbox.Clients)
+        {
+            OnTooLarge = new OversizedReplies(outbox, state.Clock).OnRefused,
+        };
         Admission = new ReadAdmission(database, _reads.Sizes, outbox.Clients, state.Clock);
         _replies = new Replies(outbox.Clients);
         _refusals = new Refusals(database, watches.Access, state);

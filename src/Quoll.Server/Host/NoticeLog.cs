@@ -31,6 +31,9 @@ internal static class NoticeLog
                 $"refused session 0x{id:x} to {text}: it has ended, is unknown, or the password is wrong"),
             NoticeKind.ClientAheadOfServer =>
                 new(25, Warning, $"refused {text}: the client has seen 0x{value:x}, which this server does not have yet"),
+            NoticeKind.QuotaExceeded when notice.LargestReply is { } largest => new(720, Warning,
+                $"refused a read of {text} (session 0x{id:x}): its reply needs {value} bytes, and the limit is "
+                + $"{largest}; see docs/operate/memory.md (logged once a minute)"),
             NoticeKind.QuotaExceeded => new(27, Warning, $"quota of {text}"),
             NoticeKind.DigestMismatch => new(28, Error,
                 $"the digest of the tree after 0x{id:x} differs from the transaction's ({value} so far; logged "

@@ -170,12 +170,24 @@ public sealed class ExtensionTests : IDisposable
     }
 
     [Fact]
+    public void An_ancestor_that_exists_needs_only_to_be_readable()
+    {
+        Deny("/", Permissions.Create);
+
+        _client.Do(Ask.Multi(Ask.CreateIfNotExists("/a"), Ask.CreateIfNotExists("/a/tables")));
+
+        Assert.Contains("tables", _client.ChildrenOf("/a"));
+        Deny("/a", Permissions.Read);
+        Assert.Equal(ErrorCode.NoAuth, _client.ErrorOf(Ask.CreateIfNotExists("/a")));
+    }
+
+    [Fact]
     public void The_other_requests_need_their_permissions_too()
     {
         Deny("/a/b", Permissions.Read | Permissions.Create);
 
         Assert.Equal(ErrorCode.NoAuth, _client.ErrorOf(Ask.CheckNotExists("/a/b", 7)));
-        Assert.Equal(ErrorCode.NoAuth, _client.ErrorOf(Ask.CreateIfNotExists("/a/b/c")));
+        Assert.Equal(ErrorCode.NoAuth, _client.ErrorOf(Ask.CreateIfNotExists("/a/b/n")));
         Assert.Equal(ErrorCode.NoAuth, _client.ErrorOf(Ask.FilteredList("/a", 2)));
         Assert.Equal(ErrorCode.Ok, _client.ErrorOf(Ask.FilteredList("/a", 0)));
     }
