@@ -56,7 +56,8 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         var isKnown = await IsKnownAsync(isByCertificate ? caller.Identities : identities);
         if (!isProved && !isKnown)
             gate.OnFailed(caller, "digest", body.User, "no ACL names this identity");
-        return new SignInAnswer(gate.SignIns.Add(identities), body.User ?? caller.User, isKnown || isProved);
+        var user = body.User ?? caller.User;
+        return new SignInAnswer(gate.SignIns.Add(user, isKnown || isProved, identities), user, isKnown || isProved);
     }
 
     private Task<bool> IsKnownAsync(ProvedIdentity[] identities) => Guards.IsKnownAsync(loop, identities);

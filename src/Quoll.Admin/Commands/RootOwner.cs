@@ -21,7 +21,9 @@ internal static class RootOwner
 
         var (gate, loop) = (subject.Gate, subject.Loop);
         var caller = gate.Identify(request);
-        gate.Admit(caller);
+
+        // As on Apache's server, owners may use a management network on which no client port listens.
+        gate.CheckCredentials(caller);
         var identities = caller.Identities;
         var isOwner = await loop.AskAsync(peer =>
             scheme == "ip" ? peer.Introspection.AddressOwnsRoot(identities) : peer.Introspection.OwnsRoot(identities));

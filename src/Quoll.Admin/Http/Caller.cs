@@ -21,11 +21,17 @@ internal sealed record Caller(IPEndPoint From, ProvedIdentity[] Identities)
     /// <summary>The address, as ACLs name it.</summary>
     public string Address => ClientListener.AddressOf(From);
 
-    /// <summary>The sender is on the server's machine.</summary>
-    public bool IsLocal => IPAddress.IsLoopback(From.Address);
+    /// <summary>The sender has a loopback address. It may be a proxy that speaks for another machine.</summary>
+    public bool IsLoopback => IPAddress.IsLoopback(From.Address);
+
+    /// <summary>
+    /// The sender has the address that the system gives to programs on the server's machine. Other loopback addresses
+    /// do not count: the sidecars of service meshes forward remote callers from such as 127.0.0.6.
+    /// </summary>
+    public bool IsOwnMachine => Address is "127.0.0.1" or "::1" || Address == ClientListener.AddressOf(To);
 
     /// <summary>Nobody on the network can read the request or its answer.</summary>
-    public bool IsPrivate => IsEncrypted || IsLocal;
+    public bool IsPrivate => IsEncrypted || IsLoopback;
 
     public bool HasCertificate => Identities.Any(identity => identity.Scheme == "x509");
 

@@ -12,7 +12,8 @@ namespace Quoll.Admin.Http;
 
 /// <summary>
 /// Finds out who sends an HTTP request, and lets in only those whom the ports for clients would. Each answer that has a
-/// znode's name or data passes <see cref="Admit"/>. The rules for logins are those of <see cref="AccessControl"/>.
+/// znode's name or data passes <see cref="Admit"/>, except a snapshot for an owner of the root.
+/// The rules for logins are those of <see cref="AccessControl"/>.
 /// </summary>
 internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options, RefusalLog refusals)
 {
@@ -74,6 +75,19 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
 
     /// <exception cref="ApiException">A client with these identities, at this address, would get no answer.</exception>
     public void Admit(Caller caller)
+    {
+        if (!caller.IsOwnMachine && !HasClientPortFor(caller))
+        {
+            throw ApiException.NoAuth(
+                $"This server shows no znodes at {ClientListener.AddressOf(caller.To)}, because it does not listen for "
+                + "clients there (clientPortAddress). Use the address for clients, or an SSH tunnel.");
+        }
+
+        CheckCredentials(caller);
+    }
+
+    /// <exception cref="ApiException">The caller lacks the login or the TLS that clients need.</exception>
+    public void CheckCredentials(Caller caller)
     {
         CheckTls(caller);
         if (_access.Admits(caller.Identities))
@@ -168,6 +182,16 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         return caller.HasCertificate ? null : "to the owner of a certificate (admin.needClientAuth)";
     }
 
-    private static bool Reaches(Caller caller, ListenSettings plain) =>
-        plain.Port is not null && (plain.Address is null || caller.IsLocal || $"{plain.Address}" == ClientListener.AddressOf(caller.To));
+    private bool HasClientPortFor(Caller caller)
+    {
+        var config = configuration();
+        return Reaches(caller, config.Listen) || (config.Tls.Port is not null && HasUsed(caller, config.Tls.Address));
+    }
+
+    private static bool Reaches(Caller caller, ListenSettings plain) => plain.Port is not null
+        && (HasUsed(caller, plain.Address) || caller is { IsLoopback: true, IsOwnMachine: true });
+
+    // A port without an address listens on all of them.
+    private static bool HasUsed(Caller caller, IPAddress? address) =>
+        address is null || address.MapToIPv6().Equals(caller.To.Address.MapToIPv6());
 }

@@ -6,8 +6,13 @@ using Quoll.Core.Access;
 namespace Quoll.Admin.Http;
 
 /// <summary>A user who has signed in. The server forgets the password, and keeps the identities that it proves.</summary>
-internal sealed class SignIn(ProvedIdentity[] identities, DateTimeOffset ends)
+internal sealed class SignIn(string user, bool isKnown, ProvedIdentity[] identities, DateTimeOffset ends)
 {
+    public string User => user;
+
+    /// <summary>False for a digest that no ACL names, which usually means a wrong password.</summary>
+    public bool IsKnown => isKnown;
+
     public ProvedIdentity[] Identities => identities;
 
     public DateTimeOffset Ends => ends;
@@ -19,30 +24,37 @@ internal sealed class SignIn(ProvedIdentity[] identities, DateTimeOffset ends)
 /// <summary>The tokens of the users who have signed in.</summary>
 internal sealed class SignIns
 {
-    private const int Max = 1000;
+    /// <summary>Known and unknown users each have this limit, so wrong passwords sign out no known user.</summary>
+    public const int Max = 1000;
+
     private static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
     private readonly ConcurrentDictionary<string, SignIn> _byToken = new();
+    private readonly Lock _adding = new();
 
     /// <exception cref="ApiException">The token has ended.</exception>
     public SignIn Find(string token) => _byToken.TryGetValue(token, out var known) && known.Ends >= DateTimeOffset.UtcNow
         ? known
         : throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out", "You are no longer signed in.");
 
-    /// <summary>Returns a token for these identities.</summary>
-    public string Add(ProvedIdentity[] identities)
+    /// <summary>Returns a token. At the limit, the user with the most tokens loses the oldest one.</summary>
+    public string Add(string user, bool isKnown, ProvedIdentity[] identities)
     {
-        var now = DateTimeOffset.UtcNow;
-        foreach (var (old, ended) in _byToken)
+        lock (_adding)
         {
-            if (ended.Ends < now)
-                _byToken.TryRemove(old, out _);
-        }
+            var now = DateTimeOffset.UtcNow;
+            foreach (var (old, ended) in _byToken)
+            {
+                if (ended.Ends < now)
+                    _byToken.TryRemove(old, out _);
+            }
 
-        if (_byToken.Count >= Max)
-            throw new ApiException(StatusCodes.Status503ServiceUnavailable, "too-much", $"{Max} users are signed in already.");
-        var token = RandomNumberGenerator.GetHexString(32, lowercase: true);
-        _byToken[token] = new SignIn(identities, now + Lifetime);
-        return token;
+            var alike = _byToken.Values.Where(each => each.IsKnown == isKnown).ToList();
+            if (alike.Count >= Max)
+                Remove(alike.OrderBy(each => each.Ends).GroupBy(each => each.User).MaxBy(own => own.Count())!.First());
+            var token = RandomNumberGenerator.GetHexString(32, lowercase: true);
+            _byToken[token] = new SignIn(user, isKnown, identities, now + Lifetime);
+            return token;
+        }
     }
 
     public void Remove(SignIn signIn)

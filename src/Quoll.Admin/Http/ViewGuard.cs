@@ -1,8 +1,8 @@
-using System.Net;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Server.Clients;
+using Quoll.Server.Config;
 using Quoll.Server.Status;
 
 namespace Quoll.Admin.Http;
@@ -61,14 +61,20 @@ internal sealed class ViewGuard(AdminSubject subject)
 
     private string? WhyOnlyOwners(ViewQuestion question, Caller caller) => subject.Configuration() switch
     {
-        var config when config.Commands.Contains(ViewQuestion.Word) => null,
+        var config when IsWhitelisted(config, question, caller) => null,
         { Admin.Http.IsOn: false } or { Admin.HasConsole: false } => $"its console is off, so it answers only {Owners}",
         { Admin.Http.AllowsPlain: false } => $"its console needs HTTPS, so it answers only {Owners}",
-        _ when question.IsMember || IsOwnMachine(caller) => null,
+        _ when question.IsMember || caller.IsOwnMachine => null,
         _ => $"it answers only the ensemble's machines, {Owners}",
     };
 
-    // Not every loopback address: the proxies of service meshes connect from such as 127.0.0.6.
-    private static bool IsOwnMachine(Caller caller) =>
-        caller.Address == ClientListener.AddressOf(caller.To) || caller.Address == $"{IPAddress.Loopback}";
+    // Many configurations from Apache's server have "*", where no word returns a znode's data. The feed does.
+    private static bool IsWhitelisted(ServerConfig config, ViewQuestion question, Caller caller)
+    {
+        if (config.Commands.Contains(ViewQuestion.Word))
+            return true;
+        var isFeed = question.Line.StartsWith("changes", StringComparison.Ordinal);
+        var isOperator = config.Admin.HasConsole && (question.IsMember || caller.IsOwnMachine);
+        return config.Commands.Contains("*") && (!isFeed || isOperator);
+    }
 }

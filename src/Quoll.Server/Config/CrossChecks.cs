@@ -129,7 +129,8 @@ internal static class CrossChecks
                 + $"the commands are {string.Join(' ', WordNames.All.Where(word => word.Length == 4))}");
         }
 
-        var allowed = WordNames.All.Where(word => asked.Contains("*") || asked.Contains(word)).Append("srvr").ToHashSet();
+        var implied = WordNames.All.Where(word => asked.Contains("*") && word != "view");   // view can return data
+        var allowed = asked.Except(unknown).Concat(implied).Append("srvr").ToHashSet();
         if (config.Peer.ServesReadOnly)
             allowed.Add("isro");
         return config with { Commands = allowed };

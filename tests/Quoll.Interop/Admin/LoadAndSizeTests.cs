@@ -111,10 +111,31 @@ public sealed class LoadAndSizeTests : IAsyncLifetime
         }
     }
 
-    private async Task<string> AskAsync(string from, string question)
+    [Theory]
+    [InlineData("*", "read", true, false)]
+    [InlineData("*", "off", false, false)]
+    [InlineData("*,view", "off", true, true)]
+    public async Task Strangers_get_the_feed_only_if_the_whitelist_names_the_word(
+        string words, string console, bool isForOwnMachine, bool isForStrangers)
+    {
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, $"4lw.commands.whitelist={words}", $"admin.console={console}");
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CreateAsync("/password");
+        await Deadline.UntilAsync(TimeSpan.FromMinutes(1), "the end of the start", async () =>
+            await AskAsync("127.0.0.1", "member", server) == "it is standalone\n");
+
+        Assert.Equal((isForOwnMachine, isForStrangers), (await SeesAsync("127.0.0.1"), await SeesAsync("127.0.0.6")));
+        Assert.StartsWith("{", await AskAsync("127.0.0.6", "clients", server), StringComparison.Ordinal);
+
+        async Task<bool> SeesAsync(string from) => (await AskAsync(from, "changes?after=oldest&follow=false", server))
+            .Contains("/password", StringComparison.Ordinal);
+    }
+
+    private async Task<string> AskAsync(string from, string question, ServerProcess? server = null)
     {
         using var connection = new TcpClient(new IPEndPoint(IPAddress.Parse(from), 0)) { NoDelay = true };
-        await connection.ConnectAsync(_server.EndPoint);
+        await connection.ConnectAsync((server ?? _server).EndPoint);
         foreach (var part in Encoding.ASCII.GetBytes($"view {question}\n").Chunk(3))
             await connection.GetStream().WriteAsync(part);
         using var answer = new StreamReader(connection.GetStream());

@@ -11,6 +11,7 @@ namespace Quoll.Tests.Admin;
 public sealed class GateTests
 {
     private const string Far = "10.0.0.2";
+    private const string Sidecar = "127.0.0.6";
     private const string Near = "::ffff:127.0.0.1";
 
     [Theory]
@@ -43,6 +44,7 @@ public sealed class GateTests
     [InlineData(null, false, Near, null, true)]
     [InlineData("127.0.0.1", true, Near, null, true)]
     [InlineData("127.0.0.1", true, Far, null, false)]
+    [InlineData("127.0.0.1", true, Sidecar, null, false)]
     [InlineData("10.9.0.1", true, Far, null, false)]
     [InlineData("10.0.0.1", true, Far, null, true)]
     public void A_caller_needs_what_the_ports_for_clients_would_demand_of_it(
@@ -57,6 +59,46 @@ public sealed class GateTests
         var caller = gate.Identify(Request(from, subject is null ? null : new HttpsConnection(subject == "" ? null : subject), null));
 
         Assert.Equal(isAdmitted, Record.Exception(() => gate.Admit(caller)) is not ApiException);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", null, Far, false)]
+    [InlineData("127.0.0.1", null, Sidecar, false)]
+    [InlineData("10.9.0.1", null, Far, false)]
+    [InlineData("127.0.0.1", "10.9.0.1", Far, false)]
+    [InlineData("127.0.0.1", "10.0.0.1", Far, true)]
+    [InlineData("10.0.0.1", null, Far, true)]
+    [InlineData("10.0.0.1", null, Sidecar, true)]
+    [InlineData("10.9.0.1", null, Near, true)]
+    [InlineData("127.0.0.1", null, "10.0.0.1", true)]
+    public void Another_machine_must_use_an_address_at_which_clients_can_connect(
+        string plain, string? secure, string from, bool isAdmitted)
+    {
+        var gate = GateOf(new ServerConfig
+        {
+            Listen = new() { Port = 2181, Address = IPAddress.Parse(plain) },
+            Tls = secure is null ? new() : new() { Port = 2281, Address = IPAddress.Parse(secure) },
+        });
+        var caller = gate.Identify(Request(from, new HttpsConnection("CN=alice"), null));
+
+        gate.CheckCredentials(caller);
+        Assert.Equal(isAdmitted, Record.Exception(() => gate.Admit(caller)) is not ApiException);
+    }
+
+    [Theory]
+    [InlineData("super", false)]
+    [InlineData("script", true)]
+    public void Repeated_sign_ins_displace_only_their_own_tokens(string user, bool isKnown)
+    {
+        var signIns = new SignIns();
+        var earlier = signIns.Add("super", isKnown: true, []);
+
+        var tokens = Enumerable.Range(0, SignIns.Max + 5).Select(_ => signIns.Add(user, isKnown, [])).ToList();
+
+        Assert.Equal("super", signIns.Find(earlier).User);
+        Assert.Equal("ann", signIns.Find(signIns.Add("ann", isKnown: true, [])).User);
+        var valid = tokens.Count(token => Record.Exception(() => signIns.Find(token)) is null);
+        Assert.Equal(isKnown ? SignIns.Max - 2 : SignIns.Max, valid);
     }
 
     private static Gate GateOf(ServerConfig config) => new(() => config, config.Peer, new RefusalLog(NullLogger.Instance));

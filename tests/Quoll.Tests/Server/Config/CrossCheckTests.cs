@@ -138,7 +138,7 @@ public class CrossCheckTests : ConfigScratch
     public void The_whitelist_always_has_srvr_and_a_star_allows_all_commands()
     {
         Assert.Equal(["ruok", "srvr"], Good("4lw.commands.whitelist=ruok").Commands.Order());
-        Assert.Equal(WordNames.All.Count, Good("4lw.commands.whitelist=stat, *").Commands.Count);
+        Assert.Equal(["view"], WordNames.All.Except(Good("4lw.commands.whitelist=stat, *").Commands));
         Assert.Contains("there is no command ruokk", OnlyWarning("4lw.commands.whitelist=ruokk,stat").Message, StringComparison.Ordinal);
     }
 
