@@ -37,6 +37,8 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
     /// <returns>False if the disk is full: nothing has changed, and the host must retry the same effect.</returns>
     public bool TryDo(in DiskEffect effect, List<DiskCompletion> done)
     {
+        if (SyncsBefore(effect))
+            Sync(done);
         switch (effect.Kind)
         {
             case DiskEffectKind.Append:
@@ -50,8 +52,6 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
                 return true;
         }
 
-        // Sync appended transactions first, and report them first.
-        Sync(done);
         try
         {
             if (Do(effect) is { } completion)
@@ -65,6 +65,14 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
             return false;
         }
     }
+
+    /// <summary>
+    /// True if the appended transactions are synced and reported before this effect. Each group of a long backlog is
+    /// reported, because a slow disk would otherwise seem to hang until it has written all of them.
+    /// </summary>
+    public bool SyncsBefore(in DiskEffect effect) => effect.Kind == DiskEffectKind.Append
+        ? _log.BeginsGroup(effect.Bytes.Length)
+        : effect.Kind != DiskEffectKind.RollLog;
 
     /// <summary>False if the log file was deleted while the server runs.</summary>
     public bool IsThere => _log.IsThere;

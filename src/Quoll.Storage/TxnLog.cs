@@ -63,7 +63,7 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
     public bool TryAppend(Zxid zxid, ReadOnlySpan<byte> txn)
     {
         var length = TxnLogFormat.PrefixLength + txn.Length + 1;
-        if (Unwritten > 0 && (_rollNext || Unwritten + length > TxnLogFormat.MaxGroup))
+        if (BeginsGroup(txn.Length))
             Sync();
         if (_file is null || _rollNext)
             Begin(zxid, length);
@@ -116,6 +116,10 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
         _file?.Dispose();
         _file = null;
     }
+
+    /// <summary>True if the appended transactions must be synced before one of this length.</summary>
+    internal bool BeginsGroup(int length) =>
+        Unwritten > 0 && (_rollNext || Unwritten + TxnLogFormat.PrefixLength + length + 1 > TxnLogFormat.MaxGroup);
 
     // Without space for a new file, the log continues in the old one, which has some.
     private void Begin(Zxid zxid, int length)

@@ -151,7 +151,7 @@ internal sealed class LogThread : IDisposable
     // The peer may have more changes in progress than the reserved space holds. They wait, and none is confirmed before it is on disk.
     private bool TryDo(in DiskEffect effect)
     {
-        if (effect.Kind is not (DiskEffectKind.Append or DiskEffectKind.RollLog))
+        if (_lane.SyncsBefore(effect))
             Sync();
         if (effect.Kind.ReplacesMemory)
             Snapshots.WaitUntilAbandoned();

@@ -52,6 +52,18 @@ public sealed class LaneTests
     }
 
     [Fact]
+    public void Each_fsync_of_a_long_backlog_is_reported_so_that_a_slow_disk_does_not_seem_to_hang()
+    {
+        using var lane = new LogLane(Files(), new PeerOptions(), new FailingFileEvents());
+        var done = new List<DiskCompletion>();
+
+        for (var zxid = Z.Of(3, 1); zxid <= Z.Of(3, 5); zxid = zxid.Next)
+            Assert.True(lane.TryDo(new DiskEffect(DiskEffectKind.Append, zxid, new byte[400_000]), done));
+
+        Assert.Equal([Z.Of(3, 2), Z.Of(3, 4)], done.Select(completion => completion.Zxid));
+    }
+
+    [Fact]
     public void A_purge_deletes_files_that_only_older_snapshots_need()
     {
         using var lane = Snapshots();
