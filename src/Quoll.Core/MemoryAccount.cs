@@ -77,8 +77,8 @@ internal sealed class MemoryAccount
         MemoryPart.Replies => Math.Min(RoomFor(part, spare: Limits.Usable / 8), ReplyBudget.PeakOf(Limits.Replies)),
         MemoryPart.Learners => Math.Min(RoomFor(part), Limits.Learners),
 
-        // Watches and the tree may grow before the admitted requests are done.
-        MemoryPart.Requests => RoomFor(part, spare: Limits.Usable / 8),
+        // Every server must hold the proposals that the others admit, even if its own watches take far more memory.
+        MemoryPart.Requests => Math.Min(RoomFor(part), Limits.Usable / 8),
         _ => RoomFor(part),
     };
 
