@@ -119,6 +119,8 @@ public sealed class Introspection
     internal bool MayUse(int node, Permissions wanted, ProvedIdentity[] identities) =>
         MayUse(Tree.Acls[Tree[node].Acl], wanted, identities);
 
+    internal AclChanges AclChanges => _replica.Database.AclChanges;
+
     internal bool MayUse(AclList acl, Permissions wanted, ProvedIdentity[] identities) =>
         new AccessControl(_replica.Database.Options).Allows(acl, wanted, identities);
 

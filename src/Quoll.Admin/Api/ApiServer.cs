@@ -33,12 +33,12 @@ internal sealed class ApiServer : IDisposable
         _tree = new TreeQuestions(znodes);
         var subtrees = new SubtreeReader(znodes);
         var writer = new ZnodeWriter(new LocalClients(loop), znodes, subtrees, loop);
-        var names = new LoggedNames(subject.Directory, loop);
-        var differences = new DifferenceReader(subject.Directory, znodes, names);
+        var rights = new RightsReader(subject.Directory, loop);
+        var differences = new DifferenceReader(subject.Directory, znodes, rights);
         _routes =
         [
             Get("", Clearance.Anyone, _ => Task.FromResult(ListRoutes()), ApiJson.Default.RoutesAnswer),
-            .. OfZnodes(znodes, subtrees), .. OfServers(subject, names, differences),
+            .. OfZnodes(znodes, subtrees), .. OfServers(subject, rights, differences),
             .. new ChangeRequests(gate, writer, differences, loop).Routes,
         ];
     }
@@ -125,11 +125,11 @@ internal sealed class ApiServer : IDisposable
     ];
 
     // These belong to no single znode.
-    private ApiRoute[] OfServers(AdminSubject subject, LoggedNames names, DifferenceReader differences)
+    private ApiRoute[] OfServers(AdminSubject subject, RightsReader rights, DifferenceReader differences)
     {
         var json = ApiJson.Default;
         var (recipes, sessions, settings) = (_views.Recipes, _views.Sessions, _views.Settings);
-        var changes = new ChangeReader(subject.Directory, subject.Loop, _views.Others, names);
+        var changes = new ChangeReader(subject.Directory, subject.Loop, _views.Others, rights);
         return
         [
             Of("overview", asked => _views.Overview.ReadAsync(asked.Identities, asked.Left), json.OverviewAnswer),
@@ -151,7 +151,7 @@ internal sealed class ApiServer : IDisposable
         ];
 
         Task<ChangesAnswer> NewestAsync(ApiRequest asked) => changes.ReadAsync(
-            Below(asked), asked.Query.Hex("before"), asked.Query.Limit(100), asked.Identities, asked.Left);
+            Below(asked), PageEnd.Of(asked.Query), asked.Query.Limit(100), asked.Identities, asked.Left);
 
         static ApiRoute Of<T>(string topic, Func<ApiRequest, Task<T>> read, JsonTypeInfo<T> type) =>
             Get(topic, Clearance.ReaderOfRoot, read, type);
@@ -169,6 +169,9 @@ internal sealed class ApiServer : IDisposable
             subject, HttpMethods.IsHead(request.Method) ? query with { Follows = false } : query,
             async () => (await _guards.PassAsync(request, Clearance.ReaderOfRoot)).Identities,
             (bytes, stop) => response.Body.WriteAsync(bytes, stop).AsTask());
+
+        // Otherwise nginx holds the lines back until its buffer is full.
+        response.Headers["X-Accel-Buffering"] = "no";
         return new HttpAnswer(StatusCodes.Status200OK, "application/x-ndjson", "") { Write = _ => WriteAsync() };
 
         async Task WriteAsync()

@@ -9,6 +9,7 @@ using Quoll.Core.Access;
 using Quoll.Protocol;
 using Quoll.Server;
 using Quoll.Storage;
+using Quoll.Tools.Backups;
 
 namespace Quoll.Admin.Api;
 
@@ -66,11 +67,12 @@ internal sealed class ChangeFeed(
     {
         _identities = await identify();
         var access = await subject.Loop.AskAsync(peer => peer.Introspection.Access);
-        var reader = new FeedReader(subject.Directory, subject.Loop, query, new(access, _identities, query.Below));
+        var acls = new LoggedAcls(access, _identities, query.Below);
+        var reader = new FeedReader(BackupSource.Of(subject.Directory), subject.Loop, query, acls, left);
         var newest = await CommittedAsync(query.After ?? default, left);
         try
         {
-            await reader.SeekAsync(newest, left);
+            await reader.SeekAsync(newest);
             return (reader, newest);
         }
         catch (Exception e) when (IsOfDisk(e))
@@ -89,7 +91,7 @@ internal sealed class ChangeFeed(
             while (!(done >= end))
             {
                 var committed = end ?? await CommittedAsync(done, left);
-                var lines = await reader.ReadAsync(committed, left);
+                var lines = await reader.ReadAsync(committed);
                 var isMarkDue = Stopwatch.GetElapsedTime(_sentAt) >= MarkEvery;
                 if (isMarkDue)
                     lines.Add(new(FeedLine.Progress, $"{reader.Last}"));

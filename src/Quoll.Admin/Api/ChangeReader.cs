@@ -13,20 +13,23 @@ using Quoll.Tools.Transactions;
 namespace Quoll.Admin.Api;
 
 /// <summary>Reads the newest changes from the log files, which needs nothing of the running server.</summary>
-internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, OtherServers others, LoggedNames names)
+internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, OtherServers others, RightsReader rights)
 {
     private const int MaxFiles = 8;
     private static readonly SemaphoreSlim One = new(1);
 
     /// <summary>Returns the newest changes below a path and before a zxid.</summary>
-    public async Task<ChangesAnswer> ReadAsync(string below, long? before, int limit, ProvedIdentity[] identities, CancellationToken stop)
+    public async Task<ChangesAnswer> ReadAsync(
+        string below, PageEnd before, int limit, ProvedIdentity[] identities, CancellationToken stop)
     {
         // The end of the newest file may be half written: read only what the server has confirmed.
         var last = await loop.AskAsync(peer => peer.LastProcessed);
         var clients = (await ConnectedClients.ReadAsync(loop)).ToLookup(
             client => $"0x{client.SessionId:x}", ClientReport.AddressOf);
-        var until = Math.Min(last.Value, before - 1 ?? long.MaxValue);
-        var read = await WithholdAsync(await ReadFilesAsync(() => Read(below, until, limit, stop), stop), below, identities, stop);
+        var end = before.Last > last.Value ? new PageEnd(last.Next.Value) : before;
+        var (found, reachesBack, next) = await ReadFilesAsync(() => Read(below, end, limit, stop), stop);
+        var shown = (await ShownAsync(found, below, identities, stop)).ConvertAll(Describe);
+        var read = new ChangesAnswer(reachesBack, next is not null, next?.ToString(), shown, found.Count - shown.Count);
         var elsewhere = await others.FindSessionsAsync(read.Changes.Select(each => each.Session).Where(id => !clients.Contains(id)), stop);
         return read with
         {
@@ -51,38 +54,47 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
         }
     }
 
-    private async Task<ChangesAnswer> WithholdAsync(ChangesAnswer read, string below, ProvedIdentity[] identities, CancellationToken stop)
+    private static ChangeAnswer Describe(LoggedChange change) => new(
+        $"0x{change.Header.Zxid:x}", change.Header.Time, change.Kind, change.Path, $"0x{change.Header.ClientId:x}",
+        null, change.Detail);
+
+    private async Task<List<LoggedChange>> ShownAsync(
+        List<LoggedChange> changes, string below, ProvedIdentity[] identities, CancellationToken stop)
     {
-        if (read.Changes is not [.., var oldest])
-            return read;
-        var since = new Zxid(Parameters.ReadHex("zxid", oldest.Zxid)!.Value);
-        var shown = await names.ShownAsync([.. read.Changes.Select(each => each.Path).OfType<string>()], since, below, identities, stop);
-        List<ChangeAnswer> changes = [.. read.Changes.Where(each => each.Path is null || shown.Contains(each.Path))];
-        return read with { Changes = changes, Withheld = read.Changes.Count - changes.Count };
+        if (changes is not [.., var oldest])
+            return changes;
+        var parents = changes.Select(each => each.Path).OfType<string>()
+            .Select(path => path == below ? path : NameGuard.AncestorsOf(path).LastOrDefault("/"));
+        var allowed = await rights.ReadAsync(parents, new Zxid(oldest.Header.Zxid), below, identities, stop);
+        return changes.FindAll(each => each.Path is null || allowed.ShowsName(each.Path, each.Position));
     }
 
-    private ChangesAnswer Read(string below, long until, int limit, CancellationToken stop)
+    private (List<LoggedChange> Found, long? ReachesBack, PageEnd? Next) Read(
+        string below, PageEnd end, int limit, CancellationToken stop)
     {
-        var (found, reachesBack, next) = (new List<LoggedChange>(), default(long?), default(long?));
-        var files = DataFiles.Logs(directory.Disk, directory.Logs).Where(file => file.Zxid.Value <= until).Reverse().ToList();
+        var found = new List<(int Index, LoggedChange Change)>();
+        var (reachesBack, next) = (default(long?), default(PageEnd?));
+        var files = DataFiles.Logs(directory.Disk, directory.Logs).FindAll(file => file.Zxid.Value <= end.Last);
+        files.Reverse();
         for (var i = 0; i < Math.Min(files.Count, MaxFiles) && found.Count < limit; i++)
         {
-            var (here, oldest) = ReadFile(files[i].Path, below, until, limit, stop);
+            var (here, oldest) = ReadFile(files[i].Path, below, end, limit, stop);
             reachesBack = oldest ?? reachesBack;
             found.AddRange(here.Reverse());
-            next = found.Count > limit ? found[limit - 1].Header.Zxid : i + 1 < files.Count ? files[i].Zxid.Value : null;
+            next = i + 1 < files.Count ? new PageEnd(files[i].Zxid.Value) : null;
         }
 
-        var changes = found.Take(limit).Select(each => new ChangeAnswer(
-            $"0x{each.Header.Zxid:x}", each.Header.Time, each.Kind, each.Path, $"0x{each.Header.ClientId:x}", null, each.Detail));
-        return new ChangesAnswer(reachesBack, next is not null, next is null ? null : $"0x{next:x}", [.. changes]);
+        if (found.Count > limit)
+            next = new PageEnd(found[limit - 1].Change.Header.Zxid, found[limit - 1].Index);
+        return ([.. found.Take(limit).Select(each => each.Change)], reachesBack, next);
     }
 
     // The newest changes of one file, oldest first: one more than the limit, to tell whether there are more.
-    private static (Queue<LoggedChange> Found, long? Oldest) ReadFile(
-        string path, string below, long until, int limit, CancellationToken stop)
+    private (Queue<(int Index, LoggedChange Change)> Found, long? Oldest) ReadFile(
+        string path, string below, PageEnd end, int limit, CancellationToken stop)
     {
-        var (found, oldest) = (new Queue<LoggedChange>(), default(long?));
+        var (found, oldest) = (new Queue<(int Index, LoggedChange Change)>(), default(long?));
+        var complete = new CompleteChanges(BackupSource.Of(directory), below, stop);
         using var reader = new TxnLogReader(new FileDisk { IsReadOnly = true }, path, BackupSource.MaxTxn);
         while (reader.TryRead(out var txn))
         {
@@ -90,15 +102,16 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
             var body = new JuteReader(txn);
             var header = TxnHeader.Read(ref body);
             oldest ??= header.Time;
-            if (header.Zxid <= until)
+            if (header.Zxid <= end.Last)
             {
-                foreach (var change in LoggedChange.In(txn).Where(change => change.IsBelow(below)))
+                var changes = complete.In(txn).Where(change => change.IsBelow(below) || change.IsIncomplete);
+                foreach (var change in changes.Take(header.Zxid == end.Zxid ? end.Changes : int.MaxValue).Index())
                     found.Enqueue(change);
             }
 
             while (found.Count > limit + 1)
                 found.Dequeue();
-            if (header.Zxid >= until)
+            if (header.Zxid >= end.Last)
                 break;
         }
 

@@ -4,7 +4,6 @@ using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
 using Quoll.Core;
 using Quoll.Core.Access;
-using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Server.Files;
 using Quoll.Storage;
@@ -15,7 +14,7 @@ using Quoll.Tools.Transactions;
 namespace Quoll.Admin.Api;
 
 /// <summary>Compares the znodes below a path as they were before a change with how they are now.</summary>
-internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znodes, LoggedNames names)
+internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znodes, RightsReader rights)
 {
     private const int MaxChanged = 10_000;
     private const int MaxShown = 20;
@@ -24,8 +23,8 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     public async Task<DifferenceAnswer> ReadAsync(string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop)
     {
         var past = await ReadPastAsync(below, since, stop);
-        var named = await names.ShownAsync(past.All.Keys, since, below, identities, stop);
-        var shown = named.Select(path => past.All[path]).OrderByDescending(each => each.Last).Take(MaxShown).ToList();
+        var named = await NamedAsync(past.All.Values, since, below, identities, stop);
+        var shown = named.OrderByDescending(each => each.Last).Take(MaxShown).ToList();
         var earlier = await ReadEarlierAsync(past, shown, since, stop);
         var compared = new List<ZnodeDifference>();
         foreach (var changed in shown)
@@ -39,25 +38,40 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         var (below, since) = (asked.Path.TrimEnd('/'), new Zxid(asked.Since));
         var past = await ReadPastAsync(below, since, stop);
         var all = past.All.Values.Where(each => asked.Alone ? each.Path == asked.Path : !ZnodeCopy.IsOfServer(each.Path)).ToList();
-        var named = await names.ShownAsync([.. all.Select(each => each.Path)], since, below, identities, stop);
+        var named = await NamedAsync(all, since, below, identities, stop);
         if (named.Count < all.Count)
             throw ApiException.NoAuth($"You may not list all znodes below {asked.Path} that have changed. Nothing was restored.");
         var (earlier, undo) = (await ReadEarlierAsync(past, all, since, stop), new Undo(asked));
-        foreach (var changed in all)
+        foreach (var changed in named)
         {
             var then = changed.Existed ? earlier.Find(changed.Path) : null;
-            await znodes.AskAsync(about =>
-                undo.Add(about.Tree, changed.Path, then, changed.Last, WhyHidden(about, changed, then, identities)));
+            var refusal = changed is { Existed: true, HasNewAcl: true } ? "Its ACL has changed." : null;
+            await znodes.AskAsync(about => undo.Add(
+                about.Tree, changed.Path, then, changed.Last, Explain(about, changed, then, identities) ?? refusal));
         }
 
         return undo;
+    }
+
+    // Returns the znodes whose names the caller may see.
+    private async Task<List<Changed>> NamedAsync(
+        IReadOnlyCollection<Changed> all, Zxid since, string below, ProvedIdentity[] identities, CancellationToken stop)
+    {
+        var allowed = await rights.ReadAsync(all.Select(each => each.Path), since, below, identities, stop);
+        var then = new LogPosition(since.Value, 0).Previous;
+        return
+        [
+            .. from each in all
+               where allowed.ShowsName(each.Path, then)
+               select each with { ShowsData = allowed.ShowsData(each.Path, then) },
+        ];
     }
 
     private async Task<Past> ReadPastAsync(string below, Zxid since, CancellationToken stop)
     {
         // The end of the newest file may be half written, but all that the server has applied is on its disk.
         var last = await znodes.AskAsync(about => about.LastProcessed);
-        var source = new BackupSource(directory.Snapshots, directory.Logs);
+        var source = BackupSource.Of(directory);
         return await ChangeReader.ReadFilesAsync(() =>
         {
             var snapshot = directory.Usable.NewestFirst(name => name < since).FirstOrDefault() ?? throw NoHistory(since);
@@ -79,22 +93,21 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         var node = about.Tree.Find(Encoding.UTF8.GetBytes(changed.Path));
         var kind = node == 0 ? "deleted" : changed.Existed ? "changed" : "created";
         var isLarge = then?.Data?.Length > MaxData || (node != 0 && about.Tree[node].DataLength > MaxData);
-        if ((WhyHidden(about, changed, then, identities) ?? (isLarge ? "It has more than 256 kB." : null)) is { } hidden)
+        if ((Explain(about, changed, then, identities) ?? (isLarge ? "It has more than 256 kB." : null)) is { } hidden)
             return new ZnodeDifference(changed.Path, kind, null, null, hidden);
         return new ZnodeDifference(changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null);
     }
 
-    // A user sees data only if the ACLs then and now allow it. After a change of the ACL, the earlier one is not certain: a snapshot of
-    // Apache's server may have the later one.
-    private static string? WhyHidden(Introspection about, Changed changed, EarlierZnode? then, ProvedIdentity[] identities)
+    // Returns the reason why a comparison has no data; null if it has.
+    private static string? Explain(Introspection about, Changed changed, EarlierZnode? then, ProvedIdentity[] identities)
     {
         var node = about.Tree.Find(Encoding.UTF8.GetBytes(changed.Path));
         return changed switch
         {
             _ when node != 0 && !about.MayUse(node, Permissions.Read, identities) => "You may not read it.",
-            { Existed: true, HasNewAcl: true } => "Its ACL has changed.",
+            { Existed: true, ShowsData: false, HasNewAcl: true } => "Its ACL has changed.",
             { Existed: true } when then is not { Data: not null, Acl: not null } => "This server's files do not have its earlier data.",
-            { Existed: true } when !about.MayUse(new AclList(then!.Acl!), Permissions.Read, identities) => "You could not read it then.",
+            { Existed: true, ShowsData: false } => "You could not read it then.",
             _ => null,
         };
     }
@@ -103,11 +116,14 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         BackupSource source, Zxid snapshot, string below, Zxid since, Zxid last, CancellationToken stop)
     {
         var (from, all) = (default(long?), new Dictionary<string, Changed>(StringComparer.Ordinal));
+        var complete = new CompleteChanges(source, below, stop);
         var isWhole = source.Read(snapshot, last, (zxid, txn) =>
         {
             stop.ThrowIfCancellationRequested();
-            foreach (var change in zxid < since ? [] : LoggedChange.In(txn))
+            foreach (var change in zxid < since ? [] : complete.In(txn))
             {
+                if (change.IsIncomplete)
+                    return false;
                 from ??= change.Header.Time;
                 if (change.Path is not null && change.IsBelow(below))
                     Note(all, change);
@@ -140,5 +156,6 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     private sealed record Past(BackupSource Source, UsableSnapshot Snapshot, Zxid Last, long From, Dictionary<string, Changed> All);
 
     /// <summary>A znode that has changed, and whether it existed before.</summary>
-    private sealed record Changed(string Path, bool Existed, long Last = 0, bool HasNewAcl = false);
+    private sealed record Changed(
+        string Path, bool Existed, long Last = 0, bool HasNewAcl = false, bool ShowsData = false);
 }

@@ -2,7 +2,6 @@ using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
 using Quoll.Protocol;
-using Quoll.Server.Files;
 using Quoll.Server.Loop;
 using Quoll.Storage;
 using Quoll.Tools.Backups;
@@ -11,23 +10,25 @@ using Quoll.Tools.Transactions;
 namespace Quoll.Admin.Api;
 
 /// <summary>Reads the transactions of one feed from the server's files, in batches of a bounded size.</summary>
-internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQuery query, FeedRights rights)
+internal sealed class FeedReader(
+    BackupSource source, PeerLoop loop, FeedQuery query, LoggedAcls acls, CancellationToken stop)
 {
     private const int BatchBytes = 128 * 1024;
     private const int BatchesAhead = 64;
-    private static readonly FileDisk Disk = new() { IsReadOnly = true };
+    private const int MaxBytesOfRights = 8 << 20;
 
-    private readonly LogCursor _cursor = CursorIn(directory);
-    private readonly LogCursor _ahead = CursorIn(directory);
+    private readonly LogCursor _cursor = source.CursorAfter(default);
+    private readonly LogCursor _ahead = source.CursorAfter(default);
+    private readonly CompleteChanges _changes = new(source, query.Below, stop);
 
     /// <summary>The last transaction that was read.</summary>
     public Zxid Last => _cursor.Last;
 
-    private bool NeedsAcls => rights.AreLimited && query.Detail != FeedDetail.Counts;
+    private bool NeedsAcls => acls.AreLimited && query.Detail != FeedDetail.Counts;
 
     /// <summary>Moves to the start of the feed. The ACLs of that time come from the snapshot before it.</summary>
     /// <exception cref="ApiException">The files do not cover the start, or this history does not have it.</exception>
-    public async Task SeekAsync(Zxid committed, CancellationToken stop)
+    public async Task SeekAsync(Zxid committed)
     {
         if (query is { After: null, IsFromOldest: false } && !NeedsAcls)
         {
@@ -38,7 +39,7 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
         var start = await ChangeReader.ReadFilesAsync(() => ReadSnapshot(query.After ?? committed), stop);
         while (Last < start)
         {
-            if (await TryReadAsync(_cursor, start, Skip, stop))
+            if (await TryReadAsync(_cursor, start, Skip))
                 continue;
 
             // The start of an epoch stands for the last transaction before it.
@@ -51,16 +52,13 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
 
     /// <summary>Returns a line for each of the next transactions that concern the subtree.</summary>
     /// <exception cref="ApiException">The files lack the next transaction.</exception>
-    public async Task<List<FeedLine>> ReadAsync(Zxid committed, CancellationToken stop)
+    public async Task<List<FeedLine>> ReadAsync(Zxid committed)
     {
         var lines = new List<FeedLine>();
-        if (Last >= committed || (NeedsAcls && !await LookAheadAsync(committed, stop)))
+        if (Last >= committed || (NeedsAcls && !await LookAheadAsync(committed)))
             return lines;
-        return await TryReadAsync(_cursor, committed, txn => Add(txn, lines), stop) ? lines : throw TooOld(Last);
+        return await TryReadAsync(_cursor, committed, txn => Add(txn, lines)) ? lines : throw TooOld(Last);
     }
-
-    private static LogCursor CursorIn(DataDirectory directory) =>
-        new(Disk, directory.Snapshots, directory.Logs, BackupSource.MaxTxn) { Last = default };
 
     private static ApiException TooOld(Zxid zxid) => new(
         StatusCodes.Status410Gone, "too-old",
@@ -72,34 +70,36 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
     // Returns the start of the feed. A snapshot of Apache's server has a state only together with the log to its end.
     private Zxid ReadSnapshot(Zxid latest)
     {
-        var usable = directory.Usable.NewestFirst(name => name <= latest).Where(each => each.End <= latest);
+        var usable = source.Usable.NewestFirst(name => name <= latest).Where(each => each.End <= latest);
         var snapshot = (query.IsFromOldest ? usable.LastOrDefault() : usable.FirstOrDefault()) ?? throw TooOld(latest);
         _cursor.Last = snapshot.Zxid;
         if (NeedsAcls)
         {
-            using var reader = new SnapshotReader(Disk, snapshot.Path, BackupSource.MaxTxn);
-            reader.ReadAll(rights);
+            acls.ReadSnapshot(snapshot.Path, (path, _) =>
+            {
+                CheckMemory();
+                return AffectsRights(path);
+            }, stop);
         }
 
         return query.IsFromOldest ? snapshot.End : latest;
     }
 
     // False if the log is too long for one call: the reader needs its marks meanwhile.
-    private async Task<bool> LookAheadAsync(Zxid committed, CancellationToken stop)
+    private async Task<bool> LookAheadAsync(Zxid committed)
     {
         if (_ahead.Last < Last)
             _ahead.Last = Last;
         for (var batch = 0; batch < BatchesAhead && _ahead.Last < committed; batch++)
         {
-            if (!await TryReadAsync(_ahead, committed, rights.LookAhead, stop))
+            if (!await TryReadAsync(_ahead, committed, LookAhead))
                 throw TooOld(_ahead.Last);
         }
 
         return _ahead.Last >= committed;
     }
 
-    private async Task<bool> TryReadAsync(
-        LogCursor cursor, Zxid upTo, Action<ReadOnlySpan<byte>> take, CancellationToken stop)
+    private async Task<bool> TryReadAsync(LogCursor cursor, Zxid upTo, Action<ReadOnlySpan<byte>> take)
     {
         var (next, bytes) = (await loop.AskAsync(peer => peer.Introspection.TransactionAfter(cursor.Last)), 0);
         return await ChangeReader.ReadFilesAsync(() => cursor.TryRead(next, upTo, Take), stop);
@@ -107,27 +107,38 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
         bool Take(Zxid zxid, ReadOnlySpan<byte> txn)
         {
             take(txn);
+            CheckMemory();
             return (bytes += txn.Length) < BatchBytes;
         }
     }
 
+    private void CheckMemory()
+    {
+        if (acls.Rights.Bytes > MaxBytesOfRights)
+            throw ApiException.NoAuth("Too many znodes there are closed to you. Log in, or name a smaller subtree.");
+    }
+
+    private void LookAhead(ReadOnlySpan<byte> txn) => LoggedChange.In(Decode(txn)).ForEach(acls.LookAhead);
+
     private void Skip(ReadOnlySpan<byte> txn)
     {
         if (NeedsAcls)
-            Apply(Decode(txn));
+            Apply(_changes.In(Decode(txn)));
     }
 
     private void Add(ReadOnlySpan<byte> bytes, List<FeedLine> lines)
     {
         var txn = Decode(bytes);
-        if (txn.Operation is { Type: OpCode.CloseSession, Ephemerals: null })
+        var logged = _changes.In(txn);
+        if (logged is [{ IsIncomplete: true }, ..])
         {
             throw new ApiException(
                 StatusCodes.Status410Gone, "incomplete",
-                $"The log does not name the ephemerals that {Last} deleted. Set closeSessionTxn.enabled=true.");
+                $"This server cannot tell which ephemeral znodes {Last} deleted. Read the znodes again, "
+                    + "and keep closeSessionTxn.enabled=true.");
         }
 
-        if (Apply(txn) is not [_, ..] changes)
+        if (Apply(logged) is not [_, ..] changes)
             return;
         lines.Add(new FeedLine(FeedLine.Transaction, $"{Last}")
         {
@@ -139,15 +150,32 @@ internal sealed class FeedReader(DataDirectory directory, PeerLoop loop, FeedQue
     }
 
     private DecodedTxn Decode(ReadOnlySpan<byte> txn) =>
-        DecodedTxn.Read(txn, path => query.Detail != FeedDetail.Counts && LoggedChange.IsWithin(path, query.Below));
+        DecodedTxn.Read(txn, path => query.Detail != FeedDetail.Counts && AffectsRights(path));
+
+    private bool AffectsRights(string path) =>
+        path == "/" || LoggedChange.IsWithin(path, query.Below) || LoggedChange.IsWithin(query.Below, path);
 
     // A change that is withheld is null.
-    private List<FeedChange?> Apply(DecodedTxn txn) =>
-    [
-        .. from change in LoggedChange.In(txn)
-           where change.Path is not null && change.IsBelow(query.Below)
-           select query.Detail == FeedDetail.Counts ? null : rights.Apply(Describe(change), change.Acl, Last.Value),
-    ];
+    private List<FeedChange?> Apply(List<LoggedChange> changes)
+    {
+        var shown = new List<FeedChange?>();
+        foreach (var change in changes.Where(change => change.Path is not null))
+        {
+            acls.Apply(change);
+            if (change.IsBelow(query.Below))
+                shown.Add(Show(change, change.Path!));
+            acls.Rights.Forget(change.Path!, change.Position);
+        }
+
+        return shown;
+    }
+
+    private FeedChange? Show(LoggedChange change, string path)
+    {
+        if (query.Detail == FeedDetail.Counts || !acls.Rights.ShowsName(path, change.Position))
+            return null;
+        return acls.Rights.ShowsData(path, change.Position) ? Describe(change) : new FeedChange(change.Kind, path);
+    }
 
     private FeedChange Describe(LoggedChange change) => new(change.Kind, change.Path!)
     {

@@ -82,11 +82,18 @@ internal sealed class PastCommands
     private static void List(Invocation invocation, BackupSource source, string path)
     {
         var count = 0;
+        var complete = new CompleteChanges(source, path, invocation.Stop);
+        var unknown = default(Zxid?);
         var spans = DirectoryPast.ReadAll(source, txn =>
         {
             invocation.Stop.ThrowIfCancellationRequested();
-            count += Show(invocation, LoggedChange.In(txn, new HashSet<string> { path }).FindAll(change => change.Path == path));
+            var changes = complete.In(DecodedTxn.Read(txn, changed => changed == path));
+            if (changes is [{ IsIncomplete: true } close, ..])
+                unknown = new Zxid(close.Header.Zxid);
+            count += Show(invocation, changes.FindAll(change => change.Path == path));
         });
+        if (unknown is not null)
+            invocation.Console.Note($"Up to {unknown}, deletes at the end of a session may be missing.");
         var known = string.Join(", and ", spans.Select(span => $"after {span.After} up to {span.Last}"));
         var rest = source.HasFileBetween(spans[^1].Last, new Zxid(long.MaxValue)) ? " A log after that is missing." : "";
         invocation.Console.Note($"{count} changes. The logs have only those {known}.{rest} get --at with a zxid shows a whole version.");

@@ -1,5 +1,6 @@
 using Quoll.Protocol;
 using Quoll.Server.Config;
+using Quoll.Server.Files;
 using Quoll.Storage;
 
 namespace Quoll.Tools.Backups;
@@ -16,7 +17,7 @@ internal sealed record BackupSource(string Snapshots, string Logs)
 
     public FileDisk Disk { get; } = ReadOnlyDisk;
 
-    public UsableSnapshots Usable { get; } = new(ReadOnlyDisk, Snapshots, Logs);
+    public UsableSnapshots Usable { get; private init; } = new(ReadOnlyDisk, Snapshots, Logs);
 
     /// <summary>Asks the running server for its last confirmed change; null if it is stopped.</summary>
     public Func<Task<Zxid>>? Ask { get; init; }
@@ -44,6 +45,10 @@ internal sealed record BackupSource(string Snapshots, string Logs)
             : source;
     }
 
+    /// <summary>The files of this process's server, which remembers the snapshots that it has checked.</summary>
+    public static BackupSource Of(DataDirectory directory) =>
+        new(directory.Snapshots, directory.Logs) { Usable = directory.Usable };
+
     public static DateTimeOffset WrittenAt(UsableSnapshot snapshot) => new(File.GetLastWriteTimeUtc(snapshot.Path));
 
     /// <summary>The last transaction that the server would have after a start.</summary>
@@ -52,6 +57,12 @@ internal sealed record BackupSource(string Snapshots, string Logs)
 
     /// <inheritdoc cref="HistoryFiles.Read(Zxid, Zxid, TxnTaker)"/>
     public bool Read(Zxid after, Zxid upTo, TxnTaker take) => new HistoryFiles(Disk, Snapshots, Logs, MaxTxn).Read(after, upTo, take);
+
+    public LogCursor CursorAfter(Zxid last) => new(Disk, Snapshots, Logs, MaxTxn) { Last = last };
+
+    /// <summary>True if a transaction can follow another, and no file shows changes between them.</summary>
+    public bool Follows(Zxid next, Zxid last) =>
+        TxnLogFormat.Follows(next, last) && !HasFileBetween(last, new Zxid(next.Value - 1));
 
     /// <summary>True if a log or a snapshot has a zxid between two others. Then changes lie between these two.</summary>
     public bool HasFileBetween(Zxid after, Zxid before)

@@ -1,3 +1,4 @@
+using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Records;
@@ -22,6 +23,14 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
     /// <summary>The owner that a created znode has in the tree.</summary>
     public long Owner { get; init; }
 
+    /// <summary>The index of the operation within a multi.</summary>
+    public int Part { get; init; }
+
+    public LogPosition Position => new(Header.Zxid, Part);
+
+    /// <summary>A session has ended, and the files may not name all ephemeral znodes that it had.</summary>
+    public bool IsIncomplete { get; init; }
+
     /// <summary>True if the change is one of this znode or below it. An empty path stands for all changes.</summary>
     public bool IsBelow(string path) => path.Length == 0 || (Path is not null && IsWithin(Path, path));
 
@@ -41,10 +50,10 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
         if (body.Parts.Any(part => part.Type == OpCode.Error))
             return [];
         var operations = body.Type == OpCode.Multi ? body.Parts : [body];
-        return [.. operations.SelectMany(operation => Of(header, operation))];
+        return [.. operations.SelectMany((operation, part) => Of(header, operation, part))];
     }
 
-    private static LoggedChange[] Of(TxnHeader header, TxnOperation op)
+    private static LoggedChange[] Of(TxnHeader header, TxnOperation op, int part)
     {
         return op.Type switch
         {
@@ -73,6 +82,7 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
             IsDataNull = op.IsDataNull,
             Acl = op.Acl,
             Version = op.Version,
+            Part = part,
         };
     }
 

@@ -114,8 +114,11 @@ public sealed class FeedTests : IAsyncLifetime
     public async Task A_quiet_reader_gets_marks_and_its_feed_ends_with_its_rights()
     {
         using var http = new HttpClient();
-        using var feed = new StreamReader(
-            await http.GetStreamAsync($"http://127.0.0.1:{_port}/api/v1/changes?after=now&below=/quiet"));
+        using var response = await http.GetAsync(
+            $"http://127.0.0.1:{_port}/api/v1/changes?after=now&below=/quiet",
+            HttpCompletionOption.ResponseHeadersRead);
+        Assert.Equal(["no"], response.Headers.GetValues("X-Accel-Buffering"));
+        using var feed = new StreamReader(await response.Content.ReadAsStreamAsync());
         var zxid = $"0x{(await _ann.CreateAsync("/elsewhere")).Stat.Czxid:x}";
 
         Assert.Equal(new FeedLine(FeedLine.Progress, zxid), await NextAsync(line => line.Zxid == zxid));

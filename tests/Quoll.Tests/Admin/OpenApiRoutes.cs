@@ -56,7 +56,7 @@ internal static class OpenApiRoutes
         Get<LoadAnswer>("load", "List request rates by client, operation and path.", Limit(50)),
         new("get", "changes", "List recent changes or, with after, stream the feed with one record per line.",
             [typeof(ChangesAnswer), typeof(FeedLine)], Below, Limit(100),
-            Hex("before", "The field next of the previous page."),
+            Text("before", "The field next of the previous page."),
             Text("after", "Where the feed starts: a zxid, now or oldest. Not allowed with before or limit."),
             new("follow", "With false, the feed ends at the newest transaction.", new { type = "boolean" }),
             Choice("show", "What the feed includes; by default, data.", "data", "names", "counts")),
