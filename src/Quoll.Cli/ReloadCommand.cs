@@ -9,14 +9,16 @@ namespace Quoll.Cli;
 /// <summary><c>quoll reload</c>: lets a local server reload its configuration, and prints its result.</summary>
 internal static class ReloadCommand
 {
-    private const string PackagedFile = "/etc/quoll/zoo.cfg";
+    private const string PackagedFile = LocalConfigFile.Packaged;
     private const string Hint = "Name the data directory of the running server with --data.";
     private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(50);
 
     public static Command Create(ShellContext shell)
     {
         var file = ShellCommands.Last<string?>(
-            "file", $"The server's configuration file. Without one: the server of ./quoll-data, else {PackagedFile}.");
+            "file",
+            "The server's configuration file. Without one: the server of ./quoll-data, else $ZOOCFGDIR/zoo.cfg, "
+                + $"else {PackagedFile}.");
         var data = ShellCommands.Value<string?>(
             "--data", "The server's data directory, if the file does not name it.", "directory");
         var wait = ShellCommands.Time("--wait", "How long to wait for the server's answer; by default 30s.");
@@ -37,14 +39,38 @@ internal static class ReloadCommand
     // Errors in the file are for the server to report: only it knows its command line and its environment.
     private static string DataDirOf(string? file)
     {
-        if (file is null && (Directory.Exists(ServerConfigReader.DefaultDataDir) || !File.Exists(PackagedFile)))
+        file ??= Directory.Exists(ServerConfigReader.DefaultDataDir) ? null : DefaultFile();
+        if (file is null)
             return ServerConfigReader.DefaultDataDir;
-        file ??= PackagedFile;
         var read = ServerConfigReader.ReadForTool(file, Environment.GetEnvironmentVariable);
         if (read.Find("dataDir") is { Value: [_, ..] directory })
             return directory;
         var why = read.Errors.First(error => error.Key is null or "dataDir");
         throw new UsageException($"{why}\nNothing was reloaded. {Hint}");
+    }
+
+    private static string? DefaultFile()
+    {
+        var file = LocalConfigFile.Find();
+        if (!File.Exists(PackagedFile))
+            return File.Exists(file) ? file : null;
+
+        // After a migration, ZOOCFGDIR may still name the files of Apache's server.
+        return File.Exists(file) && MayRunOn(file) ? file : PackagedFile;
+    }
+
+    // If the file is broken or the lock is unreadable, the user should see that error, and not reload another server.
+    private static bool MayRunOn(string file)
+    {
+        var read = ServerConfigReader.ReadForTool(file, Environment.GetEnvironmentVariable);
+        try
+        {
+            return read.Find("dataDir") is not { Value: [_, ..] directory } || DataDirectory.IsLocked(directory);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return true;
+        }
     }
 
     private static async Task<ReloadResult> AskAsync(string dataDir, TimeSpan wait, CancellationToken stop)

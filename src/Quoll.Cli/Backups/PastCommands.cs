@@ -14,12 +14,11 @@ namespace Quoll.Cli.Backups;
 internal sealed class PastCommands
 {
     private const int MaxShown = 60;
-    private const string Packaged = "/etc/quoll/zoo.cfg";
 
     public Option<string?> Data { get; } = ShellCommands.Value<string?>(
         "--data",
         "The server's configuration file or data directory. By default ./quoll-data if the server runs on it, "
-            + $"or else, without --server, {Packaged}.",
+            + $"or else, without --server, {LocalConfigFile.Packaged}.",
         "path");
 
     public Option<string?> Logs { get; } = BackupCommand.DataLog();
@@ -74,7 +73,7 @@ internal sealed class PastCommands
         }
 
         // The files of this machine's server say nothing about another server.
-        var usual = Environment.GetEnvironmentVariable("ZOOCFGDIR") is { Length: > 0 } folder ? Path.Combine(folder, "zoo.cfg") : Packaged;
+        var usual = LocalConfigFile.Find();
         var isOwn = !invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && File.Exists(usual);
         return isOwn ? usual : throw TrialData.NotFound("in --data");
     }
