@@ -17,6 +17,12 @@ fi
 if [ "${ZOOCFGDIR-}" = /conf ] && [ -f /opt/bitnami/zookeeper/conf/zoo.cfg ] && [ ! -f /conf/zoo.cfg ]; then
   ZOOCFGDIR=/opt/bitnami/zookeeper/conf
 fi
+# If their own folder is read-only, the image's entry points write the configuration to shared memory.
+case ${ZOOCFGDIR-} in
+  /conf | /opt/bitnami/zookeeper/conf)
+    [ -f "$ZOOCFGDIR/zoo.cfg" ] || [ ! -f /dev/shm/quoll-conf/zoo.cfg ] || ZOOCFGDIR=/dev/shm/quoll-conf
+    ;;
+esac
 if [ "${1-}" = --config ] && [ $# -gt 1 ]; then
   ZOOCFGDIR=$2
   shift 2

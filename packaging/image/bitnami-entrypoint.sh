@@ -3,6 +3,7 @@
 set -ef
 export ZOOCFGDIR=/opt/bitnami/zookeeper/conf
 data=/bitnami/zookeeper/data
+[[ -f $ZOOCFGDIR/zoo.cfg || -w $ZOOCFGDIR ]] || . /usr/share/quoll/read-only-conf.sh "$ZOOCFGDIR"
 jaas=$ZOOCFGDIR/quoll_jaas.conf
 
 refuse() {
@@ -53,7 +54,7 @@ check_configuration() {
 require() {
   local name
   for name; do
-    [ -n "${!name}" ] || refuse "$name is missing. Set it, or mount a zoo.cfg in $ZOOCFGDIR."
+    [ -n "${!name}" ] || refuse "$name is missing. Set it, or mount a zoo.cfg in /opt/bitnami/zookeeper/conf."
   done
 }
 
@@ -217,6 +218,9 @@ if grep -Fq "$jaas" "$ZOOCFGDIR/zoo.cfg"; then
     echo "CLIENT_JVMFLAGS=\"-Djava.security.auth.login.config=$jaas \$CLIENT_JVMFLAGS\"" > "$ZOOCFGDIR/zookeeper-env.sh"
 fi
 
-mkdir -p "$data"
+mkdir -p "$data" || {
+  echo "User $UID cannot write to ${data%/*}. Mount a volume there that this user can write to." >&2
+  exit 1
+}
 [ -f "$data/myid" ] || echo "${ZOO_SERVER_ID:-1}" > "$data/myid"
 exec "$@"

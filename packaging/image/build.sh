@@ -94,7 +94,10 @@ install -D --mode=755 --target-directory="$root/usr/bin" "$program"
 install -D --mode=644 --target-directory="$root/usr/share/doc/quoll" "$source"/{LICENSE,packaging/deb/copyright}
 install -D --mode=755 --target-directory="$root/zookeeper/bin" "$source"/packaging/bin/zk*.sh
 install --mode=755 "$here/docker-entrypoint.sh" "$root/docker-entrypoint.sh"
-mkdir --mode=755 "$root"/{conf,data,datalog,logs}
+install -D --mode=644 --target-directory="$root/usr/share/quoll" "$here/read-only-conf.sh"
+mkdir --mode=775 "$root/conf"
+# A new volume inherits the mode of its folder, and must be writable for whichever user the container runs as.
+mkdir --mode=1777 "$root"/{data,datalog,logs}
 
 # The folders and programs of Bitnami's image, whose user is 1001.
 bitnami=opt/bitnami/scripts/zookeeper
@@ -104,6 +107,7 @@ printf '#!/bin/sh\nexec zkServer.sh start-foreground\n' > "$root/$bitnami/run.sh
 chmod 755 "$root/$bitnami/run.sh"
 ln -s "$bitnami/run.sh" "$root/run.sh"
 mkdir -p "$root/bitnami/zookeeper" "$root/opt/bitnami/zookeeper/conf"
+chmod 1777 "$root/bitnami/zookeeper"
 ln -s /zookeeper/bin "$root/opt/bitnami/zookeeper/bin"
 install --mode=755 "$here/bitnami-healthcheck.sh" "$root/$bitnami/healthcheck.sh"
 install --mode=755 "$here/keytool.sh" "$root/usr/bin/keytool"
@@ -112,7 +116,7 @@ install --mode=755 "$here/keytool.sh" "$root/usr/bin/keytool"
 tar --create --file="$work/layer.tar" --directory="$root" --sort=name --numeric-owner --owner=0 --group=0 \
   --mtime="@$SOURCE_DATE_EPOCH" --exclude=./opt/bitnami/zookeeper \
   ./docker-entrypoint.sh ./entrypoint.sh ./run.sh ./opt ./usr ./zookeeper
-tar --append --file="$work/layer.tar" --directory="$root" --numeric-owner --owner=1000 --group=1000 \
+tar --append --file="$work/layer.tar" --directory="$root" --numeric-owner --owner=1000 --group=0 \
   --mtime="@$SOURCE_DATE_EPOCH" ./conf ./data ./datalog ./logs
 tar --append --file="$work/layer.tar" --directory="$root" --numeric-owner --owner=1001 --group=0 --mode=g+w \
   --mtime="@$SOURCE_DATE_EPOCH" ./bitnami ./opt/bitnami/zookeeper

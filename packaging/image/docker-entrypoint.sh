@@ -4,7 +4,15 @@ set -ef
 
 # Only a server changes the owners, and runs as the user that its volumes are for.
 changes_user=false
-[ "$1" != zkServer.sh ] || [ "$(id -u)" != 0 ] || changes_user=true
+as_server=(setpriv --reuid=zookeeper --regid=zookeeper --init-groups)
+if [[ $1 == zkServer.sh && $(id -u) == 0 ]]; then
+  if "${as_server[@]}" true 2> /dev/null; then
+    changes_user=true
+  else
+    echo "The server runs as root, because the container is not allowed to change its user." \
+      "If the volumes have data of another user, run the container as that user, for example with --user 1000." >&2
+  fi
+fi
 
 # The other entry point sets up its own configuration.
 case $1 in /entrypoint.sh | /opt/bitnami/scripts/zookeeper/entrypoint.sh) exec "$@" ;; esac
@@ -20,6 +28,8 @@ fi
 bitnami_data=/bitnami/zookeeper/data
 is_for_bitnami() {
   [[ ! -f $ZOO_CONF_DIR/zoo.cfg && ! -d $ZOO_DATA_DIR/version-2 && $ZOO_DATA_DIR != /bitnami* ]] || return 1
+  # A folder that this user cannot enter may hide Bitnami's files. The other entry point then reports that.
+  [[ ! -d /opt/bitnami/zookeeper/conf || -x /opt/bitnami/zookeeper/conf ]] || return 0
   [[ ! -d $bitnami_data/version-2 && ! -f /opt/bitnami/zookeeper/conf/zoo.cfg ]] || return 0
   [[ -z $ZOO_MY_ID && $ZOO_SERVERS != *=* ]] || return 1
   [[ $ZOO_SERVERS == *:* ]] || grep -q ' /bitnami[ /]' /proc/mounts
@@ -48,7 +58,12 @@ only() {
 only 'no|false|off|0' ZOO_ENABLE_AUTH ZOO_ENABLE_QUORUM_AUTH ZOO_TLS_CLIENT_ENABLE ZOO_TLS_QUORUM_ENABLE
 only 'yes|true|1' ALLOW_ANONYMOUS_LOGIN ALLOW_EMPTY_PASSWORD
 
-if [ ! -f "$ZOO_CONF_DIR/zoo.cfg" ]; then
+# Root leaves this to the server's user, who runs this script again.
+if [[ ! -f $ZOO_CONF_DIR/zoo.cfg && ! -w $ZOO_CONF_DIR ]] && ! $changes_user; then
+  . /usr/share/quoll/read-only-conf.sh "$ZOO_CONF_DIR"
+fi
+
+if [[ ! -f $ZOO_CONF_DIR/zoo.cfg && -w $ZOO_CONF_DIR ]]; then
   {
     echo "dataDir=$ZOO_DATA_DIR"
     echo "dataLogDir=$ZOO_DATA_LOG_DIR"
@@ -71,7 +86,6 @@ fi
 if $changes_user; then
   # Some volumes refuse this, and are writable anyway. The server checks that.
   chown -R zookeeper: "$ZOO_DATA_DIR" "$ZOO_DATA_LOG_DIR" "$ZOO_LOG_DIR" || true
-  as_server=(setpriv --reuid=zookeeper --regid=zookeeper --init-groups)
   # A mounted configuration keeps its owner, except for the files that the server could not read.
   "${as_server[@]}" find "$ZOO_CONF_DIR/" \( ! -readable -o -type d ! -executable \) -prune -print0 |
     xargs --null --no-run-if-empty chown -R zookeeper: || true
@@ -85,6 +99,9 @@ fi
 for name in ZOO_{SERVER_ID,PORT_NUMBER,ENABLE_ADMIN_SERVER,ENABLE_PROMETHEUS_METRICS}; do
   [ -z "${!name}" ] || echo "Warning: $name has no effect here. $advice" >&2
 done
-[ -f "$ZOO_DATA_DIR/myid" ] || echo "${ZOO_MY_ID:-1}" > "$ZOO_DATA_DIR/myid"
+[ -f "$ZOO_DATA_DIR/myid" ] || echo "${ZOO_MY_ID:-1}" > "$ZOO_DATA_DIR/myid" || {
+  echo "User $UID cannot write to $ZOO_DATA_DIR. Mount a volume there that this user can write to." >&2
+  exit 1
+}
 
 exec "$@"
