@@ -9,7 +9,7 @@ Usage:
   ./release.sh [TAG]       builds and tries all files of a release, in artifacts/release/VERSION; publishes nothing
   ./release.sh --version   prints the version of this commit; its tag is vVERSION
 
-A release needs Debian 12, root rights, the .NET SDK, and helm or micromamba. It installs missing Debian packages.
+A release needs Debian 12, root rights, the .NET SDK, and micromamba. It installs missing Debian packages.
 END
 }
 
@@ -39,13 +39,13 @@ done
 release=$PWD/artifacts/release/$version
 [ ! -e "$release" ] || refuse "$release exists already: remove it to build it again"
 [ "$(id -u)" -eq 0 ] || refuse "the trials install packages in namespaces, which needs root rights"
+command -v micromamba > /dev/null || refuse "install micromamba, which fetches Helm and Kubernetes for the trials"
 
 . tests/tiers/common.sh
 . tests/tiers/packages.sh
-install "${compilers[@]}" adduser curl iproute2 procps python3 systemd
+install "${compilers[@]}" adduser curl iproute2 procps python3 systemd systemd-container
 install_from_conda helm kubernetes-helm
 [ ! -s "$logs/left-out" ] || refuse "cannot continue without $(cat "$logs/left-out")"
-command -v helm > /dev/null || refuse "install helm, or micromamba to fetch it"
 
 # ./test.sh runs the analyzers.
 export RunAnalyzers=false MSBUILDDISABLENODEREUSE=1
@@ -59,6 +59,16 @@ fi
 rm -rf "$release.untried"
 "$logs/quoll/packaging/release/build.sh" "$release.untried" "$version"
 report "all files are built"
-"$logs/quoll/packaging/release/try.sh" "$release.untried" "$version"
+
+# Both kinds of trials always run, so that one attempt shows all failures. With CI=true, a trial cannot be left out.
+unset QUOLL_{IMAGE,PACKAGE,KUBERNETES}_SCENARIOS
+status=0
+"$logs/quoll/packaging/release/try.sh" "$release.untried" "$version" || status=$?
+report "the trials of the programs and libraries have ended with exit code $status"
+CI=true QUOLL_RELEASE=$release.untried ./test.sh platforms || status=$?
+if [ "$status" -ne 0 ]; then
+  echo "release.sh: a trial has failed; the files are in $release.untried" >&2
+  exit "$status"
+fi
 mv "$release.untried" "$release"
 report "all files have passed their trials, and are in $release"

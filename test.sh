@@ -10,9 +10,12 @@ Usage:
   ./test.sh           all tests; on Debian or Ubuntu it first installs the packages that they need
   ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
   ./test.sh apache39  mixed ensembles, data directories and replies beside Apache 3.9.4; also needs micromamba
+  ./test.sh platforms [image] [package] [kubernetes]
+                      the image in Podman, the package under systemd, and the chart on Kubernetes' control plane;
+                      needs Debian 12, root rights and micromamba
   ./test.sh nightly [--minutes N] [--seed N]
-                      systems, apache39, the manual's builds, a rolling upgrade and ClickHouse's client; then all
-                      mutants, new seeds of the simulator, and the fuzzers, for 60 minutes
+                      systems, apache39, platforms, the manual's builds, a rolling upgrade and ClickHouse's client;
+                      then all mutants, new seeds of the simulator, and the fuzzers, for 60 minutes
 
 The last lines list what was left out. With CI=true, leaving anything out is a failure.
 END
@@ -29,7 +32,7 @@ tier=${1:-full}
 [ $# -eq 0 ] || shift
 case $tier in
   quick | full | systems | apache39) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
-  nightly) ;;
+  platforms | nightly) ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
 command -v dotnet > /dev/null || { echo "test.sh: install the .NET 10 SDK, and put dotnet on the PATH" >&2; exit 2; }
@@ -40,6 +43,7 @@ case $tier in
   full) . tests/tiers/full.sh ;;
   systems) . tests/tiers/systems.sh ;;
   apache39) . tests/tiers/apache39.sh ;;
+  platforms) . tests/tiers/platforms.sh ;;
   nightly) . tests/tiers/nightly.sh ;;
 esac
 finish "$tier"

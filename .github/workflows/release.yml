@@ -11,7 +11,7 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     # The image consists of Debian's packages. The trials mount file systems and create network namespaces.
     container:
       image: debian:12
@@ -20,7 +20,7 @@ jobs:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git libicu72
       - uses: actions/checkout@v5
         with:
-          # The version counts the commits.
+          # The version counts the commits, and the trials of upgrades build the last release.
           fetch-depth: 0
       # A clone from a file URL opens the directory .git.
       - run: |
@@ -29,7 +29,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      # The script installs Helm with micromamba, whose archive needs bzip2.
+      # The script installs Helm and Kubernetes with micromamba, whose archive needs bzip2.
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -16,6 +16,7 @@ dotnet publish src/Quoll.Cli "${options[@]}" -p:PublishReadyToRun=false
 dotnet pack src/Quoll.Cli "${options[@]}" -p:AsTool=true --output "$release"
 packaging/deb/build.sh "$release"
 packaging/image/build.sh "$release"
+cp packaging/image/compose.yaml "$release"
 packaging/helm/build.sh "$release"
 wait "$packing"
 

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Try the files of a release, outside the checkout: try.sh DIRECTORY VERSION. The tests are those of the last commit.
+# Try the programs and libraries of a release, outside the checkout: try.sh DIRECTORY VERSION. The tests are those of
+# the last commit. "./test.sh platforms" has the longer trials of the Debian package, the image and the chart.
 set -euo pipefail
 release=$(realpath "$1") version=$2
 cd "$(dirname "$0")/../.."
@@ -7,7 +8,7 @@ cd "$(dirname "$0")/../.."
 
 # Classes of tests/Quoll.Interop, or beginnings of their tests' names.
 trials=(
-  Packages.VersionTests Packages.DebianPackageTests.The_commands Packages.ImageTests.A_container_serves
+  Packages.VersionTests Packages.DebianPackageTests.The_commands
   Helm.ChartTests.The_linter Docs.PackageVersionTests Docs.PackageTests.The_program Docs.RuntimeTests.A_program
   Docs.SubmoduleTests Ensembles.LockProviderTests Frameworks.{Akka,Aspire,Gateway,Orleans,TracedRetries}Tests
 )

@@ -43,6 +43,14 @@ test_project() {
   "${command[@]}" dotnet test --no-ansi --test-modules "artifacts/bin/$1/release/$1.dll" "${@:2}"
 }
 
+# The last row of the table of releases names the commit.
+last_release=$(sed -nE 's/^\| [0-9.]+ \| ([0-9a-f]{7,}) \|.*/\1/p' RELEASING.md | tail -n 1)
+
+# Usage: clone_last_release FOLDER
+clone_last_release() {
+  git clone --quiet --no-checkout . "$1" && git -C "$1" checkout --quiet --detach "$last_release"
+}
+
 # Prints each reason for which tests were skipped, and below it their classes.
 skipped_tests() {
   find "$logs" -name '*.log' -exec cat {} + | awk '

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# The nightly tier: the tiers systems and apache39, the manual's commands that build, an upgrade from the last release,
-# the protocol's models, ClickHouse's client, and the memory search. Then all mutants, new seeds of the simulator, and
-# the fuzzers run within a budget of time. These three need only the SDK.
+# The nightly tier: the tiers systems, apache39 and platforms, the manual's commands that build, an upgrade from the
+# last release, the protocol's models, ClickHouse's client, and the memory search. Then all mutants, new seeds of the
+# simulator, and the fuzzers run within a budget of time. These three need only the SDK.
 minutes=60
 
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
@@ -99,18 +99,13 @@ test_manual() {
     QUOLL_MANUAL_SCENE=nightly test_project Quoll.Interop --filter-class '*.ManualTests'
 }
 
-# The last row of the table of releases names the commit.
-last_release=$(sed -nE 's/^\| [0-9.]+ \| ([0-9a-f]{7,}) \|.*/\1/p' RELEASING.md | tail -n 1)
-
 # Usage: publish_program CHECKOUT FOLDER
 publish_program() {
   (cd "$1" && dotnet publish src/Quoll.Cli --output "$2" --verbosity quiet -p:Native=false -p:RunAnalyzers=false)
 }
 
 build_last_release() {
-  git clone --quiet --no-checkout . "$logs/release" &&
-    git -C "$logs/release" checkout --quiet --detach "$last_release" &&
-    publish_program "$logs/release" "$logs/old"
+  clone_last_release "$logs/release" && publish_program "$logs/release" "$logs/old"
 }
 
 test_upgrade() {
@@ -162,6 +157,7 @@ run_memory_search() {
 
 . tests/tiers/systems.sh
 . tests/tiers/apache39.sh
+. tests/tiers/platforms.sh
 run_part manual test_manual
 run_upgrade
 run_models

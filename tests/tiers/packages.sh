@@ -63,6 +63,9 @@ install() {
   [ -n "$missing" ] || return 0
   read -r -a command <<< "env DEBIAN_FRONTEND=noninteractive apt-get install --yes --quiet --no-install-recommends $missing"
 
+  # Parts that run beside each other take turns, because apt-get fails if another one is running.
+  command=(flock "$logs" "${command[@]}")
+
   # The lists of packages may be absent or too old to find the files that they name.
   if ! { as_root "${command[@]}" || { as_root apt-get update --quiet && as_root "${command[@]}"; }; } > "$logs/apt" 2>&1; then
     leave_out "the installation of ${missing% }" "  because apt-get failed: $(tail -n 1 "$logs/apt")"
