@@ -32,6 +32,7 @@ internal static class BackupCommand
             var source = invocation.Get(stopped)
                 ? await OfStoppedAsync(invocation, Sources.OpenWholeServer(invocation.Get(data)!, invocation.Get(logs)))
                 : OfRunning(invocation, Sources.OpenServer(invocation.Get(data)!, invocation.Get(logs)));
+            (store as FolderStore)?.ShareWithOwnerOf(source.Snapshots, invocation.Console.Note);
             var run = await new BackupWriter(store, source, TimeProvider.System, invocation.Console.Note).RunAsync(invocation.Stop);
             invocation.Show(() => Describe(run), () => ToJson(run));
             SaveNote(invocation, source, run);

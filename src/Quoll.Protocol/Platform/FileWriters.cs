@@ -62,28 +62,14 @@ internal static class FileWriters
         where char.IsAsciiDigit(process[^1])
         from link in IfVisible(() => Directory.GetFileSystemEntries($"{process}/fd")) ?? []
         from file in filesByName[Path.GetFileName(IfVisible(() => new FileInfo(link).LinkTarget) ?? "")]
-        where InodeOf(file) is { } inode && InodeOf(link) == inode && IsForWriting(process, Path.GetFileName(link))
+        where FileIdentity.Of(file) is { } identity && FileIdentity.Of(link) == identity
+        where IsForWriting(process, Path.GetFileName(link))
         select (process, file);
 
     // The last octal digit of the flags is 0 for O_RDONLY.
     private static bool IsForWriting(string process, string descriptor) => Array.Exists(
         IfVisible(() => File.ReadAllLines($"{process}/fdinfo/{descriptor}")) ?? [],
         line => line.StartsWith("flags:", StringComparison.Ordinal) && line[^1] != '0');
-
-    private static (ulong Device, ulong Number)? InodeOf(string path)
-    {
-        const int WantsInode = 0x100, InodeWord = 4, DeviceWord = 17;
-        Span<ulong> facts = stackalloc ulong[32];
-        try
-        {
-            var isKnown = Libc.Stat(Libc.CurrentDirectory, path, 0, WantsInode, facts) == 0;
-            return isKnown ? (facts[DeviceWord], facts[InodeWord]) : null;
-        }
-        catch (EntryPointNotFoundException)
-        {
-            return null;   // the C library is older than statx
-        }
-    }
 
     // Processes end and files are purged during the search, and those of other users cannot be read.
     private static T? IfVisible<T>(Func<T?> read)

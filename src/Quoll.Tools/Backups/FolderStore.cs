@@ -8,6 +8,19 @@ internal sealed class FolderStore(string folder) : IBackupStore
 {
     private const string Unfinished = ".part";
     private readonly FileDisk _disk = new();
+    private (FileIdentity Owner, Action<string> Warn)? _handOver;
+
+    /// <summary>
+    /// If root writes to a folder that the server's user owns or has files in, gives the new files to that user, whose
+    /// next backup must read them. No other user gets them, because that would reveal the data.
+    /// </summary>
+    public void ShareWithOwnerOf(string dataDirectory, Action<string> warn)
+    {
+        if (!Environment.IsPrivilegedProcess || FileIdentity.Of(dataDirectory) is not { User: not 0 } owner)
+            return;
+        if (Directory.EnumerateFiles(folder).Prepend(folder).Any(path => FileIdentity.Of(path)?.User == owner.User))
+            _handOver = (owner, warn);
+    }
 
     public Task<IReadOnlyList<StoredFile>> ListAsync(CancellationToken stop)
     {
@@ -32,6 +45,8 @@ internal sealed class FolderStore(string folder) : IBackupStore
         {
             await using (var file = PrivateFiles.Create(part))
             {
+                if (_handOver is var (owner, warn) && !owner.TryCopyOwnerTo(file.SafeFileHandle))
+                    warn($"Cannot give {PathOf(name)} to user {owner.User}, whose backups need to read it.");
                 await write(file);
                 FileSync.Sync(file);
             }

@@ -1,0 +1,38 @@
+using System.Runtime.InteropServices;
+
+namespace Quoll.Protocol.Platform;
+
+/// <summary>The device, inode and owner of a file. They are known only on Linux.</summary>
+internal readonly record struct FileIdentity(ulong Device, ulong Inode, uint User, uint Group)
+{
+    /// <summary>Follows symbolic links. Returns null if the file is missing, or the system cannot tell.</summary>
+    public static FileIdentity? Of(string path)
+    {
+        const int WantsOwnerAndInode = 0x118, InodeWord = 4;
+        const int UserField = 5, GroupField = 6, MajorField = 34, MinorField = 35;
+        if (!OperatingSystem.IsLinux())
+            return null;
+        Span<ulong> words = stackalloc ulong[32];
+        try
+        {
+            if (Libc.Stat(Libc.CurrentDirectory, path, 0, WantsOwnerAndInode, words) != 0)
+                return null;
+        }
+        catch (EntryPointNotFoundException)
+        {
+            return null;   // the C library is older than statx
+        }
+
+        var fields = MemoryMarshal.Cast<ulong, uint>(words);
+        var device = DeviceNumber(fields[MajorField], fields[MinorField]);
+        return new FileIdentity(device, words[InodeWord], fields[UserField], fields[GroupField]);
+    }
+
+    public static FileIdentity? OfDescriptor(int descriptor) => Of($"/proc/self/fd/{descriptor}");
+
+    /// <summary>Gives another file to this file's user and group. Returns false if the system refuses.</summary>
+    public bool TryCopyOwnerTo(SafeHandle file) => Libc.ChangeOwner(file, User, Group) == 0;
+
+    // The encoding of st_dev, for the kernel's 12-bit major and 20-bit minor numbers.
+    private static ulong DeviceNumber(ulong major, ulong minor) => (minor >> 8 << 20) | (major << 8) | (minor & 0xff);
+}
