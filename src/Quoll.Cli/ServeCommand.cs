@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Quoll.Admin;
@@ -75,7 +76,13 @@ internal static class ServeCommand
             console.UseUtcTimestamp = true;
             console.ColorBehavior =
                 Console.IsOutputRedirected ? LoggerColorBehavior.Disabled : LoggerColorBehavior.Default;
-        }));
+        })
+        .AddConsole(console => console.FormatterName =
+            JournalFormatter.ReceivesOutput ? JournalFormatter.FormatName : ConsoleFormatterNames.Simple)
+        .Services.AddSingleton<ConsoleFormatter>(new JournalFormatter()));
+
+    private static Task PrintErrorAsync(string message) =>
+        Console.Error.WriteLineAsync($"{JournalFormatter.ErrorPrefix}quoll: {message}");
 
     private static async Task<int> RunTrialAsync(
         int size, string? file, List<KeyValuePair<string, string>> overrides, CancellationToken stop)
@@ -88,7 +95,7 @@ internal static class ServeCommand
         }
         catch (UsageException e)
         {
-            await Console.Error.WriteLineAsync($"quoll: {e.Message}");
+            await PrintErrorAsync(e.Message);
             return ExitCode.Usage;
         }
     }
@@ -98,7 +105,7 @@ internal static class ServeCommand
     {
         using var hangUp = new HangUpSignal();
         var source = new ConfigSource(file, overrides, Environment.GetEnvironmentVariable);
-        var read = source.Read();
+        var (read, codeIfInvalid) = await StartConfiguration.ReadAsync(source, end);
         var firstLevel = read.Config?.LogLevel ?? level ?? LogLevel.Information;
         Reloader? reloader = null;
         using var loggers = CreateLoggers(() => reloader?.Config.LogLevel ?? firstLevel);
@@ -108,8 +115,8 @@ internal static class ServeCommand
         if (read.Config is not { } config)
         {
             foreach (var error in read.Errors)
-                await Console.Error.WriteLineAsync($"quoll: {error}");
-            return ExitCode.Usage;
+                await PrintErrorAsync(error.ToString());
+            return codeIfInvalid;
         }
 
         UnusualSettings.Log(config, logger);
@@ -169,17 +176,17 @@ internal static class ServeCommand
         }
         catch (Exception e) when (e.GetBaseException() is OutOfMemoryException)
         {
-            await Console.Error.WriteLineAsync("quoll: the data does not fit into memory; see docs/operate/memory.md");
+            await PrintErrorAsync("the data does not fit into memory; see docs/operate/memory.md");
             return ExitCode.Failed;
         }
         catch (Exception e) when (e is KeyStoreException or StorageException)
         {
-            await Console.Error.WriteLineAsync($"quoll: {e.Message}");
+            await PrintErrorAsync(e.Message);
             return e is KeyStoreException ? ExitCode.Usage : ExitCode.DataDirectory;
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            await Console.Error.WriteLineAsync($"quoll: {StartChecks.WhyNoPort(reloader.Config, e)}");
+            await PrintErrorAsync(StartChecks.WhyNoPort(reloader.Config, e));
             return ExitCode.Port;
         }
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 
 namespace Quoll.Server.Config;
 
@@ -148,7 +147,7 @@ internal static class KeyKinds
     {
         if (!IPAddress.TryParse(text.Trim('[', ']'), out address))
         {
-            if (Uri.CheckHostName(text) != UriHostNameType.Dns || Resolve(text) is not { } resolved)
+            if (Uri.CheckHostName(text) != UriHostNameType.Dns || HostLookups.Resolve(text) is not { } resolved)
                 return false;
             address = resolved;
         }
@@ -156,20 +155,6 @@ internal static class KeyKinds
         if (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any))
             address = null;
         return true;
-    }
-
-    /// <summary>Like Java, the first IPv4 address if there is one.</summary>
-    private static IPAddress? Resolve(string host)
-    {
-        try
-        {
-            var found = Dns.GetHostAddresses(host);
-            return found.FirstOrDefault(address => address.AddressFamily == AddressFamily.InterNetwork) ?? found.FirstOrDefault();
-        }
-        catch (SocketException)
-        {
-            return null;
-        }
     }
 
     private static ConfigKey Number(string name, string? byDefault, long min, long max, Func<ServerConfig, long, ServerConfig> set) =>
