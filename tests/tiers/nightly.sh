@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The nightly tier: the tiers systems, apache39 and platforms, the manual's commands that build, an upgrade from the
-# last release, the protocol's models, ClickHouse's client, and the memory search. Then all mutants, new seeds of the
+# last release, the protocol's models, ClickHouse, and the memory search. Then all mutants, new seeds of the
 # simulator, and the fuzzers run within a budget of time. These three need only the SDK.
 minutes=60
 
@@ -135,6 +135,19 @@ run_models() {
   fi
 }
 
+test_clickhouse_undo() {
+  publish_program . "$logs/new" && unshare --net tests/clickhouse/undo.sh "$logs/new/quoll"
+}
+
+run_clickhouse_undo() {
+  [ -n "$(why_no_installation)" ] || install clickhouse-server curl iproute2
+  if [ -x /usr/sbin/clickhouse-server ] && unshare --net true 2> /dev/null; then
+    run_part clickhouse-undo test_clickhouse_undo
+  else
+    leave_out "the undo of a ClickHouse table" "  because it needs root and Debian's clickhouse-server"
+  fi
+}
+
 # Usage: search_memory MEGABYTES
 search_memory() {
   artifacts/bin/Quoll.Interop/release/Quoll.Interop memory-search --program "$logs/native/quoll" \
@@ -161,6 +174,7 @@ run_memory_search() {
 run_part manual test_manual
 run_upgrade
 run_models
+run_clickhouse_undo
 if command -v npm > /dev/null; then
   run_part clickhouse bench/clickhouse.sh --quick
 else

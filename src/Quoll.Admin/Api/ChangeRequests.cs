@@ -111,8 +111,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         var (since, until) = (Parameters.ReadHex("since", body.Since ?? "")!.Value, Parameters.ReadHex("until", body.Until ?? "")!.Value);
         var stop = request.HttpContext.RequestAborted;
         var undo = await differences.PlanAsync(new UndoRequest(path, since, until, body.Alone, body.Deletes), caller.Identities, stop);
-        await writer.WriteAsync(caller, undo.WriteAsync, stop);
-        return new RestoredAnswer(undo.Count);
+        return await writer.RestoreAsync(caller, undo.Pairs, undo.Rules, body.DryRun, stop);
     }
 
     private async Task<T> ReadAsync<T>(HttpRequest request, JsonTypeInfo<T> type)

@@ -8,7 +8,6 @@ using Quoll.Protocol;
 using Quoll.Server.Files;
 using Quoll.Storage;
 using Quoll.Tools.Backups;
-using Quoll.Tools.Subtrees;
 using Quoll.Tools.Transactions;
 
 namespace Quoll.Admin.Api;
@@ -35,9 +34,9 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     /// <summary>Finds the writes that bring back an earlier state. The caller must be allowed to see all of it.</summary>
     public async Task<Undo> PlanAsync(UndoRequest asked, ProvedIdentity[] identities, CancellationToken stop)
     {
-        var (below, since) = (asked.Path.TrimEnd('/'), new Zxid(asked.Since));
+        var (below, since) = (await znodes.AskAsync(about => asked.TopIn(about.Tree)), new Zxid(asked.Since));
         var past = await ReadPastAsync(below, since, stop);
-        var all = past.All.Values.Where(each => asked.Alone ? each.Path == asked.Path : !ZnodeCopy.IsOfServer(each.Path)).ToList();
+        var all = past.All.Values.Where(each => asked.Concerns(each.Path)).ToList();
         var named = await NamedAsync(all, since, below, identities, stop);
         if (named.Count < all.Count)
             throw ApiException.NoAuth($"You may not list all znodes below {asked.Path} that have changed. Nothing was restored.");

@@ -4,12 +4,17 @@ using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
 using Quoll.Storage;
 using Quoll.Tools.Backups;
+using Quoll.Tools.Subtrees;
 using Quoll.Tools.Transactions;
 
 namespace Quoll.Admin.Api;
 
 /// <summary>A znode at an earlier time. A part that is not known is null.</summary>
-internal sealed record EarlierZnode(byte[]? Data, bool IsDataNull, AclRow[]? Acl, long Owner);
+internal sealed record EarlierZnode(byte[]? Data, bool IsDataNull, AclRow[]? Acl, long Owner)
+{
+    /// <summary>The highest sequence counter that its path has had, also after that time.</summary>
+    public long Counter { get; init; }
+}
 
 /// <summary>Reads a few znodes as they were before a transaction, from a snapshot and the log after it.</summary>
 internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, CancellationToken stop) : ISnapshotHandler
@@ -18,8 +23,10 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
     private readonly Dictionary<long, AclRow[]> _acls = new() { [-1] = [new AclRow(Permissions.All, "world", "anyone")] };
     private readonly HashSet<string> _paths = [.. paths];
     private readonly Dictionary<string, EarlierZnode> _found = [];
+    private readonly HighestCounters _counters = new();
 
-    public EarlierZnode? Find(string path) => _found.GetValueOrDefault(path);
+    public EarlierZnode? Find(string path) =>
+        _found.TryGetValue(path, out var znode) ? znode with { Counter = _counters.Of(path) } : null;
 
     /// <exception cref="InvalidDataException">A file is damaged, or a part of the log is missing.</exception>
     public void Read(BackupSource source, Zxid snapshot, string file, Zxid last)
@@ -27,20 +34,19 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
         if (_paths.Count == 0)
             return;
         ReadSnapshot(source, file);
-        var reached = false;
-        source.Read(snapshot, last, (zxid, txn) =>
+        var isWhole = source.Read(snapshot, last, (zxid, txn) =>
         {
             stop.ThrowIfCancellationRequested();
-            reached = zxid >= before;
-            foreach (var change in reached ? [] : LoggedChange.In(txn, _paths))
+            _counters.Take(txn, _paths.Contains);
+            foreach (var change in zxid >= before ? [] : LoggedChange.In(txn, _paths))
             {
                 if (change.Data is not null || change.Acl is not null)
                     _found[change.Path!] = Apply(change, change.Kind == "create" ? null : Find(change.Path!));
             }
 
-            return !reached;
+            return true;
         });
-        if (!reached)
+        if (!isWhole)
             throw new InvalidDataException("A log file was deleted while it was read.");
     }
 
@@ -67,6 +73,7 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
         var name = path.Length == 0 ? "/" : path.ToString();
         if (_paths.Contains(name) && stat.Czxid < before.Value)
         {
+            _counters.Take(name, (uint)stat.Cversion);
             var then = stat.Mzxid < before.Value ? data.Span.ToArray() : null;
             _found[name] = new EarlierZnode(then, data.IsNull, _acls.GetValueOrDefault(aclKey), stat.EphemeralOwner);
         }

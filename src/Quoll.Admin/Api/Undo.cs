@@ -12,19 +12,33 @@ namespace Quoll.Admin.Api;
 /// <param name="Until">The last zxid of the difference that the caller has seen.</param>
 /// <param name="Alone">Only the znode at the path, and none below it.</param>
 /// <param name="Deletes">Delete the znodes that are newer.</param>
-internal sealed record UndoRequest(string Path, long Since, long Until, bool Alone, bool Deletes);
+internal sealed record UndoRequest(string Path, long Since, long Until, bool Alone, bool Deletes)
+{
+    /// <summary>True for the znodes that were asked for, and for their ancestors.</summary>
+    public bool Concerns(string path) => ZnodeCopy.IsWithin(Path, path)
+        || (!Alone && ZnodeCopy.IsWithin(path, Path) && !ZnodeCopy.IsOfServer(path));
 
-/// <summary>The writes for such a request. Ephemeral znodes belong to sessions, and stay as they are.</summary>
+    /// <summary>The highest missing ancestor, or the path itself if its parent exists. The root is empty.</summary>
+    public string TopIn(DataTree tree)
+    {
+        var top = Path;
+        while (tree.Find(Encoding.UTF8.GetBytes(ZnodeCopy.ParentOf(top))) == 0)
+            top = ZnodeCopy.ParentOf(top);
+        return top.TrimEnd('/');
+    }
+}
+
+/// <summary>Pairs the earlier znodes of a request with the present ones, for a <see cref="RestorePlan"/>.</summary>
 internal sealed class Undo(UndoRequest asked)
 {
-    private readonly List<ZnodeCopy> _missing = [];
-    private readonly List<(ZnodeCopy Then, int Version, bool HasOtherAcl)> _changed = [];
-    private readonly Dictionary<string, (int Version, int Children)> _newer = [];
+    private readonly SortedDictionary<string, ZnodePair> _pairs = new(ZnodeCopy.WalkOrder);
 
-    /// <summary>The number of znodes that were written.</summary>
-    public int Count { get; private set; }
+    public IEnumerable<ZnodePair> Pairs => _pairs.Values;
 
-    /// <summary>Adds a znode that has changed; false if it needs no write.</summary>
+    /// <summary>A caller of the API need not have looked at the plan, so no ACL becomes wider.</summary>
+    public RestoreRules Rules => new(RestoreKind.Undo, Overwrite.DataAndNarrowerAcl) { Deletes = asked.Deletes };
+
+    /// <summary>Adds a znode that has changed; false if the request does not affect it.</summary>
     /// <param name="tree">The znodes as they are now.</param>
     /// <param name="path">The znode's path.</param>
     /// <param name="then">The znode as it was; null if it is newer, or if the files do not have it.</param>
@@ -35,48 +49,28 @@ internal sealed class Undo(UndoRequest asked)
     {
         var node = tree.Find(Encoding.UTF8.GetBytes(path));
         var now = node == 0 ? default : tree.StatOf(node);
-        if (now.EphemeralOwner != 0 || ZnodeCopy.KindOf(then?.Owner ?? 0, tree.OwnerTypes) is not { } kind)
-            return false;
+        var kind = ZnodeCopy.KindOf(then?.Owner ?? 0, tree.OwnerTypes);
+        var copy = then is null ? null : CopyOf(path, then, kind);
+        var live = node == 0 ? null : ZnodeReader.Compare(tree, node, then?.Data);
+        var pair = new ZnodePair(path, copy, live) { IsAncestor = path.Length < asked.Path.Length };
+
+        // The plan neither writes nor names an ephemeral znode, so the caller need not have seen it.
+        if (now.EphemeralOwner != 0 || (kind is null && node == 0))
+            return _pairs.TryAdd(path, pair);
         if (hidden is not null)
             throw ApiException.NoAuth($"{path}: {hidden} Nothing was restored. On the server's machine, quoll restore can do it.");
         if (then is null && (!asked.Deletes || node == 0))
             return false;
         if (last > asked.Until || now.Mzxid > asked.Until)
             throw ApiException.Changed($"{path} has changed since the difference was shown. Nothing was restored.");
-        if (then is null)
-            return _newer.TryAdd(path, (now.Version, now.NumChildren));
-        var copy = new ZnodeCopy(path, then.IsDataNull ? null : then.Data, EntriesOf(then.Acl!)) { Kind = kind };
-        var hasOtherAcl = node != 0 && !copy.Acl.SequenceEqual(EntriesOf(tree.Acls[tree[node].Acl].Entries));
-        if (node == 0)
-            _missing.Add(copy);
-        else if (hasOtherAcl || !tree.DataOf(node).SequenceEqual(then.Data))
-            _changed.Add((copy, now.Version, hasOtherAcl));
-        return true;
+        return _pairs.TryAdd(path, pair);
     }
 
-    public async Task WriteAsync(SubtreeWriter writer)
-    {
-        foreach (var znode in _missing.OrderBy(znode => znode.Path, ZnodeCopy.WalkOrder))
-            await writer.CreateAsync(znode);
-        foreach (var (then, version, hasOtherAcl) in _changed)
+    private static ZnodeCopy CopyOf(string path, EarlierZnode then, CreateOptions? kind) =>
+        new(path, then.IsDataNull ? null : then.Data, ZnodeCopy.AclOf(then.Acl ?? []))
         {
-            await writer.SetAsync(then.Path, then.Data ?? [], version);
-            if (hasOtherAcl)
-                writer.SetAcl(then.Path, then.Acl);
-        }
-
-        Count = _missing.Count + _changed.Count;
-
-        // The children first. A znode keeps those that are ephemeral, and then stays.
-        foreach (var path in _newer.Keys.OrderDescending(ZnodeCopy.WalkOrder).ToList().Where(path => _newer[path].Children == 0))
-        {
-            await writer.DeleteAsync(path, _newer[path].Version);
-            Count++;
-            if (path[..path.LastIndexOf('/')] is var parent && _newer.TryGetValue(parent, out var above))
-                _newer[parent] = above with { Children = above.Children - 1 };
-        }
-    }
-
-    private static List<AclEntry> EntriesOf(AclRow[] rows) =>
-        [.. rows.Select(row => new AclEntry(row.Permissions, row.Scheme ?? "", row.Name ?? ""))];
+            Kind = kind ?? default,
+            IsEphemeral = kind is null,
+            Counter = then.Counter,
+        };
 }

@@ -9,6 +9,7 @@ using Quoll.Protocol;
 using Quoll.Server;
 using Quoll.Server.Loop;
 using Quoll.Server.Status;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Admin.Api;
 
@@ -129,15 +130,18 @@ internal sealed class ZnodeReader(PeerLoop loop)
     /// <summary>Begins a reservation for <see cref="NamesAsync"/>.</summary>
     public MemoryReservation Reserve() => new(loop.Memory, MemoryPart.Admin);
 
-    /// <summary>Returns the data of a znode, or null if there is no such znode.</summary>
-    public Task<byte[]?> FindDataAsync(string path, ProvedIdentity[] identities) => AskAsync(about =>
+    public static LiveZnode Compare(DataTree tree, int node, byte[]? data) => new(
+        tree.StatOf(node), ZnodeCopy.AclOf(tree.Acls[tree[node].Acl].Entries), !tree.DataOf(node).SequenceEqual(data));
+
+    /// <summary>The znode that is now at the path of a copy; null if there is none.</summary>
+    public Task<LiveZnode?> CompareAsync(ZnodeCopy copy, ProvedIdentity[] identities) => AskAsync(about =>
     {
-        var node = about.Tree.Find(Encoding.UTF8.GetBytes(path));
+        var node = about.Tree.Find(Encoding.UTF8.GetBytes(copy.Path));
         if (node == 0)
             return null;
         return about.MayUse(node, Permissions.Read, identities)
-            ? about.Tree.DataOf(node).ToArray()
-            : throw ApiException.NoAuth($"You may not read {path}.");
+            ? Compare(about.Tree, node, copy.Data)
+            : throw ApiException.NoAuth($"You may not read {copy.Path}.");
     });
 
     /// <summary>Asks on the server's turn, while it serves clients.</summary>

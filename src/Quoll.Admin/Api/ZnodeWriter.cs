@@ -92,37 +92,45 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
     public async Task<ImportedAnswer> ImportAsync(
         Caller caller, IReadOnlyList<ArchivedZnode> archive, bool replaces, bool isPlan, CancellationToken stop)
     {
-        var (missing, different) = (new List<ZnodeCopy>(), new List<ZnodeCopy>());
+        var pairs = new List<ZnodePair>();
         foreach (var (znode, _) in archive)
         {
-            var there = await znodes.FindDataAsync(znode.Path, caller.Identities);
-            if (there is null || !there.AsSpan().SequenceEqual(znode.Data))
-                (there is null ? missing : different).Add(znode);
+            // An existing znode keeps its ACL, unless that would expose the new data.
+            var now = await znodes.CompareAsync(znode, caller.Identities);
+            var keepsAcl = now is not null && !now.WouldExpose(znode);
+            pairs.Add(new ZnodePair(znode.Path, keepsAcl ? znode with { Acl = now!.Acl! } : znode, now));
         }
 
-        var (same, replaced) = (archive.Count - missing.Count - different.Count, replaces || isPlan ? different : []);
-        if (!isPlan)
+        var overwrite = replaces || isPlan ? Overwrite.DataAndNarrowerAcl : Overwrite.Nothing;
+        var rules = new RestoreRules(RestoreKind.Import, overwrite);
+        var missing = pairs.Count(pair => pair.Now is null);
+        var different = pairs.Count(pair => pair.Now is { HasOtherData: true });
+        var replaced = overwrite == Overwrite.Nothing ? 0 : different;
+        var answer = new ImportedAnswer(missing, replaced, pairs.Count - missing - different, different - replaced, []);
+        try
         {
-            await WriteAsync(caller, async writer =>
-            {
-                foreach (var znode in missing)
-                    await writer.CreateAsync(znode);
-                foreach (var znode in replaced)
-                    await writer.SetAsync(znode.Path, znode.Data ?? []);
-            }, stop);
+            return answer with { Plan = (await RestoreAsync(caller, pairs, rules, isPlan, stop)).Plan };
         }
-
-        return new ImportedAnswer(missing.Count, replaced.Count, same, different.Count - replaced.Count);
+        catch (ApiException e) when (isPlan && different > 0)
+        {
+            // The user can still choose to skip the existing znodes.
+            var rest = await RestoreAsync(caller, pairs, new RestoreRules(RestoreKind.Import), isPlan, stop);
+            return answer with { Plan = [.. rest.Plan, $"Existing znodes cannot be replaced. {e.Message}"] };
+        }
     }
 
-    /// <summary>Lets a function write a subtree, with the caller's rights.</summary>
-    public async Task WriteAsync(Caller caller, Func<SubtreeWriter, Task> write, CancellationToken stop)
+    /// <summary>Plans a restore and, unless it is a dry run, applies it with the caller's rights.</summary>
+    public async Task<RestoredAnswer> RestoreAsync(
+        Caller caller, IEnumerable<ZnodePair> pairs, RestoreRules rules, bool isDryRun, CancellationToken stop)
     {
         await using var client = clients.Open(caller);
         try
         {
-            if ((await SubtreeWriter.RunAsync(client, write, stop)).Behind.FirstOrDefault(parent => parent.Value).Key is { } behind)
-                throw ApiException.Changed($"All znodes were written, but new sequential ones below {behind} will sort before them.");
+            var plan = await RestorePlan.MakeAsync(client, pairs.ToAsyncEnumerable(), rules, stop);
+            var count = isDryRun ? 0 : await plan.ApplyAsync(plan.Notices.Add);
+            return isDryRun || !plan.Counters.HasFailed
+                ? new RestoredAnswer(count, [.. plan.Lines])
+                : throw ApiException.Changed($"All znodes were written. {string.Join(' ', plan.Counters.Warnings)}");
         }
         catch (CopyException e) when (e.InnerException is ZooKeeperException cause)
         {

@@ -159,11 +159,11 @@ internal sealed record DeletedAnswer(int Deleted);
 
 internal sealed record EndedAnswer(string Ended);
 
-internal sealed record ImportedAnswer(int Created, int Replaced, int Same, int Skipped);
+internal sealed record ImportedAnswer(int Created, int Replaced, int Same, int Skipped, IReadOnlyList<string> Plan);
 
-internal sealed record RestoreBody(string? Since, string? Until, bool Alone, bool Deletes);
+internal sealed record RestoreBody(string? Since, string? Until, bool Alone, bool Deletes, bool DryRun);
 
-internal sealed record RestoredAnswer(int Restored);
+internal sealed record RestoredAnswer(int Restored, IReadOnlyList<string> Plan);
 
 internal sealed record SignInAnswer(string Token, string User, bool IsKnown);
 

@@ -17,8 +17,8 @@ internal sealed class PastCommands
 
     public Option<string?> Data { get; } = ShellCommands.Value<string?>(
         "--data",
-        "The server's configuration file or data directory. By default ./quoll-data if the server runs on it, "
-            + $"or else, without --server, {LocalConfigFile.Packaged}.",
+        "The server's configuration file or data directory, or backups. By default ./quoll-data if the server runs "
+            + $"on it, or else, without --server, {LocalConfigFile.Packaged}.",
         "path");
 
     public Option<string?> Logs { get; } = BackupCommand.DataLog();
@@ -29,19 +29,14 @@ internal sealed class PastCommands
         var path = ShellCommands.Path(shell);
         path.Arity = listCommands is null ? ArgumentArity.ExactlyOne : ArgumentArity.ZeroOrOne;
         var help = listCommands is null
-            ? "List the changes of a znode that a server's logs have.\nquoll history /app/config --data /etc/quoll/zoo.cfg"
+            ? "List the changes of a znode that logs or backups have.\nquoll history /app/config --data /etc/quoll/zoo.cfg"
             : "List the last commands, with their numbers; with a path, the changes of that znode.";
         return shell.Define("history", help, async invocation =>
         {
             if (invocation.Parsed.GetValue(path) is { } at)
-            {
-                var source = Sources.OpenWholeServer(await SourceOfAsync(invocation, at), invocation.Get(Logs));
-                List(invocation, source, RealPath(invocation, at));
-            }
+                await ListAsync(invocation, await SourceOfAsync(invocation, at), RealPath(invocation, at));
             else
-            {
                 listCommands!();
-            }
         }, path, Data, Logs);
     }
 
@@ -78,23 +73,26 @@ internal sealed class PastCommands
         return isOwn ? usual : throw TrialData.NotFound("in --data");
     }
 
-    private static void List(Invocation invocation, BackupSource source, string path)
+    private async Task ListAsync(Invocation invocation, string source, string path)
     {
-        var count = 0;
-        var complete = new CompleteChanges(source, path, invocation.Stop);
-        var unknown = default(Zxid?);
-        var spans = DirectoryPast.ReadAll(source, txn =>
+        var (count, logs, unknown) = (0, invocation.Get(Logs), default(Zxid?));
+        var complete = Sources.IsServer(source)
+            ? new CompleteChanges(Sources.OpenWholeServer(source, logs), path, invocation.Stop)
+            : null;
+        var (spans, end) = await Sources.ReadLogsAsync(invocation, source, logs, default, txn =>
         {
-            invocation.Stop.ThrowIfCancellationRequested();
-            var changes = complete.In(DecodedTxn.Read(txn, changed => changed == path));
+            var decoded = DecodedTxn.Read(txn, changed => changed == path);
+            var changes = complete?.In(decoded) ?? LoggedChange.In(decoded);
             if (changes is [{ IsIncomplete: true } close, ..])
                 unknown = new Zxid(close.Header.Zxid);
             count += Show(invocation, changes.FindAll(change => change.Path == path));
         });
+        if (spans.Count == 0)
+            throw new UsageException("A snapshot has no history. Name the data directory, or backups.");
         if (unknown is not null)
             invocation.Console.Note($"Up to {unknown}, deletes at the end of a session may be missing.");
         var known = string.Join(", and ", spans.Select(span => $"after {span.After} up to {span.Last}"));
-        var rest = source.HasFileBetween(spans[^1].Last, new Zxid(long.MaxValue)) ? " A log after that is missing." : "";
+        var rest = end == LogEnd.MissingFile ? " A log after that is missing." : "";
         invocation.Console.Note($"{count} changes. The logs have only those {known}.{rest} get --at with a zxid shows a whole version.");
     }
 

@@ -50,12 +50,12 @@ internal static class RestoreCommand
             }
 
             invocation.Console.Note($"The state of {Sources.MomentOf(restored)}");
-            var live = new SubtreeRestore(invocation, new SavedTree(restored.State.Database.Tree), paths.From, paths.Into)
+            var live = new SubtreeRestore(invocation, restored, paths.From, paths.Into)
             {
                 Overwrites = invocation.Get(overwrite),
                 Deletes = invocation.Get(delete),
             };
-            await live.RunAsync();
+            await live.RunAsync(files, invocation.Get(logs));
         }, source, at, to, exact, subtree, into, overwrite, delete, logs, ignore);
     }
 

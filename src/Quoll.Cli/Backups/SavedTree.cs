@@ -1,6 +1,5 @@
 using System.Text;
 using Quoll.Cli.Shell;
-using Quoll.Client;
 using Quoll.Core.Tree;
 using Quoll.Tools.Subtrees;
 
@@ -9,6 +8,8 @@ namespace Quoll.Cli.Backups;
 /// <summary>The znodes of a restored state, as a client with all permissions would read them.</summary>
 internal sealed class SavedTree(DataTree tree)
 {
+    public bool Contains(string path) => tree.Find(Encoding.UTF8.GetBytes(path)) > 0;
+
     /// <summary>Null if there is no such znode.</summary>
     public Visited? Find(string path) => tree.Find(Encoding.UTF8.GetBytes(path)) is > 0 and var node ? Read(node, path, 0) : null;
 
@@ -32,7 +33,7 @@ internal sealed class SavedTree(DataTree tree)
     {
         Data = tree.DataOf(node).ToArray(),
         IsDataNull = tree[node].DataLength < 0,
-        Acl = [.. tree.Acls[tree[node].Acl].Entries.Select(row => new AclEntry(row.Permissions, row.Scheme ?? "", row.Name ?? ""))],
+        Acl = ZnodeCopy.AclOf(tree.Acls[tree[node].Acl].Entries),
         Kind = ZnodeCopy.KindOf(tree.PersistedStatOf(node).EphemeralOwner, tree.OwnerTypes) ?? default,
     };
 }

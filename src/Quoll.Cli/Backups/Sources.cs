@@ -1,11 +1,21 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Quoll.Cli.Shell;
+using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Tools.Backups;
 
 namespace Quoll.Cli.Backups;
+
+/// <summary>Where the transactions of a source end.</summary>
+internal enum LogEnd
+{
+    /// <summary>At the last one that the server has logged.</summary>
+    Present,
+    MissingFile,
+    LastBackup,
+}
 
 /// <summary>Finds what an operator names: backups, the files of a server, or one snapshot.</summary>
 internal static partial class Sources
@@ -74,6 +84,35 @@ internal static partial class Sources
         return restored;
     }
 
+    /// <summary>
+    /// Reads the transactions of any source, at least those after a zxid. Returns the spans without a gap that they
+    /// cover, of which a single snapshot has none.
+    /// </summary>
+    public static async Task<(List<(Zxid After, Zxid Last)> Spans, LogEnd End)> ReadLogsAsync(
+        Invocation invocation, string source, string? logs, Zxid after, Action<ReadOnlySpan<byte>> take)
+    {
+        if (IsSnapshot(source))
+            return ([], LogEnd.LastBackup);
+        if (IsServer(source))
+        {
+            var files = OpenWholeServer(source, logs);
+            var spans = DirectoryPast.ReadAll(files, txn =>
+            {
+                invocation.Stop.ThrowIfCancellationRequested();
+                take(txn);
+            });
+            var isCut = files.HasFileBetween(spans[^1].Last, new Zxid(long.MaxValue));
+            return (spans, isCut ? LogEnd.MissingFile : LogEnd.Present);
+        }
+
+        using var store = OpenStore(invocation, source);
+        using var reader = new BackupReader(store, TimeProvider.System, invocation.Console.Note);
+        return (await reader.ReadLogsAsync(after, take, invocation.Stop), LogEnd.LastBackup);
+    }
+
+    /// <summary>True for a configuration file or a data directory.</summary>
+    public static bool IsServer(string source) => File.Exists(source) ? !IsSnapshot(source) : IsDataDirectory(source);
+
     /// <summary>The moment of a state, in words.</summary>
     public static string MomentOf(RestoredState restored) => $"{BackupPoint.TextOf(restored.Time)}, up to {restored.State.LastZxid}";
 
@@ -96,7 +135,7 @@ internal static partial class Sources
 
     private static async Task<RestoredState> LoadFromFilesAsync(Invocation invocation, string source, string? logs, BackupPoint point)
     {
-        if (File.Exists(source) || IsDataDirectory(source))
+        if (IsServer(source))
             return DirectoryPast.Load(OpenWholeServer(source, logs), point, invocation.Stop);
         using var store = OpenStore(invocation, source);
         using var reader = new BackupReader(store, TimeProvider.System, invocation.Console.Note);

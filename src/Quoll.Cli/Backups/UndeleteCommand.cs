@@ -27,7 +27,7 @@ internal static class UndeleteCommand
             var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);
             invocation.Console.Note($"The state of {Sources.MomentOf(then)}");
             var into = invocation.Get(path).TrimEnd('/').PadLeft(1, '/');
-            await new SubtreeRestore(invocation, new SavedTree(then.State.Database.Tree), real, into).RunAsync();
+            await new SubtreeRestore(invocation, then, real, into).RunAsync(source, invocation.Get(logs));
         }, path, data, logs);
     }
 

@@ -18,19 +18,13 @@ internal static class CopyCommands
         {
             var (client, source, target) = (await invocation.ConnectAsync(), invocation.Get(from), invocation.Get(to));
             RefuseInside(source, target);
-            var writer = await Copying.RunAsync(invocation, root: null, async writer =>
-            {
-                var count = 0;
-                await foreach (var visited in Subtree.WalkAsync(client, source, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop))
-                {
-                    if (visited.Depth > 0 && !invocation.Get(recursive))
-                        break;
-                    if (!IsEphemeral(visited, invocation))
-                        await writer.CreateAsync(visited.CopyAt(Moved(visited.Path, source, target)));
-                    invocation.Console.Progress(++count, "znodes copied");
-                }
-            });
-            invocation.Show(() => $"{writer.Done} znodes were copied", () => writer.Done);
+            var reported = new HashSet<string>();
+            var pairs = Subtree.WalkAsync(client, source, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop)
+                .Take(invocation.Get(recursive) ? int.MaxValue : 1)
+                .Where(visited => !IsEphemeral(visited, reported, invocation))
+                .Select(visited => PairOf(visited, source, target));
+            var count = await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Copy));
+            invocation.Show(() => $"{count} znodes were copied", () => count);
         }, from, to, recursive);
     }
 
@@ -51,23 +45,18 @@ internal static class CopyCommands
                     throw new ShellException($"{source} is too large to move at once: use cp -r, check the copy, and use deleteall.");
             }
 
-            await Copying.RunAsync(invocation, root: null, async writer =>
-            {
-                foreach (var visited in found)
-                    await writer.CreateAsync(visited.CopyAt(Moved(visited.Path, source, target)));
-                foreach (var visited in Enumerable.Reverse(found))
-                    await writer.DeleteAsync(visited.Path, visited.Stat.Version);
-            }, isAtomic: true);
+            var pairs = found.Select(visited => PairOf(visited, source, target)).ToAsyncEnumerable();
+            var originals = found.ConvertAll(visited => (visited.Path, visited.Stat.Version));
+            await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Move) { Originals = originals });
             invocation.Show(() => $"{found.Count} znodes were moved", () => found.Count);
         }, from, to);
     }
 
-    private static bool IsEphemeral(Visited visited, Invocation invocation)
+    private static bool IsEphemeral(Visited visited, HashSet<string> reported, Invocation invocation)
     {
-        if (!visited.IsEphemeral)
-            return false;
-        invocation.Console.Error($"{visited.Path} was not copied: it is ephemeral, and belongs to a session.");
-        return true;
+        if (visited.IsEphemeral && reported.Add(visited.Path))
+            invocation.Console.Error($"{visited.Path} was not copied: it is ephemeral, and belongs to a session.");
+        return visited.IsEphemeral;
     }
 
     private static void RefuseInside(string source, string target)
@@ -76,5 +65,10 @@ internal static class CopyCommands
             throw new UsageException($"{target} is inside {source}.");
     }
 
-    private static string Moved(string path, string source, string target) => ZnodeCopy.PathIn(target, Subtree.Below(source, path));
+    // The target must not exist, which the server checks with the first create.
+    private static ZnodePair PairOf(Visited visited, string source, string target)
+    {
+        var path = ZnodeCopy.PathIn(target, Subtree.Below(source, visited.Path));
+        return new ZnodePair(path, visited.CopyAt(path), null);
+    }
 }

@@ -1,29 +1,71 @@
+using Quoll.Client;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
 
-/// <summary>Runs the writer of subtrees for a command, and reports what it could not do.</summary>
+/// <summary>Shows and applies a <see cref="RestorePlan"/> for a command. The plan goes to standard error.</summary>
 internal static class Copying
 {
     /// <param name="invocation">The command.</param>
-    /// <param name="root">A path whose missing parents are created first; null for none.</param>
-    /// <param name="write">Writes the znodes.</param>
-    /// <param name="isAtomic">Everything is written in one transaction.</param>
-    public static async Task<SubtreeWriter> RunAsync(
-        Invocation invocation, string? root, Func<SubtreeWriter, Task> write, bool isAtomic = false)
+    /// <param name="pairs">The source and the present state.</param>
+    /// <param name="rules">The user's choices.</param>
+    /// <param name="root">A path whose missing parents the source does not have; null to create no parents.</param>
+    /// <param name="confirm">Decides whether the plan that was shown is applied.</param>
+    /// <returns>The number of znodes that were written.</returns>
+    public static async Task<int> RunAsync(
+        Invocation invocation, IAsyncEnumerable<ZnodePair> pairs, RestoreRules rules, string? root = null,
+        Func<RestorePlan, bool>? confirm = null)
     {
-        var client = await invocation.ConnectAsync();
-        if (root is not (null or "/"))
-            await WriteCommands.CreateParentsAsync(client, root, invocation.Stop);
-        var writer = await SubtreeWriter.RunAsync(client, write, invocation.Stop, isAtomic);
-        foreach (var (parent, isSequence) in writer.Behind)
+        var (client, console) = (await invocation.ConnectAsync(), invocation.Console);
+        console.Progress("planning");
+        var plan = await RestorePlan.MakeAsync(client, pairs, rules, invocation.Stop);
+        var parents = await MissingParentsAsync(client, root ?? "/", invocation.Stop);
+        plan.Notices.AddRange(parents.Select(path => $"The missing parent {path} is created, open to everybody."));
+
+        // A script that copies gets only the lines that need attention.
+        var isWhole = confirm is not null || console.IsTerminal;
+        foreach (var line in isWhole ? plan.Lines : plan.Notices.Concat(plan.Counters.Warnings))
+            console.Note(line);
+        var (count, warned) = (0, plan.Counters.Warnings.Count);
+        if (confirm?.Invoke(plan) != false)
         {
-            invocation.Console.Error(
-                $"New sequential znodes below {parent} will sort before the copied ones: their numbers are too far above its counter.");
-            if (isSequence)
-                invocation.ExitCode = ExitCode.Refused;
+            if (parents.Count > 0)
+                await WriteCommands.CreateParentsAsync(client, root!, invocation.Stop);
+            count = await plan.ApplyAsync(console.Note, done => console.Progress(done, "znodes written"));
         }
 
-        return writer;
+        foreach (var warning in plan.Counters.Warnings.Skip(warned))
+            console.Error(warning);
+        if (plan.Counters.HasFailed)
+            invocation.ExitCode = ExitCode.Refused;
+        return count;
+    }
+
+    /// <summary>The missing znodes above a path, from its parent upwards.</summary>
+    public static async Task<List<string>> MissingParentsAsync(
+        ZooKeeperClient client, string path, CancellationToken stop)
+    {
+        var missing = new List<string>();
+        while ((path = ZnodeCopy.ParentOf(path)) != "/" && await FindAsync(client, path, stop) is null)
+            missing.Add(path);
+        return missing;
+    }
+
+    /// <summary>Reads the stat and the ACL of a znode, as far as permitted; null if it does not exist.</summary>
+    public static async Task<LiveZnode?> FindAsync(ZooKeeperClient client, string path, CancellationToken stop)
+    {
+        try
+        {
+            var acl = await client.GetAclAsync(path, stop);
+            return new LiveZnode(acl.Stat, acl.Entries, HasOtherData: true);
+        }
+        catch (NoNodeException)
+        {
+            return null;
+        }
+        catch (NoAuthException)
+        {
+            return new LiveZnode(null, null, HasOtherData: true);   // the user may still have permission to write
+        }
     }
 }

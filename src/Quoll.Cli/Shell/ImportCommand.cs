@@ -24,22 +24,23 @@ internal static class ImportCommand
         {
             var existing = (invocation.Get(overwrite), invocation.Get(acls)) switch
             {
-                (true, "keep") => ExistingZnodes.SetData,
-                (true, "replace") => ExistingZnodes.SetDataAndAcl,
-                (true, _) => ExistingZnodes.SetDataAndNarrowAcl,
-                (false, null) => invocation.Get(skip) ? ExistingZnodes.Skip : ExistingZnodes.Refuse,
+                (true, "keep") => Overwrite.Data,
+                (true, "replace") => Overwrite.DataAndAcl,
+                (true, _) => Overwrite.DataAndNarrowerAcl,
+                (false, null) => Overwrite.Nothing,
                 _ => throw new UsageException("--acls needs --overwrite."),
             };
-            if (invocation.Get(maxGap) is < 0 or > SubtreeWriter.MaxAdvance)
-                throw new UsageException($"--max-gap must be between 0 and {SubtreeWriter.MaxAdvance}.");
+            if (invocation.Get(maxGap) is < 0 or > SequenceCounters.MaxSteps)
+                throw new UsageException($"--max-gap must be between 0 and {SequenceCounters.MaxSteps}.");
             var (client, root) = (await invocation.ConnectAsync(), invocation.Get(path));
             using var archive = new SortedArchive(root, invocation.Console.Note);
             if (invocation.Get(file) is { } source)
                 await archive.LoadAsync(source, invocation.Stop);
             else
                 await archive.LoadAsync(invocation.Console.Input, invocation.Stop);
-            var import = new ArchiveImport(invocation, client, existing) { MaxGap = invocation.Get(maxGap) };
-            var count = await import.RunAsync(archive, root);
+            var rules = new RestoreRules(RestoreKind.Import, existing) { MaxGap = invocation.Get(maxGap) };
+            var refusesExisting = existing == Overwrite.Nothing && !invocation.Get(skip);
+            var count = await new ArchiveImport(invocation, client, archive).RunAsync(root, rules, refusesExisting);
             invocation.Show(() => $"{count} znodes were read", () => count);
         }, path, file, overwrite, acls, skip, maxGap);
     }

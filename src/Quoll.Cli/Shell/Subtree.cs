@@ -48,6 +48,7 @@ internal sealed record Visited(string Path, int Depth, Stat Stat, string[] Child
         var copy = new ZnodeCopy(path, IsDataNull ? null : Data, Acl)
         {
             Kind = Kind,
+            IsEphemeral = IsEphemeral,
             Counter = ZnodeCopy.CounterOf(Stat),
         };
         return copy.Sequence == ZnodeCopy.SequenceOf(Path) ? copy : copy.WithGuessedSequence();

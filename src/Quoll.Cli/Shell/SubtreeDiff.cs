@@ -17,15 +17,26 @@ internal static class SubtreeDiff
     public static async IAsyncEnumerable<Difference> CompareAsync(
         (IAsyncEnumerable<Visited> Znodes, string Root) left, (IAsyncEnumerable<Visited> Znodes, string Root) right)
     {
+        await foreach (var (one, two) in PairAsync(left, right))
+        {
+            if (one is null || two is null)
+                yield return new Difference(one, two, "");
+            else if (Describe(one, two) is { Length: > 0 } what)
+                yield return new Difference(one, two, what);
+        }
+    }
+
+    /// <summary>Returns each znode with the one at the same place in the other subtree, if there is one.</summary>
+    public static async IAsyncEnumerable<(Visited? Left, Visited? Right)> PairAsync(
+        (IAsyncEnumerable<Visited> Znodes, string Root) left, (IAsyncEnumerable<Visited> Znodes, string Root) right)
+    {
         await using var mine = left.Znodes.GetAsyncEnumerator();
         await using var yours = right.Znodes.GetAsyncEnumerator();
         var (one, two) = (await mine.MoveNextAsync() ? mine.Current : null, await yours.MoveNextAsync() ? yours.Current : null);
         while (one is not null || two is not null)
         {
             var order = one is null ? 1 : two is null ? -1 : Compare(Below(one, left.Root), Below(two, right.Root));
-            var what = order == 0 ? Describe(one!, two!) : "";
-            if (order != 0 || what.Length > 0)
-                yield return new Difference(order <= 0 ? one : null, order >= 0 ? two : null, what);
+            yield return (order <= 0 ? one : null, order >= 0 ? two : null);
             if (order <= 0)
                 one = await mine.MoveNextAsync() ? mine.Current : null;
             if (order >= 0)

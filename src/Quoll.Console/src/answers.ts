@@ -128,6 +128,7 @@ export interface Imported {
   replaced: number;
   same: number;
   skipped: number;
+  plan: string[];
 }
 
 export interface Load {
@@ -208,6 +209,7 @@ export interface Recipes {
 
 export interface Restored {
   restored: number;
+  plan: string[];
 }
 
 export interface Route {

@@ -213,7 +213,7 @@ export function exportLines(path) {
   return lines.join('\n') + '\n';
 }
 export function importLines(path, lines, existingOnes) {
-  const counts = { created: 0, replaced: 0, same: 0, skipped: 0 };
+  const counts = { created: 0, replaced: 0, same: 0, skipped: 0, plan: [] };
   for (const line of lines.trim().split('\n')) {
     const { path: below, text: data } = JSON.parse(line),
       at = path + (below === '/' ? '' : below),

@@ -29,6 +29,9 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         var mode = (CreateMode)request.Flags;
         if (!request.Path.Span.Contains((byte)'/') || request.Path.Span.Contains((byte)0))
             return ErrorCode.BadArguments;
+        var jump = CounterJump.TargetOf(request.Path.Span);
+        if (jump == 0)
+            return CounterJump.Supported;
         error = Fixup(request.Acl, context.Identities, out var acl);
         if (error != ErrorCode.Ok)
             return error;
@@ -52,11 +55,13 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         if (error != ErrorCode.Ok)
             return error;
 
-        WriteTxn(op, new JuteBytes(path), request, acl, unchecked(parent.Stat.Cversion + 1), txn);
+        var isJump = jump > (uint)parent.Stat.Cversion && MayJump(parentPath, parent, context);
+        var counter = isJump ? jump!.Value : unchecked(parent.Stat.Cversion + 1);
+        WriteTxn(op, new JuteBytes(path), request, acl, counter, txn);
         if (txn.Length + DigestLength > _options.MaxTxn)
             return ErrorCode.MarshallingError;
 
-        parent.Stat = parent.Stat with { Cversion = unchecked(parent.Stat.Cversion + 1), Pzxid = context.Zxid };
+        parent.Stat = parent.Stat with { Cversion = counter, Pzxid = context.Zxid };
         parent.ChildCount++;
         pending.Put(ZnodePath.Parent(path), context.Zxid, parent);
         pending.Put(path, context.Zxid, NewZnode(mode, path, request, acl, context));
@@ -93,6 +98,13 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
             notices.Add(new Notice(NoticeKind.QuotaExceeded, 0, (long)error, exceeded.ToString()) { Quota = exceeded });
         return error;
     }
+
+    // A jump can use up all numbers, which only recreating the parent repairs. So it is for the parent's creator and
+    // its administrators, and never for the root or the servers' own znodes.
+    private bool MayJump(ReadOnlySpan<byte> path, in ZnodeView parent, in WriteContext context) =>
+        Prep.MayBeDeleted(path)
+        && (parent.Stat.Czxid == context.Zxid
+            || access.Allows(_acls[parent.Acl], Permissions.Admin, context.Identities));
 
     private static CreateTtlRequest Read(OpCode op, scoped ref JuteReader reader)
     {

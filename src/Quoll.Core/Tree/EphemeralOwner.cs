@@ -22,7 +22,8 @@ internal readonly record struct EphemeralOwner(bool ExtendedTypes, bool Emulate3
     public static long OfTtl(long ttl) => (long)(TtlMask | (ulong)ttl);
 
     /// <summary>True if this has the format of a TTL node's owner, even if TTL nodes are disabled.</summary>
-    public static bool LooksLikeTtl(long owner) => ((ulong)owner & TtlMask) == TtlMask;
+    /// <remarks>A session of server 255 has the same first byte, but a part of a time in the next two.</remarks>
+    public static bool LooksLikeTtl(long owner) => (ulong)(owner & ~MaxTtl) == TtlMask;
 
     public OwnerKind KindOf(long owner)
     {

@@ -1,5 +1,7 @@
 using System.IO.Compression;
 using Quoll.Protocol;
+using Quoll.Protocol.Jute;
+using Quoll.Protocol.Records;
 using Quoll.Storage;
 
 namespace Quoll.Tools.Backups;
@@ -27,6 +29,44 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
         };
         var replay = await ReplayAsync(list, last, point, stop);
         return replay.Result with { Newest = newest.Last > last.Last ? newest.Last : last.Last, Server = last.Server };
+    }
+
+    /// <summary>Reads the logs of the backups that end at or after a zxid. Returns the spans without a gap.</summary>
+    /// <exception cref="InvalidDataException">A log is missing or damaged, or there is no backup.</exception>
+    public async Task<List<(Zxid After, Zxid Last)>> ReadLogsAsync(
+        Zxid after, Action<ReadOnlySpan<byte>> take, CancellationToken stop)
+    {
+        var (list, runs) = (await BackupList.ReadAsync(store, remark, stop), new Stack<BackupRun>());
+        var run = await NewestAsync(list, mustBeWhole: false);
+        for (; run is not null && run.Last >= after; run = await list.BeforeAsync(run))
+            runs.Push(run);
+        var (spans, newest) = (new List<(Zxid After, Zxid Last)>(), default(TxnHeader));
+        foreach (var next in runs)
+        {
+            var start = next.Log is null ? next.Last : next.After;
+            if (spans is [.., var last] && start <= last.Last && last.Last <= next.Last)
+                spans[^1] = (last.After, next.Last);
+            else
+                spans.Add((start, next.Last));
+            if (next.Log is not null)
+                await ReadLogAsync(next, TakeNew, stop);
+        }
+
+        return spans;
+
+        // Backups may overlap. A lower zxid with a later time belongs to another history.
+        bool TakeNew(ReadOnlySpan<byte> txn)
+        {
+            var input = new JuteReader(txn);
+            var header = TxnHeader.Read(ref input);
+            if (header.Zxid > newest.Zxid || header.Time > newest.Time)
+            {
+                newest = header;
+                take(txn);
+            }
+
+            return true;
+        }
     }
 
     /// <summary>Reads all files, and returns what is wrong with them.</summary>
@@ -158,20 +198,25 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
         // Only for a time can a log matter whose changes the snapshot has.
         if (run.Log is null || (run.Last <= replay.State.LastZxid && !(point.Time < run.SnapshotWritten)))
             return;
+        await ReadLogAsync(run, replay.Take, stop);
+        if (!replay.IsComplete && replay.State.LastZxid < run.Last)
+            throw new InvalidDataException($"{run.Log.Name} ends at {replay.State.LastZxid}, but its backup claims {run.Last}.");
+    }
+
+    private async Task ReadLogAsync(BackupRun run, Func<ReadOnlySpan<byte>, bool> take, CancellationToken stop)
+    {
         var (packed, log) = (Path.Combine(_desk.FullName, "log.gz"), Path.Combine(_desk.FullName, DataFiles.LogName(run.After.Next)));
-        await FetchAsync(run.Log, packed, stop);
+        await FetchAsync(run.Log!, packed, stop);
         await using (var from = new GZipStream(File.OpenRead(packed), CompressionMode.Decompress))
         await using (var to = File.Create(log))
             await from.CopyToAsync(to, stop);
         using (var reader = new TxnLogReader(_disk, log, BackupSource.MaxTxn))
         {
-            while (reader.TryRead(out var txn) && replay.Take(txn))
+            while (reader.TryRead(out var txn) && take(txn))
                 stop.ThrowIfCancellationRequested();
         }
 
         File.Delete(log);
-        if (!replay.IsComplete && replay.State.LastZxid < run.Last)
-            throw new InvalidDataException($"{run.Log.Name} ends at {replay.State.LastZxid}, but its backup claims {run.Last}.");
     }
 
     private async Task FetchAsync(SavedFile file, string path, CancellationToken stop)

@@ -28,7 +28,8 @@ internal static partial class ArchiveLine
     // Text in all languages remains readable. This is safe because the lines are never embedded in HTML.
     private static readonly JsonSerializerOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static string Write(string below, byte[]? data, IReadOnlyList<AclEntry> acl, bool? isSequential = null)
+    public static string Write(
+        string below, byte[]? data, IReadOnlyList<AclEntry> acl, bool? isSequential = null, long counter = 0)
     {
         var line = new JsonObject { ["path"] = below };
         if (data is null || Utf8.IsValid(data))
@@ -43,6 +44,8 @@ internal static partial class ArchiveLine
 
         if (isSequential is not null)
             line["sequential"] = isSequential;
+        if (counter > 0)
+            line["sequenceCounter"] = counter;
         return line.ToJsonString(Options);
     }
 
@@ -87,7 +90,10 @@ internal static partial class ArchiveLine
             if (members.EnumerateObject().Select(member => member.Name).FirstOrDefault(IsMisspelled) is { } key)
                 throw new FormatException($"\"{key}\" must be in small letters.");
             var acl = ReadAcl(members);
-            var znode = new ZnodeCopy(ReadPath(members, root), ReadData(members), acl ?? AclEntry.Open);
+            var znode = new ZnodeCopy(ReadPath(members, root), ReadData(members), acl ?? AclEntry.Open)
+            {
+                Counter = ReadCounter(members),
+            };
             members.TryGetProperty("sequential", out var sequential);
             znode = sequential.ValueKind switch
             {
@@ -118,6 +124,15 @@ internal static partial class ArchiveLine
         return below is "" or ['/', ..] && ZnodePath.IsValid(Encoding.UTF8.GetBytes(path))
             ? path
             : throw new FormatException($"the path \"{below}\" must be empty, or a valid path that begins with a slash.");
+    }
+
+    private static long? ReadCounter(JsonElement members)
+    {
+        if (!members.TryGetProperty("sequenceCounter", out var counter))
+            return null;
+        return counter.ValueKind == JsonValueKind.Number && counter.TryGetUInt32(out var number)
+            ? number
+            : throw new FormatException("\"sequenceCounter\" must be a whole number of 32 bits, and not negative.");
     }
 
     private static byte[]? ReadData(JsonElement members)

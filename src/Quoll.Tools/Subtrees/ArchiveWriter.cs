@@ -19,6 +19,6 @@ internal sealed class ArchiveWriter
             ? number < parent.Counter
             : null;
         _ancestors.Push((below, counter));
-        return ArchiveLine.Write(below, data, acl, isSequential);
+        return ArchiveLine.Write(below, data, acl, isSequential, counter);
     }
 }

@@ -5,67 +5,47 @@ using Write = Quoll.Tools.Subtrees.WriteBatches.Write;
 namespace Quoll.Tools.Subtrees;
 
 /// <summary>
-/// Writes copies of subtrees through a client, for restores, imports, copies and moves. Znodes must be created in the order of a walk. The
-/// numbers of sequential znodes continue after those of the copies.
+/// Makes the writes of a <see cref="RestorePlan"/> through a client, in an order that exposes no data. Znodes must be
+/// created in the order of a walk.
 /// </summary>
-internal sealed class SubtreeWriter
+internal sealed class SubtreeWriter(
+    ZooKeeperClient client, CounterPlan counters, TemporaryAcls temporary, bool isAtomic, CancellationToken stop)
 {
-    /// <summary>A client can advance a counter only by creating znodes. This many take some seconds, and 150 MB of log.</summary>
-    public const int MaxAdvance = 1_000_000;
+    private const int CountersAtOnce = 64;
+    private readonly WriteBatches _batches = new(client, stop) { IsAtomic = isAtomic };
 
-    private const string Filler = "quoll-advances-the-counter";
-    private readonly ZooKeeperClient _client;
-    private readonly WriteBatches _batches;
-    private readonly OpenedParents _opened;
-    private readonly CancellationToken _stop;
-
-    /// <summary>The ancestors of the next znode, as far as they matter.</summary>
-    private readonly Stack<Parent> _parents = [];
-
+    /// <summary>ACLs that exclude no present reader. They are set last, when the present data is gone.</summary>
     private readonly List<(string Path, IReadOnlyList<AclEntry> Acl)> _acls = [];
 
-    /// <summary>The parents whose counter must advance by one after the only transaction, which has no room for that.</summary>
-    private readonly List<string> _laterSteps = [];
-
     private ZnodeCopy? _held;
-    private int _aclsSet;
+    private (int Count, string? Last) _aclsSet;
 
-    private SubtreeWriter(ZooKeeperClient client, bool isAtomic, CancellationToken stop)
-    {
-        (_client, _opened, _stop) = (client, new OpenedParents(client), stop);
-        _batches = new WriteBatches(client, stop) { IsAtomic = isAtomic };
-    }
-
-    /// <summary>The number of writes that the server has confirmed.</summary>
-    public int Done => _batches.Done + _aclsSet;
-
-    /// <summary>The parents whose counter is behind their children's numbers, and whether these are known to be sequential.</summary>
-    public Dictionary<string, bool> Behind { get; } = [];
-
-    /// <summary>If set, an ACL that this client may not change is reported here, and is not an error.</summary>
+    /// <summary>If set, such an ACL that this client may not change is reported here, and is not an error.</summary>
     public Action<string>? OnAclRefused { get; set; }
 
+    /// <summary>The only transaction of a move has no room for counters, so the check at the end raises them.</summary>
+    public bool DefersCounters { get; init; }
+
+    public static int BytesOf(byte[]? data, IReadOnlyList<AclEntry> acl) =>
+        (data?.Length ?? 0) + acl.Sum(entry => 12 + entry.Scheme.Length + (3 * entry.Id.Length));
+
     /// <summary>Lets a function write, and returns when the server has confirmed everything.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="write">The function.</param>
-    /// <param name="stop">Stops after the transaction that is under way.</param>
-    /// <param name="isAtomic">Everything is written in one transaction.</param>
-    /// <exception cref="CopyException">The writes have stopped. The message says what was done, and the inner exception why.</exception>
-    public static async Task<SubtreeWriter> RunAsync(
-        ZooKeeperClient client, Func<SubtreeWriter, Task> write, CancellationToken stop, bool isAtomic = false)
+    /// <exception cref="CopyException">The message says what was done. The inner exception is the cause.</exception>
+    public async Task RunAsync(Func<Task> write)
     {
-        var writer = new SubtreeWriter(client, isAtomic, stop);
         try
         {
-            await write(writer);
-            await writer.FinishAsync();
-            return writer;
+            // A failure here is reported by the check of all counters at the end.
+            foreach (var (path, raise) in counters.Raises.Where(each => each.Value.From is not null))
+                await EnsureAsync(path, raise.Start);
+            await write();
+            await FinishAsync();
         }
 #pragma warning disable CA1031 // Whatever has stopped the writes, the caller must learn what was done.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            throw new CopyException(await writer.GiveUpAsync(), writer.CauseOf(e));
+            throw new CopyException(await GiveUpAsync(), CauseOf(e));
         }
     }
 
@@ -78,45 +58,73 @@ internal sealed class SubtreeWriter
         _held = znode;
     }
 
-    public async ValueTask SetAsync(string path, byte[] data, int version = -1)
+    public async ValueTask OverwriteAsync(ZnodeCopy then, LiveZnode now, int version, bool setsAcl)
     {
         await ReleaseAsync(isParent: false);
-        await _batches.AddAsync(new Write(path, data.Length, next => next.Set(path, data, version))
+        var (path, data) = (then.Path, then.Data ?? []);
+        var isRestricted = setsAcl && await PrepareAclAsync(then, now);
+        if (now.HasOtherData)
         {
-            Alone = () => _client.SetAsync(path, data, version).AsTask(),
-        });
+            await _batches.AddAsync(new Write(path, data.Length, next => next.Set(path, data, version))
+            {
+                Alone = () => client.SetAsync(path, data, version).AsTask(),
+                OnDone = isRestricted ? () => temporary.OnWritten(then) : null,
+            });
+        }
+        else if (isRestricted)
+        {
+            temporary.OnWritten(then);
+            _aclsSet = (_aclsSet.Count + 1, path);
+        }
     }
 
-    /// <summary>Sets an ACL at the end, because it may forbid the other writes.</summary>
-    public void SetAcl(string path, IReadOnlyList<AclEntry> acl)
-    {
-        ZnodeCopy.RefuseHidden(path, acl);
-
-        // Neighbors usually have the same ACL, and can share its memory.
-        _acls.Add((path, _acls is [.., var last] && last.Acl.SequenceEqual(acl) ? last.Acl : acl));
-    }
-
-    public async ValueTask DeleteAsync(string path, int version = -1)
+    public async ValueTask DeleteAsync(string path, int version)
     {
         await ReleaseAsync(isParent: false);
         await _batches.AddAsync(new Write(path, 0, next => next.Delete(path, version)));
     }
 
+    // Returns true if the znode has got a temporary ACL.
+    private async Task<bool> PrepareAclAsync(ZnodeCopy then, LiveZnode now)
+    {
+        ZnodeCopy.RefuseHidden(then.Path, then.Acl);
+        if (AclSets.GrantsMore(now.Acl ?? AclEntry.Open, then.Acl, Permissions.Read)
+            || MayTakeRead(now.Acl ?? [], then.Acl))
+        {
+            stop.ThrowIfCancellationRequested();
+            await temporary.RestrictAsync(then, now);
+            return true;
+        }
+
+        // Neighbors usually have the same ACL, and can share its memory.
+        _acls.Add((then.Path, _acls is [.., var last] && last.Acl.SequenceEqual(then.Acl) ? last.Acl : then.Acl));
+        return false;
+    }
+
+    // A user with the admin permission can give itself the permission to read.
+    private static bool MayTakeRead(IReadOnlyList<AclEntry> now, IReadOnlyList<AclEntry> then) =>
+        AclSets.GrantsMore(now, then, Permissions.Admin) && AclSets.GrantsMore(AclEntry.Open, then, Permissions.Read);
+
     private async Task FinishAsync()
     {
         await ReleaseAsync(isParent: false);
         await _batches.FlushAsync();
-        _batches.IsAtomic = false;
-        foreach (var parent in _laterSteps)
-            await AdvanceAsync(parent);
-        await _batches.FlushAsync();
-        await _opened.CloseAsync();
+
+        // The leader may have changed since the plan was made, so each counter is read back.
+        foreach (var some in counters.Raises.Chunk(CountersAtOnce))
+        {
+            var faults = await Task.WhenAll(some.Select(each => EnsureAsync(each.Key, each.Value.Target)));
+            foreach (var (raise, why) in some.Zip(faults).Where(each => each.Second is not null))
+                counters.Miss(raise.Key, raise.Value.Target, why!);
+        }
+
+        await temporary.CloseAsync();
         foreach (var (path, acl) in _acls)
         {
             try
             {
-                await _client.SetAclAsync(path, acl, cancellationToken: _stop);
-                _aclsSet++;
+                await client.SetAclAsync(path, acl, cancellationToken: stop);
+                _aclsSet = (_aclsSet.Count + 1, path);
             }
             catch (NoAuthException) when (OnAclRefused is not null)
             {
@@ -125,70 +133,45 @@ internal sealed class SubtreeWriter
         }
     }
 
+    private Task<string?> EnsureAsync(string path, long target) =>
+        SequenceCounters.EnsureAsync(client, path, target, Math.Max(counters.Steps, SequenceCounters.MaxSteps), stop);
+
     private async ValueTask ReleaseAsync(bool isParent)
     {
         if (_held is not { } znode)
             return;
         _held = null;
-        await AdvanceForAsync(znode);
-
-        // A server removes an empty container only if it had a child once.
-        var isEmptied = !isParent && znode is { Kind.Mode: CreateMode.Container, Counter: > 0 };
-        var opened = isParent || isEmptied ? await _opened.OpenAsync(znode.Acl) : null;
+        var start = counters.Raises.GetValueOrDefault(znode.Path)?.Start ?? 0;
+        var opened = isParent || start > 0 ? await temporary.OpenAsync(znode.Acl) : null;
         var options = znode.Kind with { Acl = opened ?? znode.Acl, IsDataNull = znode.Data is null };
-        var bytes = (znode.Data?.Length ?? 0) + options.Acl.Sum(entry => 12 + entry.Scheme.Length + (3 * entry.Id.Length));
-        await _batches.AddAsync(new Write(znode.Path, bytes, next => next.Create(znode.Path, znode.Data, options))
+        var bytes = BytesOf(znode.Data, options.Acl);
+        var create = new Write(znode.Path, bytes, next => next.Create(znode.Path, znode.Data, options))
         {
-            Alone = () => _client.CreateAsync(znode.Path, znode.Data, options).AsTask(),
-            OnDone = opened is null ? null : () => _opened.OnCreated(znode),
-        });
-        if (isParent)
-            _parents.Push(new Parent(znode.Path, znode.Counter));
-        if (isEmptied)
-            await AdvanceAsync(znode.Path);
+            Alone = () => client.CreateAsync(znode.Path, znode.Data, options).AsTask(),
+            OnDone = opened is null ? null : () => temporary.OnWritten(znode),
+        };
+        foreach (var write in start > 0 && !DefersCounters ? WithCounter(create, start) : [create])
+            await _batches.AddAsync(write);
     }
 
-    // Before a child with the number n is created, its parent's counter is brought to n. So it is always beyond all numbers.
-    private async ValueTask AdvanceForAsync(ZnodeCopy child)
+    private IEnumerable<Write> WithCounter(Write create, long start)
     {
-        while (_parents.TryPeek(out var left) && !ZnodeCopy.IsWithin(child.Path, left.Path))
-            _parents.Pop();
-        var parent = _parents.TryPeek(out var known) && known.Path == child.Parent ? known : null;
-        if (child.Sequence is { } number && !(number >= parent?.OfOriginal))
+        if (!counters.CanJump)
         {
-            parent ??= await ReadParentAsync(child.Parent);
-            var isTooFar = number - parent.Counter > child.MaxGap;
-            if (isTooFar)
-                Behind[parent.Path] = parent.OfOriginal is not null;
-            for (; parent.Counter < number && !isTooFar; parent.Counter++)
-                await AdvanceAsync(parent.Path);
+            var steps = Enumerable.Range(1, (int)start);
+            return steps.Select(counter => SequenceCounters.StepTo(create.Path, counter)).Prepend(create);
         }
 
-        parent?.Counter += 1;
-    }
-
-    // Writes that are not sent yet can only make the counter larger.
-    private async Task<Parent> ReadParentAsync(string path)
-    {
-        var stat = await _client.ExistsAsync(path, _stop);
-        _parents.Push(new Parent(path, null) { Counter = stat is { } found ? ZnodeCopy.CounterOf(found) : 0 });
-        return _parents.Peek();
-    }
-
-    private ValueTask AdvanceAsync(string parent)
-    {
-        if (_batches.IsAtomic)
+        // Within one transaction, no client sees the counter at 0.
+        var jump = SequenceCounters.StepTo(create.Path, start);
+        var both = create with
         {
-            _laterSteps.Add(parent);
-            return ValueTask.CompletedTask;
-        }
-
-        var path = ZnodeCopy.PathIn(parent, "/" + Filler);
-        return _batches.AddAsync(new Write(parent, 2 * (path.Length + 40), next => next.Create(path).Delete(path))
-        {
-            Counts = false,
-            Operations = 2,
-        });
+            Bytes = create.Bytes + jump.Bytes,
+            AddTo = create.AddTo + jump.AddTo,
+            Operations = create.Operations + jump.Operations,
+            Alone = null,
+        };
+        return both.Bytes < WriteBatches.MaxAtomicBytes ? [both] : [create, jump];
     }
 
     // A transaction does not name the znode at which it has failed.
@@ -199,21 +182,14 @@ internal sealed class SubtreeWriter
     private async Task<string> GiveUpAsync()
     {
         await _batches.SettleAsync();
-        await _opened.CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var done = Done == 0 ? "Nothing was written." : $"{Done} writes were made, up to {_batches.LastDone ?? _acls[_aclsSet - 1].Path}.";
+        await temporary.CloseAsync(_batches.Doubtful > 0).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var (count, last) = (_batches.Done + _aclsSet.Count, _batches.LastDone ?? _aclsSet.Last);
+        var done = count == 0 ? "Nothing was written." : $"{count} writes were made, up to {last}.";
         if (_batches.Doubtful > 0)
-            done = $"{Done} writes were made, and maybe {_batches.Doubtful} more, from {_batches.Failed} on.";
-        var waiting = _opened.Waiting.ToList();
+            done = $"{count} writes were made, and maybe {_batches.Doubtful} more, from {_batches.Failed} on.";
+        var waiting = temporary.Waiting.ToList();
         return waiting.Count == 0
             ? done
-            : $"{done} The ACLs of {waiting.Count} znodes may still have an entry for this client: {string.Join(", ", waiting.Take(20))}";
-    }
-
-    /// <summary>A znode that gets children.</summary>
-    /// <param name="Path">Its path.</param>
-    /// <param name="OfOriginal">The counter of its original. A child with a larger number only looks sequential.</param>
-    private sealed record Parent(string Path, long? OfOriginal)
-    {
-        public long Counter { get; set; }
+            : $"{done} {waiting.Count} znodes may still have a temporary ACL: {string.Join(", ", waiting.Take(20))}";
     }
 }

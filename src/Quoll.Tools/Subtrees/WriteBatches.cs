@@ -12,12 +12,13 @@ namespace Quoll.Tools.Subtrees;
 internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken stop)
 {
     public const int MaxAtomicBytes = 900_000;
+    public const int UsualBytes = 50_000;
     private const int BytesOfOperation = 60;
     private List<Write> _next = [];
     private int _nextBytes;
     private Task _sent = Task.CompletedTask;
 
-    public int MaxBytes { get; init; } = 50_000;
+    public int MaxBytes { get; init; } = UsualBytes;
 
     public int MaxWrites { get; init; } = int.MaxValue;
 
@@ -25,7 +26,7 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
     public Func<string, Task>? Repeat { get; init; }
 
     /// <summary>All writes must fit into one transaction.</summary>
-    public bool IsAtomic { get; set; }
+    public bool IsAtomic { get; init; }
 
     /// <summary>The number of znodes whose write the server has confirmed.</summary>
     public int Done { get; private set; }

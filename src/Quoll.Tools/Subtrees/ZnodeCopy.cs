@@ -34,9 +34,12 @@ internal sealed record ZnodeCopy(string Path, byte[]? Data, IReadOnlyList<AclEnt
     public bool HasPlainName { get; init; }
 
     /// <summary>How far the parent's counter may be advanced to reach <see cref="Sequence"/>.</summary>
-    public int MaxGap { get; init; } = SubtreeWriter.MaxAdvance;
+    public int MaxGap { get; init; } = SequenceCounters.MaxSteps;
 
-    public string Parent => Path[..Math.Max(Path.LastIndexOf('/'), 1)];
+    /// <summary>The original belonged to a session, so a restore only reports it.</summary>
+    public bool IsEphemeral { get; init; }
+
+    public string Parent => ParentOf(Path);
 
     /// <summary>The number at the end of the name; null unless a sequential create could have made that name.</summary>
     public int? Sequence => HasPlainName ? null : SequenceOf(Path);
@@ -44,6 +47,11 @@ internal sealed record ZnodeCopy(string Path, byte[]? Data, IReadOnlyList<AclEnt
     /// <summary>For a name of unknown origin: a large number without a prefix is most likely an id.</summary>
     public ZnodeCopy WithGuessedSequence() =>
         Sequence is not null && Path[^(Digits + 1)] == '/' ? this with { MaxGap = MaxGapOfId } : this;
+
+    public static string ParentOf(string path) => path[..Math.Max(path.LastIndexOf('/'), 1)];
+
+    public static List<AclEntry> AclOf(IEnumerable<AclRow> rows) =>
+        [.. rows.Select(row => new AclEntry(row.Permissions, row.Scheme ?? "", row.Name ?? ""))];
 
     /// <inheritdoc cref="Sequence"/>
     public static int? SequenceOf(string path) => path.Length > Digits

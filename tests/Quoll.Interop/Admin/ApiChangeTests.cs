@@ -89,7 +89,7 @@ public sealed class ApiChangeTests : IAsyncLifetime
         var entry = $$"""{"scheme":"digest","id":"{{id}}","permissions":"cdrwa"}""";
         Assert.Equal(
             $$"""
-            {"path":"","data":"text"}
+            {"path":"","data":"text","sequenceCounter":1}
             {"path":"/bytes","base64":"/wA=","acl":"digest:{{id}}:cdrwa","entries":[{{entry}}],"aclChecksum":"{{sum}}"}
 
             """, lines);

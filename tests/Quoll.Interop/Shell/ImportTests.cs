@@ -13,11 +13,11 @@ public sealed class ImportTests(RecipeServers servers)
     [InlineData("world:anyone:rwa", "world:anyone:cr", "", false, "grants more")]
     [InlineData("world:anyone:rwa", "world:anyone:cdrwa", "--acls replace", false, "has none")]
     [InlineData("world:anyone:rw", "world:anyone:r", "", false, "may not change")]
-    [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "", true, null)]
-    [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "--acls keep", false, null)]
-    [InlineData("ip:127.0.0.1:rwa", "world:anyone:r", "--acls replace", true, null)]
+    [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "", true, "changes from")]
+    [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "--acls keep", false, "may admit readers")]
+    [InlineData("ip:127.0.0.1:rwa", "world:anyone:r", "--acls replace", true, "changes from")]
     public async Task Overwriting_widens_an_ACL_only_on_request_and_names_those_that_it_leaves(
-        string present, string exported, string options, bool isSet, string? why)
+        string present, string exported, string options, bool isSet, string why)
     {
         var run = await RunAsync($"""
             q create /to old {present}
@@ -27,7 +27,7 @@ public sealed class ImportTests(RecipeServers servers)
             q diff /to /expected
             """);
 
-        Assert.Matches(why is null ? "^$" : $"^The ACL of /to was left unchanged: .*{why}", run.Errors);
+        Assert.Matches($"(?m)^The ACL of /to .*{why}", run.Errors);
     }
 
     [Theory]
@@ -47,6 +47,19 @@ public sealed class ImportTests(RecipeServers servers)
             """);
 
         Assert.EndsWith($"/b/{next:D10}\n", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Data_is_not_imported_below_an_ACL_that_stays_and_has_more_readers()
+    {
+        var run = await RunAsync("""
+            q create /to old world:anyone:rwa
+            q create /from secret ip:127.0.0.1:cdrwa
+            q export /from | q import /to --overwrite || q get /to
+            """);
+
+        Assert.EndsWith("old", run.Output, StringComparison.Ordinal);
+        Assert.Contains("whom its own ACL excludes", run.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

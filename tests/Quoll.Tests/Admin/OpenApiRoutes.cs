@@ -76,7 +76,8 @@ internal static class OpenApiRoutes
         Post<Stream, ImportedAnswer>(
             "import", "Import a subtree. The body is an exported file, with one JSON record per line.", Znode,
             Required(Choice("existing", "The rule for conflicts; plan is a dry run.", "skip", "replace", "plan"))),
-        Post<RestoreBody, RestoredAnswer>("restore", "Undo a difference. The body needs since and until.", Znode),
+        Post<RestoreBody, RestoredAnswer>(
+            "restore", "Undo a difference. The body needs since and until; dryRun only returns the plan.", Znode),
         new("delete", "sessions", "End a session.", [typeof(EndedAnswer)], InPath(Hex("id", "The session's id."))),
     ];
 

@@ -110,6 +110,17 @@ public class OldFilesTests
         Assert.Equal(0, tree.Owned.FirstTtl);
     }
 
+    // A restore does not know the server's settings, and always reads with TTLs enabled.
+    [Fact]
+    public void A_session_of_server_255_owns_its_znodes_even_if_ttls_are_enabled()
+    {
+        var session = unchecked((long)0xFFA2_C343_83AB_0001);
+        Put("snapshot.5", Sealed(Empty(config: true, Znode("/e", session)).ToArray()));
+
+        var recovered = RecoveredDirectory.From(_disk, RecoveredDirectory.Options with { ExtendedTypesEnabled = true });
+        Assert.Equal(1, recovered.State.Database.Tree.Owned.CountOf(session));
+    }
+
     // The digests were taken from a 3.8.0 server: of a new tree, and after the creation of a session.
     [Fact]
     public void Snapshots_and_logs_of_3_6_and_later_have_matching_digests()

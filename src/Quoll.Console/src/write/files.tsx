@@ -106,6 +106,7 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
           {plan.same > 0 && ` ${plural(plan.same, 'is', 'are')} there already, with the same data.`}
         </p>
       )}
+      {plan && plan.plan.length > 0 && <pre class="command">{plan.plan.join('\n')}</pre>}
       {differ > 0 && (
         <fieldset>
           <legend class="warn">{plural(differ, 'znode exists', 'znodes exist')} with other data</legend>

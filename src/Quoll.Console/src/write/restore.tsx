@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { Difference, Settings } from '../answers';
+import type { Difference, Restored, Settings } from '../answers';
 import { Ask } from '../dialog';
 import { Trouble } from '../parts';
 import { encodePath } from '../route';
@@ -26,10 +26,20 @@ interface RestoreProps {
 
 /** Brings znodes back as they were before a change. */
 export function RestoreZnodes({ scope: { path, alone }, since, seen, close, restored }: RestoreProps) {
-  const [deletes, choose] = useState(false);
-  const submit = () => change('POST', `restore${encodePath(path)}`, { since, until: seen.until, alone, deletes }).then(restored);
+  const [deletes, choose] = useState(false),
+    [until] = useState(seen.until),
+    [plan, show] = useState<string[] | null>(null);
+  const send = (dryRun: boolean) => change<Restored>('POST', `restore${encodePath(path)}`, { since, until, alone, deletes, dryRun });
+  const submit = async () => {
+    if (!plan) {
+      show((await send(true)).plan);
+      return false;
+    }
+    await send(false);
+    restored();
+  };
   return (
-    <Ask title={`Restore ${path}?`} action="Restore" isHarmful submit={submit} close={close}>
+    <Ask title={`Restore ${path}?`} action={plan ? 'Restore' : 'Show the plan'} isHarmful submit={submit} close={close}>
       <p>
         {alone ? 'This znode gets its' : 'This znode and all below it get their'} data of {clock(seen.from)} back, also if deleted since.
         Ephemeral znodes stay as they are.
@@ -37,9 +47,11 @@ export function RestoreZnodes({ scope: { path, alone }, since, seen, close, rest
       </p>
       {!alone && (
         <label>
-          <input type="checkbox" checked={deletes} onChange={() => choose(!deletes)} /> Also delete the znodes that are newer
+          <input type="checkbox" checked={deletes} disabled={plan !== null} onChange={() => choose(!deletes)} /> Also delete the znodes that
+          are newer
         </label>
       )}
+      {plan && <pre class="command">{plan.join('\n') || 'Nothing is different.'}</pre>}
     </Ask>
   );
 }

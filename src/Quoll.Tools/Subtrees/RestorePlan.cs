@@ -1,0 +1,296 @@
+using Quoll.Client;
+using Quoll.Protocol;
+
+namespace Quoll.Tools.Subtrees;
+
+/// <summary>
+/// Decides the writes of an undo, import, copy or move from the source and the present state. It reads the pairs once
+/// to describe the writes, and again to make them, so that a large subtree need not fit into memory.
+/// </summary>
+internal sealed class RestorePlan
+{
+    private const int MaxListed = 40;
+    private readonly ZooKeeperClient _client;
+    private readonly IAsyncEnumerable<ZnodePair> _pairs;
+    private readonly CancellationToken _stop;
+    private readonly HashSet<string> _aclChanges = [];
+    private readonly Dictionary<string, int> _newerVersions = [];
+    private readonly TemporaryAcls _acls;
+    private int _ephemerals;
+    private long _bytes;
+    private bool _hasProtectedZnodes;
+
+    private RestorePlan(
+        ZooKeeperClient client, IAsyncEnumerable<ZnodePair> pairs, RestoreRules rules, CancellationToken stop)
+    {
+        (_client, _pairs, Rules, _stop) = (client, pairs, rules, stop);
+        (Counters, _acls) = (new CounterPlan(client, rules, stop), new TemporaryAcls(client));
+    }
+
+    public RestoreRules Rules { get; }
+
+    public CounterPlan Counters { get; }
+
+    public int Missing { get; private set; }
+
+    public int Changed { get; private set; }
+
+    /// <summary>The number of znodes that the source does not have, and that can be deleted.</summary>
+    public int Newer { get; private set; }
+
+    /// <summary>The number of newer znodes that must stay, because ephemeral znodes are below them.</summary>
+    public int Held => _newerVersions.Count - Newer;
+
+    /// <summary>The number of znodes to create, change or delete.</summary>
+    public int Writes => Missing + (Rules.Overwrite == Overwrite.Nothing ? 0 : Changed) + (Rules.Deletes ? Newer : 0);
+
+    /// <summary>The first differences, one per line.</summary>
+    public List<string> Differences { get; } = [];
+
+    /// <summary>The lines that must always be shown: each change of an ACL, added parents, and costs.</summary>
+    public List<string> Notices { get; } = [];
+
+    /// <summary>The whole plan as text.</summary>
+    public IEnumerable<string> Lines => [.. Differences, .. Notices, .. Limits(), .. Counters.Warnings];
+
+    /// <summary>Makes the plan from pairs in the order of a walk, and changes no znode.</summary>
+    /// <exception cref="CopyException">The restore cannot be made. The inner exception says why.</exception>
+    public static async Task<RestorePlan> MakeAsync(
+        ZooKeeperClient client, IAsyncEnumerable<ZnodePair> pairs, RestoreRules rules, CancellationToken stop)
+    {
+        var plan = new RestorePlan(client, pairs, rules, stop);
+        try
+        {
+            await plan.DescribeAsync();
+            return plan;
+        }
+        catch (Exception e) when (e is CopyException or ZooKeeperException or OperationCanceledException)
+        {
+            throw new CopyException("Nothing was written.", e);
+        }
+    }
+
+    /// <summary>Makes the writes, and returns the number of znodes, not counting added parents.</summary>
+    /// <exception cref="CopyException">The writes have stopped. The message says what was done.</exception>
+    public async Task<int> ApplyAsync(Action<string> note, Action<int>? progress = null)
+    {
+        var (count, newer) = (0, new List<ZnodePair>());
+        var isAtomic = Rules.Kind == RestoreKind.Move;
+        var writer = new SubtreeWriter(_client, Counters, _acls, isAtomic, _stop)
+        {
+            DefersCounters = isAtomic && (!Counters.CanJump || _bytes > WriteBatches.MaxAtomicBytes),
+        };
+        if (Rules is { Kind: RestoreKind.Import, Overwrite: Overwrite.DataAndNarrowerAcl })
+            writer.OnAclRefused = path => note(KeptAcl(path, "you may not change it."));
+        await writer.RunAsync(async () =>
+        {
+            await foreach (var pair in ReadLastingAsync())
+            {
+                if (pair.Then is null)
+                {
+                    newer.Add(pair);
+                }
+                else if (await WriteAsync(writer, pair) && !pair.IsAncestor)
+                {
+                    count++;
+                    progress?.Invoke(count);
+                }
+            }
+
+            // Only the znodes that were shown are deleted, and only in the versions that they had then.
+            foreach (var path in Deletable(newer.Where(pair => Rules.Deletes && _newerVersions.ContainsKey(pair.Path))))
+            {
+                await writer.DeleteAsync(path, _newerVersions[path]);
+                count++;
+            }
+
+            foreach (var (path, version) in Rules.Originals.Reverse())
+                await writer.DeleteAsync(path, version);
+        });
+        return count;
+    }
+
+    private static string KeptAcl(string path, string why) => $"The ACL of {path} was left unchanged: {why}";
+
+    private static bool HasOtherAcl(ZnodeCopy then, LiveZnode now) =>
+        now.Acl is null || !AclSets.IsSame(then.Acl, now.Acl);
+
+    // Children come first. A znode stays if one of its children does.
+    private static IEnumerable<string> Deletable(IEnumerable<ZnodePair> newer)
+    {
+        var deletedChildren = new Dictionary<string, int>();
+        foreach (var (path, _, now) in newer.Reverse())
+        {
+            if (deletedChildren.GetValueOrDefault(path) < now?.Stat?.NumChildren)
+                continue;
+            var parent = ZnodeCopy.ParentOf(path);
+            deletedChildren[parent] = deletedChildren.GetValueOrDefault(parent) + 1;
+            yield return path;
+        }
+    }
+
+    // Ephemeral znodes belong to sessions: none is created, and an undo leaves the present ones alone.
+    private async IAsyncEnumerable<ZnodePair> ReadLastingAsync(Action? onLostEphemeral = null)
+    {
+        string? taken = null;
+        await foreach (var pair in _pairs.WithCancellation(_stop))
+        {
+            if (Rules.Kind == RestoreKind.Undo && pair.Now?.Stat is { EphemeralOwner: not 0 })
+                taken = pair.Path;
+            if (taken is not null && ZnodeCopy.IsWithin(pair.Path, taken))
+                continue;
+            if (pair.Then is not { IsEphemeral: true })
+                yield return pair;
+            else if (pair.Now is not null)
+                yield return pair with { Then = null };
+            else
+                onLostEphemeral?.Invoke();
+        }
+    }
+
+    private async Task DescribeAsync()
+    {
+        var newer = new List<ZnodePair>();
+        await foreach (var pair in ReadLastingAsync(() => _ephemerals++))
+        {
+            if (pair.Then is not { } then)
+            {
+                newer.Add(pair);
+                _newerVersions[pair.Path] = pair.Now!.Stat!.Value.Version;
+                List($"- {pair.Path}");
+                continue;
+            }
+
+            await Counters.AddAsync(then, pair.Now);
+            if (pair.Now is null)
+                DescribeCreate(then, pair.IsAncestor);
+            else if (pair.Now.HasOtherData || HasOtherAcl(then, pair.Now))
+                DescribeChange(pair, then, pair.Now);
+        }
+
+        Newer = Deletable(newer).Count();
+        await Counters.CompleteAsync(isInUse: Rules.Kind == RestoreKind.Undo && _bytes > WriteBatches.UsualBytes);
+        foreach (var (path, raise) in Counters.Raises)
+            List($"# {path}: sequence counter to {raise.Target}");
+        if (Counters.Steps > 0)
+        {
+            Notices.Add(
+                $"This leader cannot set counters, so {Counters.Steps} znodes are created and deleted to raise "
+                + $"them (about {1 + (Counters.Steps * SequenceCounters.LogBytesOfStep / 1000)} kB of log). "
+                + "Numbers that clients take meanwhile may repeat.");
+        }
+
+        if (_hasProtectedZnodes)
+            await _acls.FindOwnAsync();
+    }
+
+    private void DescribeCreate(ZnodeCopy then, bool isAncestor)
+    {
+        ZnodeCopy.RefuseHidden(then.Path, then.Acl);
+        Measure(then);
+        if (isAncestor)
+        {
+            Notices.Add($"The missing parent {then.Path} is restored, with the ACL {AclSets.Describe(then.Acl)}");
+            return;
+        }
+
+        Missing++;
+        List($"+ {then.Path}");
+    }
+
+    private void DescribeChange(ZnodePair pair, ZnodeCopy then, LiveZnode now)
+    {
+        Changed++;
+        var data = now.HasOtherData ? $"data ({then.Data?.Length ?? 0} and {now.Stat?.DataLength ?? 0} bytes)" : "";
+        var acl = HasOtherAcl(then, now) ? "ACL" : "";
+        List($"~ {pair.Path}: {$"{data}, {acl}".Trim(',', ' ')}");
+        if (Rules.Overwrite == Overwrite.Nothing)
+            return;
+        Measure(then);
+        if (SetsAcl(pair, Notices.Add) && _aclChanges.Add(pair.Path))
+        {
+            Notices.Add(
+                $"The ACL of {pair.Path} changes from {AclSets.Describe(now.Acl)} to {AclSets.Describe(then.Acl)}");
+        }
+    }
+
+    /// <exception cref="CopyException">The ACL stays, and would show the data to further readers.</exception>
+    private bool SetsAcl(ZnodePair pair, Action<string>? note = null)
+    {
+        var (then, now) = (pair.Then!, pair.Now!);
+        if (!HasOtherAcl(then, now))
+            return false;
+        var exposes = now.WouldExpose(then);
+        if (Rules.Overwrite == Overwrite.Data)
+        {
+            if (exposes)
+                note?.Invoke($"The ACL of {pair.Path} is kept, but it may admit readers whom the source excludes.");
+            return false;
+        }
+
+        if (WhyAclIsKept(pair) is not { } why)
+            return true;
+        if (exposes)
+        {
+            throw new CopyException(
+                $"The data for {pair.Path} could be read by users whom its own ACL excludes, "
+                + $"because the present ACL would stay: {why}");
+        }
+
+        note?.Invoke(KeptAcl(pair.Path, why));
+        return false;
+    }
+
+    private string? WhyAclIsKept(ZnodePair pair) => pair.Now!.Acl switch
+    {
+        _ when !pair.HasAcl => "the file has none for it.",
+        _ when Rules.Overwrite == Overwrite.DataAndAcl => null,
+        null => "you may not read it.",
+        var now when now.Any(ZnodeCopy.IsHidden) => "you may not change it.",
+        var now when !AclSets.GrantsMore(pair.Then!.Acl, now, Permissions.All) => null,
+        _ when Rules.Kind == RestoreKind.Undo => "the earlier one grants more. Use quoll restore --overwrite.",
+        _ => "the one in the file grants more. Use quoll import --acls replace to set it.",
+    };
+
+    // Returns false if the znode needs no write.
+    private async ValueTask<bool> WriteAsync(SubtreeWriter writer, ZnodePair pair)
+    {
+        if (pair.Now is not { } now)
+        {
+            await writer.CreateAsync(pair.Then!);
+            return true;
+        }
+
+        if (Rules.Overwrite == Overwrite.Nothing)
+            return false;
+        var setsAcl = SetsAcl(pair);
+        if (setsAcl && !_aclChanges.Contains(pair.Path))
+            throw new CopyException($"The ACL of {pair.Path} has changed since the plan was shown.");
+        var version = Rules.Kind == RestoreKind.Undo ? now.Stat!.Value.Version : -1;
+        await writer.OverwriteAsync(pair.Then!, now, version, setsAcl);
+        return setsAcl || now.HasOtherData;
+    }
+
+    // The size is an upper bound, with room for a temporary ACL entry and for a jump of the counter.
+    private void Measure(ZnodeCopy znode)
+    {
+        _bytes += SubtreeWriter.BytesOf(znode.Data, znode.Acl) + (5 * znode.Path.Length) + 300;
+        _hasProtectedZnodes |= AclSets.GrantsMore(AclEntry.Open, znode.Acl, Permissions.Read);
+    }
+
+    private void List(string line)
+    {
+        if (Differences.Count <= MaxListed)
+            Differences.Add(Differences.Count < MaxListed ? line : "...");
+    }
+
+    private IEnumerable<string> Limits()
+    {
+        if (Writes > 0)
+            yield return "Versions, zxids and times are not restored: restart applications that remember them.";
+        if (_ephemerals > 0)
+            yield return $"{_ephemerals} ephemeral znodes are left out: their owners must lock or register again.";
+        if (_acls.Own is { Scheme: not "auth" } own)
+            yield return $"Without a login, {own.Scheme}:{own.Id} may get the admin permission until the last write.";
+    }
+}

@@ -1,0 +1,40 @@
+namespace Quoll.Tools.Subtrees;
+
+internal enum RestoreKind
+{
+    /// <summary>An earlier state returns to applications that may be running.</summary>
+    Undo,
+
+    /// <summary>The source is a file, which a script may have edited.</summary>
+    Import,
+    Copy,
+
+    /// <summary>A copy and the deletion of its originals, in one transaction.</summary>
+    Move,
+}
+
+/// <summary>The parts of an existing znode that a restore sets.</summary>
+internal enum Overwrite
+{
+    Nothing,
+
+    /// <summary>The user has chosen to keep the present ACL, even if it has more readers than the source's.</summary>
+    Data,
+
+    /// <summary>The data, and the ACL if that gives nobody a new permission.</summary>
+    DataAndNarrowerAcl,
+    DataAndAcl,
+}
+
+/// <summary>The user's choices for a restore.</summary>
+internal sealed record RestoreRules(RestoreKind Kind, Overwrite Overwrite = Overwrite.Nothing)
+{
+    /// <summary>Delete the znodes that the source does not have.</summary>
+    public bool Deletes { get; init; }
+
+    /// <summary>Replaces <see cref="ZnodeCopy.MaxGap"/> and <see cref="SequenceCounters.MaxSteps"/>.</summary>
+    public int? MaxGap { get; init; }
+
+    /// <summary>The znodes that a move deletes, in the order of a walk.</summary>
+    public IReadOnlyList<(string Path, int Version)> Originals { get; init; } = [];
+}

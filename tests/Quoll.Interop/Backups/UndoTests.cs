@@ -1,0 +1,114 @@
+using Quoll.Client;
+using Quoll.Interop.Admin;
+using Quoll.Interop.Ensembles;
+using Quoll.Interop.Recipes;
+using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
+using Quoll.Protocol;
+
+namespace Quoll.Interop.Backups;
+
+public sealed class UndoTests(RecipeServers servers)
+{
+    private static readonly CreateOptions Local = new() { Acl = [new(Permissions.All, "ip", "127.0.0.1")] };
+
+    [Theory]
+    [EachServer]
+    public async Task Quoll_sets_any_counter_and_under_Apache_the_plan_names_the_cost_or_the_limit(ServerKind kind)
+    {
+        var root = await servers.CreateRootAsync(kind, "counters");
+        var shell = new QuollShell((await servers.ServerAsync(kind)).Address + root);
+        using var home = new TempDirectory();
+        string[] lines =
+        [
+            """{"path":"","data":"","sequenceCounter":70}""",
+            """{"path":"/far","data":"","sequenceCounter":2000000000}""",
+        ];
+        await File.WriteAllLinesAsync(home.File("export"), lines, TestContext.Current.CancellationToken);
+
+        var plan = string.Join(' ', await shell.DoAsync("import", "/a", "-f", home.File("export")));
+
+        var isQuoll = kind == ServerKind.Quoll;
+        Assert.Matches(isQuoll ? "^2 znodes were read$" : "69 znodes are created.*below /a/far may repeat", plan);
+        Assert.Equal(
+            ["Created /a/0000000070", $"Created /a/far/{(isQuoll ? 2 : 0)}000000000"],
+            await shell.ScriptAsync("create -s /a/", "create -s /a/far/"));
+    }
+
+    [Fact]
+    public async Task Apaches_follower_forwards_and_applies_the_jump_of_a_counter()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(
+            new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Apache) { Leader = 2 });
+        var (apache, quoll) = (ensemble.Servers[2], ensemble.Servers[0]);
+        await new QuollShell(apache.Address).ScriptAsync(
+            "create /a", "create /a/quoll-raises-counter-to-5000000", "cp /a /b");
+
+        await ensemble.MakeLeadAsync(apache);
+        var shell = new QuollShell(quoll.Address);
+
+        Assert.Equal(["Created /b/0005000000"], await shell.DoAsync("create", "-s", "/b/"));
+        Assert.Contains("below /c may repeat", (await shell.DoAsync("cp", "/a", "/c"))[0], StringComparison.Ordinal);
+        await ensemble.AssertAllTheSameAsync();
+    }
+
+    [Fact]
+    public async Task A_counter_jumps_only_forward_only_for_an_administrator_and_never_at_the_root()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CreateAsync("/own");
+        await client.CreateAsync("/other");
+        await client.SetAclAsync("/other", [new(Permissions.Create, "world", "anyone")]);
+
+        (string Parent, int Asked, int Next)[] jumps =
+            [("/own", 50, 50), ("/own", 9, 52), ("/other", 50, 1), ("", 50, 3)];
+        foreach (var (parent, asked, next) in jumps)
+        {
+            await client.CreateAsync($"{parent}/quoll-raises-counter-to-{asked}");
+            var created = await client.CreateAsync($"{parent}/n", default, CreateMode.PersistentSequential);
+            Assert.Equal($"{parent}/n{next:D10}", created.Path);
+        }
+    }
+
+    [Fact]
+    public async Task History_finds_a_delete_in_backups_and_the_missing_parent_comes_from_them()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        using var backups = new TempDirectory();
+        var shell = new QuollShell(server.Address);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CreateAsync("/app", "", Local);
+        var then = (await client.CreateAsync("/app/db")).Stat.Czxid;
+        await shell.DoAsync("backup", backups.Path, "--data", server.ConfigFile);
+        await client.CommitAsync(new Transaction().Delete("/app/db").Delete("/app"));
+        await shell.DoAsync("backup", backups.Path, "--data", server.ConfigFile);
+
+        var history = await shell.DoAsync("history", "/app/db", "--data", backups.Path);
+        await shell.DoAsync("restore", backups.Path, "--at", $"{then}", "--subtree", "/app/db", "--yes");
+
+        Assert.Matches("create.*delete 2 changes", string.Join(' ', history));
+        Assert.Equal(Local.Acl, (await client.GetAclAsync("/app")).Entries);
+    }
+
+    [Fact]
+    public async Task The_console_restores_missing_parents_and_widens_no_ACL()
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, "admin.enableServer=true", $"admin.serverPort={port}", "admin.console=write");
+        using var api = new ApiPort(port) { User = $"digest super:{ServerProcess.SuperPassword}" };
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CommitAsync(new Transaction().Create("/key").Create("/app", "", Local).Create("/app/db"));
+        await client.CommitAsync(
+            new Transaction().Delete("/app/db").Delete("/app").Delete("/key").Create("/key", "", Local));
+        var since = $"0x{(await client.GetAsync("/key")).Stat.Czxid:x}";
+
+        await api.SendAsync(HttpMethod.Post, "restore/app/db", new { since, until = since, alone = true });
+        var answer = await api.SendAsync(HttpMethod.Post, "restore/key", new { since, until = since });
+
+        Assert.Contains("The ACL of /key was left unchanged", answer.GetRawText(), StringComparison.Ordinal);
+        Assert.Equal(Local.Acl, (await client.GetAclAsync("/key")).Entries);
+        Assert.Equal(Local.Acl, (await client.GetAclAsync("/app")).Entries);
+    }
+}
