@@ -59,6 +59,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
     {
         if (!reachable)
             roles.Ensemble.Pauses.OnDisconnected(server);
+        roles.Ensemble.OnReachable(server, reachable);
         roles.Election.OnReachable(server, reachable);
         roles.UpdateRole();
     }

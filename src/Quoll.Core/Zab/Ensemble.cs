@@ -76,6 +76,9 @@ internal sealed record Ensemble(
 
     public LeaderPauses Pauses { get; } = new();
 
+    /// <summary>The servers that are connected for elections. Each change replaces the array.</summary>
+    public long[] ElectionPeers { get; private set; } = [];
+
     /// <summary>The interval (ms) of a leader's pings.</summary>
     public int PingInterval => LeaderTimeout > 0 ? Math.Min(LeaderTimeout / 5, TickTime / 2) : TickTime / 2;
 
@@ -161,6 +164,9 @@ internal sealed record Ensemble(
 
     /// <inheritdoc cref="LeaderInfo.LeaseOffer"/>
     public long NextLeaseOffer() => ++_leaseOffers;
+
+    public void OnReachable(long server, bool reachable) =>
+        ElectionPeers = [.. reachable ? ElectionPeers.Union([server]) : ElectionPeers.Except([server])];
 
     public void OnServing(Term term) => (LastTerm, SilentLeaders) = (term, 0);
 

@@ -16,7 +16,7 @@ internal sealed record LeaderInfo(EpochTable Table, bool IsEstablished, bool Tru
 
     /// <summary>
     /// The number by which the learner's <see cref="LeaseLink"/> names this connection; 0 if the master grants no
-    /// leases. Null from a release that knows neither such links nor the packet DISKSPACE.
+    /// leases. Null from a release that knows neither such links nor the packets DISKSPACE and UNREACHED.
     /// </summary>
     public long? LeaseOffer { get; init; }
 

@@ -21,6 +21,7 @@ internal sealed class Learner
     private PingAnswers? _pings;
     private LeaseLink? _leaseLink;
     private MemberFeatures? _features;
+    private UnreachedVoters? _unreached;
     private Instant _activeSince;
     private bool? _reportedFreeSpace;   // null if the master cannot read such a report
 
@@ -250,6 +251,7 @@ internal sealed class Learner
     private void AdvanceActive()
     {
         _ensemble.Preference.OnFollowing(Master, _now - _activeSince);
+        _unreached?.ReportChange(Link);
         var hasFreeSpace = _ensemble.DiskHasFreeSpace && _ensemble.HasRoomForFiles;
         if (_reportedFreeSpace == !hasFreeSpace)
         {
@@ -319,6 +321,8 @@ internal sealed class Learner
         }
 
         _reportedFreeSpace = info?.LeaseOffer is null ? null : true;
+        if (info?.LeaseOffer > 0 && _ensemble.CanHandOver && !_changes.Observes)
+            _unreached = new UnreachedVoters(_ensemble, Master);
         if (Ended is null && info?.LeaseOffer is long offer and > 0)
             _leaseLink = new LeaseLink(_ensemble, _master, offer);
         return true;

@@ -34,6 +34,7 @@ internal enum HandlerState
 /// <summary>A leader's record of one learner.</summary>
 internal sealed class LearnerHandler(Link link)
 {
+    private long[] _unreached = [];
     private Zxid _expected;
     private Instant _expectedUntil;
     private (Zxid Zxid, Instant Sent)? _timed;
@@ -216,6 +217,18 @@ internal sealed class LearnerHandler(Link link)
         DiskHasFreeSpace = data is [1];
         return data.Length == 1;
     }
+
+    public bool OnUnreached(ReadOnlySpan<byte> data)
+    {
+        if (UnreachedVoters.Read(data) is not { } servers)
+            return false;
+        _unreached = servers;
+        return true;
+    }
+
+    /// <summary>False if either follower has reported that it has no connection with the other.</summary>
+    public bool Reaches(LearnerHandler other) =>
+        !_unreached.Contains(other.Server) && !other._unreached.Contains(Server);
 
     /// <summary>The learner answers as one that takes leases.</summary>
     public GrantedLease LeaseUnder(Lease ofMaster) => Lease ??= new GrantedLease(ofMaster);

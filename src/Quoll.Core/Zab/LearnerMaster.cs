@@ -157,6 +157,7 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
             (PacketType.Revalidate, HandlerState.Active) => requests.OnRevalidate(learner, packet),
             (PacketType.Features, HandlerState.Asked or HandlerState.Active) => OnFeatures(learner, packet.Data.Span),
             (PacketType.DiskSpace, HandlerState.Active) => learner.OnDiskSpace(packet.Data.Span),
+            (PacketType.Unreached, HandlerState.Active) => learner.OnUnreached(packet.Data.Span),
             _ => false,
         };
     }

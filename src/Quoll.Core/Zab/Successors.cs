@@ -27,17 +27,24 @@ internal sealed class Successors(LearnerSet learners, Ensemble ensemble)
         if (!learner.Lease!.IsRunning || learner.LagsSince(now + -ensemble.LeaderTimeout))
             return $"server {server} is not in sync";
         var isQuorum = isLeaving ? learners.HasQuorumOfOthers(Follows) : learners.HasQuorum(Follows);
-        return isQuorum ? null : "a handover needs a quorum of voters that run Quoll and are in sync";
+        if (!isQuorum)
+            return "a handover needs a quorum of voters that run Quoll and are in sync";
 
-        static bool Follows(LearnerHandler each) =>
-            each is { TakesSuccessor: true, IsObserver: false, Lease.IsRunning: true };
+        // A leader that can stay gives up no follower. For one that stops, a quorum is enough.
+        if (isLeaving && learners.HasQuorumOfOthers(each => Follows(each) && each.Reaches(learner)))
+            return null;
+        return CutOffFrom(learner) is [var lost, ..] ? $"server {lost.Server} cannot reach server {server}" : null;
     }
 
-    /// <summary>The successor of a leader that stops: if possible a preferred one; null if none is ready.</summary>
+    /// <summary>
+    /// The successor of a leader that stops: of those that most followers reach, if possible a preferred one. Null if
+    /// none is ready.
+    /// </summary>
     public LearnerHandler? Best(Instant now, Func<LearnerHandler, bool> isReady) => learners.All
         .Where(isReady)
         .Where(learner => learner.TakesSuccessor && ObjectionTo(learner.Server, now, isLeaving: true) is null)
-        .MaxBy(learner => (ensemble.Preference.Servers.Contains(learner.Server), learner.Server));
+        .MaxBy(learner =>
+            (-CutOffFrom(learner).Count, ensemble.Preference.Servers.Contains(learner.Server), learner.Server));
 
     /// <summary>
     /// The first preferred server that has been in sync for long enough; null if this server is preferred.
@@ -55,4 +62,10 @@ internal sealed class Successors(LearnerSet learners, Ensemble ensemble)
 
         return null;
     }
+
+    private static bool Follows(LearnerHandler learner) =>
+        learner is { TakesSuccessor: true, IsObserver: false, Lease.IsRunning: true };
+
+    private List<LearnerHandler> CutOffFrom(LearnerHandler successor) => learners.All.FindAll(
+        each => Follows(each) && ensemble.Config.Voters.Contains(each.Server) && !each.Reaches(successor));
 }

@@ -68,6 +68,9 @@ public enum PacketType
 
     /// <summary>Between Quoll's servers: whether a learner's disk has free space, or that a quorum's have.</summary>
     DiskSpace = 1004,
+
+    /// <summary>Between Quoll's servers: the voters with which a follower has no connection for elections.</summary>
+    Unreached = 1005,
 }
 
 /// <summary>A packet of the quorum port, without a length before it.</summary>

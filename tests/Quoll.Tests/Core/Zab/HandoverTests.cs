@@ -44,6 +44,35 @@ public sealed class HandoverTests
         Assert.Equal(epoch, ensemble[3].Peer.LeadsInEpoch);
     }
 
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(2, 1)]
+    public void A_leader_refuses_a_server_until_the_other_followers_reach_it(long reporter, long other)
+    {
+        using var ensemble = Serves();
+        ensemble[reporter].Do(peer => peer.OnReachable(other, false));
+        ensemble.Run(100);
+
+        ensemble[3].Do(peer => Assert.Equal("server 1 cannot reach server 2", peer.HandOver(2)));
+
+        ensemble[reporter].Do(peer => peer.OnReachable(other, true));
+        ensemble.Run(100);
+        HandOver(ensemble, 3, 2);
+    }
+
+    [Fact]
+    public void A_leader_that_stops_names_a_successor_that_all_followers_reach()
+    {
+        using var ensemble = Serves(voters: 5);
+        ensemble[1].Do(peer => peer.OnReachable(4, false));
+        ensemble.Run(100);
+
+        ensemble[5].Do(peer => peer.BeginStop());
+        ensemble.Run(100);
+
+        Assert.NotNull(ensemble[3].Peer.LeadsInEpoch);
+    }
+
     [Fact]
     public void A_leader_refuses_a_server_whose_disk_hangs()
     {
