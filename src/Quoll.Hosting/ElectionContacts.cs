@@ -146,6 +146,24 @@ internal sealed class ElectionContacts<TConnection>(long self, long forgottenAft
         Advance(now);
     }
 
+    /// <summary>A third server has reported a new address of this one, which is tried without a pause.</summary>
+    public void OnAddressReported(long server, Instant now)
+    {
+        if (_contacts.GetValueOrDefault(server) is { Connection: null, IsDialed: false } contact)
+            contact.DialAt = Later(now, contact.NotBefore);
+        Advance(now);
+    }
+
+    /// <summary>
+    /// A server knocks from a new address. Nothing at its old address may be left to reset the connection, so this
+    /// server closes it, unless the knock may be older than the connection.
+    /// </summary>
+    public void OnMoved(long server, Instant now)
+    {
+        if (ConnectionWith(server) is { } connection && now - _contacts[server].ConnectedAt > MaxPause)
+            Orders.Add(new(ElectionOrderKind.Close, server, Connection: connection));
+    }
+
     /// <summary>
     /// A connection for votes is open, whichever side made it. It replaces an older one. Returns false if there are too many servers that
     /// are not in the list.

@@ -63,7 +63,7 @@ internal readonly record struct Notification(ServerState State, Vote Vote, long 
         notification = new Notification((ServerState)state, vote, BinaryPrimitives.ReadInt64BigEndian(bytes[20..]), version)
         {
             MissesLeader = version > 1 && state == (int)ServerState.Following
-                && bytes[(LengthOf34 + 4 + ConfigIn(bytes).Length)..].SequenceEqual(Zab.Ensemble.QuollMark),
+                && AfterConfig(bytes).SequenceEqual(Zab.Ensemble.QuollMark),
         };
         return true;
     }
@@ -102,6 +102,10 @@ internal readonly record struct Notification(ServerState State, Vote Vote, long 
         bytes.Length > LengthOf34 && BinaryPrimitives.ReadInt32BigEndian(bytes[36..]) > 1
             ? bytes.Slice(LengthOf34 + 4, BinaryPrimitives.ReadInt32BigEndian(bytes[LengthOf34..]))
             : [];
+
+    /// <summary>The bytes that a Quoll server has added to a message that <see cref="TryRead"/> accepts.</summary>
+    public static ReadOnlySpan<byte> AfterConfig(ReadOnlySpan<byte> bytes) =>
+        ConfigIn(bytes).Length is > 0 and var length ? bytes[(LengthOf34 + 4 + length)..] : [];
 
     // The text lists at least the sender, and is never empty.
     private static bool HasWholeConfig(ReadOnlySpan<byte> bytes) =>

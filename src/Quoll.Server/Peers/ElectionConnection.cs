@@ -23,6 +23,8 @@ internal sealed class ElectionConnection(ConnectionContext context)
         AllowSynchronousContinuations = true,
     });
 
+    public ConnectionContext Context => context;
+
     /// <summary>The other server's address, for the log.</summary>
     public string Remote => RemoteAddress.Of(context.RemoteEndPoint);
 
@@ -50,8 +52,10 @@ internal sealed class ElectionConnection(ConnectionContext context)
     }
 
     /// <summary>Reads until the connection ends. Returns a description of an invalid message; null if there was none.</summary>
-    /// <param name="take">Receives each message; the next one is read when its task has completed.</param>
-    public async Task<string?> RunAsync(Func<byte[], Task> take)
+    /// <param name="take">
+    /// Receives each message, and describes one that is invalid. The next one is read when its task has completed.
+    /// </param>
+    public async Task<string?> RunAsync(Func<byte[], Task<string?>> take)
     {
         _ = SendAllAsync();
         var input = context.Transport.Input.AsStream(leaveOpen: true);
@@ -66,7 +70,8 @@ internal sealed class ElectionConnection(ConnectionContext context)
                     return $"a message of {length} bytes";
                 var message = new byte[length];
                 await input.ReadExactlyAsync(message);
-                await take(message);
+                if (await take(message) is { } fault)
+                    return fault;
             }
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)

@@ -150,7 +150,8 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 _ = ResolveAsync(order.Server, order.Addresses!);
                 break;
             case ElectionOrderKind.Send:
-                order.Connection!.Send(order.Message!);
+                var report = ReportFor(order.Connection!.Context);
+                order.Connection.Send(report?.AppendTo(order.Message!) ?? order.Message!);
                 break;
             case ElectionOrderKind.Close:
                 // On another thread, because the connection's reader may continue on the thread that ends it.
@@ -203,10 +204,15 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 if (await ReadInitialMessageAsync(connection) is not { } message)
                     return null;
                 if ((_links.CheckServerId(connection, message.Server) ?? await _links.Login.AcceptAsync(connection))
-                    is not { } doubt)
-                    return message;
-                _logger.PeerRefused(RemoteOf(connection), doubt);
-                return null;
+                    is { } doubt)
+                {
+                    _logger.PeerRefused(RemoteOf(connection), doubt);
+                    return null;
+                }
+
+                if (_contacts.Calls(message.Server) && await IsFromNewAddressAsync(message.Server, connection))
+                    WithContacts((contacts, now) => contacts.OnMoved(message.Server, now));
+                return message;
             }
 
             _logger.PeerRefused(RemoteOf(connection), $"{MaxNewcomers} other connections have not sent an initial message");
@@ -251,6 +257,44 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         }
     }
 
+    private AddressReport? ReportFor(ConnectionContext connection) =>
+        _links.IsAuthenticated(connection) ? _links.Reported.ReportFor(connection) : null;
+
+    // Takes the report after a knock. A server that sends none closes the connection instead.
+    private async Task<bool> IsFromNewAddressAsync(long server, ConnectionContext knock)
+    {
+        if (!_links.IsAuthenticated(knock) || !_links.Reported.AreExchangedOn(knock))
+            return false;
+        using var timeout = new CancellationTokenSource(_settings.ConnectTimeout);
+        var bytes = new byte[AddressReport.MinLength];
+        try
+        {
+            await knock.Transport.Input.AsStream(leaveOpen: true).ReadExactlyAsync(bytes, timeout.Token);
+        }
+        catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
+        {
+            return false;
+        }
+
+        return AddressReport.Read(bytes) is { } report && report.Sender == server
+            && _links.Reported.OnKnock(knock, report, PeerLoop.Now);
+    }
+
+    // The addresses are taken first, because the vote may make this server connect to a leader.
+    private async Task<string?> TakeAsync(long server, ConnectionContext connection, byte[] message)
+    {
+        if (server >= 0 && _links.IsAuthenticated(connection) && AddressReport.In(message) is { } report)
+        {
+            if (report.Sender != server)
+                return $"the id {report.Sender}: its name leads to another server";
+            foreach (var third in _links.Reported.OnNotification(connection, report, PeerLoop.Now))
+                WithContacts((contacts, now) => contacts.OnAddressReported(third, now));
+        }
+
+        await _loop.PostAsync(peer => peer.OnNotification(server, message));
+        return null;
+    }
+
     private async Task ResolveAsync(long server, IReadOnlyList<(string Host, int Port)> addresses)
     {
         await Task.Yield();
@@ -268,6 +312,9 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 _logger.PeerNotReached(server, fault);
                 return;
             }
+
+            if (!_contacts.Calls(server) && ReportFor(connection) is { } report)
+                await connection.Transport.Output.WriteAsync((report with { Others = [] }).ToBytes());
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
         {
@@ -302,8 +349,9 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             _logger.ElectionReplaced(server, connection.Remote, replaced.Remote);
         _logger.ElectionConnected(server, RemoteOf(context));
         _loop.Post(peer => peer.OnReachable(server, true));
-        if (await connection.RunAsync(message => _loop.PostAsync(peer => peer.OnNotification(server, message))) is { } fault)
+        if (await connection.RunAsync(message => TakeAsync(server, context, message)) is { } fault)
             _logger.PeerRefused(connection.Remote, $"server {server} sent {fault}");
+        _links.Reported.OnClosed(server, context);
         if (!WithContacts((contacts, now) => contacts.OnDisconnected(server, connection, now)))
             return;
         _logger.ElectionDisconnected(server);

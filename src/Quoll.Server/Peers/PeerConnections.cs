@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Quoll.Server.Clients;
 using Quoll.Server.Config;
 using Quoll.Server.Kerberos;
+using Quoll.Server.Loop;
 using Quoll.Server.Ports;
 using Quoll.Server.Tls;
 
@@ -19,6 +20,9 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     /// <summary>The limit of connections without a complete handshake; no ensemble has as many.</summary>
     private const int MaxNewcomers = 512;
 
+    /// <summary>How often one attempt to connect starts again because a new address was reported.</summary>
+    private const int MaxRestarts = 3;
+
     private const int WithTls = 0;
     private const int WithoutTls = 1;
     private readonly TlsSettings _tls = config.Tls;
@@ -26,6 +30,8 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     private int _newcomers;
 
     public Dialer Dialer { get; } = new(config.Quorum.ConnectTimeout, config.Quorum.TcpKeepAlive);
+
+    public ReportedAddresses Reported { get; } = new(config.Quorum.ServerId, members);
 
     public PeerLogin Login { get; } =
         new(config.PeerLogin, members, config.Quorum.ConnectTimeout, ReplayCache.In(config.Storage.DataDir));
@@ -59,11 +65,41 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     }
 
     /// <summary>Connects to another server. Returns the connection, or why there is none.</summary>
-    public async Task<(ConnectionContext? Connection, string Why)> ConnectAsync(long server, IEnumerable<(string Host, int Port)> addresses)
+    public async Task<(ConnectionContext? Connection, string Why)> ConnectAsync(
+        long server, IReadOnlyList<(string Host, int Port)> addresses)
     {
-        var (plain, why) = await Dialer.ConnectAsync(addresses);
-        if (plain is null || security is null || !_tls.ToPeers)
-            return (plain, why);
+        for (var restarts = 0; ; restarts++)
+        {
+            var hints = Reported.HintsFor(server, PeerLoop.Now);
+            if (restarts == MaxRestarts)
+                hints = hints with { Outdated = CancellationToken.None };
+            var (plain, why) = await Dialer.ConnectAsync(addresses, hints);
+            if (plain is not null)
+                return await SecureAsync(server, plain);
+            if (!hints.Outdated.IsCancellationRequested)
+                return (null, why);
+        }
+    }
+
+    /// <summary>
+    /// True if the other server has proved as much as this one demands when it connects. Otherwise a stranger could
+    /// report addresses, and so keep this server from the real ones, while TLS or SASL is optional for callers.
+    /// </summary>
+    public bool IsAuthenticated(ConnectionContext connection)
+    {
+        if (!Login.MayCallBack(connection))
+            return false;
+        if (security is null || !_tls.ToPeers)
+            return true;
+        var skipsNames = security.Options is { ChecksNames: true, ChecksCallers: false };
+        return connection is SecureConnection { Certificate: not null } secure && !(secure.WasAccepted && skipsNames);
+    }
+
+    private async Task<(ConnectionContext? Connection, string Why)> SecureAsync(long server, ConnectionContext plain)
+    {
+        if (security is null || !_tls.ToPeers)
+            return (plain, "");
+        string why;
         try
         {
             var connection = await security.DialAsync(plain, Members.HostsOf(server).FirstOrDefault() ?? "");

@@ -185,7 +185,7 @@ internal sealed class PeerLinks(
     {
         // The loop calls this in the middle of a step: continue on another thread, to not delay it.
         await Task.Yield();
-        var (connection, why) = await connections.ConnectAsync(server, addresses);
+        var (connection, why) = await connections.ConnectAsync(server, [.. addresses]);
         if (connection is not null && await connections.LogInAsync(server, connection) is { } fault)
         {
             await connection.DisposeAsync();

@@ -76,6 +76,14 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     {
         if (!settings.LogsIn)
             return null;
+        var fault = await LogInAsync(connection, host);
+        if (fault is null)
+            connection.Items[_hasLoggedIn] = true;   // both mechanisms also authenticate the server that accepts
+        return fault;
+    }
+
+    private async Task<string?> LogInAsync(ConnectionContext connection, string host)
+    {
         using var end = new CancellationTokenSource(timeout);
         if (settings.Self is { } self)
         {

@@ -70,6 +70,7 @@ internal sealed class PeerPorts : IAsyncDisposable
                 datagrams.Open(port.Address, port.Number);
         }
 
+        _connections.Reported.OwnPorts = [.. ports.Where(port => port.Kind == PortKind.Elections)];
         _election.Start();
         if (_beatInterval > 0)
             _beat.Change(_beatInterval, _beatInterval);

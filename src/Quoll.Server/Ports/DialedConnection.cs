@@ -18,6 +18,7 @@ internal sealed class DialedConnection : DefaultConnectionContext, IDuplexPipe, 
     {
         Socket = socket;
         RemoteEndPoint = socket.RemoteEndPoint;
+        LocalEndPoint = socket.LocalEndPoint;
         var stream = new NetworkStream(socket, ownsSocket: false);
         Input = PipeReader.Create(stream, new StreamPipeReaderOptions(buffers, BlockSize, leaveOpen: true));
         Output = PipeWriter.Create(stream, new StreamPipeWriterOptions(buffers, BlockSize, leaveOpen: true));

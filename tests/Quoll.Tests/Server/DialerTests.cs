@@ -20,7 +20,7 @@ public sealed class DialerTests
 
         for (var round = 0; round < Rounds; round++)
         {
-            var (connection, why) = await dialer.ConnectAsync([("127.0.0.1", port)]);
+            var (connection, why) = await dialer.ConnectAsync([("127.0.0.1", port)], DialHints.None);
             await using (connection)
                 Assert.Equal(connection is null, why.Length > 0);
         }

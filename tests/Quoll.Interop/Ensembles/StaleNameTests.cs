@@ -1,0 +1,139 @@
+using Quoll.Client;
+using Quoll.Interop.Security;
+using Quoll.Interop.Servers;
+using Quoll.Protocol;
+
+namespace Quoll.Interop.Ensembles;
+
+/// <summary>Servers that return with new addresses, which the name server never learns.</summary>
+[Trait("server", "Quoll")]
+public sealed class StaleNameTests : IDisposable
+{
+    private const int Places = 5;
+
+    private const string Jaas = """
+        QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_zk="pw"; };
+        QuorumLearner { org.apache.zookeeper.server.auth.DigestLoginModule required username="zk" password="pw"; };
+        """;
+
+    private readonly Lan _lan = Lan.Create(Places);
+    private readonly TempDirectory _files = new();
+    private readonly TestAuthority _authority = new();
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public void Dispose()
+    {
+        _lan.Dispose();
+        _files.Dispose();
+        _authority.Dispose();
+    }
+
+    [Theory]
+    [InlineData("plain", 3, 2, 1)]
+    [InlineData("SASL", 1, 2, 3)]
+    [InlineData("TLS", 1, 3, 2)]
+    public async Task Two_servers_that_have_moved_serve_without_the_third(string kind, int first, int second, int third)
+    {
+        // The old addresses drop all packets, so a server that waited for an attempt to time out would be too late.
+        await using var servers = new NamedServers(
+            _lan, _files, id => ["cnxTimeout=600000", "maxSessionTimeout=30000", .. Settings(kind, id)]);
+        await servers.ExplainAsync(async () =>
+        {
+            await servers.StartAsync();
+            var all = string.Join(',', Enumerable.Range(1, Places).Select(at => $"{_lan.PlaceOf(at).Address}:2181"));
+            await using var client = await ZooKeeperClient.ConnectAsync(all, Stop);
+            await client.CreateAsync("/held", default, CreateMode.Ephemeral, Stop);
+
+            foreach (var (id, place) in new[] { (first, 4), (second, 5) })
+            {
+                await servers[id].StopAsync();
+                _lan.Split(id);
+                servers.BeginAt(id, place);
+                await servers.UntilServingAsync(1, 2, 3);
+            }
+
+            await servers[third].StopAsync();
+            await servers.UntilServingAsync(first, second);
+            await client.SyncAsync("/", Stop);
+            Assert.NotNull(await client.ExistsAsync("/held", Stop));
+        });
+    }
+
+    [Fact]
+    public async Task A_server_joins_although_its_old_machine_never_closed_its_connections_and_its_name_is_gone()
+    {
+        await using var servers = new NamedServers(_lan, _files, _ => ["cnxTimeout=600000"]);
+        await servers.ExplainAsync(async () =>
+        {
+            await servers.StartAsync();
+            _lan.Split(1);
+            servers[1].Kill();
+            servers.ResolveOnly(2);
+
+            servers.BeginAt(1, 4);
+            await servers.UntilServingAsync(1);
+
+            await servers[2].StopAsync();
+            await servers.UntilServingAsync(1, 3);
+        });
+    }
+
+    [Fact]
+    public async Task A_server_can_take_the_old_address_of_another()
+    {
+        await using var servers = new NamedServers(_lan, _files, _ => []);
+        await servers.ExplainAsync(async () =>
+        {
+            await servers.StartAsync();
+            foreach (var (id, place) in new[] { (2, 4), (1, 2) })
+            {
+                await servers[id].StopAsync();
+                servers.BeginAt(id, place);
+                await servers.UntilServingAsync(1, 2, 3);
+            }
+
+            await servers[2].StopAsync();
+            await servers[3].UntilSaidAsync($"zk2 resolves to {_lan.PlaceOf(2).Address}, which another member has now");
+            servers.BeginAt(2, 5);
+            await servers.UntilServingAsync(1, 2, 3);
+
+            await servers[3].StopAsync();
+            await servers.UntilServingAsync(1, 2);
+        });
+    }
+
+    [Fact]
+    public async Task Apaches_server_takes_votes_and_knocks_that_carry_addresses()
+    {
+        await using var servers = new NamedServers(_lan, _files, _ => []);
+        await servers.ExplainAsync(async () =>
+        {
+            await servers.StartAsync(second: ServerKind.Apache);
+            await servers[3].StopAsync();
+            await servers[1].StopAsync();
+
+            await servers[1].StartAsync();
+        });
+    }
+
+    private string[] Settings(string kind, int id)
+    {
+        var jaas = _files.File($"jaas{id}");
+        File.WriteAllText(jaas, Jaas);
+        return kind switch
+        {
+            "SASL" =>
+            [
+                $"java.security.auth.login.config={jaas}", "quorum.auth.enableSasl=true",
+                "quorum.auth.learnerRequireSasl=true", "quorum.auth.serverRequireSasl=true",
+            ],
+            "TLS" =>
+            [
+                "sslQuorum=true", $"ssl.quorum.keyStore.location={_authority.Issue($"CN=zk{id}", [$"zk{id}"])}",
+                $"ssl.quorum.trustStore.location={_authority.Trust}",
+            ],
+            _ => [],
+        };
+    }
+}
