@@ -26,8 +26,11 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
     }
 
     /// <summary>Null for a standalone server.</summary>
-    public MemberReport? Member =>
-        subject.Configuration().Quorum is { Ensemble: { } ensemble } own ? new(own.ServerId, $"{ensemble}") : null;
+    public MemberReport? Member => subject.Configuration().Quorum is { Ensemble: { } ensemble } own
+        ? new(own.ServerId, $"{ensemble}", Secret)
+        : null;
+
+    private SecretReport Secret => SecretReport.Of(subject.Configuration().Peer.SessionSecret);
 
     public async Task<OverviewAnswer> ReadAsync(ProvedIdentity[] identities, CancellationToken stop)
     {
@@ -72,7 +75,7 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
             Waits = _recent.WaitsOf("", waited, PeerLoop.WallClock),
         };
         long[] learners = status.Leader is { } leader ? [.. leader.Followers, .. leader.Observers] : [];
-        return new OwnReport(server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree);
+        return new OwnReport(server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree, Secret);
     }
 
     // The keys of namespaces have the names of znodes.

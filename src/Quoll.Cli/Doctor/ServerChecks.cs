@@ -30,6 +30,8 @@ internal static class ServerChecks
             .. OfHeadline(state).Select(each => Weigh(each, others.Count > 0 && each.What == Headline.Unconfirmed)),
             .. state.Findings.Select(each => Weigh(each.Finding, others.Contains(each.Server))),
             .. state.Servers.Select(WhyUnchecked).OfType<Finding>(),
+            .. AgreementChecks.OfSecrets(state.Servers),
+            .. AgreementChecks.OfVotes(state.Servers, configured),
             .. survey.Failures.Values.Select(failure => Finding.Warn(failure, "Check --auth.")),
         ];
         var serving = state.Servers.Select(server => server.Answer)

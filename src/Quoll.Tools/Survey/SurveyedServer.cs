@@ -11,14 +11,16 @@ namespace Quoll.Tools.Survey;
 /// <param name="Learners">On the leader: the servers that are in sync with it.</param>
 /// <param name="Numbers">The numbers of <c>mntr</c>, with recent averages.</param>
 /// <param name="OfTree">Findings about znodes, which all members share.</param>
+/// <param name="Secret">Null from an older version.</param>
 internal sealed record OwnReport(
     ServerAnswer Server, string? Members, IReadOnlyList<long> Learners, IReadOnlyDictionary<string, double> Numbers,
-    IReadOnlyList<Finding> OfTree);
+    IReadOnlyList<Finding> OfTree, SecretReport? Secret = null);
 
 /// <summary>A member's answer to <c>view member</c>. Clients can also read these facts in a session.</summary>
 /// <param name="Id">Null if it is unknown.</param>
 /// <param name="Members">Its ensemble configuration.</param>
-internal sealed record MemberReport(long? Id, string Members);
+/// <param name="Secret">Null if it is unknown.</param>
+internal sealed record MemberReport(long? Id, string Members, SecretReport? Secret = null);
 
 /// <summary>All that is known about one server.</summary>
 internal sealed record SurveyedServer(ServerAnswer Answer)
@@ -32,6 +34,9 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
 
     /// <summary>Its ensemble configuration, if it has reported that.</summary>
     public EnsembleConfig? Ensemble { get; init; }
+
+    /// <summary>Null if the server has not reported it.</summary>
+    public SecretReport? Secret { get; init; }
 
     /// <summary>False for a member of which only the id is known.</summary>
     public bool HasAddress { get; init; } = true;
@@ -47,13 +52,19 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
     public static SurveyedServer Of(OwnReport report) => new(report.Server)
     {
         Report = report,
+        Secret = report.Secret,
         Ensemble = report.Members is { } text ? EnsembleConfig.Parse(text) : null,
         Numbers = new MonitorNumbers(report.Numbers.Select(each => (each.Key, each.Value))),
     };
 
     public SurveyedServer With(MemberReport? report) => report is null
         ? this
-        : this with { Answer = Answer with { Id = report.Id }, Ensemble = EnsembleConfig.Parse(report.Members) };
+        : this with
+        {
+            Answer = Answer with { Id = report.Id },
+            Ensemble = EnsembleConfig.Parse(report.Members),
+            Secret = report.Secret,
+        };
 }
 
 [JsonSourceGenerationOptions(
