@@ -3,6 +3,12 @@
 # 3, 5, 7 or 9. Change it with helm upgrade, never with kubectl scale.
 replicas: 3
 
+# RollingUpdate restarts the servers one by one. With OnDelete, a pod gets new values only when you delete it.
+updateStrategy: RollingUpdate
+
+# true stops ALL servers and the backups, and starts an idle pod on each volume, for example to restore a backup.
+maintenance: false
+
 image:
   # Required: where you have pushed the image of packaging/image/build.sh.
   repository: ""
@@ -19,8 +25,10 @@ config:
   syncLimit: 5
 
 # A secret with the keys super-password and session-secret. By default the chart creates one.
+# Required with Argo CD and helm template, which would generate new values at each rendering.
 existingSecret: ""
 
+# An upgrade alone cannot change these: see docs/operate/kubernetes-recovery.md.
 storage:
   size: 8Gi
   className: ""
@@ -59,6 +67,8 @@ backup:
   # or s3://bucket/prefix, and a secret with variables such as AWS_ACCESS_KEY_ID.
   bucket: ""
   envSecret: ""
+  # A service account for backups and restores only, for example one with a cloud role for the bucket.
+  serviceAccountName: ""
 
 # For a server, and for the backup job. Give both three times the size of the tree.
 resources:
@@ -68,6 +78,9 @@ resources:
   limits:
     memory: 512Mi
 
+# For the job that changes the members. By default it requests 50m and 64Mi, and is limited to 500m and 256Mi.
+hookResources: {}
+
 # true: each server needs a node of its own. false: servers only prefer that.
 requireSeparateNodes: true
 topologySpreadConstraints: []
@@ -75,6 +88,12 @@ podAnnotations: {}
 clusterDomain: cluster.local
 
 # The rest is for the servers and the jobs.
+# An existing service account. Quoll does not use the Kubernetes API, so the pods do not mount its token.
+serviceAccountName: ""
+priorityClassName: ""
+podLabels: {}
+# Environment variables, such as [{name: TZ, value: Europe/Paris}].
+extraEnv: []
 nodeSelector: {}
 tolerations: []
 podSecurityContext:
@@ -86,9 +105,9 @@ podSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
-# For files that config names, such as a JAAS file.
+# For files that config names, such as a JAAS file or a trust store.
 extraVolumes: []
 extraVolumeMounts: []
 
-# Keys of the client configuration of quoll in the pods. The jobs need a login here if config demands one.
+# Keys of the client configuration of quoll in the pods. Put a login here if config demands one.
 clientConfig: {}

@@ -11,6 +11,7 @@ public sealed class ChartTests
     [
         "tls.enabled=true,tls.issuerRef.name=ca,metrics.enabled=true,metrics.podMonitor.enabled=true",
         "backup.enabled=true,backup.bucket=s3://b/p,backup.envSecret=aws,requireSeparateNodes=false",
+        "serviceAccountName=zk,backup.serviceAccountName=cloud,priorityClassName=high,podLabels.team=a",
     ];
 
     [Fact]
@@ -34,6 +35,9 @@ public sealed class ChartTests
     [InlineData("metrics.podMonitor.enabled=true", "needs metrics.enabled=true")]
     [InlineData(@"config.zookeeper\.reconfigEnabled=false", "config cannot have")]
     [InlineData(@"config.server\.4=a:1:2", "config cannot have")]
+    [InlineData(@"podLabels.app\.kubernetes\.io/component=server", "podLabels cannot have")]
+    [InlineData("extraEnv[0].name=POD_NAME", "extraEnv cannot have")]
+    [InlineData("updateStrategy=Never", "updateStrategy")]
     public async Task Values_that_cannot_work_are_refused(string value, string why)
     {
         var run = await Manifests.HelmAsync(["template", "zk"], value);
@@ -73,11 +77,33 @@ public sealed class ChartTests
     }
 
     [Fact]
-    public async Task A_large_number_keeps_its_digits()
+    public async Task A_large_number_keeps_its_digits_and_Kubernetes_expands_no_value()
     {
-        var chart = await Manifests.RenderAsync("--set-json=config.snapCount=4000000");
+        var chart = await Manifests.RenderAsync("""--set-json=config={"snapCount":4000000,"a":"$x $$ $(POD_NAME)"}""");
 
-        Assert.Contains("snapCount=4000000", $"{chart.One("ConfigMap")["data"]!["zoo.cfg"]}".Split('\n'));
+        Assert.Contains("snapCount=4000000", LinesOf(chart, "CHART_CONFIG"));
+        Assert.Contains("a=$x $$$$ $$(POD_NAME)", LinesOf(chart, "CHART_CONFIG"));
+    }
+
+    [Fact]
+    public async Task A_named_trust_store_replaces_only_its_default()
+    {
+        var chart = await Manifests.RenderAsync(
+            [.. Everything, @"config.zookeeper\.ssl\.quorum\.trustStore\.location=/both"]);
+
+        Assert.Equal(
+            ["ssl.trustStore.location=/tls", "zookeeper.ssl.quorum.trustStore.location=/both"],
+            LinesOf(chart, "CHART_CONFIG").Where(line => line.Contains("trustStore", StringComparison.Ordinal)));
+        Assert.Contains("ssl.trustStore.location=/both", LinesOf(chart, "CHART_CLIENT_CONFIG"));
+    }
+
+    [Fact]
+    public async Task Only_the_backups_get_their_own_service_account()
+    {
+        var chart = await Manifests.RenderAsync(Everything);
+        JsonNode[] owners = [chart.One("StatefulSet"), chart.One("Job"), chart.One("CronJob").At("spec.jobTemplate")!];
+
+        Assert.Equal(["zk", "zk", "cloud"], owners.Select(each => each.Text("spec.template.spec.serviceAccountName")));
     }
 
     [Fact]
@@ -92,4 +118,8 @@ public sealed class ChartTests
         Assert.Contains("image.tag is missing", refused.Errors, StringComparison.Ordinal);
         Assert.Contains("q:mine", rendered.Success(), StringComparison.Ordinal);
     }
+
+    private static string[] LinesOf(Manifests chart, string variable) =>
+        chart.One("StatefulSet").Items("spec.template.spec.containers")[0].Items("env")
+            .Single(each => each.Text("name") == variable).Text("value").Split('\n');
 }

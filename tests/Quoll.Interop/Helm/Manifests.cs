@@ -46,6 +46,4 @@ internal static class ManifestPaths
 
     public static JsonNode[] Items(this JsonNode node, string path) =>
         [.. node.At(path)?.AsArray().OfType<JsonNode>() ?? []];
-
-    public static string[] Texts(this JsonNode node, string path) => [.. node.Items(path).Select(item => $"{item}")];
 }

@@ -47,19 +47,14 @@ public sealed class VersionTests(ImageRoot image)
     }
 
     [Fact]
-    public async Task The_pods_of_the_packaged_chart_serve_with_the_version_of_the_program()
+    public async Task The_packaged_chart_and_its_image_have_the_version_of_the_program()
     {
-        using var release = new Release(image);
         var version = await Deliverables.VersionAsync();
-        await release.DeployAsync();
-
-        await WriteAsync(release.AddressOf(0));
+        var servers = (await Manifests.RenderAsync()).One("StatefulSet");
 
         var chart = await PackagingScript.RunAsync(new("helm", ["show", "chart", await Manifests.Chart.Value]));
-        var pod = release.Pods[2];
         Assert.Contains($"version: {version}", chart.Success().Split('\n'));
-        Assert.Equal($"quoll:{version}", pod.Template.Items("spec.containers")[0].Text("image"));
-        Assert.Equal($"yes\nquoll-{version}\n", (await pod.ExecAsync("sh", "-c", ReadAndAsk)).Success());
+        Assert.Equal($"quoll:{version}", servers.Items("spec.template.spec.containers")[0].Text("image"));
     }
 
     private static async Task WriteAsync(string host)

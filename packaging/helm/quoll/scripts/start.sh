@@ -1,6 +1,5 @@
-#!/bin/bash
+# shellcheck shell=bash
 # Write the configuration of this pod's server, and run the server as process 1.
-set -euo pipefail
 id=$((${POD_NAME##*-} + 1))
 
 if [ ! -s /data/myid ]; then
@@ -24,8 +23,12 @@ if [ -z "$password" ]; then
   exit 2
 fi
 digest=$(printf 'super:%s' "$password" | openssl dgst -sha1 -binary | base64)
+size=$(installed_size)
 {
-  cat /chart/zoo.cfg /chart/servers
+  printenv CHART_CONFIG
+  # The same three servers vote at every size. Only a reconfig gives further votes, so new pods can never be a quorum.
+  for server in 1 2 3; do entry "$server" participant; done
+  for server in $(seq 4 "$size"); do entry "$server" observer; done
   echo "DigestAuthenticationProvider.superDigest=super:$digest"
 } > /conf/zoo.cfg
 exec quoll serve /conf/zoo.cfg

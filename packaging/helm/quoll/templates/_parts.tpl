@@ -18,15 +18,14 @@
 {{- end }}
 {{- end }}
 
-{{/*
-The lines of all servers. The file has the same three voters at every size: only a reconfig gives further votes, so
-new pods can never be a quorum of their own.
-*/}}
-{{- define "quoll.servers" -}}
-{{- range until (int .Values.replicas) -}}
-server.{{ add1 . }}={{ include "quoll.name" $ }}-{{ . }}.{{ include "quoll.domain" $ }}:2888:3888:
-{{- ternary "participant" "observer" (lt . 3) }};{{ if $.Values.tls.enabled }};{{ end }}{{ include "quoll.port" $ }}
-{{ end }}
+{{/* helm upgrade --reuse-values omits the defaults of values that the installed chart did not have. */}}
+{{- define "quoll.updateStrategy" -}}
+{{ if .Values.maintenance }}OnDelete{{ else }}{{ .Values.updateStrategy | default "RollingUpdate" }}{{ end }}
+{{- end }}
+
+{{/* An upgrade restarts servers only if this changes. */}}
+{{- define "quoll.checksum" -}}
+{{ print (include "quoll.serverPod" .) (include "quoll.updateStrategy" .) | sha256sum }}
 {{- end }}
 
 {{/* toJson keeps large numbers from getting an exponent. */}}
@@ -53,20 +52,73 @@ metricsProvider.httpPort=7000
 sslQuorum=true
 ssl.clientAuth={{ .Values.tls.clientAuth }}
 ssl.keyStore.location=/tls
-ssl.trustStore.location=/tls
 ssl.quorum.keyStore.location=/tls
-ssl.quorum.trustStore.location=/tls
 {{- end }}
 {{- end }}
 
+{{/* Takes a list of the user's keys and their defaults. A user's key may have the prefix "zookeeper.". */}}
+{{- define "quoll.keysWithDefaults" -}}
+{{- $keys := first . | default dict }}
+{{- $defaults := last . }}
+{{- range keys $keys }}{{ $defaults = omit $defaults (trimPrefix "zookeeper." .) }}{{ end }}
+{{- include "quoll.keys" $defaults }}{{ include "quoll.keys" $keys }}
+{{- end }}
+
 {{- define "quoll.config" -}}
+{{- $stores := dict "ssl.trustStore.location" "/tls" "ssl.quorum.trustStore.location" "/tls" -}}
 {{ include "quoll.ownConfig" . }}
-{{ include "quoll.keys" .Values.config }}
+{{ include "quoll.keysWithDefaults" (list .Values.config (ternary $stores dict .Values.tls.enabled)) }}
+{{- end }}
+
+{{/* Commands in the pods verify the servers with the trust store by which the servers verify each other. */}}
+{{- define "quoll.clientConfig" -}}
+{{- $defaults := dict "client.secure" .Values.tls.enabled }}
+{{- if .Values.tls.enabled }}
+{{- $defaults = merge $defaults (dict "ssl.keyStore.location" "/tls" "ssl.trustStore.location" "/tls") }}
+{{- range $key, $value := .Values.config }}
+{{- if contains "ssl.quorum.trustStore." $key }}
+{{- $defaults = set $defaults (trimPrefix "zookeeper." $key | replace ".quorum" "") $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- include "quoll.keysWithDefaults" (list .Values.clientConfig $defaults) }}
+{{- end }}
+
+{{/* Quotes the value of a variable, in which Kubernetes would expand $(NAME) and $$. */}}
+{{- define "quoll.literal" -}}
+{{ regexReplaceAll `(\$+)\(|(\${2,})` . "${1}${2}${0}" | quote }}
+{{- end }}
+
+{{/* The command that runs a script. Takes a list of the root context and the script's text. */}}
+{{- define "quoll.script" -}}
+- bash
+- -c
+- | {{- print ((first .).Files.Get "scripts/prelude.sh") (last .) | trim | nindent 2 }}
+- bash
+{{- end }}
+
+{{/* The variables of all containers. */}}
+{{- define "quoll.env" -}}
+- {name: CHART_NAME, value: {{ include "quoll.name" . }}}
+- {name: CHART_DOMAIN, value: {{ include "quoll.domain" . | quote }}}
+- {name: CHART_CLIENT_PORTS, value: "{{ if .Values.tls.enabled }};{{ end }}{{ include "quoll.port" . }}"}
+- {name: CHART_CLIENT_CONFIG, value: {{ include "quoll.clientConfig" . | include "quoll.literal" }}}
+- {name: QUOLL_CLIENT_CONFIGURATION, value: /tmp/client.cfg}
+{{- range .Values.extraEnv }}
+- {{ toJson . }}
+{{- end }}
 {{- end }}
 
 {{- define "quoll.labels" -}}
 app.kubernetes.io/name: quoll
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "quoll.podLabels" -}}
+{{ include "quoll.labels" . }}
+{{- with .Values.podLabels }}
+{{ toYaml . }}
+{{- end }}
 {{- end }}
 
 {{- define "quoll.serverLabels" -}}
@@ -79,10 +131,22 @@ namespace: {{ .Release.Namespace | quote }}
 labels: {{- include "quoll.labels" . | nindent 2 }}
 {{- end }}
 
-{{/* The settings of all pods. It ends with the list of volumes, which the caller may continue. */}}
+{{/*
+The settings of all pods. It ends with the list of volumes, which the caller may continue. Takes a dictionary: "root" is
+the root context, "account" replaces serviceAccountName, and "optional" lets the pod start before the release exists.
+*/}}
 {{- define "quoll.pod" -}}
+{{- $account := .account | default .root.Values.serviceAccountName }}
+{{- $optional := .optional | default false }}
+{{- with .root -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
+{{- with $account }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 securityContext: {{ toJson .Values.podSecurityContext }}
 imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
@@ -91,19 +155,23 @@ volumes:
   - name: chart
     configMap:
       name: {{ include "quoll.name" . }}
+      optional: {{ $optional }}
   - name: secret
     secret:
       secretName: {{ .Values.existingSecret | default (include "quoll.name" .) | quote }}
+      optional: {{ $optional }}
   - name: tmp
     emptyDir: {}
   {{- if .Values.tls.enabled }}
   - name: tls
     secret:
       secretName: {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "quoll.name" .)) | quote }}
+      optional: {{ $optional }}
   {{- end }}
   {{- range .Values.extraVolumes }}
   - {{ toJson . }}
   {{- end }}
+{{- end }}
 {{- end }}
 
 {{/* The settings of all containers. It ends with the list of mounts, which the caller may continue. */}}

@@ -1,4 +1,4 @@
-{{- if .Values.backup.enabled }}
+{{- if and .Values.backup.enabled (not .Values.maintenance) }}
 {{- $pod := printf "%s-0" (include "quoll.name" .) }}
 apiVersion: batch/v1
 kind: CronJob
@@ -12,9 +12,11 @@ spec:
     spec:
       backoffLimit: 2
       activeDeadlineSeconds: 3000
+      # As long as a finished pod exists, the server's claim cannot be deleted.
+      ttlSecondsAfterFinished: 600
       template:
         metadata:
-          labels: {{- include "quoll.labels" . | nindent 12 }}
+          labels: {{- include "quoll.podLabels" . | nindent 12 }}
         spec:
           restartPolicy: Never
           # Only pods on the same node can share the server's volume.
@@ -25,7 +27,7 @@ spec:
                   labelSelector:
                     matchLabels:
                       statefulset.kubernetes.io/pod-name: {{ $pod }}
-          {{- include "quoll.pod" . | nindent 10 }}
+          {{- include "quoll.pod" (dict "root" . "account" .Values.backup.serviceAccountName) | nindent 10 }}
             - name: data
               persistentVolumeClaim:
                 claimName: data-{{ $pod }}
@@ -36,15 +38,15 @@ spec:
             {{- end }}
           containers:
             - name: backup
-              command:
+              command: {{- include "quoll.script" (list . `exec "$@"`) | nindent 16 }}
+              args:
                 - quoll
                 - backup
                 - {{ .Values.backup.bucket | default (printf "/backups/%s" (include "quoll.name" .)) | quote }}
                 - --data=/data
                 - --keep={{ .Values.backup.keep }}
                 - --server={{ $pod }}.{{ include "quoll.domain" . }}:{{ include "quoll.port" . }}
-              env:
-                - {name: QUOLL_CLIENT_CONFIGURATION, value: /chart/client.cfg}
+              env: {{- include "quoll.env" . | nindent 16 }}
               {{- with .Values.backup.envSecret }}
               envFrom:
                 - secretRef:

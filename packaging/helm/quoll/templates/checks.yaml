@@ -28,6 +28,18 @@
 {{- fail "metrics.podMonitor.enabled needs metrics.enabled=true" }}
 {{- end }}
 
+{{- range keys (include "quoll.serverLabels" . | fromYaml) }}
+{{- if hasKey ($.Values.podLabels | default dict) . }}
+{{- fail (printf "podLabels cannot have %s: the chart selects its pods by that label" .) }}
+{{- end }}
+{{- end }}
+
+{{- range .Values.extraEnv }}
+{{- if regexMatch "^(CHART_.*|POD_NAME|QUOLL_SERVER|QUOLL_CLIENT_CONFIGURATION)$" .name }}
+{{- fail (printf "extraEnv cannot have %s: the chart depends on its own value" .name) }}
+{{- end }}
+{{- end }}
+
 {{- $own := printf "\n%s" (include "quoll.ownConfig" .) }}
 {{- $prefixes := list "server\\." "group\\." "weight\\." "DigestAuthenticationProvider\\." | join "|" }}
 {{- $keys := list "dataLogDir" "dynamicConfigFile" "electionAlg" "peerType" "admin.forceHttps" "admin.needClientAuth"

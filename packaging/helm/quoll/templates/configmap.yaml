@@ -1,16 +1,15 @@
+{{- /* Describes the installed release. Servers read only replicas here, so that scaling restarts none of them. */}}
+{{- $old := (lookup "v1" "ConfigMap" .Release.Namespace (include "quoll.name" .)).data | default dict }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "quoll.name" . }}
   {{- include "quoll.metadata" . | nindent 2 }}
 data:
-  zoo.cfg: | {{- include "quoll.config" . | trim | nindent 4 }}
-  servers: | {{- include "quoll.servers" . | trim | nindent 4 }}
-  client.cfg: |
-    client.secure={{ .Values.tls.enabled }}
-    {{- if .Values.tls.enabled }}
-    ssl.keyStore.location=/tls
-    ssl.trustStore.location=/tls
-    {{- end }}
-    {{- include "quoll.keys" .Values.clientConfig | trim | nindent 4 }}
-  {{- (.Files.Glob "scripts/*").AsConfig | nindent 2 }}
+  replicas: {{ quote .Values.replicas }}
+  storageSize: {{ quote .Values.storage.size }}
+  checksum: {{ include "quoll.checksum" . | quote }}
+  {{- /* Pods of the chart 0.2.1000 need their files until they are replaced, and so does a rollback to that chart. */}}
+  {{- range $file, $text := pick $old "zoo.cfg" "servers" "client.cfg" "start.sh" "members.sh" }}
+  {{ $file }}: {{ quote $text }}
+  {{- end }}

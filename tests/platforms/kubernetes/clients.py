@@ -1,0 +1,112 @@
+"""Clients that observe a release while a scenario changes it."""
+import itertools
+import re
+import select
+import socket
+import threading
+import time
+from contextlib import suppress
+
+from kazoo.client import KazooClient
+from kazoo.exceptions import ConnectionLoss, SessionExpiredError, SessionMovedError
+
+from commands import background, until
+from release import Release
+
+
+def longest_gap(times: list[float]) -> float:
+    return max(later - earlier for earlier, later in itertools.pairwise(sorted(times)))
+
+
+class Service:
+    """Forwards each connection to a ready pod, because there is no kube-proxy."""
+
+    def __init__(self, release: Release, port: int) -> None:
+        self._release, self._port = release, port
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self.address = f"127.0.0.1:{self._listener.getsockname()[1]}"
+        background(self._accept)
+
+    def _accept(self) -> None:
+        for turn in itertools.count():
+            background(self._forward, self._listener.accept()[0], turn)
+
+    def _forward(self, client: socket.socket, turn: int) -> None:
+        # The client sees a failure as a closed connection.
+        with client, suppress(OSError):
+            if not (ready := self._release.ready()):
+                return
+            pod = self._release.servers()[ready[turn % len(ready)]]
+            with socket.create_connection((pod.address, self._port), timeout=2) as server:
+                while True:
+                    source = select.select([client, server], [], [])[0][0]
+                    if not (data := source.recv(65536)):
+                        return
+                    (server if source is client else client).sendall(data)
+
+
+class Writer:
+    """Creates znodes in one session. With TLS, it reads client.pem and trust.pem for each connection."""
+
+    def __init__(self, release: Release) -> None:
+        self._release, self._stopped = release, threading.Event()
+        self._acknowledged: dict[str, float] = {}
+        port = release.get("services/zk-quoll")["spec"]["ports"][0]["port"]
+        own = f"{release.folder}/client.pem"
+        self._client = KazooClient(
+            Service(release, port).address, timeout=20, connection_retry={"max_tries": -1, "max_delay": 0.2},
+            use_ssl=port == 2281, certfile=own, keyfile=own, ca=f"{release.folder}/trust.pem")
+
+    def __enter__(self) -> "Writer":
+        self._client.start(timeout=120)
+        self._client.create("/session", ephemeral=True)
+        background(self._write)
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self._stopped.set()
+        self._client.stop()
+
+    def longest_pause(self) -> float:
+        return longest_gap(list(self._acknowledged.values()))
+
+    def check(self, voters: int = 3) -> None:
+        """Writes continue, and each server has all acknowledged writes and the first session."""
+        self._release.assert_voters(voters)
+        count = len(self._acknowledged)
+        until("writes continue", lambda: len(self._acknowledged) > count + 2)
+        expected = {"session", *list(self._acknowledged)}
+        for ordinal in range(voters):
+            found = set(re.findall(r"\w+", self._release.inside(ordinal, "quoll sync /; quoll ls /")))
+            assert expected <= found, f"pod {ordinal} lacks {sorted(expected - found)}"
+
+    def _write(self) -> None:
+        for name in (f"n{number}" for number in itertools.count()):
+            if self._stopped.wait(0.1):
+                return
+            # Such a write was not acknowledged. check() detects a lost session.
+            with suppress(ConnectionLoss, SessionExpiredError, SessionMovedError):
+                self._client.create(f"/{name}")
+                self._acknowledged[name] = time.monotonic()
+
+
+class LeaderWatch:
+    """Asks each of three servers for its role every 50 ms. The longest gap is an upper bound for an outage."""
+
+    def __init__(self, release: Release) -> None:
+        self._release, self._stopped, self._sightings = release, threading.Event(), [time.monotonic()]
+        for ordinal in range(3):
+            background(self._ask, ordinal)
+
+    def stop(self) -> float:
+        self._stopped.set()
+        return longest_gap([*self._sightings, time.monotonic()])
+
+    def _ask(self, ordinal: int) -> None:
+        while not self._stopped.wait(0.05):
+            address = self._release.servers()[ordinal].address
+            # A server that does not answer does not count as the leader.
+            with suppress(OSError), socket.create_connection((address, 2181), timeout=1) as connection:
+                connection.sendall(b"srvr")
+                if "Mode: leader" in connection.makefile().read():
+                    self._sightings.append(time.monotonic())

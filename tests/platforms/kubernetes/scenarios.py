@@ -1,0 +1,258 @@
+"""Each scenario gets an empty namespace. Release.follow runs a block of the manual."""
+import signal
+from pathlib import Path
+
+from certificates import TLS, admits, issue
+from clients import LeaderWatch, Writer
+from commands import until
+from release import AS_SUPER, IMAGE, UPGRADE, Release
+
+
+def restarts(zk: Release) -> None:
+    """A rolling update and a drain leave no second without a leader, although CoreDNS keeps old addresses."""
+    def drain() -> None:
+        for ordinal in 2, 1, 0:
+            zk.variables["NODE"] = zk.servers()[ordinal].spec["nodeName"]
+            zk.follow("kubectl drain")
+
+    zk.follow("helm install")
+    status, version = zk.follow("quoll status --all"), Path(zk.variables["CHART"]).stem
+    assert "leader" in status and status.count(version) >= 3, status
+    zk.values("jute.maxbuffer", "values.yaml")
+    outages = []
+    with Writer(zk) as writer:
+        for name, action in ("a rolling update", lambda: zk.follow("--values values.yaml")), ("three drains", drain):
+            zk.inside(0, f"quoll leader 3 {AS_SUPER}")
+            writer.check()
+            before, watch = zk.servers(), LeaderWatch(zk)
+            action()
+            writer.check()
+            outages.append(watch.stop())
+            print(f"longest time without a leader in {name}: {outages[-1]:.2f} s")
+            assert [pod.exit_codes for pod in before.values()] == [[0]] * 3
+        print(f"longest pause between two writes: {writer.longest_pause():.2f} s")
+    assert max(outages) < 1, outages
+    assert not zk.hooks()
+
+
+def scaling(zk: Release, options: str = "") -> None:
+    zk.install(f"{zk.backup_options()} {options}")
+    with Writer(zk) as writer:
+        zk.follow("--from=cronjob")
+        first = zk.servers()[0]
+        zk.follow("replicas=5")
+        assert zk.ready() == [0, 1, 2, 3, 4]
+        writer.check(5)
+        assert first.is_ready and not first.exit_codes
+        zk.upgrade("--set config.snapCount=500")
+        writer.check(5)
+        assert first.exit_codes == [0] and len(zk.hooks()) == 1
+
+        # The leader is among the servers that leave, and is only an observer in the file of an emptied pod.
+        zk.inside(0, f"quoll leader 5 {AS_SUPER}")
+        zk.lose_volumes(1, 3)
+        writer.check(5)
+        zk.upgrade("--set replicas=3")
+        writer.check(3)
+
+        # The removed servers return with their old volumes.
+        zk.follow("helm rollback")
+        writer.check(5)
+    _restore(zk, 5)
+
+
+def scaling_with_tls(zk: Release) -> None:
+    issue(zk, "old")
+    scaling(zk, TLS)
+
+
+def _restore(zk: Release, size: int) -> None:
+    zk.inside(0, "quoll create /last saved")
+    zk.follow("--from=cronjob")
+    zk.inside(0, "quoll set /last mistake")
+    for step in "maintenance=true", "quoll restore", "sha256sum", "before-restore", "maintenance=false":
+        zk.follow(step)
+    zk.assert_voters(size)
+    assert [zk.inside(ordinal, "quoll get /last") for ordinal in range(size)] == ["saved"] * size
+
+
+def last_release(zk: Release) -> None:
+    """Upgrades the last release's chart and image, at first with a wrong value, and rolls back to them."""
+    zk.run(f'helm install zk "$RELEASED_CHART" {IMAGE} --wait')
+    secret, image = zk.get("secrets/zk-quoll")["data"], zk.servers()[0].spec["containers"][0]["image"]
+    with Writer(zk) as writer:
+        zk.run(f"{UPGRADE} --set existingSecret=zk-quoll,config.maxClientCnxns=1k")
+        _old_pod_survives_a_wrong_value(zk)
+        zk.upgrade("--set config.maxClientCnxns=1000")
+        writer.check()
+        assert zk.get("secrets/zk-quoll")["data"] == secret
+        assert "maxClientCnxns=1000" in zk.inside(0, "cat /conf/zoo.cfg")
+        zk.follow("replicas=5")
+        writer.check(5)
+        zk.run("helm rollback zk 1 --wait --timeout 10m")
+        writer.check()
+        assert zk.servers()[0].spec["containers"][0]["image"] == image
+
+
+def _old_pod_survives_a_wrong_value(zk: Release) -> None:
+    until("the last pod rejects the value", lambda: 2 in zk.servers()[2].exit_codes)
+    old = zk.servers()[0]
+    old.send(signal.SIGKILL)
+    until("the old pod's container ends", lambda: not old.is_ready)
+    zk.await_ready(0, 1)
+    assert zk.servers()[0] is old and len(old.exit_codes) == 1
+
+
+def repairs(zk: Release) -> None:
+    """A release that never started, a wrong value, and an upgrade and a rollback while a server is down."""
+    zk.run('helm install zk "$CHART" --set image.repository=mistyped')
+    until("the pods exist", lambda: len(zk.servers()) == 3)
+    zk.follow("kubectl delete pods --selector")
+    with Writer(zk) as writer:
+        zk.run(f"{UPGRADE} --set config.maxClientCnxns=1k")
+        _old_pod_survives_a_wrong_value(zk)
+        zk.follow("helm rollback")
+        writer.check()
+
+        zk.kubelet.blocked.add((zk.namespace, "zk-quoll-0"))
+        zk.run("kubectl delete pod zk-quoll-0")
+        zk.await_ready(1, 2)
+        others = [zk.servers()[1], zk.servers()[2]]
+        zk.refuses(f"{UPGRADE} --set config.maxClientCnxns=90 --no-hooks", "not ready: zk-quoll-0")
+        zk.run(f"{UPGRADE} --set backup.keep=7d")
+        zk.refuses("helm rollback zk 3", "zk-quoll-members-before")
+        assert "Do not stop server 3" in zk.hooks()[-1].log()
+        zk.follow("pending-rollback")
+        zk.follow("updateStrategy=OnDelete")
+        zk.kubelet.blocked.remove((zk.namespace, "zk-quoll-0"))
+        writer.check()
+        assert all(pod.is_ready for pod in others)
+        zk.follow("updateStrategy=RollingUpdate")
+        writer.check()
+    assert all(pod.spec["containers"][0]["resources"]["limits"]["memory"] == "2Gi" for pod in zk.servers().values())
+
+
+def disks(zk: Release) -> None:
+    """Replaces the volume that the backups read, grows all claims, and reinstalls on them."""
+    zk.install(zk.backup_options())
+    with Writer(zk) as writer:
+        zk.follow("--from=cronjob")
+        zk.inside(0, "touch /data/old-disk")
+        zk.follow("pvc/data-zk-quoll-0")
+        writer.check()
+        zk.inside(0, "test ! -e /data/old-disk")
+        zk.follow("--from=cronjob")
+
+        before = zk.servers()
+        zk.refuses(f"{UPGRADE} --set storage.size=16Gi,replicas=5", "cannot change storage")
+        zk.refuses(f"{UPGRADE} {TLS}", "cannot change tls.enabled")
+        zk.follow("kubectl patch")
+        zk.follow("--cascade=orphan")
+        writer.check()
+        assert zk.servers() == before
+        assert zk.get("persistentvolumeclaims/data-zk-quoll-2")["spec"]["resources"]["requests"]["storage"] == "16Gi"
+    secret = zk.get("secrets/zk-quoll")["data"]
+    zk.inside(0, "quoll create /kept yes")
+    zk.run("helm uninstall zk --wait --cascade foreground")
+    zk.install()
+    assert zk.get("secrets/zk-quoll")["data"] == secret
+    assert zk.inside(0, "quoll get /kept") == "yes"
+
+
+def lost_quorum(zk: Release) -> None:
+    """Neither new pods nor emptied ones form a quorum while the only server with data is down."""
+    zk.install()
+    zk.inside(0, "quoll create /kept yes")
+    zk.kubelet.blocked.add((zk.namespace, "zk-quoll-0"))
+    zk.run("kubectl delete pod zk-quoll-0")
+    zk.lose_volumes(1, 2)
+    zk.run(f"{UPGRADE} --set replicas=7 --no-hooks")
+    until("seven pods exist", lambda: len(zk.servers()) == 7)
+
+    def passes(ordinal: int, probe: str) -> bool:
+        return zk.servers()[ordinal].execute("curl", "--fail", f"127.0.0.1:8080/{probe}").returncode == 0
+
+    for ordinal in range(1, 7):
+        until(f"pod {ordinal} has started", lambda: passes(ordinal, "startupz"))
+        assert passes(ordinal, "livez")
+    assert zk.servers()[1].execute("quoll", "ls", "/", "--timeout", "4s").returncode == 6
+    assert not any(passes(ordinal, "readyz") for ordinal in range(1, 7))
+
+    zk.kubelet.blocked.remove((zk.namespace, "zk-quoll-0"))
+    until("the pod with the data has started", lambda: passes(0, "startupz"))
+    zk.follow("/data/initialize")
+    until("the first three pods are ready", lambda: zk.ready()[:3] == [0, 1, 2])
+    zk.upgrade("")
+    zk.assert_voters(7)
+    assert zk.inside(6, "quoll get /kept") == "yes"
+
+
+def new_ca(zk: Release) -> None:
+    issue(zk, "old")
+    issue(zk, "new")
+    zk.install(TLS)
+    assert admits(zk, "new") == [False] * 3
+    with Writer(zk) as writer:
+        zk.values("trustStore", "trust.yaml")
+        zk.follow("--values trust.yaml")
+        zk.follow("tls.existingSecret=new-tls")
+        assert admits(zk, "old") == admits(zk, "new") == [True] * 3
+        zk.run("cp new-client.pem client.pem; cp new-ca.crt trust.pem")
+        zk.follow("kubectl replace")
+        until("the servers refuse the old CA", lambda: admits(zk, "old") == [False] * 3)
+        assert admits(zk, "new") == [True] * 3
+        writer.check()
+
+
+def new_secrets(zk: Release) -> None:
+    zk.install()
+    password, secret = (zk.inside(0, f"cat /secret/{key}") for key in ("super-password", "session-secret"))
+    zk.inside(0, "quoll create /private yes world:anyone:a")
+    with Writer(zk) as writer:
+        zk.follow("existingSecret=zk-secret-2")
+        for ordinal, pod in zk.servers().items():
+            assert zk.inside(ordinal, f"quoll get /private {AS_SUPER}") == "yes"
+            assert pod.execute("quoll", "get", "/private", "--auth", f"digest:super:{password}").returncode == 1
+        zk.follow("sessionSecretUse")
+        writer.check()
+    assert zk.inside(0, "cat /secret/session-secret") != secret
+    assert zk.get("secrets/zk-quoll")
+
+
+def without_helm(zk: Release) -> None:
+    """Applies rendered manifests in Argo CD's order, hook first, in a namespace with quotas."""
+    def sync(replicas: int) -> None:
+        render = f'helm template zk "$CHART" {IMAGE} {options} --set replicas={replicas}'
+        zk.run(f"""
+            {render} --show-only templates/member-job.yaml | kubectl create --filename -
+            kubectl wait --for=condition=complete --timeout=5m job/zk-quoll-members-before
+            kubectl delete job/zk-quoll-members-before
+            {render} --no-hooks | kubectl apply --filename -
+            """)
+        zk.assert_voters(replicas)
+
+    zk.run("""
+        kubectl create quota all --hard=limits.cpu=20,limits.memory=8Gi,requests.cpu=2,requests.memory=8Gi
+        kubectl create serviceaccount zookeeper
+        kubectl create priorityclass coordination --value=1000
+        """)
+    until("the quota applies", lambda: zk.get("resourcequotas/all")["status"].get("used"))
+    zk.follow("generic zk-secret ")
+    options = zk.values("priorityClassName", "pods.yaml") + " --set existingSecret=zk-secret,metrics.enabled=true"
+    sync(5)
+    pod, other = zk.servers()[0], zk.servers()[1].address
+    assert (pod.spec["priority"], pod.spec["serviceAccountName"]) == (1000, "zookeeper")
+    assert len(zk.get("pods?labelSelector=team=platform")["items"]) == 5
+    assert zk.inside(0, "printenv TZ") == "Europe/Paris"
+
+    # Other pods reach the metrics, but neither the admin server nor reconfig.
+    assert "znode_count" in zk.inside(0, f"curl --silent {other}:7000/metrics")
+    assert pod.execute("curl", f"{other}:8080/commands").returncode == 7
+    assert pod.execute("quoll", "reconfig", "-remove", "3").returncode == 1
+    sync(3)
+    assert pod.is_ready
+
+
+# The longest come first.
+ALL = {scenario.__name__.replace("_", "-"): scenario for scenario in [
+    restarts, new_secrets, scaling_with_tls, scaling, last_release, repairs, new_ca, disks, lost_quorum, without_helm]}
