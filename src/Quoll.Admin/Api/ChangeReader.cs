@@ -74,11 +74,13 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
     {
         var found = new List<(int Index, LoggedChange Change)>();
         var (reachesBack, next) = (default(long?), default(PageEnd?));
-        var files = DataFiles.Logs(directory.Disk, directory.Logs).FindAll(file => file.Zxid.Value <= end.Last);
+        var all = DataFiles.Logs(directory.Disk, directory.Logs);
+        var files = all.FindAll(file => file.Zxid.Value <= end.Last);
         files.Reverse();
         for (var i = 0; i < Math.Min(files.Count, MaxFiles) && found.Count < limit; i++)
         {
-            var (here, oldest) = ReadFile(files[i].Path, below, end, limit, stop);
+            var following = all.ElementAtOrDefault(files.Count - i).Zxid;
+            var (here, oldest) = ReadFile(files[i].Path, following, below, end, limit, stop);
             reachesBack = oldest ?? reachesBack;
             found.AddRange(here.Reverse());
             next = i + 1 < files.Count ? new PageEnd(files[i].Zxid.Value) : null;
@@ -91,10 +93,11 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
 
     // The newest changes of one file, oldest first: one more than the limit, to tell whether there are more.
     private (Queue<(int Index, LoggedChange Change)> Found, long? Oldest) ReadFile(
-        string path, string below, PageEnd end, int limit, CancellationToken stop)
+        string path, Zxid following, string below, PageEnd end, int limit, CancellationToken stop)
     {
         var (found, oldest) = (new Queue<(int Index, LoggedChange Change)>(), default(long?));
-        var complete = new CompleteChanges(BackupSource.Of(directory), below, stop);
+        var (source, previous) = (BackupSource.Of(directory), default(TxnHeader?));
+        var complete = new CompleteChanges(source, below, stop);
         using var reader = new TxnLogReader(new FileDisk { IsReadOnly = true }, path, BackupSource.MaxTxn);
         while (reader.TryRead(out var txn))
         {
@@ -102,6 +105,8 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
             var body = new JuteReader(txn);
             var header = TxnHeader.Read(ref body);
             oldest ??= header.Time;
+            NoteGapBefore(header.Zxid);
+            previous = header;
             if (header.Zxid <= end.Last)
             {
                 var changes = complete.In(txn).Where(change => change.IsBelow(below) || change.IsIncomplete);
@@ -112,9 +117,21 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
             while (found.Count > limit + 1)
                 found.Dequeue();
             if (header.Zxid >= end.Last)
-                break;
+                return (found, oldest);
         }
 
+        NoteGapBefore(following.Value);
         return (found, oldest);
+
+        // Apache's server keeps its older logs when it receives the leader's snapshot.
+        void NoteGapBefore(long next)
+        {
+            if (previous is not { Zxid: var last, Time: var time } || next <= last + 1)
+                return;
+            if (source.Follows(new Zxid(next), new Zxid(last)))
+                return;
+            var detail = $"this server's logs lack the changes between 0x{last:x} and 0x{next:x}";
+            found.Enqueue((0, new LoggedChange(new TxnHeader(0, 0, last + 1, time, 0), "gap", null, detail)));
+        }
     }
 }

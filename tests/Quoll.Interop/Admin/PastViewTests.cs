@@ -57,6 +57,25 @@ public sealed class PastViewTests : IDisposable
         Assert.InRange(resumes.Count(isResumed => isResumed), 20, resumes.Count - 20);
     }
 
+    [Fact]
+    [Trait("server", "Quoll")]
+    public async Task The_list_of_changes_marks_a_gap_in_the_logs_once_whatever_the_size_of_its_pages()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings);
+        await server.UntilPortsAreOpenAsync(_port);
+        using var client = await RawClient.OpenAsync(server.Port);
+        await client.DoAsync(Ask.Create("/app"));
+        while (Directory.GetFiles(server.VersionDirectory, "log.*").Length < 6)
+            await client.DoAsync(Ask.SetData("/app", "x"));
+        Assert.DoesNotContain("gap ", await ListAsync("/app", limit: 100));
+
+        File.Delete(Directory.GetFiles(server.VersionDirectory, "log.*")
+            .OrderBy(file => Convert.ToInt64(Path.GetExtension(file)[1..], 16)).ElementAt(1));
+
+        Assert.Single(await ListAsync("/app", limit: 100), "gap ");
+        Assert.Single(await ListAsync("/app", limit: 1), "gap ");
+    }
+
     [Theory]
     [EachServer]
     public Task Deletes_are_found_if_the_log_lists_no_ephemerals(ServerKind writer) =>

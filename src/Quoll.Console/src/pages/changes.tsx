@@ -129,7 +129,7 @@ function Table({ changes, below, since }: { changes: Change[]; below: string; si
             </td>
             <td class="second">{KINDS[change.kind] ?? change.kind}</td>
             <td class="cut">
-              {change.path ? <PathLink path={change.path} /> : 'a session'}
+              {change.path ? <PathLink path={change.path} /> : change.kind !== 'gap' && 'a session'}
               {change.detail && <span class="third wide"> {change.detail}</span>}
             </td>
             <td class="wide cut">
