@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Core.Sessions;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Tests.Core.Sessions;
 
@@ -40,6 +41,22 @@ public sealed class SessionSecretTests
             if (step < steps.Length - 1)
                 Assert.True(new SessionPasswords(steps[step + 1]).Matches(7, password), $"step {step} gives, {step + 1} refuses");
         }
+    }
+
+    [Fact]
+    public void Reports_predict_refused_passwords_and_have_no_fingerprint_before_clients_get_such_passwords()
+    {
+        SessionSecret?[] all = [null, .. Enum.GetValues<SecretUse>().Select(use => new SessionSecret(Secret, use))];
+        var password = new byte[SessionPassword.Length];
+        foreach (var giver in all)
+        {
+            new SessionPasswords(giver).Write(7, password);
+            Assert.All(all, taker => Assert.NotEqual(
+                new SessionPasswords(taker).Matches(7, password),
+                SecretReport.Of(taker).Refuses(SecretReport.Of(giver))));
+        }
+
+        Assert.Null(SecretReport.Of(new SessionSecret(Secret, SecretUse.Accept)).Fingerprint);
     }
 
     private static PeerDriver Driver(SessionSecret secret) => new(new PeerOptions { SessionSecret = secret });
