@@ -81,7 +81,7 @@ public sealed class ManualTests
     private static async Task PlayWithNetworkAsync(TempDirectory files, string scene)
     {
         using var point = new TempDirectory();
-        var command = CleanRoot.Enter("/", point, files.Path, 0, "/bin/bash", "-c", $"{Play} {scene}");
+        var command = CleanRoot.Enter(point, files.Path, "/bin/bash", "-c", $"{Play} {scene}");
         var run = await PackagingScript.RunAsync(command, TimeSpan.FromHours(1));
         CleanRoot.SkipIfNotPermitted(run.ExitCode, run.Errors);
         run.Success();

@@ -2,20 +2,26 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Packages;
 
-/// <summary>The image in a real container engine. The steps are in <c>podman.sh</c>.</summary>
-public sealed class PodmanTests(ImageRoot image)
+/// <summary>The short scenarios of <c>tests/platforms/image</c>. <c>./test.sh platforms</c> runs them all.</summary>
+public sealed class PodmanTests
 {
-    [Fact]
-    public async Task Podman_loads_the_image_runs_it_on_existing_volumes_and_builds_on_it()
-    {
-        CleanRoot.Require("podman", "crun");
-        await image.ConfigurationAsync();
-        var script = $"{PackagingScript.Source}/tests/Quoll.Interop/Packages/podman.sh";
+    private static readonly string[] Scenarios =
+    [
+        "version", "variables", "admin_address", "tools", "reload", "derived", "layouts", "logins", "only_tls",
+        "restricted_official", "restricted_configuration", "restricted_data",
+    ];
 
-        var run = await PackagingScript.RunAsync(
-            new("bash", [script, image.Archive, $"quoll:{image.Tag}", ServerCommand.QuollProgram]));
+    [Fact]
+    public async Task Podman_loads_the_image_and_runs_a_server_with_both_entry_points()
+    {
+        CleanRoot.Require("apt-get", "podman", "crun");
+        using var files = new TempDirectory();
+        var archive = await Deliverables.ImageAsync(files.Path);
+        var script = $"{PackagingScript.Source}/tests/platforms/image/run.sh";
+
+        var run = await PackagingScript.RunAsync(new(script, [archive, .. Scenarios]), TimeSpan.FromMinutes(10));
 
         CleanRoot.SkipIfNotPermitted(run.ExitCode, run.Errors);
-        run.Success();
+        Assert.Contains($"quoll:{await Deliverables.VersionAsync()}\n", run.Success(), StringComparison.Ordinal);
     }
 }

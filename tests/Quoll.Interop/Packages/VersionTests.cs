@@ -1,12 +1,10 @@
-using Quoll.Client;
-using Quoll.Interop.Ensembles;
 using Quoll.Interop.Helm;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Packages;
 
 /// <summary>Each package has the program's version in its metadata, and its server reports it.</summary>
-public sealed class VersionTests(ImageRoot image)
+public sealed class VersionTests
 {
     private const string ReadAndAsk = """
         quoll sync / >&2 && quoll get /tried && echo && quoll status | grep -om1 'quoll-[0-9]*\.[0-9][0-9.]*'
@@ -33,20 +31,6 @@ public sealed class VersionTests(ImageRoot image)
     }
 
     [Fact]
-    public async Task The_image_serves_with_the_version_of_the_program()
-    {
-        using var lan = Lan.Create(1);
-        var version = await Deliverables.VersionAsync();
-        await using var container = await Container.RunAsync(image, lan.PlaceOf(1), []);
-        await container.UntilAsync("zkServer.sh status");
-
-        await WriteAsync($"{lan.PlaceOf(1).Address}");
-
-        Assert.Equal(version, image.Tag);
-        Assert.Equal($"yes\nquoll-{version}\n", (await container.ExecAsync(ReadAndAsk)).Success());
-    }
-
-    [Fact]
     public async Task The_packaged_chart_and_its_image_have_the_version_of_the_program()
     {
         var version = await Deliverables.VersionAsync();
@@ -55,11 +39,5 @@ public sealed class VersionTests(ImageRoot image)
         var chart = await PackagingScript.RunAsync(new("helm", ["show", "chart", await Manifests.Chart.Value]));
         Assert.Contains($"version: {version}", chart.Success().Split('\n'));
         Assert.Equal($"quoll:{version}", servers.Items("spec.template.spec.containers")[0].Text("image"));
-    }
-
-    private static async Task WriteAsync(string host)
-    {
-        await using var client = await ZooKeeperClient.ConnectAsync($"{host}:2181");
-        await client.CreateConfirmedAsync("/tried", "yes"u8.ToArray());
     }
 }
