@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The Helm chart on a real control plane. QUOLL_KUBERNETES_SCENARIOS can name some of the scenarios in
-# tests/platforms/kubernetes/scenarios.py. The logs of all commands and pods stay in artifacts/platforms/kubernetes-logs.
+# tests/platforms/kubernetes/scenarios.py. The logs of commands and pods stay in artifacts/platforms/kubernetes-logs.
 
 # Usage: try_kubernetes FILES RELEASED_FILES
 try_kubernetes() {

@@ -14,10 +14,6 @@ from commands import background, until
 from release import Release
 
 
-def longest_gap(times: list[float]) -> float:
-    return max(later - earlier for earlier, later in itertools.pairwise(sorted(times)))
-
-
 class Service:
     """Forwards each connection to a ready pod, because there is no kube-proxy."""
 
@@ -68,7 +64,7 @@ class Writer:
         self._client.stop()
 
     def longest_pause(self) -> float:
-        return longest_gap(list(self._acknowledged.values()))
+        return max(later - earlier for earlier, later in itertools.pairwise(list(self._acknowledged.values())))
 
     def check(self, voters: int = 3) -> None:
         """Writes continue, and each server has all acknowledged writes and the first session."""
@@ -91,22 +87,39 @@ class Writer:
 
 
 class LeaderWatch:
-    """Asks each of three servers for its role every 50 ms. The longest gap is an upper bound for an outage."""
+    """Asks each of three servers for its role every 50 ms."""
 
     def __init__(self, release: Release) -> None:
-        self._release, self._stopped, self._sightings = release, threading.Event(), [time.monotonic()]
+        self._release, self._stopped = release, threading.Event()
+        # The times of the first and the last answer of a leader, for each unbroken series of such answers.
+        self._terms: list[list[float]] = []
         for ordinal in range(3):
-            background(self._ask, ordinal)
+            background(self._watch, ordinal)
+        until("a server leads", lambda: self._terms)
 
     def stop(self) -> float:
+        """Returns the longest time between two leaders."""
+        now = time.monotonic()
+        until("a server leads", lambda: self._terms[-1][1] > now)
         self._stopped.set()
-        return longest_gap([*self._sightings, time.monotonic()])
+        assert len(self._terms) > 1, "the leader never changed"
+        return max(later[0] - earlier[1] for earlier, later in itertools.pairwise(self._terms))
 
-    def _ask(self, ordinal: int) -> None:
+    def _watch(self, ordinal: int) -> None:
+        term: list[float] = []
         while not self._stopped.wait(0.05):
-            address = self._release.servers()[ordinal].address
-            # A server that does not answer does not count as the leader.
-            with suppress(OSError), socket.create_connection((address, 2181), timeout=1) as connection:
+            if not self._leads(ordinal):
+                term = []
+            elif term:
+                term[1] = time.monotonic()
+            else:
+                term = [time.monotonic()] * 2
+                self._terms.append(term)
+
+    def _leads(self, ordinal: int) -> bool:
+        try:
+            with socket.create_connection((self._release.servers()[ordinal].address, 2181), timeout=3) as connection:
                 connection.sendall(b"srvr")
-                if "Mode: leader" in connection.makefile().read():
-                    self._sightings.append(time.monotonic())
+                return "Mode: leader" in connection.makefile().read()
+        except OSError:
+            return False
