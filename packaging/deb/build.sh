@@ -38,6 +38,7 @@ put 644 /usr/share/quoll/monitoring "$source"/monitoring/*
 put 644 /etc/quoll "$here/zoo.cfg"
 put 644 /usr/lib/systemd/system "$here"/units/*
 put 755 /usr/share/quoll "$here"/{serve,take-over}
+install -D --mode=644 "$here/needrestart.conf" "$root/etc/needrestart/conf.d/quoll.conf"
 install -D --mode=644 "$here/lintian-overrides" "$root/usr/share/lintian/overrides/quoll"
 
 docs=/usr/share/doc/quoll
@@ -80,7 +81,7 @@ echo '_quoll "$@"' >> "$root/usr/share/zsh/vendor-completions/_quoll"
 
 put 755 /DEBIAN "$here"/control/*
 (cd "$root" && find usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum) > "$root/DEBIAN/md5sums"
-echo /etc/quoll/zoo.cfg > "$root/DEBIAN/conffiles"
+printf '%s\n' /etc/quoll/zoo.cfg /etc/needrestart/conf.d/quoll.conf > "$root/DEBIAN/conffiles"
 cat > "$root/DEBIAN/control" <<END
 Package: quoll
 Version: $version
