@@ -17,7 +17,7 @@ packages=(
   # A terminal, and the shells that complete commands in it
   tmux fish zsh
   # File systems that fill up, and the checks of the package and its services
-  e2fsprogs systemd lintian
+  e2fsprogs systemd systemd-container lintian
   prometheus chromium curl git procps tzdata
   # A container engine, which loads and runs the image
   podman crun netavark

@@ -46,7 +46,7 @@ public sealed class ManualTests
         if (scene == "nightly")
             await PlayWithNetworkAsync(files, scene);
         else
-            await CleanRoot.RunAsync(files.Path, $"{Play} {scene}");
+            await CleanRoot.BootAsync(files.Path, $"{Play} {scene}");
 
         Assert.Empty(Directory.GetFiles(files.File("waiting")).Select(file => $"not run: {Path.GetFileName(file)}"));
         Assert.Empty(Directory.GetFiles(files.File("shown")).Select(file => $"not compared: {Path.GetFileName(file)}"));

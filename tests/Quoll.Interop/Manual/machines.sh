@@ -1,34 +1,37 @@
 # shellcheck shell=bash
-# The machines zk1 to zk5 of the manual. Each has its own network namespace, configuration and data. A scene runs on
-# zk1. Scripts stand for sudo, ssh and systemd.
-own_folders="/etc/quoll /var/lib/quoll /var/lib/zookeeper /run /tmp"
+# The machines zk1 to zk5 of the manual. Each has its own systemd, network, configuration and data, and they share all
+# other files. A scene runs on zk1, and the others are containers in it. Scripts stand for sudo and ssh.
+. tests/platforms/nspawn.sh
+own_folders="/etc/quoll /var/lib/quoll /var/lib/zookeeper /tmp"
 program=artifacts/publish/Quoll.Cli/release/quoll
 
 prepare_machines() {
-  unset http_proxy https_proxy HTTP_PROXY HTTPS_PROXY
-  export PATH=/usr/sbin:/usr/bin
-  mkdir -p "${program%/*}" /run/systemd/system
+  mkdir -p "${program%/*}"
   mv /mnt/program "$program"
-  mv /usr/bin/systemctl /usr/bin/systemctl.real
-  install tests/Quoll.Interop/Packages/systemctl.py /usr/bin/systemctl
-  rm -f /usr/sbin/policy-rc.d /usr/bin/{sudo,ssh} /etc/{hosts,resolv.conf} /etc/zookeeper/conf/zoo.cfg
+  rm -f /usr/bin/sudo /etc/zookeeper/conf/zoo.cfg
   cat > /usr/bin/sudo <<'END'
 #!/bin/bash
 unset QUOLL_SERVER QUOLL_CLIENT_CONFIGURATION
 [ "$1" != -u ] || exec setpriv --reuid "$2" --regid "$2" --init-groups -- "${@:3}"
 exec "$@"
 END
-  cat > /usr/bin/ssh <<END
-#!/bin/bash
-exec nsenter --net="/machines/\$1/net" unshare --mount --uts bash -ec \\
-  'hostname "\$0"
-  for folder in $own_folders; do mount --bind "/machines/\$0\$folder" "\$folder"; done; exec "\$@"' "\$@"
-END
-  chmod +x /usr/bin/{sudo,ssh}
+  chmod +x /usr/bin/sudo
   echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/yes
   rm -rf /var/lib/apt/lists/*_* /var/lib/man-db/auto-update # they only slow apt down
-  mount -t devpts devpts /dev/pts
-  hostname zk1
+  prepare_network
+}
+
+prepare_network() {
+  # After SIGTERM to its process group, nsenter must still wait for the command to end.
+  install /dev/stdin /usr/bin/ssh <<'END'
+#!/bin/bash
+trap '' TERM
+exec nsenter --target="$(< "/machines/$1/pid")" --all --wdns="$PWD" env --default-signal=TERM "${@:2}"
+END
+  # After an upgrade of the shared files, the needrestart of zk1 would reboot the other machines.
+  install -D --mode=644 /dev/stdin /etc/needrestart/conf.d/machines.conf <<'END'
+$nrconf{blacklist_rc} = [qr(^zk)];
+END
   echo 127.0.0.1 localhost > /etc/hosts
   for id in 1 2 3 4 5; do echo "10.0.0.$id zk$id.example.com zk$id"; done >> /etc/hosts
   ip link add lan address 02:00:00:00:00:01 up type bridge
@@ -44,6 +47,29 @@ install_files() {
   install -d -o quoll -g quoll -m 750 /var/backups/quoll
 }
 
+# Usage: boot ID
+# The machine boots only as far as basic.target, or it would start the services that were enabled on another.
+boot() {
+  local name=zk$1 folder binds=(--bind=/mnt)
+  for folder in $own_folders; do binds+=("--bind=/machines/$name$folder:$folder"); done
+  mount --mkdir --bind --make-private / "/run/$name"
+  systemd-run --quiet --unit="$name" --property=Delegate=yes --property=StandardOutput=null \
+    --property=StandardError=journal "${nspawn[@]}" --directory="/run/$name" "${binds[@]}" \
+    --network-bridge=lan systemd.unit=basic.target
+  await_boot "$(systemctl show --value --property=MainPID "$name")" > "/machines/$name/pid"
+  ssh "$name" ip address add "10.0.0.$1/24" dev host0
+  ssh "$name" ip link set host0 up
+}
+
+# Usage: has_logged PATTERN [OPTION OF JOURNALCTL...]
+has_logged() { journalctl --identifier=quoll --output=cat "${@:2}" | grep -- "$1"; }
+
+print_journals() {
+  local home
+  journalctl --lines=25 --no-pager
+  for home in /machines/zk[2-5]; do ssh "${home##*/}" journalctl --lines=15 --no-pager; done
+}
+
 # Usage: machines ID...
 machines() {
   local id home folder
@@ -54,14 +80,11 @@ machines() {
     install -d -o quoll -g quoll -m 750 "$home/var/lib/quoll"
     install -m 644 packaging/deb/zoo.cfg "$home/etc/quoll"
     chmod 1777 "$home/tmp"
-    touch "$home/net"
     if [ "$id" = 1 ]; then
-      mount --bind /proc/1/ns/net "$home/net"
+      echo 1 > "$home/pid"
       for folder in $own_folders; do mount --bind "$home$folder" "$folder"; done
     else
-      unshare --net="$home/net" sh -ec "ip link set lo up; ip link add eth0 type veth peer name zk$id netns 1
-        ip address add 10.0.0.$id/24 dev eth0; ip link set eth0 up"
-      ip link set "zk$id" master lan up
+      boot "$id"
     fi
   done
 }

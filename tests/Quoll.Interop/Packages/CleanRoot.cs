@@ -37,6 +37,18 @@ internal static class CleanRoot
         return run.Success();
     }
 
+    /// <summary>Like <see cref="RunAsync"/>, but first boots systemd on the copy.</summary>
+    public static async Task<string> BootAsync(string files, string script)
+    {
+        const int Unsupported = 77;
+        Prerequisites.Require("systemd-nspawn", "pgrep");
+        var scripts = $"{PackagingScript.Source}/tests/platforms";
+        string[] boot = [$"{scripts}/boot.sh", "/", files, "bash", "-ec", script];
+        var run = await PackagingScript.RunAsync(new ProcessStartInfo($"{scripts}/cage.sh", boot));
+        Assert.SkipWhen(run.ExitCode == Unsupported, $"this test needs to boot systemd in a container: {run.Errors}");
+        return run.Success();
+    }
+
     public static void SkipIfNotPermitted(int exitCode, string errors) =>
         Assert.SkipWhen(exitCode == NotPermitted, $"this test needs to mount file systems, and was refused: {errors}");
 }

@@ -5,16 +5,9 @@ using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Packages;
 
-/// <summary>The Debian package, on a copy of this machine. There, a script of the tests stands for systemd.</summary>
+/// <summary>The Debian package, under systemd on a copy of this machine.</summary>
 public sealed class DebianPackageTests
 {
-    private const string WithSystemd = """
-        mkdir -p /run/systemd/system
-        mv /usr/bin/systemctl /usr/bin/systemctl.real
-        install systemctl /usr/bin
-        rm -f /usr/sbin/policy-rc.d   # forbids services, on machines that are containers
-        """;
-
     [Fact]
     public async Task The_commands_of_the_page_install_a_server_which_an_upgrade_does_not_restart_and_a_purge_deletes()
     {
@@ -22,8 +15,7 @@ public sealed class DebianPackageTests
         using var files = new TempDirectory();
         await BuildAsync(files);
 
-        var output = await CleanRoot.RunAsync(files.Path, $"""
-            {WithSystemd}
+        var output = await CleanRoot.BootAsync(files.Path, $"""
             rm -rf /etc/zookeeper
             {BlockWith("apt install")}
             {BlockWith("enable --now quoll-backup.timer")}
@@ -31,6 +23,7 @@ public sealed class DebianPackageTests
             systemctl is-enabled quoll quoll-backup.timer
             [ "$(stat --format='%U %a' /var/lib/quoll)" = "quoll 750" ]
             quoll create /kept yes
+            quoll backup /var/backups/quoll --data /etc/quoll/zoo.cfg   # by root; the service must read it
             systemctl start quoll-backup.service
             quoll backup verify /var/backups/quoll
             /usr/share/quoll/bin/zkServer.sh status
@@ -60,8 +53,7 @@ public sealed class DebianPackageTests
         using var files = new TempDirectory();
         await BuildAsync(files);
 
-        var output = await CleanRoot.RunAsync(files.Path, $$"""
-            {{WithSystemd}}
+        var output = await CleanRoot.BootAsync(files.Path, """
             add() { dpkg --install artifacts/package/*.deb >&2; systemctl is-enabled quoll || true; }
             start() { if systemctl restart quoll; then echo serves; else echo refuses; fi; }
             add
@@ -96,7 +88,7 @@ public sealed class DebianPackageTests
         await BuildAsync(files);
         File.Copy($"{PackagingScript.Source}/tests/Quoll.Interop/Packages/takeover.sh", files.File("takeover.sh"));
 
-        await CleanRoot.RunAsync(files.Path, $"{WithSystemd}\n. ./takeover.sh\n{scenario}");
+        await CleanRoot.BootAsync(files.Path, $". ./takeover.sh\n{scenario}");
     }
 
     [Fact]
@@ -121,12 +113,8 @@ public sealed class DebianPackageTests
             select $"{Path.GetFileName(file)}: {page}");
     }
 
-    private static async Task<string> BuildAsync(TempDirectory files)
-    {
-        var source = PackagingScript.Source;
-        File.Copy(Path.Combine(source, "tests/Quoll.Interop/Packages/systemctl.py"), files.File("systemctl"));
-        return await Deliverables.DebianPackageAsync(files.File("artifacts/package"));
-    }
+    private static Task<string> BuildAsync(TempDirectory files) =>
+        Deliverables.DebianPackageAsync(files.File("artifacts/package"));
 
     private static string BlockWith(string text) => ManualPage.Named("install").Blocks
         .Single(block => block.Text.Contains(text, StringComparison.Ordinal)).Text

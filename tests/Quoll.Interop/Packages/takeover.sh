@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # Scenarios for packaging/deb/take-over. DebianPackageTests runs each in a copy of the machine.
-[ $$ = 1 ] || { echo "This script changes /etc and /var, and must run in a copy of the machine." >&2; exit 2; }
+[ -e /etc/disposable-copy ] ||
+  { echo "This script changes /etc and /var, and must run in a copy of the machine." >&2; exit 2; }
 set -eE -o pipefail
-trap 'echo "line $LINENO: $BASH_COMMAND" >&2; tail -n 15 /tmp/*.log >&2' ERR
+trap 'echo "line $LINENO: $BASH_COMMAND" >&2; journalctl --lines=25 >&2; cat /tmp/*.log >&2' ERR
 conf=/etc/zookeeper/conf
-echo "127.0.0.1 localhost $(hostname)" > /etc/hosts
 dpkg --install artifacts/package/*.deb
 rm -rf /var/lib/zookeeper/version-2
 
@@ -52,10 +52,19 @@ from_apache() {
   echo "JAVA_OPTS='$flags'" > /etc/default/zookeeper
   refuses 'would delete' --data-dir /var/lib/zookeeper/new
 
-  # Without this file, stopping the service leaves the server running.
-  mv /run/zookeeper.service.pid /tmp
+  # With this setting, stopping the service leaves the server running.
+  install -D -m 644 <(printf '[Service]\nKillMode=none\n') /run/systemd/system/zookeeper.service.d/stay.conf
+  systemctl daemon-reload
+  local survivor
+  survivor=$(systemctl show --value --property=MainPID zookeeper)
+  systemctl stop zookeeper
   refuses 'still running'
-  mv /tmp/zookeeper.service.pid /run
+  kill "$survivor"
+  tail --pid="$survivor" --follow --sleep-interval=0.1 /dev/null
+  rm -r /run/systemd/system/zookeeper.service.d
+  systemctl daemon-reload
+  systemctl start zookeeper
+  quoll stat /kept --timeout 60s "${login[@]}"
 
   # Quoll rejects this key, so Apache's server must come back.
   echo ssl.context.supplier.class=Own >> $conf/zoo.cfg
@@ -88,6 +97,7 @@ from_drop_in_files() {
   printf '[Service]\nUser=zookeeper\n' > /etc/systemd/system/quoll-backup.service.d/user.conf
   echo CONFIG=$conf/zoo.cfg >> /etc/default/quoll-backup
   chown -R zookeeper: /var/backups/quoll
+  systemctl daemon-reload
   systemctl start quoll
   quoll create /kept yes
   dpkg --install artifacts/package/*.deb

@@ -1,7 +1,9 @@
 # shellcheck shell=bash
 scene_logs() {
   standalone
+  eventually has_logged info:
+  run journalctl | shows 'info: Quoll'
   run logLevel
   quoll ls /
-  eventually grep 'session .* created' /tmp/quoll.service.log
+  eventually has_logged 'session .* created' --priority=debug..debug
 }

@@ -4,13 +4,13 @@ scene_recovery() {
   systemctl stop quoll
   sed -i s/kept/kepT/ /var/lib/quoll/version-2/log.*
   fails systemctl start quoll
-  grep 'The file is damaged, and may contain confirmed changes' /tmp/quoll.service.log
+  eventually has_logged 'The file is damaged, and may contain confirmed changes' --priority=err
   eventually quoll leader --server zk2,zk3
   run 'quoll leader'
   run /damaged
   run 'systemctl start'
   have_kept zk1 zk2 zk3
-  grep 'its disk was lost' /tmp/quoll.service.log
+  eventually has_logged 'its disk was lost'
   run 'quoll status'
 
   run 'quoll rejoin'
