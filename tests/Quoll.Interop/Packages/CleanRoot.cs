@@ -40,12 +40,11 @@ internal static class CleanRoot
     /// <summary>Like <see cref="RunAsync"/>, but first boots systemd on the copy.</summary>
     public static async Task<string> BootAsync(string files, string script)
     {
-        const int Unsupported = 77;
         Prerequisites.Require("systemd-nspawn", "pgrep");
         var scripts = $"{PackagingScript.Source}/tests/platforms";
         string[] boot = [$"{scripts}/boot.sh", "/", files, "bash", "-ec", script];
         var run = await PackagingScript.RunAsync(new ProcessStartInfo($"{scripts}/cage.sh", boot));
-        Assert.SkipWhen(run.ExitCode == Unsupported, $"this test needs to boot systemd in a container: {run.Errors}");
+        SkipIfNotPermitted(run.ExitCode, run.Errors);
         return run.Success();
     }
 
