@@ -90,6 +90,12 @@ class Release:
         roles = re.findall("participant|observer", self.inside(0, "quoll sync /; quoll config"))
         assert roles == ["participant"] * count, roles
 
+    def await_names(self) -> None:
+        """Unlike the servers, commands depend on DNS, which may not have the new addresses yet."""
+        for pod in self.servers().values():
+            lookup = "getent", "ahostsv4", f"{pod.name}.zk-quoll-headless.{self.namespace}.svc.cluster.local."
+            until(f"DNS knows {pod.name}", lambda: pod.address in self.servers()[0].execute(*lookup).stdout.split())
+
     def lose_volumes(self, *ordinals: int) -> None:
         self.run("kubectl delete " + " ".join(f"pvc/data-zk-quoll-{n} pod/zk-quoll-{n}" for n in ordinals))
 

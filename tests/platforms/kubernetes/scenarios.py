@@ -16,12 +16,14 @@ def restarts(zk: Release) -> None:
             zk.follow("kubectl drain")
 
     zk.follow("helm install")
+    zk.await_names()
     status, version = zk.follow("quoll status --all"), Path(zk.variables["CHART"]).stem
     assert "leader" in status and status.count(version) >= 3, status
     zk.values("jute.maxbuffer", "values.yaml")
     outages = []
     with Writer(zk) as writer:
         for name, action in ("a rolling update", lambda: zk.follow("--values values.yaml")), ("three drains", drain):
+            zk.await_names()
             zk.inside(0, f"quoll leader 3 {AS_SUPER}")
             writer.check()
             before, watch = zk.servers(), LeaderWatch(zk)
@@ -49,6 +51,7 @@ def scaling(zk: Release, options: str = "") -> None:
         assert first.exit_codes == [0] and len(zk.hooks()) == 1
 
         # The leader is among the servers that leave, and is only an observer in the file of an emptied pod.
+        zk.await_names()
         zk.inside(0, f"quoll leader 5 {AS_SUPER}")
         zk.lose_volumes(1, 3)
         writer.check(5)
@@ -141,6 +144,7 @@ def disks(zk: Release) -> None:
         zk.follow("pvc/data-zk-quoll-0")
         writer.check()
         zk.inside(0, "test ! -e /data/old-disk")
+        zk.await_names()
         zk.follow("--from=cronjob")
 
         before = zk.servers()

@@ -3,6 +3,7 @@
 # admits them. It fails if the update would cost the ensemble its quorum. Every step can be repeated.
 
 # Usage: retry SECONDS COMMAND...
+# All times exceed the 30 s for which DNS may return a restarted pod's old address.
 retry() {
   local end=$((SECONDS + $1))
   until "${@:2}"; do
@@ -20,7 +21,7 @@ last_voter_can_stop() {
 
 check_restarts() {
   if [ "$CHART_UPDATE_STRATEGY" = RollingUpdate ] && ! grep -qsx "$CHART_CHECKSUM" /chart/checksum; then
-    retry 20 last_voter_can_stop
+    retry 45 last_voter_can_stop
   fi
 }
 
@@ -43,7 +44,7 @@ resize() {
 
 if ! compgen -G '/chart/*' > /dev/null; then
   echo "The release is not installed yet."
-elif [ "$(installed_size)" = "$CHART_REPLICAS" ] && ! retry 15 quoll status; then
+elif [ "$(installed_size)" = "$CHART_REPLICAS" ] && ! retry 35 quoll status; then
   echo "No server serves, so there is no quorum to protect."
 else
   check_restarts
