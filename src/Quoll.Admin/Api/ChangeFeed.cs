@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Diagnostics;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
@@ -31,7 +29,6 @@ internal sealed class ChangeFeed(
     private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
 
     private ProvedIdentity[] _identities = [];
-    private long _withheld;
     private long _sentAt;
 
     /// <summary>Sends lines until the feed ends, or its reader leaves.</summary>
@@ -44,8 +41,9 @@ internal sealed class ChangeFeed(
             throw Unavailable("busy", $"This server has {MaxFeeds} feeds already.");
         try
         {
-            var (reader, newest) = await StartAsync(left);
-            await SendAsync([await FollowAsync(reader, query.Follows ? null : newest, left)]);
+            var (reader, newest) = await StartAsync(bytes => memory.Resize(BufferBytes + bytes), left);
+            var writer = new FeedWriter(CheckIdentitiesAsync, SendAsync);
+            await writer.SendAsync(await FollowAsync(reader, writer, query.Follows ? null : newest, left));
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
@@ -63,12 +61,12 @@ internal sealed class ChangeFeed(
     private static bool IsOfDisk(Exception e) =>
         e is IOException or StorageException or InvalidDataException or UnauthorizedAccessException;
 
-    private async Task<(FeedReader Reader, Zxid Newest)> StartAsync(CancellationToken left)
+    private async Task<(FeedReader Reader, Zxid Newest)> StartAsync(Action<long> reserve, CancellationToken left)
     {
         _identities = await identify();
         var access = await subject.Loop.AskAsync(peer => peer.Introspection.Access);
         var acls = new LoggedAcls(access, _identities, query.Below);
-        var reader = new FeedReader(BackupSource.Of(subject.Directory), subject.Loop, query, acls, left);
+        var reader = new FeedReader(BackupSource.Of(subject.Directory), subject.Loop, query, acls, reserve, left);
         var newest = await CommittedAsync(query.After ?? default, left);
         try
         {
@@ -82,23 +80,25 @@ internal sealed class ChangeFeed(
     }
 
     // Returns the last line.
-    private async Task<FeedLine> FollowAsync(FeedReader reader, Zxid? end, CancellationToken left)
+    private async Task<FeedLine> FollowAsync(FeedReader reader, FeedWriter writer, Zxid? end, CancellationToken left)
     {
         var done = reader.Last;
         try
         {
-            await SendAsync([new(FeedLine.Progress, $"{done}")]);
+            await writer.SendAsync(new(FeedLine.Progress, $"{done}"));
             while (!(done >= end))
             {
                 var committed = end ?? await CommittedAsync(done, left);
-                var lines = await reader.ReadAsync(committed);
-                var isMarkDue = Stopwatch.GetElapsedTime(_sentAt) >= MarkEvery;
-                if (isMarkDue)
-                    lines.Add(new(FeedLine.Progress, $"{reader.Last}"));
-                if (lines.Count > 0)
+                await reader.CopyAsync(committed, writer);
+                await writer.FlushAsync();
+                done = reader.Last;
+                if (Stopwatch.GetElapsedTime(_sentAt) >= MarkEvery)
+                {
                     await CheckIdentitiesAsync();
-                await SendAsync(lines);
-                if ((done = reader.Last) == committed && end is null)
+                    await writer.SendAsync(new(FeedLine.Progress, $"{done}"));
+                }
+
+                if (done == committed && end is null)
                     await Task.Delay(LookEvery, left);
             }
 
@@ -133,25 +133,10 @@ internal sealed class ChangeFeed(
             throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out", "A login of this feed has ended.");
     }
 
-    // A transaction that shows nothing counts in the next line. The write waits while the reader is slow.
-    private async Task SendAsync(List<FeedLine> lines)
+    private async Task SendAsync(ReadOnlyMemory<byte> bytes)
     {
-        var bytes = new ArrayBufferWriter<byte>();
-        foreach (var line in lines)
-        {
-            _withheld += line.Withheld;
-            if (line.Changes is [])
-                continue;
-            var shown = line with { Withheld = _withheld };
-            bytes.Write(JsonSerializer.SerializeToUtf8Bytes(shown, FeedJson.Default.FeedLine));
-            bytes.Write("\n"u8);
-            _withheld = 0;
-        }
-
-        if (bytes.WrittenCount == 0)
-            return;
         using var stalled = new CancellationTokenSource(MaxStall);
-        await send(bytes.WrittenMemory, stalled.Token);
+        await send(bytes, stalled.Token);
         _sentAt = Stopwatch.GetTimestamp();
     }
 }

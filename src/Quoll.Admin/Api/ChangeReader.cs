@@ -1,8 +1,11 @@
+using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
+using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
+using Quoll.Server;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
 using Quoll.Server.Status;
@@ -47,6 +50,11 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
         try
         {
             return await Task.Run(read, stop);
+        }
+        catch (OutOfMemoryException)
+        {
+            // Reservations are estimates. A reader changes nothing, so its caller can safely try again.
+            throw ApiException.NoMemory();
         }
         finally
         {
@@ -97,7 +105,8 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
     {
         var (found, oldest) = (new Queue<(int Index, LoggedChange Change)>(), default(long?));
         var (source, previous) = (BackupSource.Of(directory), default(TxnHeader?));
-        var complete = new CompleteChanges(source, below, stop);
+        using var memory = new MemoryReservation(loop.Memory, MemoryPart.Admin);
+        var complete = new CompleteChanges(source, below, stop) { Reserve = memory.Resize };
         using var reader = new TxnLogReader(new FileDisk { IsReadOnly = true }, path, BackupSource.MaxTxn);
         while (reader.TryRead(out var txn))
         {
@@ -111,17 +120,22 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
             {
                 var changes = complete.In(txn).Where(change => change.IsBelow(below) || change.IsIncomplete);
                 foreach (var change in changes.Take(header.Zxid == end.Zxid ? end.Changes : int.MaxValue).Index())
-                    found.Enqueue(change);
+                    Keep(change);
             }
 
-            while (found.Count > limit + 1)
-                found.Dequeue();
             if (header.Zxid >= end.Last)
                 return (found, oldest);
         }
 
         NoteGapBefore(following.Value);
         return (found, oldest);
+
+        void Keep((int Index, LoggedChange Change) change)
+        {
+            found.Enqueue(change);
+            if (found.Count > limit + 1)
+                found.Dequeue();
+        }
 
         // Apache's server keeps its older logs when it receives the leader's snapshot.
         void NoteGapBefore(long next)
@@ -131,7 +145,7 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
             if (source.Follows(new Zxid(next), new Zxid(last)))
                 return;
             var detail = $"this server's logs lack the changes between 0x{last:x} and 0x{next:x}";
-            found.Enqueue((0, new LoggedChange(new TxnHeader(0, 0, last + 1, time, 0), "gap", null, detail)));
+            Keep((0, new LoggedChange(new TxnHeader(0, 0, last + 1, time, 0), "gap", null, detail)));
         }
     }
 }

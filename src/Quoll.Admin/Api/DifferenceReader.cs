@@ -111,11 +111,12 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         };
     }
 
-    private static (long From, Dictionary<string, Changed> All) Read(
+    private (long From, Dictionary<string, Changed> All) Read(
         BackupSource source, Zxid snapshot, string below, Zxid since, Zxid last, CancellationToken stop)
     {
         var (from, all) = (default(long?), new Dictionary<string, Changed>(StringComparer.Ordinal));
-        var complete = new CompleteChanges(source, below, stop);
+        using var memory = znodes.Reserve();
+        var complete = new CompleteChanges(source, below, stop) { Reserve = memory.Resize };
         var isWhole = source.Read(snapshot, last, (zxid, txn) =>
         {
             stop.ThrowIfCancellationRequested();

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
 using Quoll.Protocol;
+using Quoll.Protocol.Records;
 using Quoll.Server.Loop;
 using Quoll.Storage;
 using Quoll.Tools.Backups;
@@ -11,15 +12,16 @@ namespace Quoll.Admin.Api;
 
 /// <summary>Reads the transactions of one feed from the server's files, in batches of a bounded size.</summary>
 internal sealed class FeedReader(
-    BackupSource source, PeerLoop loop, FeedQuery query, LoggedAcls acls, CancellationToken stop)
+    BackupSource source, PeerLoop loop, FeedQuery query, LoggedAcls acls, Action<long> reserve, CancellationToken stop)
 {
     private const int BatchBytes = 128 * 1024;
+    private const int MaxBytesOfResults = 3 * BatchBytes;
     private const int BatchesAhead = 64;
     private const int MaxBytesOfRights = 8 << 20;
 
     private readonly LogCursor _cursor = source.CursorAfter(default);
     private readonly LogCursor _ahead = source.CursorAfter(default);
-    private readonly CompleteChanges _changes = new(source, query.Below, stop);
+    private readonly CompleteChanges _changes = new(source, query.Below, stop) { Reserve = reserve };
 
     /// <summary>The last transaction that was read.</summary>
     public Zxid Last => _cursor.Last;
@@ -50,14 +52,19 @@ internal sealed class FeedReader(
         }
     }
 
-    /// <summary>Returns a line for each of the next transactions that concern the subtree.</summary>
-    /// <exception cref="ApiException">The files lack the next transaction.</exception>
-    public async Task<List<FeedLine>> ReadAsync(Zxid committed)
+    /// <summary>Passes the next transactions to a writer.</summary>
+    /// <exception cref="ApiException">The files lack the next transaction, or there is no memory for it.</exception>
+    public async Task CopyAsync(Zxid committed, FeedWriter writer)
     {
-        var lines = new List<FeedLine>();
         if (Last >= committed || (NeedsAcls && !await LookAheadAsync(committed)))
-            return lines;
-        return await TryReadAsync(_cursor, committed, txn => Add(txn, lines)) ? lines : throw TooOld(Last);
+            return;
+        var batch = new List<(TxnHeader Header, IEnumerable<LoggedChange> Changes)>();
+        if (!await TryReadAsync(_cursor, committed, txn => batch.Add(Complete(txn))))
+            throw TooOld(Last);
+        foreach (var (header, changes) in batch)
+            await writer.AddAsync(header, Apply(changes));
+        batch.Clear();
+        _changes.ReleaseResult();
     }
 
     private static ApiException TooOld(Zxid zxid) => new(
@@ -102,13 +109,15 @@ internal sealed class FeedReader(
     private async Task<bool> TryReadAsync(LogCursor cursor, Zxid upTo, Action<ReadOnlySpan<byte>> take)
     {
         var (next, bytes) = (await loop.AskAsync(peer => peer.Introspection.TransactionAfter(cursor.Last)), 0);
+        var results = 0L;
+        _changes.ReleaseResult();
         return await ChangeReader.ReadFilesAsync(() => cursor.TryRead(next, upTo, Take), stop);
 
         bool Take(Zxid zxid, ReadOnlySpan<byte> txn)
         {
             take(txn);
             CheckMemory();
-            return (bytes += txn.Length) < BatchBytes;
+            return (bytes += txn.Length) < BatchBytes && (results += _changes.ResultBytes) < MaxBytesOfResults;
         }
     }
 
@@ -118,19 +127,28 @@ internal sealed class FeedReader(
             throw ApiException.NoAuth("Too many znodes there are closed to you. Log in, or name a smaller subtree.");
     }
 
-    private void LookAhead(ReadOnlySpan<byte> txn) => LoggedChange.In(Decode(txn)).ForEach(acls.LookAhead);
+    private void LookAhead(ReadOnlySpan<byte> txn)
+    {
+        foreach (var change in LoggedChange.In(Decode(txn)))
+            acls.LookAhead(change);
+    }
 
     private void Skip(ReadOnlySpan<byte> txn)
     {
-        if (NeedsAcls)
-            Apply(_changes.In(Decode(txn)));
+        if (!NeedsAcls)
+            return;
+        foreach (var change in _changes.In(Decode(txn)).Where(change => change.Path is not null))
+        {
+            acls.Apply(change);
+            acls.Rights.Forget(change.Path!, change.Position);
+        }
     }
 
-    private void Add(ReadOnlySpan<byte> bytes, List<FeedLine> lines)
+    private (TxnHeader Header, IEnumerable<LoggedChange> Changes) Complete(ReadOnlySpan<byte> bytes)
     {
         var txn = Decode(bytes);
         var logged = _changes.In(txn);
-        if (logged is [{ IsIncomplete: true }, ..])
+        if (logged.FirstOrDefault() is { IsIncomplete: true })
         {
             throw new ApiException(
                 StatusCodes.Status410Gone, "incomplete",
@@ -138,15 +156,7 @@ internal sealed class FeedReader(
                     + "and keep closeSessionTxn.enabled=true.");
         }
 
-        if (Apply(logged) is not [_, ..] changes)
-            return;
-        lines.Add(new FeedLine(FeedLine.Transaction, $"{Last}")
-        {
-            At = txn.Header.Time,
-            Session = $"0x{txn.Header.ClientId:x}",
-            Changes = [.. changes.OfType<FeedChange>()],
-            Withheld = changes.Count(change => change is null),
-        });
+        return (txn.Header, logged);
     }
 
     private DecodedTxn Decode(ReadOnlySpan<byte> txn) =>
@@ -155,19 +165,16 @@ internal sealed class FeedReader(
     private bool AffectsRights(string path) =>
         path == "/" || LoggedChange.IsWithin(path, query.Below) || LoggedChange.IsWithin(query.Below, path);
 
-    // A change that is withheld is null.
-    private List<FeedChange?> Apply(List<LoggedChange> changes)
+    // A change that is withheld is null. Enumerating advances the ACLs, so it must happen once, and in order.
+    private IEnumerable<FeedChange?> Apply(IEnumerable<LoggedChange> changes)
     {
-        var shown = new List<FeedChange?>();
         foreach (var change in changes.Where(change => change.Path is not null))
         {
             acls.Apply(change);
             if (change.IsBelow(query.Below))
-                shown.Add(Show(change, change.Path!));
+                yield return Show(change, change.Path!);
             acls.Rights.Forget(change.Path!, change.Position);
         }
-
-        return shown;
     }
 
     private FeedChange? Show(LoggedChange change, string path)

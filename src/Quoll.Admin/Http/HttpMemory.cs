@@ -26,6 +26,10 @@ internal static class HttpMemory
             throw ApiException.NoMemory();
     }
 
+    /// <summary>Grows or shrinks a reservation to a total size.</summary>
+    /// <exception cref="ApiException">There is no room.</exception>
+    public static void Resize(this MemoryReservation memory, long bytes) => memory.Demand(bytes - memory.Bytes);
+
     /// <summary>For a body that is parsed in memory. One of unknown length is limited to half of the room.</summary>
     /// <exception cref="ApiException">There is no room.</exception>
     public static void ReserveBody(this MemoryAccount account, HttpRequest request)

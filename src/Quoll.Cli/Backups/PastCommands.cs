@@ -82,7 +82,7 @@ internal sealed class PastCommands
         var (spans, end) = await Sources.ReadLogsAsync(invocation, source, logs, default, txn =>
         {
             var decoded = DecodedTxn.Read(txn, changed => changed == path);
-            var changes = complete?.In(decoded) ?? LoggedChange.In(decoded);
+            var changes = (complete?.In(decoded) ?? LoggedChange.In(decoded)).ToList();
             if (changes is [{ IsIncomplete: true } close, ..])
                 unknown = new Zxid(close.Header.Zxid);
             count += Show(invocation, changes.FindAll(change => change.Path == path));

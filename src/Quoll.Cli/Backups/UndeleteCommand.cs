@@ -37,7 +37,8 @@ internal static class UndeleteCommand
         var spans = DirectoryPast.ReadAll(source, txn =>
         {
             invocation.Stop.ThrowIfCancellationRequested();
-            LoggedChange.In(txn).ForEach(deletion.Add);
+            foreach (var change in LoggedChange.In(txn))
+                deletion.Add(change);
         });
         if (deletion is { First: not null, IsAtStartOfLog: true } && spans[0].After.Counter > 0)
         {

@@ -16,6 +16,9 @@ namespace Quoll.Cli.Shell;
 /// <param name="take">Receives each line, except errors.</param>
 internal sealed class FeedClient(Invocation invocation, string query, Action<FeedLine> take)
 {
+    /// <summary>The number of consecutive attempts that may open the feed without advancing it.</summary>
+    private const int MaxStalls = 5;
+
     /// <summary>Before the first line, a server may have to read snapshots.</summary>
     private static readonly TimeSpan FirstTimeout = TimeSpan.FromMinutes(2);
 
@@ -32,9 +35,10 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
     public async Task RunAsync(bool waits)
     {
         var (start, timeout) = (Stopwatch.GetTimestamp(), invocation.Shell.Settings.GivenTimeout(invocation.Parsed));
+        var stalls = 0;
         for (var told = ""; ; await Task.Delay(Pause, invocation.Stop))
         {
-            var (before, faults) = (_lines, new List<(string Server, Fault Fault)>());
+            var (before, position, faults) = (_lines, After, new List<(string Server, Fault Fault)>());
             foreach (var server in StatusCommands.Servers(invocation))
             {
                 if (await TryReadAsync(server) is not { } fault)
@@ -43,12 +47,14 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
             }
 
             var reasons = string.Join('\n', faults.Select(each => $"{each.Server}: {each.Fault.Text}"));
-            var goesOn = _lines == 0 ? Stopwatch.GetElapsedTime(start) < timeout : waits || _lines > before;
+            stalls = After == position ? stalls + 1 : 0;
+            var isStuck = _lines == before || stalls >= MaxStalls;
+            var goesOn = _lines == 0 ? Stopwatch.GetElapsedTime(start) < timeout : waits || !isStuck;
             if (!goesOn || !faults.Exists(each => MayPass(each.Fault)))
                 throw new ShellException(_lines == 0 ? reasons : $"{reasons}\nThe feed has stopped after {After}.");
-            if (_lines == before && reasons != told)
+            if (isStuck && reasons != told)
                 invocation.Console.Note($"{reasons}\nWaiting to continue after {After}.");
-            told = _lines == before ? reasons : "";
+            told = isStuck ? reasons : "";
         }
     }
 

@@ -37,7 +37,8 @@ internal static class ToolkitTxn
         OpCode.SetAcl => $"{Quote(op.Path)},{Vector(op.Acl!.Select(entry => $"s{{{Entry(entry)}}}"))},{op.Version}",
         OpCode.Check => $"{op.Path},{op.Version}",
         OpCode.CreateSession => $"{op.SessionTimeoutMs}",
-        OpCode.CloseSession when op.Ephemerals is { } paths => Vector(paths.Select(Quote)),
+        OpCode.CloseSession when op.Ephemerals is { } paths =>
+            Vector(paths.Select(path => Quote(Encoding.UTF8.GetString(path)))),
         OpCode.Error => $"{(int)op.Error}",
         OpCode.Multi => string.Join(';', op.Parts.Select(part => $"{NameOf(part.Type)}:{Describe(part)}")),
         _ => "",

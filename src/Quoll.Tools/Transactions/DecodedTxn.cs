@@ -76,13 +76,13 @@ internal readonly record struct DecodedTxn(TxnHeader Header, TxnOperation Operat
 
         private static TxnOperation At(OpCode type, JuteBytes path) => new(type) { Path = path.ToString() };
 
-        private static List<string>? ReadEphemerals(scoped ref JuteReader reader)
+        private static List<byte[]>? ReadEphemerals(scoped ref JuteReader reader)
         {
             if (!TxnApplier.ListsEphemerals(reader))
                 return null;
-            var paths = new List<string>();
+            var paths = new List<byte[]>();
             foreach (var path in CloseSessionTxn.Read(ref reader).PathsToDelete)
-                paths.Add(path.ToString());
+                paths.Add(path.Span.ToArray());
             return reader.Malformed ? null : paths;
         }
 

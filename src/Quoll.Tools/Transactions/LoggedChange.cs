@@ -1,3 +1,4 @@
+using System.Text;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
@@ -39,10 +40,11 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
         path.StartsWith(top, StringComparison.Ordinal) && (path.Length == top.Length || path[top.Length] == '/');
 
     /// <summary>Returns the changes of a transaction, with the data and ACLs of the znodes in <paramref name="whole"/>.</summary>
-    public static List<LoggedChange> In(ReadOnlySpan<byte> txn, IReadOnlySet<string>? whole = null) =>
+    public static IEnumerable<LoggedChange> In(ReadOnlySpan<byte> txn, IReadOnlySet<string>? whole = null) =>
         In(DecodedTxn.Read(txn, path => whole?.Contains(path) == true));
 
-    public static List<LoggedChange> In(DecodedTxn txn)
+    /// <summary>The result is lazy, because the end of a session can delete very many znodes.</summary>
+    public static IEnumerable<LoggedChange> In(DecodedTxn txn)
     {
         var (header, body, _, _) = txn;
 
@@ -50,10 +52,10 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
         if (body.Parts.Any(part => part.Type == OpCode.Error))
             return [];
         var operations = body.Type == OpCode.Multi ? body.Parts : [body];
-        return [.. operations.SelectMany((operation, part) => Of(header, operation, part))];
+        return operations.SelectMany((operation, part) => Of(header, operation, part));
     }
 
-    private static LoggedChange[] Of(TxnHeader header, TxnOperation op, int part)
+    private static IEnumerable<LoggedChange> Of(TxnHeader header, TxnOperation op, int part)
     {
         return op.Type switch
         {
@@ -66,11 +68,9 @@ internal sealed record LoggedChange(TxnHeader Header, string Kind, string? Path,
                 [new(header, "session begins", null, $"timeout {op.SessionTimeoutMs} ms")],
 
             // The ephemerals of a session have no transactions of their own.
-            OpCode.CloseSession =>
-            [
-                new(header, "session ends", null, ""),
-                .. (op.Ephemerals ?? []).Select(path => new LoggedChange(header, "delete", path, "with its session")),
-            ],
+            OpCode.CloseSession => (op.Ephemerals ?? [])
+                .Select(path => new LoggedChange(header, "delete", Encoding.UTF8.GetString(path), "with its session"))
+                .Prepend(new LoggedChange(header, "session ends", null, "")),
 
             // Refused requests and checks change nothing.
             _ => [],
