@@ -16,6 +16,13 @@ internal static class SequenceCounters
 
     public const int LogBytesOfStep = 150;
 
+    private const int MaxAtOnce = 512;
+
+    /// <summary>More steps than this make large transactions, so fewer counters may take them at once.</summary>
+    private const int FewSteps = 16;
+
+    private const int MaxLargeAtOnce = 32;
+
     /// <summary>Asks the leader whether it can jump, with a transaction that fails on every server.</summary>
     public static async Task<bool> CanJumpAsync(ZooKeeperClient client, CancellationToken stop)
     {
@@ -41,11 +48,32 @@ internal static class SequenceCounters
         };
     }
 
-    /// <summary>Raises a counter unless it is high enough. Returns the reason for a failure, or null.</summary>
-    public static async Task<string?> EnsureAsync(
-        ZooKeeperClient client, string path, long target, long maxSteps, CancellationToken stop)
+    // Unlike exists, this request also works with the admin permission alone.
+    public static async Task<long> ReadAsync(ZooKeeperClient client, string path, CancellationToken stop) =>
+        ZnodeCopy.CounterOf((await client.GetAclAsync(path, stop)).Stat);
+
+    /// <summary>Raises the counters that are too low, with pipelined requests. Returns those that failed.</summary>
+    public static async Task<List<(string Path, string Why)>> EnsureAsync(
+        ZooKeeperClient client, IEnumerable<(string Path, long Target)> counters, long maxSteps, CancellationToken stop)
     {
-        var batches = new WriteBatches(client, stop);
+        var failed = new List<(string Path, string Why)>();
+        using var large = new SemaphoreSlim(MaxLargeAtOnce);
+        foreach (var some in counters.Chunk(MaxAtOnce))
+        {
+            var faults = await Task.WhenAll(
+                some.Select(async each => await RaiseAsync(client, each.Path, each.Target, maxSteps, large, stop)));
+            foreach (var (counter, why) in some.Zip(faults).Where(each => each.Second is not null))
+                failed.Add((counter.Path, why!));
+        }
+
+        return failed;
+    }
+
+    // Returns the reason for a failure, or null.
+    private static async Task<string?> RaiseAsync(
+        ZooKeeperClient client, string path, long target, long maxSteps, SemaphoreSlim large, CancellationToken stop)
+    {
+        var (batches, held) = (new WriteBatches(client, stop), default(SemaphoreSlim));
         try
         {
             if (await ReadAsync(client, path, stop) >= target)
@@ -55,6 +83,12 @@ internal static class SequenceCounters
             var counter = await ReadAsync(client, path, stop);
             if (target - counter > maxSteps)
                 return "that needs a current Quoll server as the leader, and the admin permission";
+            if (target - counter > FewSteps)
+            {
+                await large.WaitAsync(stop);
+                held = large;
+            }
+
             while (counter < target)
                 await batches.AddAsync(StepTo(path, ++counter));
             await batches.FlushAsync();
@@ -68,9 +102,9 @@ internal static class SequenceCounters
         {
             return $"the server has refused to show or to raise it ({e.Error})";
         }
+        finally
+        {
+            held?.Release();
+        }
     }
-
-    // Unlike exists, this request also works with the admin permission alone.
-    public static async Task<long> ReadAsync(ZooKeeperClient client, string path, CancellationToken stop) =>
-        ZnodeCopy.CounterOf((await client.GetAclAsync(path, stop)).Stat);
 }

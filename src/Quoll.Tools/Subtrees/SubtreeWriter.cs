@@ -11,7 +11,6 @@ namespace Quoll.Tools.Subtrees;
 internal sealed class SubtreeWriter(
     ZooKeeperClient client, CounterPlan counters, TemporaryAcls temporary, bool isAtomic, CancellationToken stop)
 {
-    private const int CountersAtOnce = 64;
     private readonly WriteBatches _batches = new(client, stop) { IsAtomic = isAtomic };
 
     /// <summary>ACLs that exclude no present reader. They are set last, when the present data is gone.</summary>
@@ -36,8 +35,8 @@ internal sealed class SubtreeWriter(
         try
         {
             // A failure here is reported by the check of all counters at the end.
-            foreach (var (path, raise) in counters.Raises.Where(each => each.Value.From is not null))
-                await EnsureAsync(path, raise.Start);
+            var existing = counters.Raises.Where(each => each.Value.From is not null);
+            await EnsureAsync(existing.Select(each => (each.Key, each.Value.Start)));
             await write();
             await FinishAsync();
         }
@@ -111,12 +110,8 @@ internal sealed class SubtreeWriter(
         await _batches.FlushAsync();
 
         // The leader may have changed since the plan was made, so each counter is read back.
-        foreach (var some in counters.Raises.Chunk(CountersAtOnce))
-        {
-            var faults = await Task.WhenAll(some.Select(each => EnsureAsync(each.Key, each.Value.Target)));
-            foreach (var (raise, why) in some.Zip(faults).Where(each => each.Second is not null))
-                counters.Miss(raise.Key, raise.Value.Target, why!);
-        }
+        foreach (var (path, why) in await EnsureAsync(counters.Raises.Select(each => (each.Key, each.Value.Target))))
+            counters.Miss(path, counters.Raises[path].Target, why);
 
         await temporary.CloseAsync();
         foreach (var (path, acl) in _acls)
@@ -133,8 +128,8 @@ internal sealed class SubtreeWriter(
         }
     }
 
-    private Task<string?> EnsureAsync(string path, long target) =>
-        SequenceCounters.EnsureAsync(client, path, target, Math.Max(counters.Steps, SequenceCounters.MaxSteps), stop);
+    private Task<List<(string Path, string Why)>> EnsureAsync(IEnumerable<(string Path, long Target)> targets) =>
+        SequenceCounters.EnsureAsync(client, targets, Math.Max(counters.Steps, SequenceCounters.MaxSteps), stop);
 
     private async ValueTask ReleaseAsync(bool isParent)
     {
