@@ -21,6 +21,9 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
     /// <summary>Delete znodes that the earlier state does not have.</summary>
     public bool Deletes { get; init; }
 
+    /// <inheritdoc cref="RestoreRules.RefusesExposedNames"/>
+    public bool RefusesExposedNames { get; init; }
+
     /// <param name="source">The files from which the earlier state was loaded.</param>
     /// <param name="logs">The directory of their logs, if the source is a data directory.</param>
     public async Task RunAsync(string source, string? logs)
@@ -32,13 +35,15 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
         await ReadLaterCountersAsync(source, logs);
         var client = await invocation.ConnectAsync();
         var parents = await FindParentsAsync(client);
+        var top = parents is [var first, ..] ? first.Path : into;
         var rules = new RestoreRules(RestoreKind.Undo, Overwrites ? Overwrite.DataAndAcl : Overwrite.Nothing)
         {
             Deletes = Deletes,
+            RefusesExposedNames = RefusesExposedNames,
+            Parent = await FindParentAsync(client, top),
         };
         var isThere = await client.ExistsAsync(into, invocation.Stop) is not null;
         var pairs = parents.ToAsyncEnumerable().Concat(PairAsync(client, isThere));
-        var top = parents is [var first, ..] ? first.Path : into;
         var done = await Copying.RunAsync(invocation, pairs, rules, top, plan => Confirm(plan, client));
         invocation.Show(() => $"{done} znodes were restored", () => done);
     }
@@ -77,6 +82,18 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
         }
 
         return parents;
+    }
+
+    // A subtree that goes to another place has no earlier parent to compare with.
+    private async Task<ZnodePair?> FindParentAsync(ZooKeeperClient client, string top)
+    {
+        if (top == "/" || from != client.Root + into)
+            return null;
+        var path = ZnodeCopy.ParentOf(top);
+        return _saved.Find(ZnodeCopy.ParentOf(client.Root + top)) is { } then
+            && await Copying.FindAsync(client, path, invocation.Stop) is { } now
+                ? new ZnodePair(path, CopyOf(then, path), now)
+                : null;
     }
 
     private async IAsyncEnumerable<ZnodePair> PairAsync(ZooKeeperClient client, bool isThere)

@@ -27,7 +27,8 @@ internal static class UndeleteCommand
             var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);
             invocation.Console.Note($"The state of {Sources.MomentOf(then)}");
             var into = invocation.Get(path).TrimEnd('/').PadLeft(1, '/');
-            await new SubtreeRestore(invocation, then, real, into).RunAsync(source, invocation.Get(logs));
+            await new SubtreeRestore(invocation, then, real, into) { RefusesExposedNames = true }
+                .RunAsync(source, invocation.Get(logs));
         }, path, data, logs);
     }
 

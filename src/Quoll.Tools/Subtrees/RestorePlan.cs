@@ -150,7 +150,7 @@ internal sealed class RestorePlan
 
     private async Task DescribeAsync()
     {
-        var newer = new List<ZnodePair>();
+        var (newer, parents) = (new List<ZnodePair>(), new KeptParents(Rules, Notices.Add));
         await foreach (var pair in ReadLastingAsync(() => _ephemerals++))
         {
             if (pair.Then is not { } then)
@@ -166,10 +166,13 @@ internal sealed class RestorePlan
                 DescribeCreate(then, pair.IsAncestor);
             else if (pair.Now.HasOtherData || HasOtherAcl(then, pair.Now))
                 DescribeChange(pair, then, pair.Now);
+            if (!_aclChanges.Contains(pair.Path))
+                parents.Add(pair);
         }
 
         Newer = Deletable(newer).Count();
         await Counters.CompleteAsync(isInUse: Rules.Kind == RestoreKind.Undo && _bytes > WriteBatches.UsualBytes);
+        _acls.ClosedParents.AddRange(await parents.FindClosedAsync(_client, Counters, _stop));
         foreach (var (path, raise) in Counters.Raises)
             List($"# {path}: sequence counter to {raise.Target}");
         if (Counters.Steps > 0)
@@ -202,12 +205,13 @@ internal sealed class RestorePlan
     {
         Changed++;
         var data = now.HasOtherData ? $"data ({then.Data?.Length ?? 0} and {now.Stat?.DataLength ?? 0} bytes)" : "";
-        var acl = HasOtherAcl(then, now) ? "ACL" : "";
+        var overwrites = Rules.Overwrite != Overwrite.Nothing;
+        var setsAcl = overwrites && SetsAcl(pair, Notices.Add);
+        var acl = setsAcl ? "ACL" : HasOtherAcl(then, now) ? "ACL (not restored)" : "";
         List($"~ {pair.Path}: {$"{data}, {acl}".Trim(',', ' ')}");
-        if (Rules.Overwrite == Overwrite.Nothing)
-            return;
-        Measure(then);
-        if (SetsAcl(pair, Notices.Add) && _aclChanges.Add(pair.Path))
+        if (overwrites)
+            Measure(then);
+        if (setsAcl && _aclChanges.Add(pair.Path))
         {
             Notices.Add(
                 $"The ACL of {pair.Path} changes from {AclSets.Describe(now.Acl)} to {AclSets.Describe(then.Acl)}");
@@ -263,7 +267,7 @@ internal sealed class RestorePlan
 
         if (Rules.Overwrite == Overwrite.Nothing)
             return false;
-        var setsAcl = SetsAcl(pair);
+        var setsAcl = !_acls.HasOpened(pair) && SetsAcl(pair);
         if (setsAcl && !_aclChanges.Contains(pair.Path))
             throw new CopyException($"The ACL of {pair.Path} has changed since the plan was shown.");
         var version = Rules.Kind == RestoreKind.Undo ? now.Stat!.Value.Version : -1;

@@ -34,6 +34,8 @@ internal sealed class SubtreeWriter(
     {
         try
         {
+            await temporary.OpenExistingAsync(stop);
+
             // A failure here is reported by the check of all counters at the end.
             var existing = counters.Raises.Where(each => each.Value.From is not null);
             await EnsureAsync(existing.Select(each => (each.Key, each.Value.Start)));

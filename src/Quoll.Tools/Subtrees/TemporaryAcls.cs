@@ -10,15 +10,34 @@ namespace Quoll.Tools.Subtrees;
 /// </summary>
 internal sealed class TemporaryAcls(ZooKeeperClient client)
 {
-    private const Permissions ForChildren = Permissions.Create | Permissions.Delete;
-    private const int MaxAtOnce = 256;
+    public const Permissions ForChildren = Permissions.Create | Permissions.Delete;
+    public const int MaxAtOnce = 256;
     private readonly ConcurrentDictionary<string, FinalAcl> _waiting = new();
+    private readonly ConcurrentDictionary<string, int> _openedVersions = new();
 
     /// <summary>The writer's entry; null until it is needed.</summary>
     public AclEntry? Own { get; private set; }
 
     /// <summary>The znodes that do not have their own ACL yet.</summary>
     public IEnumerable<string> Waiting => _waiting.Keys.Order(ZnodeCopy.WalkOrder);
+
+    /// <summary>The existing parents that need an entry for the writer.</summary>
+    public List<ZnodePair> ClosedParents { get; } = [];
+
+    /// <summary>Adds the writer's entry to those <see cref="ClosedParents"/> that it administers.</summary>
+    public async Task OpenExistingAsync(CancellationToken stop)
+    {
+        foreach (var some in ClosedParents.Chunk(MaxAtOnce))
+        {
+            stop.ThrowIfCancellationRequested();
+            var own = (await FindOwnAsync()) with { Permissions = ForChildren };
+            await Task.WhenAll(some.Select(parent => AddEntryAsync(parent.Path, parent.Now!, own)));
+        }
+    }
+
+    /// <summary>True if the last change of a znode's ACL is that of <see cref="OpenExistingAsync"/>.</summary>
+    public bool HasOpened(ZnodePair pair) =>
+        _openedVersions.TryGetValue(pair.Path, out var version) && version == pair.Now?.Stat?.Aversion;
 
     /// <summary>The ACL with which a parent is created; null if its own lets everybody add children.</summary>
     public async ValueTask<IReadOnlyList<AclEntry>?> OpenAsync(IReadOnlyList<AclEntry> acl)
@@ -70,6 +89,20 @@ internal sealed class TemporaryAcls(ZooKeeperClient client)
         return address is null || address.Contains(':', StringComparison.Ordinal)
             ? new AclEntry(Needed, "world", "anyone")
             : new AclEntry(Needed, "ip", address);
+    }
+
+    private async Task AddEntryAsync(string path, LiveZnode now, AclEntry own)
+    {
+        try
+        {
+            var stat = await client.SetAclAsync(path, [.. now.Acl!, own], now.Stat!.Value.Aversion);
+            _openedVersions[path] = stat.Aversion;
+            _waiting[path] = new FinalAcl(now.Acl!, IsRollback: false);
+        }
+        catch (NoAuthException)
+        {
+            // The write that needs the entry fails too, and is reported.
+        }
     }
 
     // Servers before 3.7 do not know this request.

@@ -33,7 +33,7 @@ internal sealed record TxnOperation(OpCode Type)
 
     public ErrorCode Error { get; init; }
 
-    /// <summary>The ephemerals of a closed session in UTF-8; null if the server is configured not to log them.</summary>
+    /// <summary>The ephemerals of a closed session, in UTF-8; null if the server does not log them.</summary>
     public IReadOnlyList<byte[]>? Ephemerals { get; init; }
 
     /// <summary>The parts of a multi.</summary>

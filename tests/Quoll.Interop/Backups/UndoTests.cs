@@ -35,6 +35,76 @@ public sealed class UndoTests(RecipeServers servers)
             await shell.ScriptAsync("create -s /a/", "create -s /a/far/"));
     }
 
+    [Theory]
+    [EachServer]
+    public async Task The_counters_of_existing_znodes_are_raised_without_waiting_for_each_other(ServerKind kind)
+    {
+        var address = (await servers.ServerAsync(kind)).Address;
+        var root = await servers.CreateRootAsync(kind, "pipelined");
+        await using var client = await ZooKeeperClient.ConnectAsync(address + root);
+        await using var relays = new RelaySet { Delay = TimeSpan.FromMilliseconds(50) };
+        using var home = new TempDirectory();
+        var paths = Enumerable.Range(1000, 600).Select(number => $"/{number}").ToList();
+        await client.CommitAsync(paths.Aggregate(new Transaction(), (all, path) => all.Create(path)));
+        var lines = paths.Select(path => $$"""{"path":"{{path}}","data":"","sequenceCounter":3}""");
+        await File.WriteAllLinesAsync(home.File("export"), lines, TestContext.Current.CancellationToken);
+
+        // Three serial round trips for each znode would take three minutes.
+        await new QuollShell(relays.To(address)).DoAsync("import", root, "-f", home.File("export"), "--skip")
+            .WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+
+        var created = await Task.WhenAll(paths.Select(async path =>
+            await client.CreateAsync($"{path}/n", default, CreateMode.PersistentSequential)));
+        Assert.Equal(paths.Select(path => $"{path}/n0000000003"), created.Select(each => each.Path));
+    }
+
+    [Fact]
+    public async Task Below_a_parent_with_more_readers_undelete_refuses_and_restore_warns()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var shell = new QuollShell(server.Address);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CreateAsync("/u", "", Local);
+        var then = (await client.CreateAsync("/u/name")).Stat.Czxid;
+        await client.CommitAsync(new Transaction().Delete("/u/name").Delete("/u"));
+        await client.CreateAsync("/u");
+
+        foreach (var path in (string[])["/u", "/u/name"])
+        {
+            var (code, printed) = await shell.RunAsync("undelete", path, "--data", server.ConfigFile, "--yes");
+            Assert.Equal(1, code);
+            Assert.Matches("The ACL of /u stays.*--subtree /u --overwrite", string.Join(' ', printed));
+            Assert.Null(await client.ExistsAsync("/u/name"));
+        }
+
+        var plan = await shell.DoAsync("restore", server.ConfigFile, "--at", $"{then}", "--subtree", "/u", "--yes");
+        Assert.Matches(@"~ /u: ACL \(not restored\).*could list the names", string.Join(' ', plan));
+    }
+
+    [Theory]
+    [InlineData("restore", "")]
+    [InlineData("import", "")]
+    [InlineData("import", ",ip:127.0.0.1:cda")]
+    public async Task An_admin_completes_an_interrupted_run_below_a_parent_that_forbids_writes(string way, string left)
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        using var home = new TempDirectory();
+        var shell = new QuollShell(server.Address);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await shell.ScriptAsync(
+            "create /i data", "create /i/a data world:anyone:r", "create /i/b", "setAcl /i ip:127.0.0.1:dra",
+            "create /moment", $"export /i -f {home.File("i")}", "delete /i/b", $"setAcl /i ip:127.0.0.1:dra{left}");
+        var then = (await client.GetAsync("/moment")).Stat.Czxid;
+
+        await (way == "import"
+            ? shell.DoAsync("import", "/i", "-f", home.File("i"), "--overwrite")
+            : shell.DoAsync("restore", server.ConfigFile, "--at", $"{then}", "--subtree", "/i", "--yes"));
+
+        Assert.NotNull(await client.ExistsAsync("/i/b"));
+        var entry = Assert.Single((await client.GetAclAsync("/i")).Entries);
+        Assert.Equal(Permissions.Delete | Permissions.Read | Permissions.Admin, entry.Permissions);
+    }
+
     [Fact]
     public async Task Apaches_follower_forwards_and_applies_the_jump_of_a_counter()
     {
