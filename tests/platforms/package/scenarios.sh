@@ -133,6 +133,9 @@ scenario_late_names() {
 }
 
 scenario_backup_by_root() {
+  dpkg --install old/*.deb
+  quoll create -s /a
+  quoll backup /var/backups/quoll --data /etc/quoll/zoo.cfg
   dpkg --install new/*.deb
   install -d --group=quoll --mode=770 /srv/shared
   for target in /var/backups/quoll /srv/shared; do
