@@ -79,6 +79,7 @@ resources:
     memory: 512Mi
 
 # For the job that changes the members. By default it requests 50m and 64Mi, and is limited to 500m and 256Mi.
+# Your values are merged with these, so raise a limit together with its request.
 hookResources: {}
 
 # true: each server needs a node of its own. false: servers only prefer that.

@@ -37,6 +37,7 @@ public sealed class ChartTests
     [InlineData(@"config.server\.4=a:1:2", "config cannot have")]
     [InlineData(@"podLabels.app\.kubernetes\.io/component=server", "podLabels cannot have")]
     [InlineData("extraEnv[0].name=POD_NAME", "extraEnv cannot have")]
+    [InlineData("extraEnv[0].name=A,extraEnv[0].value=1", "string")]
     [InlineData("updateStrategy=Never", "updateStrategy")]
     public async Task Values_that_cannot_work_are_refused(string value, string why)
     {
