@@ -118,7 +118,9 @@ class LeaderWatch:
 
     def _leads(self, ordinal: int) -> bool:
         try:
-            with socket.create_connection((self._release.servers()[ordinal].address, 2181), timeout=3) as connection:
+            # A deleted pod's address never answers, and its successor may lead a second later.
+            with socket.create_connection((self._release.servers()[ordinal].address, 2181), timeout=0.2) as connection:
+                connection.settimeout(3)
                 connection.sendall(b"srvr")
                 return "Mode: leader" in connection.makefile().read()
         except OSError:
