@@ -97,7 +97,11 @@ class Release:
             until(f"DNS knows {pod.name}", lambda: pod.address in self.servers()[0].execute(*lookup).stdout.split())
 
     def lose_volumes(self, *ordinals: int) -> None:
-        self.run("kubectl delete " + " ".join(f"pvc/data-zk-quoll-{n} pod/zk-quoll-{n}" for n in ordinals))
+        # kubectl's own wait can miss a deletion if the StatefulSet recreates the object at once.
+        before = self.servers()
+        objects = " ".join(f"pvc/data-zk-quoll-{n} pod/zk-quoll-{n}" for n in ordinals)
+        self.run(f"kubectl delete --wait=false {objects}")
+        until("the pods are replaced", lambda: all(self.servers().get(n, before[n]) is not before[n] for n in ordinals))
 
     def _note(self, text: str) -> None:
         with open(self._logs / "commands.log", "a") as log:
