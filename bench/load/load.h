@@ -5,7 +5,7 @@
 
 enum { MAX_SERVERS = 64, MAX_OUTSTANDING = 4096, PATH_SIZE = 160 };
 
-typedef enum { MIX, CREATES, FILL, GET, SET, LIST, LOCK, INSERT, HERD } Load;
+typedef enum { MIX, CREATES, FILL, PACED, GET, SET, LIST, LOCK, INSERT, HERD } Load;
 
 typedef struct {
     Load load;
@@ -26,6 +26,9 @@ typedef struct {
     long group_size;
     const char *root;
 
+    /* For the paced load: requests per second. */
+    int rate;
+
     /* For the loads of applications. */
     int member_count;
 } Options;
@@ -34,6 +37,7 @@ extern Options options;
 
 /* Each runs the load, prints its line, and returns the exit status. */
 int run_pipelined_load(void);
+int run_paced_load(void);
 int run_application_load(void);
 
 /* ---- servers.c ---- */
@@ -44,6 +48,9 @@ const struct sockaddr_in *server_of_session(int number);
 /* Sums over the processes that -P names. */
 double server_cpu_seconds(void);
 long server_resident_kilobytes(void);
+
+/* Writes the path of a znode that the load "fill" creates. */
+void format_filled_path(char *path, long number);
 
 /* Create the znodes that a load needs, many at a time, on one connection. Both ignore errors: a znode may exist from an
  * earlier run, and a missing znode causes errors that the load counts. */
@@ -56,10 +63,11 @@ enum { BUCKET_COUNT = 2048 };
 
 typedef struct {
     long total;
+    long longest; /* microseconds */
     long buckets[BUCKET_COUNT];
 } Histogram;
 
 void record_latency(Histogram *histogram, double seconds);
 
-/* Returns 0 for an empty histogram. */
-double percentile_microseconds(const Histogram *histogram, double fraction);
+/* Prints percentiles as key=value pairs. They are 0 for an empty histogram. */
+void print_latencies(const char *name, const Histogram *histogram);

@@ -31,6 +31,11 @@ static const char usage[] =
     "  -g ZNODES     how many znodes fill creates before it moves to the next parent (1000)\n"
     "  -p PATH       the root of the znodes (/load)\n"
     "\n"
+    "A load at a fixed rate:\n"
+    "  paced         reads and changes the znodes of a fill with the same -k, -g and -p; half of the sessions write.\n"
+    "                Prints 'ready', and runs until a line arrives on standard input, which must be a pipe or terminal.\n"
+    "  -R REQUESTS   per second (2000)\n"
+    "\n"
     "Loads of applications, in which a session waits for each reply:\n"
     "  get           reads a random znode\n"
     "  set           changes a random znode\n"
@@ -44,7 +49,7 @@ enum { MAX_DATA_BYTES = 16 << 20, LONGEST_ROOT = 63 };
 
 static const char *const load_names[] = {
     [MIX] = "mix",   [CREATES] = "create", [FILL] = "fill",     [GET] = "get",   [SET] = "set",
-    [LIST] = "list", [LOCK] = "lock",      [INSERT] = "insert", [HERD] = "herd",
+    [LIST] = "list", [LOCK] = "lock",      [INSERT] = "insert", [HERD] = "herd", [PACED] = "paced",
 };
 
 Options options = {
@@ -57,6 +62,7 @@ Options options = {
     .read_percent = 100,
     .group_size = 1000,
     .root = "/load",
+    .rate = 2000,
     .member_count = 1000,
 };
 
@@ -130,6 +136,9 @@ static void parse_option(int letter, char *value) {
     case 'p':
         options.root = value;
         break;
+    case 'R':
+        options.rate = parse_integer(value, 1, INT_MAX);
+        break;
     case 'm':
         options.member_count = parse_integer(value, 0, INT_MAX);
         break;
@@ -140,7 +149,7 @@ static void parse_option(int letter, char *value) {
 
 int main(int argument_count, char **arguments) {
     int letter;
-    while ((letter = getopt(argument_count, arguments, "h:o:P:c:t:s:k:Tw:r:n:g:p:m:")) != -1)
+    while ((letter = getopt(argument_count, arguments, "h:o:P:c:t:s:k:Tw:r:n:g:p:R:m:")) != -1)
         parse_option(letter, optarg);
     if (optind < argument_count || options.server_count == 0)
         fail_with_usage();
@@ -153,6 +162,8 @@ int main(int argument_count, char **arguments) {
     case CREATES:
     case FILL:
         return run_pipelined_load();
+    case PACED:
+        return run_paced_load();
     default:
         return run_application_load();
     }

@@ -59,12 +59,10 @@ static bool add_mixed_request(Connection *connection) {
 
 static void add_next_create(Connection *connection) {
     char path[PATH_SIZE];
-    if (options.load == FILL) {
-        long parent = issued / options.group_size % options.key_count;
-        snprintf(path, sizeof path, "%s/d%04ld/n%08ld", options.root, parent, issued);
-    } else {
+    if (options.load == FILL)
+        format_filled_path(path, issued);
+    else
         snprintf(path, sizeof path, "%s/r%d-%09ld", options.root, run_id, issued);
-    }
     add_create(connection, path, options.data_size, PERSISTENT);
 }
 
@@ -185,12 +183,6 @@ static bool generate_load(double began) {
         }
     } while (!is_finished(elapsed));
     return true;
-}
-
-static void print_latencies(const char *name, const Histogram *histogram) {
-    printf(" %s_p50_us=%.0f", name, percentile_microseconds(histogram, 0.5));
-    printf(" %s_p99_us=%.0f", name, percentile_microseconds(histogram, 0.99));
-    printf(" %s_p999_us=%.0f", name, percentile_microseconds(histogram, 0.999));
 }
 
 static void print_result(double seconds, double cpu_seconds) {

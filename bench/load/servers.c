@@ -1,6 +1,8 @@
 /* The servers under load: which one a session uses, what they consume, and the znodes that they need first. */
 #include "load.h"
 
+#include <stdio.h>
+
 enum { CREATES_AT_A_TIME = 200 };
 
 static int outstanding_creates;
@@ -21,6 +23,11 @@ long server_resident_kilobytes(void) {
     for (int i = 0; i < options.pid_count; i++)
         sum += resident_kilobytes_of(options.pids[i]);
     return sum;
+}
+
+void format_filled_path(char *path, long number) {
+    long parent = number / options.group_size % options.key_count;
+    snprintf(path, PATH_SIZE, "%s/d%04ld/n%08ld", options.root, parent, number);
 }
 
 void prepare_znode(Connection *connection, const char *path, int data_size) {
