@@ -35,6 +35,8 @@ internal sealed record Caller(IPEndPoint From, ProvedIdentity[] Identities)
 
     public bool HasCertificate => Identities.Any(identity => identity.Scheme == "x509");
 
+    public bool IsSuperUser => Identities.Any(identity => identity.Scheme == AccessControl.Super);
+
     public bool HasUser => Identities.Any(identity => identity.Scheme != "ip");
 
     public string User =>

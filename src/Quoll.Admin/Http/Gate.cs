@@ -76,11 +76,16 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
     /// <exception cref="ApiException">A client with these identities, at this address, would get no answer.</exception>
     public void Admit(Caller caller)
     {
-        if (!caller.IsOwnMachine && !HasClientPortFor(caller))
+        // The superuser may use a management network, where it can download a snapshot anyway.
+        if (caller is { IsOwnMachine: false, IsSuperUser: false } && !HasClientPortFor(caller))
         {
+            // A wrong password of the superuser shows only here.
+            if (caller.Identities.Any(identity => identity.Scheme == "digest"))
+                OnFailed(caller, "digest", caller.User, "only the superuser may use this address");
             throw ApiException.NoAuth(
                 $"This server shows no znodes at {ClientListener.AddressOf(caller.To)}, because it does not listen for "
-                + "clients there (clientPortAddress). Use the address for clients, or an SSH tunnel.");
+                + "clients there (clientPortAddress). Use the address for clients or an SSH tunnel, "
+                + "or log in as the superuser.");
         }
 
         CheckCredentials(caller);

@@ -86,6 +86,21 @@ public sealed class GateTests
     }
 
     [Theory]
+    [InlineData(null, "digest super:test", true)]
+    [InlineData(null, "digest super:wrong", false)]
+    [InlineData("CN=root", null, true)]
+    [InlineData("CN=super", null, false)]
+    public void The_superuser_may_use_an_address_without_a_client_port(string? subject, string? login, bool isAdmitted)
+    {
+        var config = new ServerConfig { Listen = new() { Port = 2181, Address = IPAddress.Loopback } };
+        var peer = config.Peer with { SuperDigest = "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", SuperSubject = "CN=root" };
+        var gate = GateOf(config with { Peer = peer });
+        var caller = gate.Identify(Request(Far, new HttpsConnection(subject), login));
+
+        Assert.Equal(isAdmitted, Record.Exception(() => gate.Admit(caller)) is null);
+    }
+
+    [Theory]
     [InlineData("super", false)]
     [InlineData("script", true)]
     public void Repeated_sign_ins_displace_only_their_own_tokens(string user, bool isKnown)
