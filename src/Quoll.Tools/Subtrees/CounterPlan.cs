@@ -6,7 +6,8 @@ namespace Quoll.Tools.Subtrees;
 /// <param name="From">Its present value; null if the znode is new.</param>
 /// <param name="Start">Its value before the children are created, each of which adds one.</param>
 /// <param name="Target">Its least value after the restore.</param>
-internal sealed record CounterRaise(long? From, long Start, long Target);
+/// <param name="IsNeededForOrder">Without it, new sequential znodes sort before the copied ones.</param>
+internal sealed record CounterRaise(long? From, long Start, long Target, bool IsNeededForOrder);
 
 /// <summary>The part of a <see cref="RestorePlan"/> that keeps sequence counters from going back.</summary>
 internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, CancellationToken stop)
@@ -55,12 +56,19 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
             var target = CanJump ? parent.Target : ReachBySteps(parent);
             var start = isInUse && CanJump ? Math.Min(target, int.MaxValue - parent.Created) : target - parent.Created;
             if (start > (parent.Present ?? 0))
-                Raises[parent.Path] = new CounterRaise(parent.Present, start, target);
+                Raises[parent.Path] = new(parent.Present, start, target, parent.AfterChildren > parent.Unaided);
         }
     }
 
     /// <summary>Records that a counter has not reached its target.</summary>
-    public void Miss(string path, long target, string why)
+    public void Miss(CounterFault fault)
+    {
+        var raise = Raises[fault.Path];
+        Miss(fault.Path, raise.Target, fault.Why);
+        HasFailed |= fault.IsWriteRefused && raise.IsNeededForOrder;
+    }
+
+    private void Miss(string path, long target, string why)
     {
         Warnings.Add($"Sequence numbers below {path} may repeat. Its counter should be {target}, but {why}.");
         HasFailed |= rules.Kind == RestoreKind.Undo;

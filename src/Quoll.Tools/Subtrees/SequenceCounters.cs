@@ -5,6 +5,12 @@ using Write = Quoll.Tools.Subtrees.WriteBatches.Write;
 
 namespace Quoll.Tools.Subtrees;
 
+/// <summary>A counter that was not raised.</summary>
+/// <param name="Path">Its znode.</param>
+/// <param name="Why">The reason, for the user.</param>
+/// <param name="IsWriteRefused">The server has refused a step.</param>
+internal sealed record CounterFault(string Path, string Why, bool IsWriteRefused = false);
+
 /// <summary>
 /// Reads and raises sequence counters through a client. A step creates and deletes a child, which adds one on any
 /// server. If the child's name asks for it, Quoll's leader jumps to a given number instead.
@@ -53,24 +59,23 @@ internal static class SequenceCounters
         ZnodeCopy.CounterOf((await client.GetAclAsync(path, stop)).Stat);
 
     /// <summary>Raises the counters that are too low, with pipelined requests. Returns those that failed.</summary>
-    public static async Task<List<(string Path, string Why)>> EnsureAsync(
+    public static async Task<List<CounterFault>> EnsureAsync(
         ZooKeeperClient client, IEnumerable<(string Path, long Target)> counters, long maxSteps, CancellationToken stop)
     {
-        var failed = new List<(string Path, string Why)>();
+        var failed = new List<CounterFault>();
         using var large = new SemaphoreSlim(MaxLargeAtOnce);
         foreach (var some in counters.Chunk(MaxAtOnce))
         {
             var faults = await Task.WhenAll(
                 some.Select(async each => await RaiseAsync(client, each.Path, each.Target, maxSteps, large, stop)));
-            foreach (var (counter, why) in some.Zip(faults).Where(each => each.Second is not null))
-                failed.Add((counter.Path, why!));
+            failed.AddRange(faults.OfType<CounterFault>());
         }
 
         return failed;
     }
 
     // Returns the reason for a failure, or null.
-    private static async Task<string?> RaiseAsync(
+    private static async Task<CounterFault?> RaiseAsync(
         ZooKeeperClient client, string path, long target, long maxSteps, SemaphoreSlim large, CancellationToken stop)
     {
         var (batches, held) = (new WriteBatches(client, stop), default(SemaphoreSlim));
@@ -82,7 +87,7 @@ internal static class SequenceCounters
             await batches.FlushAsync();
             var counter = await ReadAsync(client, path, stop);
             if (target - counter > maxSteps)
-                return "that needs a current Quoll server as the leader, and the admin permission";
+                return new(path, "that needs a current Quoll server as the leader, and the admin permission");
             if (target - counter > FewSteps)
             {
                 await large.WaitAsync(stop);
@@ -100,7 +105,8 @@ internal static class SequenceCounters
         }
         catch (ZooKeeperException e) when (e is NoAuthException or TransactionFailedException)
         {
-            return $"the server has refused to show or to raise it ({e.Error})";
+            var isWrite = e is TransactionFailedException;
+            return new(path, $"the server has refused to {(isWrite ? "raise" : "show")} it ({e.Error})", isWrite);
         }
         finally
         {

@@ -112,8 +112,8 @@ internal sealed class SubtreeWriter(
         await _batches.FlushAsync();
 
         // The leader may have changed since the plan was made, so each counter is read back.
-        foreach (var (path, why) in await EnsureAsync(counters.Raises.Select(each => (each.Key, each.Value.Target))))
-            counters.Miss(path, counters.Raises[path].Target, why);
+        foreach (var fault in await EnsureAsync(counters.Raises.Select(each => (each.Key, each.Value.Target))))
+            counters.Miss(fault);
 
         await temporary.CloseAsync();
         foreach (var (path, acl) in _acls)
@@ -130,7 +130,7 @@ internal sealed class SubtreeWriter(
         }
     }
 
-    private Task<List<(string Path, string Why)>> EnsureAsync(IEnumerable<(string Path, long Target)> targets) =>
+    private Task<List<CounterFault>> EnsureAsync(IEnumerable<(string Path, long Target)> targets) =>
         SequenceCounters.EnsureAsync(client, targets, Math.Max(counters.Steps, SequenceCounters.MaxSteps), stop);
 
     private async ValueTask ReleaseAsync(bool isParent)

@@ -105,6 +105,24 @@ public sealed class UndoTests(RecipeServers servers)
         Assert.Equal(Permissions.Delete | Permissions.Read | Permissions.Admin, entry.Permissions);
     }
 
+    [Theory]
+    [EachServer]
+    public async Task A_refused_counter_fails_a_copy_only_if_new_znodes_would_sort_before_it(ServerKind kind)
+    {
+        var root = await servers.CreateRootAsync(kind, "refused");
+        var shell = new QuollShell((await servers.ServerAsync(kind)).Address + root);
+        using var home = new TempDirectory();
+        var (file, line) = (home.File("export"), """{"path":"","data":"","sequenceCounter":70}""");
+        await File.WriteAllTextAsync(file, line + "\n", TestContext.Current.CancellationToken);
+        await shell.ScriptAsync("create /n-0000000050", "create /n-0000000060", "create /queue x world:anyone:cr");
+
+        var warning = string.Join(' ', await shell.DoAsync("import", "/queue", "-f", file, "--skip"));
+
+        Assert.Contains("should be 70, but the server has refused to raise it", warning, StringComparison.Ordinal);
+        Assert.Equal(1, (await shell.RunAsync("cp", "/n-0000000050", "/queue/n-0000000050")).Code);
+        Assert.Equal(1, (await shell.RunAsync("mv", "/n-0000000060", "/queue/n-0000000060")).Code);
+    }
+
     [Fact]
     public async Task Apaches_follower_forwards_and_applies_the_jump_of_a_counter()
     {
