@@ -20,8 +20,8 @@ internal static class StartConfiguration
             if (report.Config is not null || unresolved.Count == 0)
                 return (report, ExitCode.Usage);
 
-            // systemd retries after this code. Scripts rely on the code of an invalid configuration.
-            if (Environment.GetEnvironmentVariable("NOTIFY_SOCKET") is { Length: > 0 })
+            // The package's unit asks for a code after which it restarts. Other callers rely on the usual one.
+            if (Environment.GetEnvironmentVariable("QUOLL_RESTART_ON_UNRESOLVED") == "1")
                 return (report, ExitCode.Port);
             if (!unresolved.ContainsValue(SocketError.TryAgain) || waited.Elapsed.TotalSeconds >= NameServerWaitSeconds)
                 return (report, ExitCode.Usage);

@@ -122,13 +122,13 @@ scenario_late_names() {
     serves late
   done
 
-  # Without systemd, the server waits for a while, and then ends as for any invalid setting.
+  # Outside that unit, the server waits for a while, and then ends as for any invalid setting.
   systemctl stop quoll
   quoll serve --set clientPortAddress=later 2> /tmp/errors &
   eventually grep 'no name server answers for later' /tmp/errors
   echo 127.0.0.1 later >> /etc/hosts
   serves later
-  quoll serve --set clientPortAddress=never || status=$?
+  NOTIFY_SOCKET=/tmp/notify quoll serve --set clientPortAddress=never || status=$?
   [ "$status" = 2 ]
 }
 
