@@ -28,11 +28,11 @@ internal static class BackupCommand
             + "quoll backup /backups --data /etc/zookeeper/conf/zoo.cfg --keep 30d";
         var command = shell.Define("backup", help, async invocation =>
         {
-            using var store = Sources.OpenStore(invocation, invocation.Get(target), mayBeNew: true);
+            using var store = Sources.OpenStore(invocation, invocation.Get(target));
             var source = invocation.Get(stopped)
                 ? await OfStoppedAsync(invocation, Sources.OpenWholeServer(invocation.Get(data)!, invocation.Get(logs)))
                 : OfRunning(invocation, Sources.OpenServer(invocation.Get(data)!, invocation.Get(logs)));
-            (store as FolderStore)?.ShareWithOwnerOf(source.Snapshots, invocation.Console.Note);
+            (store as FolderStore)?.PrepareFor(source.Snapshots, invocation.Console.Note);
             var run = await new BackupWriter(store, source, TimeProvider.System, invocation.Console.Note).RunAsync(invocation.Stop);
             invocation.Show(() => Describe(run), () => ToJson(run));
             SaveNote(invocation, source, run);

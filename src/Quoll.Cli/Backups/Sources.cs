@@ -23,14 +23,12 @@ internal static partial class Sources
     /// <summary>A store has this time to answer, unless <c>--timeout</c> gives it another.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    public static IBackupStore OpenStore(Invocation invocation, string target, bool mayBeNew = false)
+    public static IBackupStore OpenStore(Invocation invocation, string target)
     {
         if (target.StartsWith(S3Store.Scheme, StringComparison.Ordinal))
             return OpenBucket(invocation, target);
         if (Address().IsMatch(target))
             throw new UsageException($"{target}: backups go to a folder of this machine, or to s3://bucket/prefix, in small letters.");
-        if (mayBeNew)
-            PrivateFiles.CreateFolder(target);
         return new FolderStore(Path.GetFullPath(target));
     }
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Quoll.Protocol.Platform;
 
@@ -32,6 +33,19 @@ internal readonly record struct FileIdentity(ulong Device, ulong Inode, uint Use
 
     /// <summary>Gives another file to this file's user and group. Returns false if the system refuses.</summary>
     public bool TryCopyOwnerTo(SafeHandle file) => Libc.ChangeOwner(file, User, Group) == 0;
+
+    /// <summary>Does the same for a new folder, unless it has any entry or is a link to another name.</summary>
+    public bool TryCopyOwnerToEmptyFolder(string path)
+    {
+        // Another user may replace the path meanwhile, so the checks and the change use one open folder.
+        var descriptor = Libc.Open(path + "/.", flags: 0);
+        if (descriptor < 0)
+            return false;
+        using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
+        var opened = new DirectoryInfo($"/proc/self/fd/{descriptor}");
+        var hasSameName = Path.GetFileName(opened.LinkTarget) == Path.GetFileName(path.TrimEnd('/'));
+        return hasSameName && !opened.EnumerateFileSystemInfos().Any() && TryCopyOwnerTo(folder);
+    }
 
     // The encoding of st_dev, for the kernel's 12-bit major and 20-bit minor numbers.
     private static ulong DeviceNumber(ulong major, ulong minor) => (minor >> 8 << 20) | (major << 8) | (minor & 0xff);

@@ -11,13 +11,18 @@ internal sealed class FolderStore(string folder) : IBackupStore
     private (FileIdentity Owner, Action<string> Warn)? _handOver;
 
     /// <summary>
-    /// If root writes to a folder that the server's user owns or has files in, gives the new files to that user, whose
-    /// next backup must read them. No other user gets them, because that would reveal the data.
+    /// Creates the folder if it is missing. Root gives a new folder to the server's user, whose next backup must use
+    /// it, and likewise the new files in a folder that this user owns or has files in. No other user gets them, because
+    /// that would reveal the data.
     /// </summary>
-    public void ShareWithOwnerOf(string dataDirectory, Action<string> warn)
+    public void PrepareFor(string dataDirectory, Action<string> warn)
     {
+        var isNew = !Directory.Exists(folder);
+        PrivateFiles.CreateFolder(folder);
         if (!Environment.IsPrivilegedProcess || FileIdentity.Of(dataDirectory) is not { User: not 0 } owner)
             return;
+        if (isNew && !owner.TryCopyOwnerToEmptyFolder(folder))
+            warn($"Cannot give {folder} to user {owner.User}, whose backups need to write to it.");
         if (Directory.EnumerateFiles(folder).Prepend(folder).Any(path => FileIdentity.Of(path)?.User == owner.User))
             _handOver = (owner, warn);
     }

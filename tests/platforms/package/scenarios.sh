@@ -138,7 +138,7 @@ scenario_backup_by_root() {
   quoll backup /var/backups/quoll --data /etc/quoll/zoo.cfg
   dpkg --install new/*.deb
   install -d --group=quoll --mode=770 /srv/shared
-  for target in /var/backups/quoll /srv/shared; do
+  for target in /var/backups/quoll /srv/shared /srv/new/folder/; do
     echo "TARGET=$target" > /etc/default/quoll-backup
     [ $target != /srv/shared ] || back_up
     quoll create -s /a
