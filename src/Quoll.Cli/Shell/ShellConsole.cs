@@ -25,6 +25,9 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     /// <summary>Errors go to a terminal, even if results go to a file.</summary>
     public bool EscapesErrors { get; init; }
 
+    /// <summary>Begins each line of an error, to give it a priority in systemd's journal.</summary>
+    public string ErrorPrefix { get; init; } = "";
+
     public TextReader Input => input;
 
     /// <summary>The console of this process.</summary>
@@ -37,6 +40,7 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
     {
         EscapesOutput = !Console.IsOutputRedirected,
         EscapesErrors = !Console.IsErrorRedirected,
+        ErrorPrefix = JournalFormatter.ErrorPrefix,
     };
 
     /// <summary>Writes a line of a result. For a file or a pipe, lines are buffered until the command ends, at the latest.</summary>
@@ -57,7 +61,8 @@ internal sealed class ShellConsole(TextWriter output, TextWriter errors, TextRea
         return true;
     }
 
-    public void Error(string text) => WriteError(text, isTerminal ? "\e[31m" : null);
+    public void Error(string text) => WriteError(
+        ErrorPrefix + text.Replace("\n", "\n" + ErrorPrefix, StringComparison.Ordinal), isTerminal ? "\e[31m" : null);
 
     /// <summary>Writes a remark, which is neither a result nor an error.</summary>
     public void Note(string text) => WriteError(text, null);

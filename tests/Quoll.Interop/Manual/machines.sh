@@ -62,7 +62,7 @@ boot() {
 }
 
 # Usage: has_logged PATTERN [OPTION OF JOURNALCTL...]
-has_logged() { journalctl --identifier=quoll --output=cat "${@:2}" | grep -- "$1"; }
+has_logged() { journalctl --identifier={serve,quoll} --output=cat "${@:2}" | grep -- "$1"; }
 
 print_journals() {
   local home

@@ -97,6 +97,7 @@ scenario_supervision() {
   eventually has_logged '^quoll: .*tickTime=soon' --priority=err
   eventually has_logged '^warn: .*noSuchKey' --priority=warning..warning
   fails has_logged info: --priority=notice
+  journalctl --identifier=serve | shows noSuchKey
 
   # A log file keeps its times, although the server inherits the journal's variable.
   systemd-run --quiet sh -c 'quoll serve /etc/quoll/zoo.cfg > /tmp/own.log'
@@ -152,6 +153,10 @@ scenario_backup_by_root() {
     quoll backup /srv/$owner --data /etc/quoll/zoo.cfg
     [ "$(stat --format='%U %a' /srv/$owner/* | sort -u)" = 'root 600' ]
   done
+
+  echo TARGET=/srv/root > /etc/default/quoll-backup
+  fails back_up
+  eventually has_logged /srv/root --priority=err
 }
 
 # The sandbox must allow what worked with the last release's units.
