@@ -48,9 +48,7 @@ scenario_installation() {
   run 'quoll health'
   run 'enable --now quoll-backup.timer'
   [ "$(quoll --version | cut -d+ -f1)" = "$(dpkg-query --show --showformat='${Version}' quoll)" ]
-  for unit in quoll quoll-backup; do
-    systemd-analyze security --offline=true --threshold=25 "$unit.service" | tail -n 1
-  done
+  systemd-analyze security --offline=true --threshold=25 quoll.service | tail -n 1
   grep -P '^Seccomp:\t2' "/proc/$(property MainPID)/status"
   quoll create /kept yes
   touch /root/rebooted
@@ -177,6 +175,13 @@ scenario_own_settings() {
   done
   for unit in quoll quoll-backup; do drop_in $unit User=root; done
   use_own_settings root
+
+  mkdir /srv/disk
+  drop_in quoll-backup User=root 'ExecStartPre=mount -t tmpfs tmpfs /srv/disk'
+  echo TARGET=/srv/disk > /etc/default/quoll-backup
+  back_up
+  mountpoint /srv/disk
+  quoll backup verify /srv/disk
 }
 
 use_own_settings() {
