@@ -97,11 +97,20 @@ class Release:
             until(f"DNS knows {pod.name}", lambda: pod.address in self.servers()[0].execute(*lookup).stdout.split())
 
     def lose_volumes(self, *ordinals: int) -> None:
-        # kubectl's own wait can miss a deletion if the StatefulSet recreates the object at once.
-        before = self.servers()
-        objects = " ".join(f"pvc/data-zk-quoll-{n} pod/zk-quoll-{n}" for n in ordinals)
-        self.run(f"kubectl delete --wait=false {objects}")
+        """Runs the manual's block for a lost volume, with the names of these servers."""
+        before, example = self.servers(), "pvc/data-zk-quoll-0 pod/zk-quoll-0"
+        objects = " ".join(example.replace("0", str(ordinal)) for ordinal in ordinals)
+        self.run(self._manual.block(example).replace(example, objects))
         until("the pods are replaced", lambda: all(self.servers().get(n, before[n]) is not before[n] for n in ordinals))
+
+    def delete_pod(self, ordinal: int) -> None:
+        # kubectl's own wait can miss a deletion if the StatefulSet recreates the pod at once.
+        old = self.servers()[ordinal]
+        self.run(f"kubectl delete pod {old.name} --wait=false")
+        self.await_replacement(old)
+
+    def await_replacement(self, old: Pod) -> None:
+        until(f"{old.name} is replaced", lambda: old not in self.servers().values())
 
     def _note(self, text: str) -> None:
         with open(self._logs / "commands.log", "a") as log:

@@ -110,7 +110,7 @@ def repairs(zk: Release) -> None:
     """A release that never started, a wrong value, and an upgrade and a rollback while a server is down."""
     zk.run('helm install zk "$CHART" --set image.repository=mistyped')
     until("the pods exist", lambda: len(zk.servers()) == 3)
-    zk.follow("kubectl delete pods --selector")
+    zk.follow("kubectl delete pods --wait=false")
     with Writer(zk) as writer:
         zk.run(f"{UPGRADE} --set config.maxClientCnxns=1k")
         _old_pod_survives_a_wrong_value(zk)
@@ -118,7 +118,7 @@ def repairs(zk: Release) -> None:
         writer.check()
 
         zk.kubelet.blocked.add((zk.namespace, "zk-quoll-0"))
-        zk.run("kubectl delete pod zk-quoll-0")
+        zk.delete_pod(0)
         zk.await_ready(1, 2)
         others = [zk.servers()[1], zk.servers()[2]]
         zk.refuses(f"{UPGRADE} --set config.maxClientCnxns=90 --no-hooks", "not ready: zk-quoll-0")
@@ -126,7 +126,9 @@ def repairs(zk: Release) -> None:
         zk.refuses("helm rollback zk 3", "zk-quoll-members-before")
         assert "Do not stop server 3" in zk.hooks()[-1].log()
         zk.follow("pending-rollback")
+        failed = zk.servers()[0]
         zk.follow("updateStrategy=OnDelete")
+        zk.await_replacement(failed)
         zk.kubelet.blocked.remove((zk.namespace, "zk-quoll-0"))
         writer.check()
         assert all(pod.is_ready for pod in others)
@@ -141,7 +143,8 @@ def disks(zk: Release) -> None:
     with Writer(zk) as writer:
         zk.follow("--from=cronjob")
         zk.inside(0, "touch /data/old-disk")
-        zk.follow("pvc/data-zk-quoll-0")
+        zk.lose_volumes(0)
+        zk.follow("statefulset/zk-quoll --timeout")
         writer.check()
         zk.inside(0, "test ! -e /data/old-disk")
         zk.await_names()
@@ -168,7 +171,7 @@ def lost_quorum(zk: Release) -> None:
     zk.install()
     zk.inside(0, "quoll create /kept yes")
     zk.kubelet.blocked.add((zk.namespace, "zk-quoll-0"))
-    zk.run("kubectl delete pod zk-quoll-0")
+    zk.delete_pod(0)
     zk.lose_volumes(1, 2)
     zk.run(f"{UPGRADE} --set replicas=7 --no-hooks")
     until("seven pods exist", lambda: len(zk.servers()) == 7)
@@ -184,11 +187,36 @@ def lost_quorum(zk: Release) -> None:
 
     zk.kubelet.blocked.remove((zk.namespace, "zk-quoll-0"))
     until("the pod with the data has started", lambda: passes(0, "startupz"))
+    empty = zk.servers()[1]
     zk.follow("/data/initialize")
+    zk.await_replacement(empty)
     until("the first three pods are ready", lambda: zk.ready()[:3] == [0, 1, 2])
     zk.upgrade("")
     zk.assert_voters(7)
     assert zk.inside(6, "quoll get /kept") == "yes"
+
+
+def own_choices(zk: Release) -> None:
+    """An operator's observer stays one, even on a new volume, and a change of clientConfig restarts no pod."""
+    zk.install("--set replicas=5")
+    zk.assert_voters(5)
+    zk.await_names()
+    entry = zk.inside(0, "quoll config | grep ^server.5=").replace("participant", "observer")
+    zk.inside(0, f"quoll reconfig {AS_SUPER} -add '{entry}'")
+    zk.lose_volumes(4)
+    zk.await_ready(*range(5))
+    zk.await_names()
+
+    before = zk.servers()
+    zk.upgrade(r"--set 'clientConfig.client\.secure=perhaps'")
+    for pod in before.values():
+        until(f"{pod.name} rejects the new value", lambda: pod.execute("quoll", "ls", "/").returncode == 2)
+    zk.delete_pod(4)
+    zk.await_ready(*range(5))
+    zk.upgrade(r"--set 'clientConfig.client\.secure=false'")
+    until("commands work again", lambda: before[0].execute("quoll", "ls", "/").returncode == 0)
+    assert all(before[ordinal].is_ready and not before[ordinal].exit_codes for ordinal in range(4))
+    assert entry in zk.inside(0, "quoll sync /; quoll config")
 
 
 def new_ca(zk: Release) -> None:
@@ -259,4 +287,5 @@ def without_helm(zk: Release) -> None:
 
 # The longest come first.
 ALL = {scenario.__name__.replace("_", "-"): scenario for scenario in [
-    restarts, new_secrets, scaling_with_tls, scaling, last_release, repairs, new_ca, disks, lost_quorum, without_helm]}
+    restarts, new_secrets, scaling_with_tls, scaling, last_release, repairs, new_ca, disks, lost_quorum, own_choices,
+    without_helm]}

@@ -9,8 +9,12 @@ installed_size() {
 }
 
 # Usage: entry ID ROLE
+# The chart's observers are waiting for a vote. To distinguish them from an operator's observers, their client address
+# is [::], which means the same to the server as the usual 0.0.0.0.
 entry() {
-  echo "server.$1=$CHART_NAME-$(($1 - 1)).$CHART_DOMAIN:2888:3888:$2;$CHART_CLIENT_PORTS"
+  local ports=$CHART_CLIENT_PORTS
+  [ "$2" != observer ] || ports="${ports%%[0-9]*}[::]:${ports#;}"
+  echo "server.$1=$CHART_NAME-$(($1 - 1)).$CHART_DOMAIN:2888:3888:$2;$ports"
 }
 
 members() {
@@ -21,4 +25,14 @@ reconfig() {
   quoll reconfig --auth "digest:super:$(< /secret/super-password)" "$@"
 }
 
-[ -s "$QUOLL_CLIENT_CONFIGURATION" ] || printenv CHART_CLIENT_CONFIG > "$QUOLL_CLIENT_CONFIGURATION"
+# The keys of clientConfig come last, so they override the defaults. A server's pod reads them from the ConfigMap at
+# each readiness probe, so changing them needs no restart. The ConfigMap of the chart 0.2.1000 does not have that file.
+client_config() {
+  printenv CHART_CLIENT_CONFIG
+  printenv CHART_CLIENT_KEYS || [ ! -e /chart/clientConfig ] || cat /chart/clientConfig
+}
+
+if [ ! -e "$QUOLL_CLIENT_CONFIGURATION" ] || [ "$(client_config)" != "$(< "$QUOLL_CLIENT_CONFIGURATION")" ]; then
+  client_config > "$QUOLL_CLIENT_CONFIGURATION.new"
+  mv "$QUOLL_CLIENT_CONFIGURATION"{.new,}
+fi

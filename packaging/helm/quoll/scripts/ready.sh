@@ -12,10 +12,15 @@ if [ "$id" -le 3 ] || [[ $(admin commands/voting_view) == *"\"$id\""* ]]; then
   exit 0
 fi
 
+# An observer without the chart's address [::] was made one by an operator, and is ready as it is.
+if grep -s "^server\.$id=.*:observer" /data/version-2/quoll.members | grep -qvF '[::]'; then
+  exit 0
+fi
+
 current=$(members)
 case $(grep "^server\.$id=" <<< "$current") in
-  *:participant*) exit 0 ;;
-  *:observer*) reconfig -v "$(sed -n 's/^version=//p' <<< "$current")" -add "$(entry "$id" participant)" ;;
+  *:observer*'[::]'*) reconfig -v "$(sed -n 's/^version=//p' <<< "$current")" -add "$(entry "$id" participant)" ;;
+  server.*) exit 0 ;;
   *) echo "Server $id is not a member. Run helm upgrade, without --no-hooks, to add it." ;;
 esac
 exit 1

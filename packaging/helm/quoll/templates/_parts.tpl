@@ -71,7 +71,7 @@ ssl.quorum.keyStore.location=/tls
 {{- end }}
 
 {{/* Commands in the pods verify the servers with the trust store by which the servers verify each other. */}}
-{{- define "quoll.clientConfig" -}}
+{{- define "quoll.clientDefaults" -}}
 {{- $defaults := dict "client.secure" .Values.tls.enabled }}
 {{- if .Values.tls.enabled }}
 {{- $defaults = merge $defaults (dict "ssl.keyStore.location" "/tls" "ssl.trustStore.location" "/tls") }}
@@ -81,7 +81,7 @@ ssl.quorum.keyStore.location=/tls
 {{- end }}
 {{- end }}
 {{- end }}
-{{- include "quoll.keysWithDefaults" (list .Values.clientConfig $defaults) }}
+{{- include "quoll.keys" $defaults }}
 {{- end }}
 
 {{/* Quotes the value of a variable, in which Kubernetes would expand $(NAME) and $$. */}}
@@ -102,11 +102,18 @@ ssl.quorum.keyStore.location=/tls
 - {name: CHART_NAME, value: {{ include "quoll.name" . }}}
 - {name: CHART_DOMAIN, value: {{ include "quoll.domain" . | quote }}}
 - {name: CHART_CLIENT_PORTS, value: "{{ if .Values.tls.enabled }};{{ end }}{{ include "quoll.port" . }}"}
-- {name: CHART_CLIENT_CONFIG, value: {{ include "quoll.clientConfig" . | include "quoll.literal" }}}
+- {name: CHART_CLIENT_CONFIG, value: {{ include "quoll.clientDefaults" . | include "quoll.literal" }}}
 - {name: QUOLL_CLIENT_CONFIGURATION, value: /tmp/client.cfg}
 {{- range .Values.extraEnv }}
 - {{ toJson . }}
 {{- end }}
+{{- end }}
+
+{{/* The variables of the containers that run no server. A hook runs before the ConfigMap has the new clientConfig. */}}
+{{- define "quoll.jobEnv" -}}
+- name: CHART_CLIENT_KEYS
+  value: {{ include "quoll.keys" .Values.clientConfig | print "# clientConfig\n" | include "quoll.literal" }}
+{{ include "quoll.env" . }}
 {{- end }}
 
 {{- define "quoll.labels" -}}

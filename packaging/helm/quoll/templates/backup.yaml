@@ -46,7 +46,7 @@ spec:
                 - --data=/data
                 - --keep={{ .Values.backup.keep }}
                 - --server={{ $pod }}.{{ include "quoll.domain" . }}:{{ include "quoll.port" . }}
-              env: {{- include "quoll.env" . | nindent 16 }}
+              env: {{- include "quoll.jobEnv" . | nindent 16 }}
               {{- with .Values.backup.envSecret }}
               envFrom:
                 - secretRef:

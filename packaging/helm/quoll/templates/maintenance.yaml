@@ -24,7 +24,7 @@ spec:
   containers:
     - name: maintenance
       command: {{- include "quoll.script" (list $ "exec sleep infinity") | nindent 8 }}
-      env: {{- include "quoll.env" $ | nindent 8 }}
+      env: {{- include "quoll.jobEnv" $ | nindent 8 }}
       {{- with $backup.envSecret }}
       envFrom:
         - secretRef:

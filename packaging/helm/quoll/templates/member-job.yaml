@@ -37,7 +37,7 @@ spec:
             - {name: CHART_UPDATE_STRATEGY, value: {{ include "quoll.updateStrategy" . }}}
             - {name: CHART_CHECKSUM, value: {{ include "quoll.checksum" . | quote }}}
             - {name: QUOLL_SERVER, value: {{ include "quoll.connection" . | quote }}}
-            {{- include "quoll.env" . | nindent 12 }}
+            {{- include "quoll.jobEnv" . | nindent 12 }}
           {{- $small := fromYaml "{requests: {cpu: 50m, memory: 64Mi}, limits: {cpu: 500m, memory: 256Mi}}" }}
           resources: {{ .Values.hookResources | default dict | mergeOverwrite $small | toJson }}
           {{- include "quoll.container" . | nindent 10 }}
