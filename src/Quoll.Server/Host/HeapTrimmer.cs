@@ -1,3 +1,6 @@
+using Quoll.Core;
+using Quoll.Protocol;
+
 namespace Quoll.Server.Host;
 
 /// <summary>
@@ -11,19 +14,21 @@ internal sealed class HeapTrimmer
     /// <summary>Excess memory that is not worth a collection, in bytes.</summary>
     private const long Slack = 64 * 1024 * 1024;
 
-    /// <summary>Above this number of requests in an interval, a collection would delay clients, and the collector runs by itself.</summary>
-    private const long Busy = 20_000;
-
-    private long _received;
+    private (long Requests, Zxid Last) _work;
     private long _committedAfter;
 
-    /// <summary>Collects garbage if the server is idle and this would free much memory.</summary>
-    /// <param name="server">Requests received since the start, and bytes of memory that the tree takes.</param>
-    public void Look((long Received, long TreeMemory) server)
+    /// <summary>True if only pings arrived since the last call, and no other server's client made a change.</summary>
+    public bool WasIdle(Introspection server)
     {
-        var isQuiet = server.Received - _received < Busy;
-        _received = server.Received;
-        if (!isQuiet || !IsWorthIt(CommittedBytes, server.TreeMemory, _committedAfter))
+        var before = _work;
+        _work = (server.Received - server.Requests.CountOf(OpCode.Ping), server.LastProcessed);
+        return _work == before;
+    }
+
+    /// <summary>Collects garbage if this would free much memory. The collection stops all threads.</summary>
+    public void Trim(long treeMemory)
+    {
+        if (!IsWorthIt(CommittedBytes, treeMemory, _committedAfter))
             return;
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         _committedAfter = CommittedBytes;

@@ -130,8 +130,10 @@ internal sealed class ServerHost : IAsyncDisposable
     {
         try
         {
-            var loop = _parts.Peer.Loop;
-            _trimmer.Look(await loop.AskAsync(peer => (peer.Introspection.Received, peer.Introspection.TreeMemory)));
+            var (isIdle, treeMemory) = await _parts.Peer.Loop.AskAsync(
+                peer => (_trimmer.WasIdle(peer.Introspection), peer.Introspection.TreeMemory));
+            if (isIdle)
+                _trimmer.Trim(treeMemory);
         }
         catch (OperationCanceledException)
         {

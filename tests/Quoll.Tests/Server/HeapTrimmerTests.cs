@@ -1,4 +1,5 @@
 using Quoll.Server.Host;
+using Quoll.Tests.Core;
 
 namespace Quoll.Tests.Server;
 
@@ -14,4 +15,32 @@ public sealed class HeapTrimmerTests
     [InlineData(900, 10, 690, true)]
     public void Memory_is_collected_when_most_of_it_is_not_needed(long committed, long tree, long committedAfter, bool collects) =>
         Assert.Equal(collects, HeapTrimmer.IsWorthIt(committed * MB, tree * MB, committedAfter * MB));
+
+    [Fact]
+    public void A_single_request_prevents_a_collection_but_pings_do_not()
+    {
+        var (driver, trimmer) = (new PeerDriver(), new HeapTrimmer());
+        var client = driver.Connect();
+        Assert.False(trimmer.WasIdle(driver.Peer.Introspection));
+
+        foreach (var request in new[] { Ask.Create("/a"), Ask.GetData("/a"), Ask.Sync("/") })
+        {
+            client.Do(request);
+            Assert.False(trimmer.WasIdle(driver.Peer.Introspection));
+            client.Do(Ask.Ping);
+            Assert.True(trimmer.WasIdle(driver.Peer.Introspection));
+        }
+    }
+
+    [Fact]
+    public void A_transaction_without_a_local_request_prevents_a_collection()
+    {
+        var (driver, trimmer) = (new PeerDriver(), new HeapTrimmer());
+        driver.Connect().Send(Ask.Create("/a"));
+        trimmer.WasIdle(driver.Peer.Introspection);
+
+        driver.SyncAll();
+
+        Assert.False(trimmer.WasIdle(driver.Peer.Introspection));
+    }
 }
