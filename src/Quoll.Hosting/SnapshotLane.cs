@@ -134,7 +134,7 @@ internal sealed class SnapshotLane(ServerFiles files, IFileEvents events) : IDis
     {
         try
         {
-            var removed = Retention.DeleteBefore(files.Disk, files.Snapshots, files.Logs, effect.Zxid);
+            var removed = Retention.DeleteBefore(files.Disk, files.Snapshots, files.Logs, effect.Zxid).Files;
             if (removed.Count > 0)
                 events.OnPurged(removed.Count);
         }

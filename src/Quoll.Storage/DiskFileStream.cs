@@ -5,11 +5,9 @@ namespace Quoll.Storage;
 
 /// <summary>A disk file as a stream from its beginning, for the codecs.</summary>
 /// <param name="file">The file, which is disposed with the stream.</param>
-/// <param name="syncEvery">Sync after this many bytes, so that the last sync does not have to write everything; 0 for never.</param>
-internal sealed class DiskFileStream(IDiskFile file, int syncEvery = 0) : ForwardStream
+internal sealed class DiskFileStream(IDiskFile file) : ForwardStream
 {
     private long _position;
-    private long _synced;
 
     public override bool CanRead => true;
 
@@ -30,8 +28,6 @@ internal sealed class DiskFileStream(IDiskFile file, int syncEvery = 0) : Forwar
     {
         file.Write(_position, buffer);
         _position += buffer.Length;
-        if (syncEvery > 0 && _position - _synced > syncEvery)
-            Sync();
     }
 
     /// <summary>Opens a file of a snapshot, and decompresses it if it is compressed. The result owns the file.</summary>
@@ -54,11 +50,7 @@ internal sealed class DiskFileStream(IDiskFile file, int syncEvery = 0) : Forwar
         };
     }
 
-    public void Sync()
-    {
-        file.Sync();
-        _synced = _position;
-    }
+    public void Sync() => file.Sync();
 
     protected override void Dispose(bool disposing)
     {

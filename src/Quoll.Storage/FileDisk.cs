@@ -16,6 +16,12 @@ public sealed class FileDisk : IDisk
     /// <summary>Open existing files only to read them, as tools do with the files of a server.</summary>
     public bool IsReadOnly { get; init; }
 
+    internal SpaceReclaimer Reclaimer { get; init; } = new();
+
+    IDisk IDisk.Background => new FileDisk { IsReadOnly = IsReadOnly, Reclaimer = Reclaimer, IsChunked = true };
+
+    private bool IsChunked { get; init; }
+
     public IReadOnlyList<string> List(string directory) =>
         Directory.Exists(directory) ? [.. Directory.EnumerateFiles(directory).Select(path => Path.GetFileName(path)!)] : [];
 
@@ -28,29 +34,40 @@ public sealed class FileDisk : IDisk
         Directory.CreateDirectory(directory);
     }
 
-    public void SyncDirectory(string directory)
-    {
-        if (!FileSync.TrySyncDirectory(directory) && Interlocked.Exchange(ref _unsyncedTold, 1) == 0)
-            DirectoryNotSynced?.Invoke(directory);
-    }
+    public void SyncDirectory(string directory) => TrySyncDirectory(directory);
 
-    public IDiskFile Create(string path, bool direct = false)
-    {
-        var file = new DiskFile(path, FileMode.Create, FileAccess.ReadWrite);
-        if (direct)
-            file.TrySetDirect();
-        return file;
-    }
+    public IDiskFile Create(string path, bool direct = false) =>
+        Open(path, FileMode.Create, FileAccess.ReadWrite, direct);
 
-    public IDiskFile Open(string path) => new DiskFile(path, FileMode.Open, IsReadOnly ? FileAccess.Read : FileAccess.ReadWrite);
+    public IDiskFile Open(string path) =>
+        Open(path, FileMode.Open, IsReadOnly ? FileAccess.Read : FileAccess.ReadWrite);
 
-    IDiskFile IDisk.OpenRead(string path) => new DiskFile(path, FileMode.Open, FileAccess.Read);
+    IDiskFile IDisk.OpenRead(string path) => Open(path, FileMode.Open, FileAccess.Read);
 
     public void Rename(string from, string to) => SharedFiles.Replace(from, to);
 
     public void Delete(string path) => SharedFiles.Delete(path);
 
-    private sealed class DiskFile(string path, FileMode mode, FileAccess access) : IDiskFile
+    Task IDisk.Purge(IReadOnlyList<string> paths, IReadOnlyList<string> directories) =>
+        Reclaimer.Delete(paths, () => directories.Count(TrySyncDirectory) == directories.Count);
+
+    private bool TrySyncDirectory(string directory)
+    {
+        var isSynced = FileSync.TrySyncDirectory(directory);
+        if (!isSynced && Interlocked.Exchange(ref _unsyncedTold, 1) == 0)
+            DirectoryNotSynced?.Invoke(directory);
+        return isSynced;
+    }
+
+    private IDiskFile Open(string path, FileMode mode, FileAccess access, bool direct = false)
+    {
+        var file = new DiskFile(path, mode, access, Reclaimer);
+        if (direct || IsChunked)
+            file.TrySetDirect();
+        return IsChunked ? new ChunkedFile(file, TimeProvider.System) : file;
+    }
+
+    private sealed class DiskFile(string path, FileMode mode, FileAccess access, SpaceReclaimer reclaimer) : IDiskFile
     {
         private static readonly byte[] Zeros = new byte[1024 * 1024];
         private readonly SafeFileHandle _handle = File.OpenHandle(path, mode, access, SharedFiles.WithAll);
@@ -65,7 +82,7 @@ public sealed class FileDisk : IDisk
             var total = 0;
             while (total < buffer.Length)
             {
-                var read = RandomAccess.Read(_handle, buffer[total..], offset + total);
+                var read = ReadOnce(offset + total, buffer[total..]);
                 if (read == 0)
                     break;
                 total += read;
@@ -80,12 +97,15 @@ public sealed class FileDisk : IDisk
             {
                 RandomAccess.Write(_handle, bytes, offset);
             }
-            catch (IOException e) when (_direct && e.HResult == Libc.InvalidArgument)
+            catch (IOException e) when (_direct && DirectWrites.IsRefusal(e))
             {
-                // The disk requires a larger alignment: its writes go through the cache.
-                DirectWrites.TrySet(_handle, isOn: false);
-                _direct = false;
-                RandomAccess.Write(_handle, bytes, offset);
+                UsePageCache();
+                Write(offset, bytes);
+            }
+            catch (IOException e) when (NoSpace.Is(e))
+            {
+                reclaimer.OnDiskFull();
+                throw;
             }
         }
 
@@ -108,6 +128,8 @@ public sealed class FileDisk : IDisk
                 case 0:
                     return true;
                 case NoSpace.Error or NoSpace.QuotaError:
+                    reclaimer.OnDiskFull();
+
                     // Some file systems keep the part that they could reserve.
                     RandomAccess.SetLength(_handle, from);
                     return false;
@@ -127,6 +149,25 @@ public sealed class FileDisk : IDisk
         public void Sync() => FileSync.Sync(_handle, path);
 
         public void Dispose() => _handle.Dispose();
+
+        private int ReadOnce(long offset, Span<byte> buffer)
+        {
+            try
+            {
+                return RandomAccess.Read(_handle, buffer, offset);
+            }
+            catch (IOException e) when (_direct && DirectWrites.IsRefusal(e))
+            {
+                UsePageCache();
+                return ReadOnce(offset, buffer);
+            }
+        }
+
+        private void UsePageCache()
+        {
+            DirectWrites.TrySet(_handle, isOn: false);
+            _direct = false;
+        }
 
         private bool TryWriteZeros(long from, long length)
         {

@@ -9,6 +9,9 @@ namespace Quoll.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IDisk
 {
+    /// <summary>This disk for large sequential transfers, which must not delay the log.</summary>
+    internal IDisk Background => this;
+
     /// <summary>Names of the files in a directory; none if it does not exist.</summary>
     IReadOnlyList<string> List(string directory);
 
@@ -32,6 +35,16 @@ public interface IDisk
     void Rename(string from, string to);
 
     void Delete(string path);
+
+    /// <summary>Deletes files, and syncs their directories. The task completes when the space is released.</summary>
+    internal Task Purge(IReadOnlyList<string> paths, IReadOnlyList<string> directories)
+    {
+        foreach (var path in paths)
+            Delete(path);
+        foreach (var directory in directories)
+            SyncDirectory(directory);
+        return Task.CompletedTask;
+    }
 }
 
 /// <summary>A file that is read and written by offset.</summary>

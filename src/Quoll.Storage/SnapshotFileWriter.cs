@@ -19,9 +19,6 @@ public sealed class SnapshotFileWriter : IDisposable
     internal const int HeaderLength = 16;
     internal const string TemporaryPrefix = "writing.";
 
-    // On a shared disk, the log's syncs wait behind each of these.
-    private const int SyncEvery = 4 * 1024 * 1024;
-
     private readonly IDisk _disk;
     private readonly string _directory;
     private readonly string _name;
@@ -34,7 +31,7 @@ public sealed class SnapshotFileWriter : IDisposable
         _disk = disk;
         _directory = directory;
         _name = DataFiles.SnapshotName(zxid, compression);
-        _file = new DiskFileStream(disk.Create(TemporaryPath), SyncEvery);
+        _file = new DiskFileStream(disk.Background.Create(TemporaryPath));
         _stream = compression switch
         {
             SnapshotCompression.Gzip => new GZipStream(_file, CompressionLevel.Fastest, leaveOpen: true),

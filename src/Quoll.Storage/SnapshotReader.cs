@@ -38,8 +38,16 @@ public sealed class SnapshotReader : IDisposable
         _path = path;
         _maxPart = (int)Math.Min(maxTxn + (long)PartOverhead, Array.MaxLength);
         _file = new DiskFileStream(disk.Open(path));
-        _buffer = new byte[Math.Clamp(_file.Length, SnapshotFileWriter.HeaderLength, BlockSize)];
-        _stream = DiskFileStream.OpenSnapshot(_file, path);
+        try
+        {
+            _buffer = new byte[Math.Clamp(_file.Length, SnapshotFileWriter.HeaderLength, BlockSize)];
+            _stream = DiskFileStream.OpenSnapshot(_file, path);
+        }
+        catch
+        {
+            _file.Dispose();
+            throw;
+        }
     }
 
     /// <summary>The snapshot's last transaction, known after reading; null in files of versions before 3.9.</summary>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Quoll.Hosting;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
 using Quoll.Storage;
@@ -29,7 +30,8 @@ internal sealed class ServerHost : IAsyncDisposable
         var tick = TimeSpan.FromMilliseconds(Math.Clamp(parts.Peer.Options.TickTime / 4, 10, 500));
         _timers.Add(new Timer(_ => Tick(), null, tick, tick));
         _timers.Add(new Timer(_ => _ = TrimAsync(), null, HeapTrimmer.Interval, HeapTrimmer.Interval));
-        _purging = new Timer(_ => _ = PurgeAsync());
+        var purge = new SerialJob(PurgeAsync);
+        _purging = new Timer(_ => _ = purge.RequestAsync());
         SchedulePurges();
         _service = ServiceManager.Start(Environment.GetEnvironmentVariable, parts.AskStatusAsync);
     }
@@ -101,9 +103,11 @@ internal sealed class ServerHost : IAsyncDisposable
         try
         {
             var last = await loop.AskAsync(peer => peer.LastProcessed);
-            var oldest = await Task.Run(
-                () => Retention.OldestToKeep(directory.Disk, directory.Snapshots, directory.Logs, keep, last));
-            if (oldest is { } kept)
+            var oldest = await Task.Factory.StartNew(
+                () => Retention.OldestToKeep(directory.Disk, directory.Snapshots, directory.Logs, keep, last),
+                CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            var isStillWanted = Config.Storage.PurgeInterval > TimeSpan.Zero && Config.Storage.SnapshotsKept <= keep;
+            if (oldest is { } kept && isStillWanted)
                 loop.Post(peer => peer.Purge(kept));
         }
         catch (OperationCanceledException)
