@@ -99,8 +99,12 @@ public class Disturbance {
         }
         long unanswered = 0;
         for (Application application : all) {
+            // Late confirmations may still arrive, and this server may lag behind the one that confirmed a write.
+            // A write of our own makes it catch up.
+            Set<String> confirmed = Set.copyOf(application.confirmed);
+            survivors.get(0).client.setData().forPath(application.home);
             List<String> made = survivors.get(0).client.getChildren().forPath(application.home);
-            if (!new HashSet<>(made).containsAll(application.confirmed)) {
+            if (!new HashSet<>(made).containsAll(confirmed)) {
                 System.err.println("a confirmed write is lost");
                 System.exit(1);
             }

@@ -8,6 +8,7 @@ cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
 page=docs/reference/clickhouse.md
+kinds=(quoll)
 rounds=5
 for option in "$@"; do
   case $option in
@@ -32,7 +33,7 @@ run_round() { # the key's value
   forget clickhouse
 }
 
-row() { # step title
+step_row() { # step title
   echo "| $2 | $(of false "$1" requests) | $(of true "$1" requests) | $(of false "$1" ms) | $(of true "$1" ms) |"
 }
 
@@ -41,13 +42,13 @@ opcodes() { field "$(cat "$work/$1.all.lines")" opcodes | tr , '\n' | sort -Vu |
 table() {
   echo "| step | requests, off | requests, on | ms, off | ms, on |"
   echo "|---|--:|--:|--:|--:|"
-  row create-map "create 10 \`KeeperMap\` tables"
-  row fill-map "insert 1,000 rows into each"
-  row read-map "read them"
-  row create-replicated "create 10 replicated tables"
-  row failover "insert 1,000 more rows into each map, while the leader is killed"
-  row drop-map "drop the maps"
-  row drop-replicated "drop the replicated tables"
+  step_row create-map "create 10 \`KeeperMap\` tables"
+  step_row fill-map "insert 1,000 rows into each"
+  step_row read-map "read them"
+  step_row create-replicated "create 10 replicated tables"
+  step_row failover "insert 1,000 more rows into each map, while the leader is killed"
+  step_row drop-map "drop the maps"
+  step_row drop-replicated "drop the replicated tables"
   echo
   echo "The opcodes that ClickHouse $(field "$(head -n 1 "$work/true.all.lines")" version) sent; 14/1 is 1 inside 14:"
   echo

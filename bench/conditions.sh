@@ -1,9 +1,10 @@
 #!/bin/bash
 # Compares three servers of Quoll with three of Apache ZooKeeper 3.9 under bad conditions. Prints Markdown.
-#   bench/conditions.sh [--write] [--logs FOLDER] [row...]
+#   bench/conditions.sh [--write] [--logs FOLDER] [--warm-up SECONDS] [row...]
 # Rows: slow-links slow-follower slow-observer sites-100 sites-260 slow-disks slow-readers throttled mass-expiry
 #       reconnects far-leader-stopped leader-killed leader-frozen; all by default.
 # APACHE_39_CLASSPATH is the class path of Apache's 3.9; without it, only Quoll runs. --logs keeps the servers' logs.
+# Each row starts new servers, so the JVMs are warmed up only with --warm-up, which limits the total.
 # --write updates the table in docs/internals/benchmarks.md. Needs root, iproute2 and Python 3.11.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
@@ -12,9 +13,11 @@ measure=(python3 -B bench/conditions/main.py)
 all_rows=$("${measure[@]}" --list)
 rows=()
 logs=
+warm_up_limit=0
 while [ $# -gt 0 ]; do
   case $1 in
     --write) write=1 ;;
+    --warm-up) parse_arguments "" "${@:1:2}"; shift ;;
     --logs) logs=${2:?--logs needs a folder}; mkdir -p "$logs"; shift ;;
     *) grep -qxFe "$1" <<< "$all_rows" || { echo "no such row: $1" >&2; exit 2; }; rows+=("$1") ;;
   esac
@@ -22,10 +25,9 @@ while [ $# -gt 0 ]; do
 done
 kinds=(quoll) title=Quoll
 if [ -n "${APACHE_39_CLASSPATH:-}" ]; then
-  read_apache39_version
-  kinds=(apache39 quoll) title="Apache $apache39_version / Quoll"
+  kinds=(apache quoll) title="Apache $(apache_version) / Quoll"
 fi
-if [[ -n $write && (${#rows[@]} -gt 0 || -z $apache39_version) ]]; then
+if [[ -n $write && (${#rows[@]} -gt 0 || -z ${APACHE_39_CLASSPATH:-}) ]]; then
   echo "--write replaces the whole table, so it needs all rows and APACHE_39_CLASSPATH" >&2
   exit 2
 fi
@@ -80,6 +82,12 @@ launch_member() { # kind number row
   disown
 }
 
+load_voters() { # kind, then the load
+  local i
+  for i in 1 2 3; do inside router "$work/bin/zkscale" ready "10.0.$i.2:2181" > /dev/null; done
+  inside router "$work/bin/zkload" -h 10.0.1.2:2181,10.0.2.2:2181,10.0.3.2:2181 -P "$(pids_of "$1")" "${@:2}"
+}
+
 run_row() { # kind row
   local i members=() status=0 servers=(1 2 3)
   [ "$2" != slow-observer ] || servers+=(4)
@@ -88,6 +96,7 @@ run_row() { # kind row
     launch_member "$1" "$i" "$2"
     members+=("${pid[$1-$i]}:$work/$1-$i")
   done
+  [ "$1" != apache ] || warm_up "$2" "$(pids_of apache)" load_voters apache "${general_load[@]}"
   inside router "${measure[@]}" "$2" "${members[@]}" | note "$1" "$2" || status=$?
   for i in "${servers[@]}"; do [ -z "$logs" ] || cp "$work/$1-$i/out" "$logs/$2.$1-$i.log"; done
   [ "$status" = 0 ] || give_up_on "$1-1" "could not be measured in $2"
@@ -110,6 +119,6 @@ table() {
   done
 }
 
-build_quoll
+build_all
 gcc -O2 -Wall -Wextra -shared -fPIC -o "$work/stalldisk.so" bench/stalldisk.c
 publish_output conditions table

@@ -1,11 +1,12 @@
 #!/bin/bash
 # Measures the console's requests on a server with a million znodes and many sessions, and what they cost its clients.
-#   bench/console.sh [--write]
+#   bench/console.sh
 # SESSIONS sets the number of idle sessions, which the limit of open files must allow.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
-[ "${1:-}" != --write ] || write=1
+[ $# = 0 ] || refuse "this script takes no arguments"
+kinds=(quoll)
 sessions=${SESSIONS:-18000}
 admin=29680
 
@@ -23,7 +24,7 @@ table() {
   sed -i /^admin.enableServer/d "$work/quoll/zoo.cfg"
   launch quoll
   await_mode quoll standalone
-  load quoll -c 50 -w 20 -t 0 -o fill -n 1000000 -k 1000 -g 1000 -s 100 -p /fill > /dev/null
+  fill quoll 1000000 > /dev/null
   "$work/bin/zkscale" idle "127.0.0.1:${port[quoll]}" -c "$sessions" -t 600 -T 30000 > /dev/null &
   pid[idle]=$!
   until [ "$(status_of quoll Connections)" -gt "$sessions" ]; do kill -0 "${pid[idle]}"; sleep 0.2; done
@@ -44,4 +45,4 @@ table() {
 }
 
 build_all
-publish_output console table
+publish_output - table

@@ -1,101 +1,22 @@
 #!/bin/bash
-# Compares three servers of Quoll with three of Apache ZooKeeper (Debian's package), on one machine: speed under load, the time without a
-# leader, and the time until a restarted follower is in sync. Prints Markdown.
-#   bench/ensemble.sh [--quick] [--write] [--rounds N] [part...]
-# Parts: load failover failover-silent failover-large disturbance disturbance-tls rejoin; all these by default.
-# The part steady takes an hour, and runs only if you name it. --write updates the tables in docs/internals/benchmarks.md.
+# Compares how ensembles of Quoll and of Apache ZooKeeper handle the loss of a server. Prints Markdown.
+#   bench/ensemble.sh [options of lib.sh] [part...]
+# Parts, the first two by default:
+#   disturbance      the effect of each fault on Curator applications
+#   large            failover and rejoining with a million znodes
+#   disturbance-tls  disturbance with TLS, local sessions and an observer
+#   steady           needless elections of Quoll in an hour of full load and stalling disks
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
-kinds=(apache quoll)
-rounds=3
-parts=()
-while [ $# -gt 0 ]; do
-  case $1 in
-    --quick) quick=1 rounds=1 ;;
-    --write) write=1 ;;
-    --rounds) rounds=$2; shift ;;
-    *) parts+=("$1") ;;
-  esac
-  shift
-done
-[ ${#parts[@]} -gt 0 ] || parts=(load failover failover-silent failover-large disturbance disturbance-tls rejoin)
-million=1000000
-failures=10
-[ -z "$quick" ] || million=100000 failures=3
-
-options_of() {
-  case $1 in
-    reads) echo "-c 60 -w 20 -r 100" ;;
-    writes) echo "-c 60 -w 20 -r 0" ;;
-    "half and half") echo "-c 60 -w 20 -r 50" ;;
-    "one session, one write") echo "-c 1 -w 1 -r 0" ;;
-  esac
-}
-
-load_part() {
-  local loads=(writes reads "half and half" "one session, one write") what kind round side
-  for kind in "${kinds[@]}"; do
-    begin_all "$kind"
-    load_all "$kind" -c 60 -w 20 -t $((quick ? 2 : 8)) -r 50 -s 1024 -k 1000 > /dev/null   # warms up
-  done
-  for what in "${loads[@]}"; do
-    for round in $(seq "$rounds"); do
-      for kind in "${kinds[@]}"; do
-        # shellcheck disable=SC2046
-        load_all "$kind" $(options_of "$what") -t $((quick ? 2 : 5)) -s 1024 -k 1000 | note "$kind" "$what"
-      done
-    done
-  done
-  echo "| | Apache /s | µs CPU | p50 / p99 µs | Quoll /s | µs CPU | p50 / p99 µs | Quoll to Apache | CPU |"
-  echo "|---|---|---|---|---|---|---|---|---|"
-  for what in "${loads[@]}"; do
-    side=write
-    [ "$what" != reads ] || side=read
-    echo -n "| $what |"
-    for kind in "${kinds[@]}"; do
-      echo -n " $(of "$kind" "$what" ops_per_s) | $(of "$kind" "$what" server_cpu_us_per_op)" \
-        "| $(of "$kind" "$what" ${side}_p50_us) / $(of "$kind" "$what" ${side}_p99_us) |"
-    done
-    echo " $(calc "$(of quoll "$what" ops_per_s) / $(of apache "$what" ops_per_s)") × |" \
-      "1/$(calc "$(of apache "$what" server_cpu_us_per_op) / $(of quoll "$what" server_cpu_us_per_op)") |"
-  done
-  echo -n "| resident, all three, under writes |"
-  for kind in "${kinds[@]}"; do echo -n " $(megabytes "$(of "$kind" writes rss_kb)") | | |"; done
-  echo " 1/$(calc "$(of apache writes rss_kb) / $(of quoll writes rss_kb)") | |"
-  for kind in "${kinds[@]}"; do end_all "$kind"; done
-}
-
-failover() { # znodes [freeze]
-  local kind round line ports
-  echo "| $1 znodes; leader $([ $# = 1 ] && echo killed || echo silent), until a write succeeds | median of $failures | shortest | longest | sessions lost |"
-  echo "|---|---|---|---|---|"
-  for kind in "${kinds[@]}"; do
-    begin_all "$kind"
-    [ "$1" = 0 ] || load_all "$kind" -c 50 -w 20 -t 0 -o fill -n "$1" -k 1000 -g $(($1 / 1000)) -s 100 -p /fill > /dev/null
-    rm -f "$work/failures"
-    ports=$(ports_of "$kind")
-    for round in $(seq "$failures"); do
-      line=$(python3 bench/failover.py "$(pids_of "$kind")" "$ports" ${2:+"$2"})
-      say "$kind $1 $line"
-      echo "$line" >> "$work/failures"
-      kill_one "$kind-$(field "$line" leader)"
-      launch "$kind-$(field "$line" leader)"
-      await_all "$kind"
-      sleep 1
-    done
-    sed -n 's/ms=\([0-9]*\).*/\1/p' "$work/failures" | sort -n > "$work/times"
-    echo "| $(name_of "$kind") | $(median < "$work/times") ms | $(head -n 1 "$work/times") ms | $(tail -n 1 "$work/times") ms" \
-      "| $(sed -n 's/.*expired=\([0-9]*\).*/\1/p' "$work/failures" | awk '{ sum += $1 } END { print sum }') |"
-    end_all "$kind"
-  done
-}
+parse_arguments "disturbance large disturbance-tls steady" "$@"
+[ ${#named[@]} -gt 0 ] || named=(disturbance large)
+million=$((quick ? 100000 : 1000000))
 
 # Starts three voters and an observer, with local sessions, and with TLS for clients and between the servers.
 begin_with_tls() { # kind
   local i
-  configure_all "$1" skipACL=yes localSessions{,Upgrading}Enabled=true sslQuorum=true \
-    "ssl.quorum.keyStore.location=$work/server.pem" "ssl.quorum.trustStore.location=$work/ca.pem"
+  configure_all "$1" skipACL=yes localSessions{,Upgrading}Enabled=true "${quorum_tls[@]}"
   sed -i 's/^server.4=.*/&:observer/' "$work/$1"-?/zoo.cfg
   for i in "${servers[@]}"; do
     configure_tls "$1-$i"
@@ -104,7 +25,20 @@ begin_with_tls() { # kind
   await_all "$1"
 }
 
-disturb() { # kind event [tls]: prints what Curator's applications notice
+restart() { # server: sets $took to the milliseconds until it is in sync
+  [ -z "${pid[$1]:-}" ] || kill_one "$1"
+  launch "$1"
+  await_mode "$1" follower
+  took=$((($(date +%s%N) - began) / 1000000))
+}
+
+# Unlike a restart, this keeps a JVM warm.
+thaw() { # server
+  kill -CONT "${pid[$1]}"
+  await_mode "$1" follower
+}
+
+disturb() { # kind event [tls]: notes what Curator's applications notice, and brings the disturbed server back
   local kind=$1 leader victim seconds=3 ports command jars i options=()
   local -n client_port=${3:+secure_}port
   [ -z "${3:-}" ] || options=(-Dzookeeper.{client.secure=true,ssl.enabledProtocols=TLSv1.3,ssl.protocol=TLSv1.3}
@@ -115,7 +49,6 @@ disturb() { # kind event [tls]: prints what Curator's applications notice
   ports=$(for i in "${servers[@]}"; do echo "${client_port[$kind-$i]}"; done | paste -sd,)
   leader=$(leader_of "$kind")
   victim=$leader
-  [ "$2" != "follower stopped" ] || victim=$((leader % 3 + 1))
   case $2 in
     "no fault") command=(true) victim= ;;
     "leader killed") command=(kill -KILL "${pid[$kind-$victim]}") ;;
@@ -126,72 +59,69 @@ disturb() { # kind event [tls]: prints what Curator's applications notice
       victim= ;;
   esac
   java -XX:TieredStopAtLevel=1 "${options[@]}" -cp "$jars" bench/Disturbance.java "$ports" \
-    "${client_port[$kind-$victim]:-0}" "$seconds" "${command[@]}"
+    "${client_port[$kind-$victim]:-0}" "$seconds" "${command[@]}" | note "$kind" "$2"
+  case $2 in
+    "leader frozen") thaw "$kind-$victim" ;;
+    *killed | *stopped) restart "$kind-$victim" ;;
+  esac
+  await_all "$kind"
 }
 
+runs() { if [ "$rounds" = 1 ]; then echo "one run"; else echo "medians of $rounds"; fi; }
+
+side_by_side() { # event field
+  local kind
+  for kind in "${kinds[@]}"; do
+    if [ -e "$work/$kind.$1.lines" ]; then of "$kind" "$@"; else echo -; fi
+  done | xargs | sed 's, , / ,'
+}
+
+# One ensemble of each kind suffers all events, so that only a restarted JVM needs another long warm-up.
 disturbance() { # [tls]
-  local event kind round name cell servers=(1 2 3 ${1:+4})
+  local event kind name cells title="${kinds[*]^}" servers=(1 2 3 ${1:+4})
+  local events=("no fault" "leader frozen" "leader killed" "leader stopped" handover)
   make_certificates
-  echo "| Apache / Quoll, medians of $rounds | applications deposed | their failed writes | their longest write, ms" \
-    "| disturbed server: changes made, but not answered |"
-  echo "|---|---|---|---|---|"
-  for event in "no fault" "leader killed" "leader frozen" "leader stopped" "follower stopped" handover; do
-    for round in $(seq "$rounds"); do
-      for kind in "${kinds[@]}"; do
-        [ "$kind $event" != "apache handover" ] || continue
-        if [ $# = 0 ]; then begin_all "$kind" skipACL=yes; else begin_with_tls "$kind"; fi
-        disturb "$kind" "$event" "$@" | note "$kind$*" "$event"
-        end_all "$kind"
+  for kind in "${kinds[@]}"; do
+    if [ $# = 0 ]; then begin_all "$kind" skipACL=yes; else begin_with_tls "$kind"; fi
+    for event in "${events[@]}"; do
+      [ "$kind $event" != "apache handover" ] || continue
+      for _ in $(seq "$rounds"); do
+        warm_up_all "$kind" "$event"
+        disturb "$kind" "$event" "$@"
       done
     done
-    echo -n "| $event |"
-    for name in deposed failed longest_ms unanswered; do
-      cell=-
-      [ "$event" = handover ] || cell=$(of "apache$*" "$event" "$name")
-      echo -n " $cell / $(of "quoll$*" "$event" "$name") |"
-    done
-    echo
+    end_all "$kind"
+  done
+  heading "${title/ / \/ }, $(runs)" "applications deposed" "their failed writes" "their longest write, ms" \
+    "disturbed server: changes made, but not answered"
+  for event in "${events[@]}"; do
+    cells=()
+    for name in deposed failed longest_ms unanswered; do cells+=("$(side_by_side "$event" "$name")"); done
+    row "$event" "${cells[@]}"
   done
 }
 
-timed_begin() { # server: sets $took to the milliseconds until it is in sync
-  launch "$1"
-  await_mode "$1" follower
-  took=$((($(date +%s%N) - began) / 1000000))
-}
-
-rejoin() {
-  local kind leader follower by_log by_diff whole calm line
-  echo "| a follower with $million znodes, from start to in sync | no changes while it was down | 20,000 changes" \
-    "| empty disk | leader's writes p99.9, before / while it sends the tree | reads p99.9 |"
-  echo "|---|---|---|---|---|---|"
+large() {
+  local kind line victim lost
+  heading "$million znodes, $(runs)" "leader killed, until a write succeeds" "sessions lost in all" \
+    "from its restart until it is in sync" "the same with an empty disk, one run"
   for kind in "${kinds[@]}"; do
     begin_all "$kind"
-    load_all "$kind" -c 50 -w 20 -t 0 -o fill -n "$million" -k 1000 -g $((million / 1000)) -s 100 -p /fill > /dev/null
-    load_all "$kind" -c 60 -w 20 -t 3 -r 50 -s 1024 -k 1000 > /dev/null   # warms up
-    leader=$(leader_of "$kind")
-    follower=$((leader % 3 + 1))
-
-    kill_one "$kind-$follower"
-    timed_begin "$kind-$follower"
-    by_log=$took
-    kill_one "$kind-$follower"
-    load "$kind-$leader" -c 50 -w 20 -t 0 -o fill -n 20000 -k 100 -g 200 -s 100 -p "/more" > /dev/null
-    timed_begin "$kind-$follower"
-    by_diff=$took
-
-    calm=$(load "$kind-$leader" -c 4 -w 4 -t $((quick ? 3 : 10)) -r 50 -s 1024 -k 1000)
-    kill_one "$kind-$follower"
-    rm -rf "$work/$kind-$follower/data/version-2"
-    load "$kind-$leader" -c 4 -w 4 -t $((quick ? 3 : 10)) -r 50 -s 1024 -k 1000 > "$work/line" &
-    line=$!
-    timed_begin "$kind-$follower"
-    whole=$took
-    wait "$line"
-    line=$(cat "$work/line")
-    say "$kind log $by_log diff $by_diff snap $whole; calm $calm; meanwhile $line"
-    echo "| $(name_of "$kind") | $(calc "$by_log / 1000" "%.2f s") | $(calc "$by_diff / 1000" "%.2f s") | $(calc "$whole / 1000" "%.2f s")" \
-      "| $(field "$calm" write_p999_us) / $(field "$line" write_p999_us) µs | $(field "$calm" read_p999_us) / $(field "$line" read_p999_us) µs |"
+    fill "$kind-$(leader_of "$kind")" "$million" > /dev/null
+    lost=0
+    for _ in $(seq "$rounds"); do
+      warm_up_all "$kind" failover
+      line=$(python3 bench/failover.py "$(pids_of "$kind")" "$(ports_of "$kind")")
+      victim=$kind-$(field "$line" leader)
+      lost=$((lost + $(field "$line" expired)))
+      restart "$victim"
+      note "$kind" large <<< "$line rejoin_ms=$took"
+    done
+    kill_one "$victim"
+    rm -r "$work/$victim/data/version-2"
+    restart "$victim"
+    row "$(name_of "$kind")" "$(of "$kind" large ms) ms" "$lost" "$(calc "$(of "$kind" large rejoin_ms) / 1000") s" \
+      "$(calc "$took / 1000") s"
     end_all "$kind"
   done
 }
@@ -231,17 +161,13 @@ steady() {
 }
 
 build_all
-for part in "${parts[@]}"; do
+for part in "${named[@]}"; do
   say "$part"
   case $part in
-    load) publish_output ensemble load_part ;;
-    failover) publish_output failover failover 0 ;;
-    failover-silent) publish_output failover-silent failover 0 freeze ;;
-    failover-large) publish_output failover-large failover "$million" ;;
     disturbance) publish_output disturbance disturbance ;;
-    disturbance-tls) publish_output disturbance-tls disturbance tls ;;
-    rejoin) publish_output rejoin rejoin ;;
-    steady) publish_output steady steady ;;
-    *) echo "no such part: $part" >&2; exit 2 ;;
+    large) publish_output failover-large large ;;
+    disturbance-tls) publish_output - disturbance tls ;;
+    steady) publish_output - steady ;;
   esac
+  rm -f "$work"/*.lines
 done

@@ -1,6 +1,5 @@
 """Kills the leader of an ensemble with SIGKILL, and measures the time until another server completes a write.
-    python3 failover.py PID,PID,... PORT,PORT,... [freeze]
-With freeze, the leader's process only stops: as if its machine had vanished, its connections stay open, and silent.
+    python3 failover.py PID,PID,... PORT,PORT,...
 Before, it opens a session with an ephemeral znode on each server. Afterwards each session must continue on another server, with its znode.
 Prints: ms=<until a write succeeded> expired=<sessions or ephemerals that were lost> leader=<which one was killed, from 1>."""
 import os
@@ -106,7 +105,7 @@ for i, port in enumerate(ports):
     sessions.append(session)
 time.sleep(1)
 
-os.kill(pids[leader], signal.SIGSTOP if "freeze" in sys.argv[3:] else signal.SIGKILL)
+os.kill(pids[leader], signal.SIGKILL)
 killed = time.monotonic()
 until(lambda port: Session(port, 1.0).create("/failover-%d" % time.time_ns()))
 took = time.monotonic() - killed

@@ -1,17 +1,32 @@
 # Functions for the other scripts: build, start and stop the servers, and write tables into the page.
 # Source it in the repository's root. If QUOLL names a program, the scripts measure it and do not build Quoll.
-# A kind is floor, apache (Debian's package), apache39 (from APACHE_39_CLASSPATH) or quoll.
+# A kind is floor, apache, quoll, or secure (Quoll with sslQuorum). Apache's server is the 3.9 that APACHE_39_CLASSPATH
+# names, with Netty, or else Debian's package.
 # A server has the name of its kind; in an ensemble, its number follows, as in quoll-2.
+#
+# Options of the scripts:
+#   --write      puts the tables into their page
+#   --no-apache  leaves out Apache's server, and so the warm-up
+#   --rounds N   the runs of which a table shows the median
+#   --seconds N  the length of a run, in applications.sh and clients.sh
+#   --warm-up N  the longest warm-up of the JVMs for one table, in seconds
+#   --quick      checks that a script works: one round, hardly any warm-up, and a tenth of the sizes
 set -euo pipefail
+shopt -s lastpipe   # so that publish can reset the warm-up at the end of a pipe
+export LC_NUMERIC=C
+. bench/warmup.sh
 work=$(mktemp -d "${BENCH_DIR:-${TMPDIR:-/tmp}}/quoll-bench.XXXXXX")
 page=docs/internals/benchmarks.md
 write=
 quick=
-floor_options=(-s 1024)
+rounds=3
+kinds=(apache quoll)
+named=()
+# The warm-up watches the compilers' threads, so they must not end.
+java_options=(-XX:-UseDynamicNumberOfCompilerThreads -Dorg.slf4j.simpleLogger.defaultLogLevel=error)
 quoll=${QUOLL:-artifacts/publish/Quoll.Cli/release/quoll}
 pinned=()   # a command that goes before each server and load generator
-apache39_version=
-declare -A pid port snap_count
+declare -A pid port
 pid=()
 
 clean_up() {
@@ -24,11 +39,37 @@ trap clean_up EXIT
 
 say() { echo "$(date +%T) $*" >&2; }
 
+refuse() { echo "$*" >&2; exit 2; }
+
+is_among() { [[ " ${*:2} " == *" $1 "* ]]; } # word word...
+
+parse_arguments() { # the names that the script knows, then its arguments: sets the options and ${named[@]}
+  local known=$1
+  shift
+  while [ $# -gt 0 ]; do
+    case $1 in
+      --write) write=1 ;;
+      --no-apache) kinds=(quoll) ;;
+      --quick) quick=1 rounds=1 seconds=0.2 warm_up_limit=1 ;;
+      --rounds) [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || refuse "$1 takes a positive integer"; rounds=$2; shift ;;
+      --seconds) [[ ${2:-} =~ ^[0-9]*\.?[0-9]+$ ]] || refuse "$1 takes a number"; seconds=$2; shift ;;
+      --warm-up) [[ ${2:-} =~ ^(0|[1-9][0-9]*)$ ]] || refuse "$1 takes whole seconds"; warm_up_limit=$2; shift ;;
+      *) is_among "$1" "$known" || refuse "no such option or part: $1"; named+=("$1") ;;
+    esac
+    shift
+  done
+}
+
+named_or_all() { # name...: prints those that the arguments name, or all if they name none
+  printf '%s\n' "$@" | grep -xFf <(printf '%s\n' "${named[@]}") || printf '%s\n' "$@"
+}
+
 compile() { # program, then its sources and options
   gcc -O2 -Wall -Wextra -pthread -o "$work/bin/$1" bench/common/*.c "${@:2}"
 }
 
 build_quoll() {
+  if is_among apache "${kinds[@]}"; then apache_version > /dev/null; fi
   say "building"
   [ -n "${QUOLL:-}" ] || dotnet publish --configuration Release src/Quoll.Cli --verbosity quiet >/dev/null
   command -v "$quoll" > /dev/null || { echo "$quoll is not a program" >&2; exit 2; }
@@ -42,50 +83,58 @@ build_all() {
   compile floor bench/floor/*.c
 }
 
-read_apache39_version() {
-  apache39_version=$(java -cp "$APACHE_39_CLASSPATH" org.apache.zookeeper.version.VersionInfoMain \
-    | sed -n 's/.*version \([0-9.]*\).*/\1/p') || true
-  [[ $apache39_version == 3.9.* ]] || { echo "APACHE_39_CLASSPATH does not have ZooKeeper 3.9" >&2; exit 2; }
+build_dotnet_client() { # sets ${dotnet_client[@]}. If QUOLL_BENCHMARKS names a Quoll.Benchmarks.dll, that is used.
+  [ -n "${QUOLL_BENCHMARKS:-}" ] || dotnet build -c Release bench/Quoll.Benchmarks --verbosity quiet > /dev/null
+  dotnet_client=(dotnet "${QUOLL_BENCHMARKS:-artifacts/bin/Quoll.Benchmarks/release/Quoll.Benchmarks.dll}" client)
+}
+
+apache_version() {
+  if [ -n "${APACHE_39_CLASSPATH:-}" ]; then
+    java -cp "$APACHE_39_CLASSPATH" org.apache.zookeeper.version.VersionInfoMain | grep -oP 'version \K3\.9\.[0-9]+' \
+      || refuse "APACHE_39_CLASSPATH does not have ZooKeeper 3.9"
+  else
+    dpkg-query --show --showformat='${Version}' zookeeper 2>/dev/null || echo unknown
+  fi
 }
 
 # Prints the line under each table: date, machine and versions.
 circumstances() {
-  local cpu apache java version runtime=
+  local cpu apache= version runtime=
   cpu=$(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1)
-  apache=$(dpkg-query --show --showformat='${Version}' zookeeper 2>/dev/null || echo unknown)
-  java=$(java -version 2>&1 | sed -n 's/.* version "\(.*\)".*/\1/p')
+  if is_among apache "${kinds[@]}"; then
+    apache=" Apache ZooKeeper $(apache_version) on Java $(java -version 2>&1 | sed -n 's/.* version "\(.*\)".*/\1/p'),"
+  fi
   version=$("$quoll" --version)
   # The installed runtime says nothing about a program that was built elsewhere.
   [ -n "${QUOLL:-}" ] || runtime=$(dotnet --list-runtimes | awk '/^Microsoft.NETCore.App/ { v = $2 } END { print v }')
-  echo "_$(date -u +%F), $(nproc) cores of $cpu, Linux $(uname -r),${runtime:+ .NET $runtime,}" \
-    "Apache ZooKeeper $apache${apache39_version:+ and $apache39_version} on Java $java," \
+  echo "_$(date -u +%F), $(nproc) cores of $cpu, Linux $(uname -r),${runtime:+ .NET $runtime,}$apache" \
     "Quoll ${version%+*}${quick:+; a quick run}._"
 }
 
-name_of() { case $1 in floor) echo floor ;; *) echo "${1^}" ;; esac; }
+name_of() { case $1 in floor) echo floor ;; secure) echo 'Quoll with `sslQuorum`' ;; *) echo "${1^}" ;; esac; }
 
 configure() { # server [setting...]: sets ${port[..]}
   local home=$work/$1 kind=${1%-*} number=0
-  local -A first_port=([floor]=29100 [apache]=29200 [apache39]=29400 [quoll]=29600)
+  local -A first_port=([floor]=29100 [apache]=29200 [secure]=29400 [quoll]=29600)
   [ "$1" = "$kind" ] || number=${1#*-}
   port[$1]=$((first_port[$kind] + number))
   mkdir -p "$home"
   printf '%s\n' tickTime=2000 maxSessionTimeout=600000 "dataDir=$home/data" "clientPort=${port[$1]}" \
     clientPortAddress=127.0.0.1 maxClientCnxns=0 admin.enableServer=false '4lw.commands.whitelist=*' \
     autopurge.purgeInterval=1 "${@:2}" > "$home/zoo.cfg"
-  [ -z "${snap_count[$kind]:-}" ] || echo "snapCount=${snap_count[$kind]}" >> "$home/zoo.cfg"
 }
 
 debian_jars() { printf '/usr/share/java/%s.jar\n' "$@" | paste -sd:; }
 
-launch() { # a configured server: sets ${pid[..]} and $began
-  local home=$work/$1 kind=${1%-*} command classes=${APACHE_39_CLASSPATH:-}
+apache_classes() { echo "${APACHE_39_CLASSPATH:-$(debian_jars zookeeper slf4j-simple netty-codec)}"; }
+
+launch() { # a configured server, then options for a floor: sets ${pid[..]} and $began
+  local home=$work/$1 kind=${1%-*} command
   case $kind in
-    floor) command=("$work/bin/floor" "${floor_options[@]}" "${port[$1]}" "$home/log") ;;
-    quoll) command=("$quoll" serve "$home/zoo.cfg") ;;
-    apache*)
-      [ "$kind" = apache39 ] || classes=$(debian_jars zookeeper slf4j-simple netty-codec)
-      command=(java "-Xmx${HEAP:-2g}" -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp "$classes"
+    floor) command=("$work/bin/floor" -s 100 -d "${@:2}" "${port[$1]}" "$home/log") ;;
+    quoll | secure) command=("$quoll" serve "$home/zoo.cfg") ;;
+    apache)
+      command=(java "-Xmx${HEAP:-2g}" "${java_options[@]}" -cp "$(apache_classes)"
         org.apache.zookeeper.server.quorum.QuorumPeerMain "$home/zoo.cfg") ;;
   esac
   began=$(date +%s%N)
@@ -122,6 +171,10 @@ load() { # kind, then the load
   "${pinned[@]}" "$work/bin/zkload" -h "127.0.0.1:${port[$kind]}" -P "${pid[$kind]}" "$@"
 }
 
+fill() { # server znodes: creates znodes of 100 bytes in 1,000 parents below /fill
+  load "$1" -c 50 -w 20 -t 0 -o fill -n "$2" -k 1000 -g $(($2 / 1000)) -s 100 -p /fill
+}
+
 scale() { # kind command, then its options
   local kind=$1 command=$2
   shift 2
@@ -141,15 +194,22 @@ of() { # the two names, then a field: the median of the rounds
 
 calc() { awk "BEGIN { printf \"${2:-%.1f}\", $1 }"; }
 
+holds() { awk "BEGIN { exit !($1) }"; }
+
+row() { printf '| %s ' "$@"; echo '|'; }
+
+heading() { row "$@"; printf '|---'; printf '|--:%.0s' "${@:2}"; echo '|'; }
+
 megabytes() { calc "$1 / 1024" "%.0f MB"; }
 
 # Prints a table read from standard input and, with --write, puts it into the page between its markers.
+# A table with the name - has no place in the page.
 publish() { # name
   local file=$work/$1.md
-  { cat; echo; circumstances; } > "$file"
+  { cat; echo; circumstances; report_warm_up; } > "$file"
   cat "$file"
   echo
-  [ -n "$write" ] || return 0
+  [[ -n $write && $1 != - ]] || return 0
   grep -q "^<!-- $1 -->$" "$page" || { echo "$page has no place for $1" >&2; exit 1; }
   sed -i -e "/^<!-- $1 -->$/,/^<!-- end of $1 -->$/{//!d}" -e "/^<!-- $1 -->$/r $file" "$page"
 }

@@ -1,36 +1,24 @@
 #!/bin/bash
 # Measures how much Quoll's background work delays its clients. One server has a million znodes, and gets 2,000 requests
 # a second, half of them writes. Prints Markdown. Needs curl, openssl and 3 GB of disk space.
-#   bench/pauses.sh [--quick] [--write] [--rounds N] [part...]
+#   bench/pauses.sh [options of lib.sh] [part...]
 # Parts, all by default:
 #   snapshot  while the server writes a snapshot
 #   purge     while it deletes 1.2 GB of old snapshots and logs
 #   deletes   while 300 MB of znodes are deleted, and in the next 11 s, in which it may trim its heap
-# --quick uses a tenth of all sizes. --write updates the table in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
-rounds=3
-parts=()
-while [ $# -gt 0 ]; do
-  case $1 in
-    --quick) quick=1 rounds=1 ;;
-    --write) write=1 ;;
-    --rounds) rounds=$2; shift ;;
-    snapshot | purge | deletes) parts+=("$1") ;;
-    *) echo "no such option or part: $1" >&2; exit 2 ;;
-  esac
-  shift
-done
-[ ${#parts[@]} -gt 0 ] || parts=(snapshot purge deletes)
+kinds=(quoll)
+parse_arguments "snapshot purge deletes" "$@"
+mapfile -t parts < <(named_or_all snapshot purge deletes)
 znodes=$((quick ? 100000 : 1000000))
 purged_mb=$((quick ? 120 : 1200))
 deleted_mb=$((quick ? 30 : 300))
-tree=(-k 1000 -g $((znodes / 1000)) -s 100 -p /fill)
 admin_port=29680
 password=$(openssl rand -hex 16)
 
-wants() { [[ " ${parts[*]} " == *" $1 "* ]]; }
+wants() { is_among "$1" "${parts[@]}"; }
 
 # ---- The server. It takes snapshots and purges only when this script tells it to. ----
 
@@ -42,7 +30,7 @@ begin_server() {
   sed -i -e /^admin.enableServer/d -e '/^autopurge.purgeInterval/s/=.*/=0/' "$work/quoll/zoo.cfg"
   launch quoll
   await_mode quoll standalone
-  load quoll -c 50 -w 20 -t 0 -o fill -n "$znodes" "${tree[@]}" > /dev/null
+  fill quoll "$znodes" > /dev/null
   exec {server_log}< <(exec tail -n 0 -f "$work/quoll/out")
   pid[tail]=$!
 }
@@ -61,9 +49,13 @@ set_purge_interval() { # hours. A reload that turns purges on starts one at once
 
 stored_mb() { du -sm "$work/quoll/data" | cut -f 1; }
 
+# The snapshot closes the large log. Otherwise that could get a few writes after the oldest kept snapshot, and be kept.
 grow_log() {
-  local missing_mb=$((purged_mb - $(stored_mb)))
+  local snapshot_mb=$((znodes * 200 >> 20))
+  local missing_mb=$((purged_mb - snapshot_mb - $(stored_mb)))
   [ "$missing_mb" -le 0 ] || load quoll -c 1 -w 8 -t 0 -r 0 -k 1 -s 65536 -n $((missing_mb * 16)) > /dev/null
+  snapshot
+  wait "$request"
 }
 
 # A disk can stall for a while after large writes, which must not count against the next event.
@@ -103,7 +95,7 @@ deletes() {
 
 during() { # event
   local results generator
-  coproc paced { load quoll -o paced -R 2000 -c 32 "${tree[@]}"; }
+  coproc paced { load quoll -o paced -R 2000 -c 32 -k 1000 -g $((znodes / 1000)) -s 100 -p /fill; }
   generator=$!
   exec {results}<&"${paced[0]}"
   read -r -u "$results"
@@ -115,7 +107,7 @@ during() { # event
 }
 
 run_round() {
-  local before
+  local before freed
   if wants purge; then grow_log; fi
   settle
   during calm
@@ -129,7 +121,9 @@ run_round() {
   settle
   before=$(stored_mb)
   during purge
-  echo "mb=$((before - $(stored_mb)))" | note quoll freed
+  freed=$((before - $(stored_mb)))
+  [ "$freed" -gt $((purged_mb / 2)) ] || give_up_on quoll "purged only $freed MB"
+  note quoll freed <<< "mb=$freed"
   set_purge_interval 0
 }
 

@@ -21,6 +21,17 @@ await_mode() { # server mode...: until it serves as one of these
   done
 }
 
+start_floor() { # server option...
+  local deadline=$((SECONDS + 180))
+  configure "$1"
+  launch "$@"
+  until grep -qs ^listening "$work/$1/out"; do
+    kill -0 "${pid[$1]}" 2> /dev/null || give_up_on "$1" "has ended"
+    [ "$SECONDS" -lt "$deadline" ] || give_up_on "$1" "did not start"
+    sleep 0.05
+  done
+}
+
 kill_one() { # server
   { kill -9 "${pid[$1]}" && wait "${pid[$1]}"; } 2> /dev/null || true
   unset "pid[$1]"
@@ -58,17 +69,27 @@ end_all() { local i; for i in "${servers[@]}"; do end_one "$1-$i"; done; }
 
 leader_of() { local i; for i in "${servers[@]}"; do [ "$(status_of "$1-$i" Mode)" != leader ] || echo "$i"; done; }
 
-pids_of() { echo "${pid[$1-1]},${pid[$1-2]},${pid[$1-3]}"; }
+pids_of() { echo "${pid[$1]:-${pid[$1-1]},${pid[$1-2]},${pid[$1-3]}}"; } # also of a single server
 
 ports_of() { echo "${port[$1-1]},${port[$1-2]},${port[$1-3]}"; }
 
 addresses_of() { ports_of "$1" | sed 's/[0-9]\+/127.0.0.1:&/g'; }
 
+# The first session goes to the leader, so that a lone session takes the same route in each ensemble.
 load_all() { # kind, then the load
-  "$work/bin/zkload" -h "$(addresses_of "$1")" -P "$(pids_of "$1")" "${@:2}"
+  local leader=1 i addresses=
+  [ "$1" = floor ] || leader=$(leader_of "$1")
+  for i in 0 1 2; do addresses+=,127.0.0.1:${port[$1-$(((${leader:?no server leads} - 1 + i) % 3 + 1))]}; done
+  "$work/bin/zkload" -h "${addresses#,}" -P "$(pids_of "$1")" "${@:2}"
+}
+
+warm_up_all() { # kind title
+  [ "$1" != apache ] || warm_up "$2" "$(pids_of apache)" load_all apache "${general_load[@]}"
 }
 
 # ---- TLS ----
+
+quorum_tls=(sslQuorum=true ssl.quorum.{"keyStore.location=$work/server.pem","trustStore.location=$work/ca.pem"})
 
 # Writes ca.pem into $work, and server.pem and client.pem with a key and a certificate each.
 make_certificates() {

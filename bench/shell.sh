@@ -1,27 +1,19 @@
 #!/bin/bash
 # Measures the shell's commands, and zkCli.sh where it has the same ones, on one server of each kind. Prints the medians as Markdown.
-#   bench/shell.sh [--quick] [--write] [--rounds N] [part...]
+#   bench/shell.sh [options of lib.sh] [part...]
 # Parts: get list archive; all by default. --write updates the tables in docs/reference/shell.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 page=docs/reference/shell.md
 rounds=5
-wide=1000   # an archive has the square of this number of znodes
-parts=()
-while [ $# -gt 0 ]; do
-  case $1 in
-    --quick) quick=1 rounds=3 wide=100 ;;
-    --write) write=1 ;;
-    --rounds) rounds=$2; shift ;;
-    *) parts+=("$1") ;;
-  esac
-  shift
-done
-[ ${#parts[@]} -gt 0 ] || parts=(get list archive)
+parse_arguments "get list archive" "$@"
+is_among apache "${kinds[@]}" || refuse "these tables need Apache's server"
+mapfile -t parts < <(named_or_all get list archive)
+wide=$((quick ? 100 : 1000))   # an archive has the square of this number of znodes
 zkcli=/usr/share/zookeeper/bin/zkCli.sh
 
 build_all
-dotnet build --configuration Release bench/Quoll.Benchmarks --verbosity quiet > /dev/null
+build_dotnet_client
 start quoll
 start apache
 
@@ -62,12 +54,11 @@ archive() { # width depth2
   }'
 }
 
-kinds="quoll apache"
 at() { echo "127.0.0.1:${port[$1]}"; }
 
 run_get() {
   local kind
-  for kind in $kinds; do
+  for kind in "${kinds[@]}"; do
     "$quoll" create --server "$(at "$kind")" /x value > /dev/null
     repeat "get-$kind" "$quoll" get --server "$(at "$kind")" /x
     repeat "zkcli-get-$kind" "$zkcli" -server "$(at "$kind")" get /x
@@ -83,10 +74,10 @@ run_get() {
 run_list() {
   local kind round
   archive 100 1000 > "$work/tree.jsonl"
-  for kind in $kinds; do
+  for kind in "${kinds[@]}"; do
     "$quoll" import --server "$(at "$kind")" /tree -f "$work/tree.jsonl" > /dev/null
     for round in $(seq "$rounds"); do
-      field "$(dotnet artifacts/bin/Quoll.Benchmarks/release/Quoll.Benchmarks.dll client "$(at "$kind")" lists /tree 2048)" seconds >> "$work/reads-$kind.runs"
+      field "$("${dotnet_client[@]}" "$(at "$kind")" lists /tree 2048)" seconds >> "$work/reads-$kind.runs"
     done
     repeat "start-$kind" "$quoll" get --server "$(at "$kind")" /tree
     repeat "list-$kind" "$quoll" ls -R --server "$(at "$kind")" /tree
@@ -115,7 +106,7 @@ run_list() {
 run_archive() {
   local kind round
   archive "$wide" "$wide" > "$work/large.jsonl"
-  for kind in $kinds; do
+  for kind in "${kinds[@]}"; do
     for round in $(seq "$rounds"); do
       measure "$quoll" import --server "$(at "$kind")" /large -f "$work/large.jsonl" >> "$work/import-$kind.runs"
       measure "$quoll" export --server "$(at "$kind")" /large -f "$work/out.jsonl" >> "$work/export-$kind.runs"
@@ -134,5 +125,6 @@ run_archive() {
 }
 
 for part in "${parts[@]}"; do
+  warm_up "$part" "${pid[apache]}" load apache "${general_load[@]}"
   "run_$part"
 done

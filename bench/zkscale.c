@@ -1,13 +1,10 @@
-/* zkscale: measures starts, watches, idle sessions, pauses, and parents with many children, on any server that speaks
- * the ZooKeeper client protocol.
+/* zkscale: measures starts, watches and idle sessions, on any server that speaks the ZooKeeper client protocol.
  * Build: cc -O2 -o zkscale with this file and all C files of bench/common. */
 #define _GNU_SOURCE
 #include "common/protocol.h"
 #include "common/system.h"
 
 #include <limits.h>
-#include <poll.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -19,10 +16,8 @@ static const char usage[] =
     "usage: zkscale COMMAND ADDRESS:PORT [-P PID] [-T SESSION_TIMEOUT_MS] [options]\n"
     "Prints one line of key=value pairs. CPU time and memory are those of the process PID.\n"
     "  ready -p PATH -b NANOSECONDS        the time until PATH exists, since NANOSECONDS of the wall clock\n"
-    "  watch -c SESSIONS -n PATHS          every session watches every path; then some changes fire the watches\n"
-    "  idle -c SESSIONS -t SECONDS         sessions that only ping, every third of their timeout\n"
-    "  probe -t SECONDS                    a ping each millisecond; the longest wait is the longest pause\n"
-    "  children -p PATH -k PARENTS -n OPS  creates, finds and deletes children of PATH/d0000 and following\n";
+    "  watch -c SESSIONS -n PATHS          every session watches every path\n"
+    "  idle -c SESSIONS -t SECONDS         sessions that only ping, every third of their timeout\n";
 
 enum { PATH_SIZE = 160, EVENTS_AT_A_TIME = 256 };
 
@@ -30,13 +25,11 @@ static struct sockaddr_in server;
 static int server_pid;
 static int session_count = 100;
 static int session_timeout = 30000;
-static int parent_count = 1;
 static long count = 10000;
 static long seconds = 10;
 static long started_at_nanoseconds;
 static const char *given_path = "/";
 
-static int events_seen;
 static long errors;
 
 /* ---- Sessions and requests ---- */
@@ -62,16 +55,12 @@ static int poll_sessions(Connection *sessions, int number) {
     return poller;
 }
 
-/* Reads once, and returns the number of replies. Counts events and errors separately. */
+/* Reads once, and returns the number of replies. Counts errors separately. */
 static int receive_replies(Connection *session) {
     receive_or_fail(session);
     int replies = 0;
     const uint8_t *frame;
     while ((frame = next_frame(session)) != NULL) {
-        if (xid_of(frame) == WATCH_EVENT_XID) {
-            events_seen++;
-            continue;
-        }
         replies++;
         if (error_of(frame) != 0 && error_of(frame) != NODE_EXISTS)
             errors++;
@@ -94,31 +83,17 @@ typedef struct {
     Connection *sessions;
     int session_count;
     const char *root;
-    long each;   /* requests of a session */
-    bool nested; /* The znodes are spread over parents, and each session has its own. Otherwise all share them. */
-    bool watch;
+    long each; /* requests of a session */
 } Batch;
 
-static void format_flat_path(char *path, const char *root, long number) {
-    snprintf(path, PATH_SIZE, "%s/n%07ld", root, number);
-}
-
+/* A read sets a watch. */
 static void add_request(const Batch *batch, enum Operation operation, int session, long index) {
     char path[PATH_SIZE];
-    if (batch->nested) {
-        long number = session * batch->each + index;
-        snprintf(path, sizeof path, "%s/d%04ld/m%08ld", batch->root, number % parent_count, number);
-    } else {
-        format_flat_path(path, batch->root, index);
-    }
-
-    Connection *connection = &batch->sessions[session];
+    snprintf(path, sizeof path, "%s/n%07ld", batch->root, index);
     if (operation == CREATE)
-        add_create(connection, path, 0, PERSISTENT);
-    else if (operation == DELETE)
-        add_delete(connection, path);
+        add_create(&batch->sessions[session], path, 0, PERSISTENT);
     else
-        add_read(connection, operation, path, batch->watch);
+        add_read(&batch->sessions[session], operation, path, true);
 }
 
 static void run_batch(Batch batch, enum Operation operation) {
@@ -184,43 +159,6 @@ static void measure_start(void) {
 
 /* ---- watch ---- */
 
-static void await_watch_events(int poller, int number) {
-    enum { TIMEOUT_MILLISECONDS = 10000 };
-    while (events_seen < number) {
-        struct epoll_event events[EVENTS_AT_A_TIME];
-        int ready = await_events(poller, events, EVENTS_AT_A_TIME, TIMEOUT_MILLISECONDS);
-        if (ready == 0)
-            fail("timed out waiting for a watch event");
-        for (int i = 0; i < ready; i++)
-            receive_replies(events[i].data.ptr);
-    }
-}
-
-/* Changes znodes one at a time, and waits for the events of each change. */
-static void fire_watches(const char *name, Connection *writer, int poller, const char *root, int events_each) {
-    enum { MAX_CHANGES = 2000 };
-    long changes = count < MAX_CHANGES ? count : MAX_CHANGES;
-    double took[MAX_CHANGES];
-    double cpu_before = cpu_seconds_of(server_pid);
-    for (long i = 0; i < changes; i++) {
-        double began = now();
-        events_seen = 0;
-        char path[PATH_SIZE];
-        format_flat_path(path, root, i);
-        add_set_data(writer, path, 0);
-        flush_or_fail(writer);
-        await_replies(writer, 1);
-        await_watch_events(poller, events_each);
-        took[i] = now() - began;
-    }
-
-    double cpu = cpu_seconds_of(server_pid) - cpu_before;
-    sort_ascending(took, changes);
-    printf(" %s_p50_us=%.0f", name, took[changes / 2] * 1e6);
-    printf(" %s_p99_us=%.0f", name, took[changes * 99 / 100] * 1e6);
-    printf(" %s_cpu_us=%.1f", name, cpu * 1e6 / changes);
-}
-
 static void create_with_children(Connection *writer, const char *root) {
     add_create(writer, root, 0, PERSISTENT);
     flush_or_fail(writer);
@@ -229,38 +167,11 @@ static void create_with_children(Connection *writer, const char *root) {
 }
 
 static void measure_watches(void) {
-    const char *watched_by_all = "/watched";
-    const char *watched_by_one = "/watched1";
-    const char *watched_by_none = "/watched0";
-    Connection *sessions = open_sessions(session_count + 1);
-    Connection *writer = &sessions[session_count];
-    int poller = poll_sessions(sessions, session_count);
-    create_with_children(writer, watched_by_all);
-    create_with_children(writer, watched_by_one);
-    create_with_children(writer, watched_by_none);
-
-    /* Read without watches first, so that the memory which the reads need is not counted. */
-    Batch reads = {.sessions = sessions, .session_count = session_count, .root = watched_by_all, .each = count};
+    Connection *sessions = open_sessions(session_count);
+    Batch reads = {.sessions = sessions, .session_count = session_count, .root = "/watched", .each = count};
+    create_with_children(&sessions[0], reads.root);
     run_batch(reads, EXISTS);
-    sleep(2);
-    long resident_before = resident_kilobytes_of(server_pid);
-    double cpu_before = cpu_seconds_of(server_pid);
-    reads.watch = true;
-    run_batch(reads, EXISTS);
-    double cpu = cpu_seconds_of(server_pid) - cpu_before;
-    sleep(2);
-    long watches = session_count * count;
-    long resident = resident_kilobytes_of(server_pid);
-    printf("op=watch watches=%ld more_kb=%ld rss_kb=%ld", watches, resident - resident_before, resident);
-    printf(" cpu_us_per_watch=%.2f", cpu * 1e6 / watches);
-
-    reads.session_count = 1;
-    reads.root = watched_by_one;
-    run_batch(reads, EXISTS);
-    fire_watches("none", writer, poller, watched_by_none, 0);
-    fire_watches("one", writer, poller, watched_by_one, 1);
-    fire_watches("all", writer, poller, watched_by_all, session_count);
-    printf("\n");
+    printf("op=watch watches=%ld rss_kb=%ld\n", session_count * count, resident_kilobytes_of(server_pid));
 }
 
 /* ---- idle ---- */
@@ -319,74 +230,6 @@ static void measure_idle_sessions(void) {
     printf(" kb_each=%.2f rss_kb=%ld\n", (double)(resident - resident_before) / session_count, resident);
 }
 
-/* ---- probe ---- */
-
-/* The timeout is less than a second. */
-static bool becomes_readable(const Connection *session, double timeout) {
-    struct pollfd readable = {.fd = session->socket, .events = POLLIN};
-    struct timespec wait = {.tv_nsec = timeout > 0 ? timeout * 1e9 : 0};
-    return ppoll(&readable, 1, &wait, NULL) > 0;
-}
-
-static void measure_pauses(void) {
-    /* If the system permits real-time priority, other processes do not delay the probe. */
-    sched_setscheduler(0, SCHED_FIFO, &(struct sched_param){.sched_priority = 1});
-    Connection *session = open_sessions(1);
-    long total = seconds * 1000;
-    double *sent_at = allocate(total, sizeof *sent_at);
-    double *took = allocate(total, sizeof *took);
-    long sent = 0;
-    long answered = 0;
-    double longest_own_delay = 0;
-    double next_due = now();
-    while (answered < total) {
-        for (; sent < total && now() >= next_due; sent++) {
-            sent_at[sent] = now();
-            if (sent_at[sent] - next_due > longest_own_delay)
-                longest_own_delay = sent_at[sent] - next_due;
-            ping(session);
-            next_due += 1e-3;
-        }
-        if (!becomes_readable(session, sent < total ? next_due - now() : 0.9))
-            continue;
-        for (long end = answered + receive_replies(session); answered < end; answered++)
-            took[answered] = now() - sent_at[answered];
-    }
-
-    sort_ascending(took, total);
-    printf("op=probe seconds=%ld p50_us=%.0f", seconds, took[total / 2] * 1e6);
-    printf(" p99_us=%.0f p999_us=%.0f", took[total * 99 / 100] * 1e6, took[total * 999 / 1000] * 1e6);
-    printf(" max_us=%.0f own_delay_max_us=%.0f\n", took[total - 1] * 1e6, longest_own_delay * 1e6);
-}
-
-/* ---- children ---- */
-
-static void measure_batch(const char *name, Batch batch, enum Operation operation) {
-    double cpu_before = cpu_seconds_of(server_pid);
-    double began = now();
-    run_batch(batch, operation);
-    printf(" %s_per_s=%.0f", name, count / (now() - began));
-    printf(" %s_cpu_us=%.2f", name, (cpu_seconds_of(server_pid) - cpu_before) * 1e6 / count);
-}
-
-static void measure_children(void) {
-    enum { WORKERS = 20, WARM_UP_ROUNDS = 2 };
-    Batch batch = {.sessions = open_sessions(WORKERS), .session_count = WORKERS, .root = given_path, .nested = true};
-    batch.each = count / 10 / WORKERS;
-    for (int round = 0; round < WARM_UP_ROUNDS; round++) {
-        run_batch(batch, CREATE);
-        run_batch(batch, EXISTS);
-        run_batch(batch, DELETE);
-    }
-
-    batch.each = count / WORKERS;
-    printf("op=children parents=%d ops=%ld", parent_count, count);
-    measure_batch("create", batch, CREATE);
-    measure_batch("exists", batch, EXISTS);
-    measure_batch("delete", batch, DELETE);
-    printf(" rss_kb=%ld\n", resident_kilobytes_of(server_pid));
-}
-
 /* ---- The command line ---- */
 
 static _Noreturn void fail_with_usage(void) {
@@ -399,8 +242,6 @@ static void parse_option(int letter, const char *value) {
         started_at_nanoseconds = parse_integer(value, 0, LONG_MAX);
     else if (letter == 'c')
         session_count = parse_integer(value, 1, INT_MAX - 1);
-    else if (letter == 'k')
-        parent_count = parse_integer(value, 1, INT_MAX);
     else if (letter == 'n')
         count = parse_integer(value, 1, INT_MAX);
     else if (letter == 'p')
@@ -431,7 +272,7 @@ int main(int argument_count, char **arguments) {
     server = parse_address(arguments[2]);
     optind = 3;
     int letter;
-    while ((letter = getopt(argument_count, arguments, "b:c:k:n:p:t:P:T:")) != -1)
+    while ((letter = getopt(argument_count, arguments, "b:c:n:p:t:P:T:")) != -1)
         parse_option(letter, optarg);
     raise_file_limit();
 
@@ -441,10 +282,6 @@ int main(int argument_count, char **arguments) {
         measure_watches();
     else if (strcmp(command, "idle") == 0)
         measure_idle_sessions();
-    else if (strcmp(command, "probe") == 0)
-        measure_pauses();
-    else if (strcmp(command, "children") == 0)
-        measure_children();
     else
         fail_with_usage();
     return 0;

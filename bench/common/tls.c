@@ -15,13 +15,16 @@ static SSL_CTX *context;
  * waits for the rest of one. Connections can share this buffer, because each leaves it empty. */
 static BIO *received;
 
+/* On a server, OpenSSL writes to here. NULL in a client. */
+static BIO *encrypted;
+
 static _Noreturn void fail_with_tls_error(const char *message) {
     ERR_print_errors_fp(stderr);
     fail("%s", message);
 }
 
 void enable_tls(void) {
-    context = SSL_CTX_new(TLS_client_method());
+    context = SSL_CTX_new(TLS_method());
     received = BIO_new(BIO_s_mem());
     if (context == NULL || received == NULL)
         fail_with_tls_error("cannot set up TLS");
@@ -31,16 +34,32 @@ void enable_tls(void) {
     signal(SIGPIPE, SIG_IGN); /* OpenSSL sends without MSG_NOSIGNAL. */
 }
 
+void enable_server_tls(const char *path) {
+    enable_tls();
+    encrypted = BIO_new(BIO_s_mem());
+    if (encrypted == NULL)
+        fail_with_tls_error("cannot set up TLS");
+    if (SSL_CTX_use_certificate_chain_file(context, path) != 1)
+        fail_with_tls_error("cannot read the certificate");
+    if (SSL_CTX_use_PrivateKey_file(context, path, SSL_FILETYPE_PEM) != 1)
+        fail_with_tls_error("cannot read the key");
+}
+
 void begin_tls(Connection *connection) {
     if (context == NULL)
         return;
     connection->tls = SSL_new(context);
     if (connection->tls == NULL || SSL_set_fd(connection->tls, connection->socket) != 1)
         fail_with_tls_error("cannot set up TLS");
-    if (SSL_connect(connection->tls) != 1)
+    int result = encrypted != NULL ? SSL_accept(connection->tls) : SSL_connect(connection->tls);
+    if (result != 1)
         fail_with_tls_error("the TLS handshake failed");
     BIO_up_ref(received);
     SSL_set0_rbio(connection->tls, received);
+    if (encrypted != NULL) {
+        BIO_up_ref(encrypted);
+        SSL_set0_wbio(connection->tls, encrypted);
+    }
 }
 
 void end_tls(Connection *connection) {
@@ -82,10 +101,23 @@ ssize_t send_with_tls(Connection *connection, const uint8_t *bytes, size_t lengt
     return -1;
 }
 
+size_t encrypt_record(Connection *connection, const uint8_t *bytes, size_t length, Buffer *records) {
+    int taken = SSL_write(connection->tls, bytes, length); /* A partial write ends after one record. */
+    int size = BIO_pending(encrypted);
+    if (taken <= 0 || BIO_read(encrypted, extend(records, size), size) != size)
+        fail_with_tls_error("cannot encrypt");
+    return taken;
+}
+
 #else
 
 void enable_tls(void) {
     fail("TLS needs a program that is compiled with -DWITH_TLS");
+}
+
+void enable_server_tls(const char *path) {
+    (void)path;
+    enable_tls();
 }
 
 void begin_tls(Connection *connection) {

@@ -1,4 +1,4 @@
-/* TLS 1.3 for clients. Only a program that is compiled with WITH_TLS has it, and needs OpenSSL. */
+/* TLS 1.3 for clients and for the floor. Only a program that is compiled with WITH_TLS has it, and needs OpenSSL. */
 #pragma once
 #include "protocol.h"
 
@@ -7,6 +7,9 @@
 /* All later connections use TLS. They have no certificate, and do not verify the server. */
 void enable_tls(void);
 
+/* The same for a server. The PEM file has its key and its certificate. */
+void enable_server_tls(const char *path);
+
 /* Both do nothing unless TLS is enabled. begin_tls needs a blocking socket, and exits if the handshake fails. */
 void begin_tls(Connection *connection);
 void end_tls(Connection *connection);
@@ -14,3 +17,6 @@ void end_tls(Connection *connection);
 /* Like recv and send. The capacity must exceed 16 KB. A part of a record gives EAGAIN, even on a blocking socket. */
 ssize_t receive_with_tls(Connection *connection, uint8_t *bytes, size_t capacity);
 ssize_t send_with_tls(Connection *connection, const uint8_t *bytes, size_t length);
+
+/* A server sends for itself: this appends one record to the buffer, and returns how many of the bytes it holds. */
+size_t encrypt_record(Connection *connection, const uint8_t *bytes, size_t length, Buffer *records);

@@ -15,6 +15,9 @@ typedef struct {
     /* The member list is sent without a copy: so many of its bytes belong at this offset of the output. */
     size_t list_length;
     size_t list_offset;
+
+    /* A plain view of the same socket, with the TLS records that it has not taken yet. */
+    Connection backlog;
 } Client;
 
 /* A request that waits for the log. */
@@ -37,6 +40,21 @@ _Noreturn void serve(int port, int sync_event);
 /* The main thread sends the client's output when it has handled the current event. */
 void queue_for_sending(Client *client);
 
+/* ---- records.c ---- */
+
+/* Like flush, but encrypts the output and the member list. */
+Transfer flush_with_tls(Client *client);
+
+/* ---- followers.c ---- */
+
+void add_follower(const char *address);
+
+/* Sends a change to all followers. */
+void propose(const uint8_t *request);
+
+/* Blocks until one follower has synced all changes. Returns at once if there are no followers. */
+void await_quorum(void);
+
 /* ---- requests.c ---- */
 
 /* The encoded names of as many members as a list can have. */
@@ -48,12 +66,15 @@ void answer_change(const Change *change);
 
 /* ---- log.c ---- */
 
+/* A second thread gives the highest throughput, and the main thread the lowest latency of a lone write. */
+typedef enum { SECOND_THREAD, MAIN_THREAD } SyncThread;
+
 /* Returns an eventfd that becomes readable when a sync has ended. The caller then calls finish_sync. */
-int open_log(const char *path, bool direct);
+int open_log(const char *path, bool direct, SyncThread thread);
 
 void append_to_log(Change change, const uint8_t *request);
 
-/* Starts to write and sync the appended changes, unless a sync is running. */
+/* Starts to write and sync the appended changes, unless a sync is running. MAIN_THREAD also answers them. */
 void begin_sync(void);
 
 /* Answers the changes that the sync has made durable. */

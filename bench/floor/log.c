@@ -26,6 +26,7 @@ static int sync_event;
 static int log_file;
 static off_t log_offset;
 static bool is_direct;
+static SyncThread sync_thread;
 static uint8_t *staging; /* aligned, as O_DIRECT requires */
 
 static void write_and_sync(const uint8_t *bytes, size_t length) {
@@ -46,13 +47,17 @@ static void write_whole_blocks(const Buffer *records) {
     write_and_sync(staging, blocks * BLOCK_SIZE);
 }
 
+static void write_group(void) {
+    if (is_direct)
+        write_whole_blocks(&syncing.records);
+    else
+        write_and_sync(syncing.records.bytes, syncing.records.length);
+}
+
 static void *write_groups(void *unused) {
     (void)unused;
     while (sem_wait(&group_ready) == 0) {
-        if (is_direct)
-            write_whole_blocks(&syncing.records);
-        else
-            write_and_sync(syncing.records.bytes, syncing.records.length);
+        write_group();
         if (eventfd_write(sync_event, 1) != 0)
             fail_with_errno("cannot signal the end of a sync");
     }
@@ -69,7 +74,8 @@ static void preallocate(void) {
         write_and_sync(staging, STAGING_SIZE);
 }
 
-int open_log(const char *path, bool direct) {
+int open_log(const char *path, bool direct, SyncThread thread) {
+    sync_thread = thread;
     is_direct = direct;
     int flags = O_WRONLY | O_CREAT | O_TRUNC;
     log_file = open(path, direct ? flags | O_DIRECT : flags, 0644);
@@ -80,16 +86,26 @@ int open_log(const char *path, bool direct) {
     sync_event = eventfd(0, 0);
     if (sync_event < 0 || sem_init(&group_ready, 0, 0) != 0)
         fail_with_errno("cannot create the log's signals");
-    pthread_t thread;
-    int error = pthread_create(&thread, NULL, write_groups, NULL);
+    pthread_t writer;
+    int error = pthread_create(&writer, NULL, write_groups, NULL);
     if (error != 0)
         fail("cannot start the log's thread: %s", strerror(error));
     return sync_event;
 }
 
 void append_to_log(Change change, const uint8_t *request) {
+    propose(request);
     memcpy(extend(&gathering.changes, sizeof change), &change, sizeof change);
     memcpy(extend(&gathering.records, length_of(request) + RECORD_OVERHEAD), request, length_of(request));
+}
+
+static void answer_group(void) {
+    const Change *changes = (const Change *)syncing.changes.bytes;
+    size_t count = syncing.changes.length / sizeof *changes;
+    for (size_t i = 0; i < count; i++)
+        answer_change(&changes[i]);
+    syncing.changes.length = 0;
+    syncing.records.length = 0;
 }
 
 void begin_sync(void) {
@@ -98,6 +114,12 @@ void begin_sync(void) {
     Group empty = syncing;
     syncing = gathering;
     gathering = empty;
+    if (sync_thread == MAIN_THREAD) {
+        write_group();
+        await_quorum();
+        answer_group();
+        return;
+    }
     if (sem_post(&group_ready) != 0)
         fail_with_errno("cannot wake the log's thread");
 }
@@ -106,11 +128,5 @@ void finish_sync(void) {
     eventfd_t ignored;
     if (eventfd_read(sync_event, &ignored) != 0)
         fail_with_errno("cannot read the end of a sync");
-
-    const Change *changes = (const Change *)syncing.changes.bytes;
-    size_t count = syncing.changes.length / sizeof *changes;
-    for (size_t i = 0; i < count; i++)
-        answer_change(&changes[i]);
-    syncing.changes.length = 0;
-    syncing.records.length = 0;
+    answer_group();
 }

@@ -1,31 +1,46 @@
 /* floor: the least that a server must do for the loads of zkload. It has sockets and a log, but no znodes or checks.
- * A read gets a canned reply. A change gets one after a second thread has synced it to the log.
+ * A read gets a canned reply. A change gets one after it has been synced to the log.
  * The floor trusts its clients, and listens only on loopback.
- * Build: cc -O2 -pthread -o floor with all C files of bench/floor and bench/common. */
+ * Build: cc -O2 -pthread -o floor with all C files of bench/floor and bench/common.
+ * For TLS, add -DWITH_TLS -lssl -lcrypto. */
+#include "../common/tls.h"
 #include "floor.h"
 
 #include <stdio.h>
 #include <unistd.h>
 
 static const char usage[] =
-    "usage: floor [-s BYTES] [-d] PORT LOGFILE\n"
-    "  -s BYTES  the data in the reply to a read (1024)\n"
-    "  -d        writes the log in whole blocks, past the page cache (O_DIRECT)\n";
+    "usage: floor [options] PORT LOGFILE\n"
+    "  -s BYTES         the data in the reply to a read (1024)\n"
+    "  -d               writes the log in whole blocks, past the page cache (O_DIRECT)\n"
+    "  -i               syncs the log on the main thread, which is fastest for a lone write\n"
+    "  -f ADDRESS:PORT  replicates changes to this running floor; give it twice for three servers. Implies -i.\n"
+    "  -T FILE          uses TLS 1.3 for clients, with the key and certificate of this PEM file\n";
 
 enum { MAX_DATA_BYTES = 16 << 20 };
 
 int main(int argument_count, char **arguments) {
     int data_size = 1024;
     bool direct = false;
+    SyncThread sync_thread = SECOND_THREAD;
+    const char *certificate = NULL;
     bool has_unknown_option = false;
     int letter;
-    while ((letter = getopt(argument_count, arguments, "s:d")) != -1) {
-        if (letter == 's')
+    while ((letter = getopt(argument_count, arguments, "s:dif:T:")) != -1) {
+        if (letter == 's') {
             data_size = parse_integer(optarg, 0, MAX_DATA_BYTES);
-        else if (letter == 'd')
+        } else if (letter == 'd') {
             direct = true;
-        else
+        } else if (letter == 'i') {
+            sync_thread = MAIN_THREAD;
+        } else if (letter == 'f') {
+            sync_thread = MAIN_THREAD;
+            add_follower(optarg);
+        } else if (letter == 'T') {
+            certificate = optarg;
+        } else {
             has_unknown_option = true;
+        }
     }
     if (has_unknown_option || argument_count - optind != 2) {
         fputs(usage, stderr);
@@ -33,7 +48,9 @@ int main(int argument_count, char **arguments) {
     }
 
     int port = parse_integer(arguments[optind], 1, UINT16_MAX);
+    if (certificate != NULL)
+        enable_server_tls(certificate);
     prepare_replies(data_size);
-    int sync_event = open_log(arguments[optind + 1], direct);
+    int sync_event = open_log(arguments[optind + 1], direct, sync_thread);
     serve(port, sync_event);
 }

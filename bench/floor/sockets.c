@@ -1,8 +1,12 @@
 /* The main thread: accepts connections, receives requests, and sends the replies after each event. */
 #define _GNU_SOURCE
+#include "../common/tls.h"
 #include "floor.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -30,7 +34,7 @@ static int listen_on_loopback(int port) {
 }
 
 static void accept_client(int listener) {
-    int socket = accept4(listener, NULL, NULL, SOCK_NONBLOCK);
+    int socket = accept(listener, NULL, NULL);
     if (socket < 0) {
         if (errno == EAGAIN || errno == ECONNABORTED)
             return;
@@ -43,11 +47,16 @@ static void accept_client(int listener) {
 
     disable_send_delay(socket);
     clients[socket].connection.socket = socket;
+    clients[socket].backlog.socket = socket;
+    begin_tls(&clients[socket].connection); /* This blocks, but handshakes are not measured. */
+    if (fcntl(socket, F_SETFL, O_NONBLOCK) != 0)
+        fail_with_errno("cannot make a socket non-blocking");
     poll_for(poller, EPOLL_CTL_ADD, socket, EPOLLIN, &clients[socket]);
 }
 
 static void close_client(Client *client) {
     close_connection(&client->connection);
+    free(client->backlog.output.bytes);
     *client = (Client){.is_queued = client->is_queued};
 }
 
@@ -83,8 +92,16 @@ static Transfer flush_with_list(Client *client) {
     return TRANSFERRED;
 }
 
+static Transfer flush_client(Client *client) {
+#ifdef WITH_TLS
+    if (client->connection.tls != NULL)
+        return flush_with_tls(client);
+#endif
+    return client->list_length > 0 ? flush_with_list(client) : flush(&client->connection);
+}
+
 static void send_output(Client *client) {
-    Transfer result = client->list_length > 0 ? flush_with_list(client) : flush(&client->connection);
+    Transfer result = flush_client(client);
     if (result == CLOSED) {
         close_client(client);
         return;
@@ -136,6 +153,7 @@ void serve(int port, int sync_event) {
     poller = create_poller();
     poll_for(poller, EPOLL_CTL_ADD, listener, EPOLLIN, &listener);
     poll_for(poller, EPOLL_CTL_ADD, sync_event, EPOLLIN, &sync_event);
+    fprintf(stderr, "listening on port %d\n", port);
     for (;;) {
         struct epoll_event events[EVENTS_AT_A_TIME];
         int count = await_events(poller, events, EVENTS_AT_A_TIME, NO_TIMEOUT);
@@ -150,5 +168,6 @@ void serve(int port, int sync_event) {
             send_replies();
         }
         begin_sync();
+        send_replies();
     }
 }
