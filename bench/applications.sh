@@ -17,7 +17,7 @@ seconds=0.5
 sessions=500
 all_parts=(one tls three quorum)
 # Each run leaves its znodes behind, so the largest list comes last.
-all_loads=(get set lone-write pipelined-get pipelined-set lock insert list-1000 herd list-20000)
+all_loads=(get set lock insert lone-write pipelined-get pipelined-set herd list-1000 list-20000)
 parse_arguments "${all_parts[*]} ${all_loads[*]}" "$@"
 mapfile -t parts < <(named_or_all "${all_parts[@]}")
 mapfile -t loads < <(named_or_all "${all_loads[@]}")

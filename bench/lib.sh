@@ -9,7 +9,7 @@
 #   --no-apache  leaves out Apache's server, and so the warm-up
 #   --rounds N   the runs of which a table shows the median
 #   --seconds N  the length of a run, in applications.sh and clients.sh
-#   --warm-up N  the longest warm-up of the JVMs for one table, in seconds
+#   --warm-up N  the seconds for the JVMs' warm-up for one table; see warmup.sh
 #   --quick      checks that a script works: one round, hardly any warm-up, and a tenth of the sizes
 set -euo pipefail
 shopt -s lastpipe   # so that publish can reset the warm-up at the end of a pipe

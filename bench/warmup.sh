@@ -31,9 +31,10 @@ repeat_until_level() { # deadline title pid,... command...
 }
 
 # A load may take half of the remaining time, so that one which never becomes level leaves some for the others.
+# The last loads have code of their own to compile, so each may take a twentieth of the limit even if none remains.
 warm_up() { # title pid,... command...
-  local since=$SECONDS
-  repeat_until_level $((since + (warm_up_limit - warm_up_spent + 1) / 2)) "$@"
+  local since=$SECONDS half=$(((warm_up_limit - warm_up_spent + 1) / 2)) least=$((warm_up_limit / 20))
+  repeat_until_level $((since + (half > least ? half : least))) "$@"
   warm_up_spent=$((warm_up_spent + SECONDS - since))
 }
 
