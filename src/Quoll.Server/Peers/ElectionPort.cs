@@ -276,8 +276,9 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             return false;
         }
 
+        var open = WithContacts((contacts, _) => contacts.ConnectionWith(server))?.Context;
         return AddressReport.Read(bytes) is { } report && report.Sender == server
-            && _links.Reported.OnKnock(knock, report, PeerLoop.Now);
+            && _links.Reported.OnKnock(knock, report, open, PeerLoop.Now);
     }
 
     // The addresses are taken first, because the vote may make this server connect to a leader.

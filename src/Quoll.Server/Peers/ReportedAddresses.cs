@@ -47,9 +47,17 @@ internal sealed class ReportedAddresses(long self, MemberList members)
             return new AddressReport(self, listens ? local : IPAddress.IPv6Any, [.. Connected()]);
     }
 
-    /// <summary>Takes the report after a knock. Returns true if the sender's address is new.</summary>
-    public bool OnKnock(ConnectionContext connection, AddressReport report, Instant now) =>
-        IsDirect(connection, report) && Set(report.Sender, new Entry(report.Own, Origin.Knock, connection, now));
+    /// <summary>
+    /// Takes the report after a knock. Returns true if the open connection with the sender leads to another address.
+    /// That holds for each repeated knock, too, because the first one may come too early to close the connection.
+    /// </summary>
+    public bool OnKnock(ConnectionContext knock, AddressReport report, ConnectionContext? open, Instant now)
+    {
+        if (!IsDirect(knock, report) || !HasName(report.Sender))
+            return false;
+        Set(report.Sender, new Entry(report.Own, Origin.Knock, knock, now));
+        return open is not null && !report.Own.Equals(AddressOf(open.RemoteEndPoint));
+    }
 
     /// <summary>Takes the report in a notification. Returns the third servers whose addresses are new.</summary>
     public List<long> OnNotification(ConnectionContext connection, AddressReport report, Instant now)

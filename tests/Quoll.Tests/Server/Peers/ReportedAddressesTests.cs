@@ -43,7 +43,7 @@ public sealed class ReportedAddressesTests
     [InlineData(9, "10.0.0.9", "10.0.0.9")]   // not a member
     public void Only_a_member_that_is_connected_directly_is_believed(long sender, string own, string source)
     {
-        Assert.False(_reported.OnKnock(From(source), Report(sender, own), Now));
+        Assert.False(_reported.OnKnock(From(source), Report(sender, own), From("10.0.0.77"), Now));
         Assert.Empty(_reported.OnNotification(From(source), Report(sender, own, (2, "10.0.0.2")), Now));
 
         Assert.Null(Preferred(sender));
@@ -69,8 +69,9 @@ public sealed class ReportedAddressesTests
         _reported.OnNotification(old, Report(2, "10.0.0.2"), Now);
 
         Assert.Empty(_reported.OnNotification(From("10.0.0.1"), Report(1, "10.0.0.1", (2, "10.0.0.7")), Now));
-        Assert.False(_reported.OnKnock(From("10.0.0.2"), Report(2, "10.0.0.2"), Now));
-        Assert.True(_reported.OnKnock(From("10.0.0.8"), Report(2, "10.0.0.8"), Now));
+        Assert.False(_reported.OnKnock(From("10.0.0.2"), Report(2, "10.0.0.2"), From("10.0.0.2"), Now));
+        for (var knocks = 0; knocks < 2; knocks++)
+            Assert.True(_reported.OnKnock(From("10.0.0.8"), Report(2, "10.0.0.8"), From("10.0.0.2"), Now));
         _reported.OnClosed(2, old);
 
         Assert.Equal("10.0.0.8", Preferred(2));
