@@ -174,6 +174,9 @@ internal static partial class ServerLogMessages
     [LoggerMessage(683, LogLevel.Warning, "cannot read the cgroup's memory.high, so the server may exceed it: {Why}")]
     public static partial void MemoryHighUnknown(this ILogger logger, string why);
 
+    [LoggerMessage(750, LogLevel.Error, "closed the connection of {Address} after an unexpected exception")]
+    public static partial void ConnectionFailed(this ILogger logger, Exception reason, string address);
+
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
     public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);
 }

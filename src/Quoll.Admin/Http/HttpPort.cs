@@ -1,14 +1,15 @@
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Quoll.Server;
 using Quoll.Server.Config;
-using Quoll.Server.Ports;
 
 namespace Quoll.Admin.Http;
 
@@ -132,7 +133,7 @@ internal sealed class HttpPort(
             options.Listen(address, settings.Port, Secure);
         else
             options.ListenAnyIP(settings.Port, Secure);
-        var sockets = new SocketsByPort(_ => KestrelSockets.Create(loggers, _ => { }));
+        var sockets = new SocketTransportFactory(Options.Create(new SocketTransportOptions()), loggers);
         var kestrel = new KestrelServer(Options.Create(options), sockets, loggers);
         try
         {
@@ -141,7 +142,8 @@ internal sealed class HttpPort(
         catch (Exception e) when (e is IOException or SocketException)
         {
             kestrel.Dispose();
-            return e.Message;
+            var at = new IPEndPoint(settings.Address ?? IPAddress.Any, settings.Port);
+            return e is SocketException ? $"{at}: {e.Message}" : e.Message;
         }
 
         _kestrel = kestrel;

@@ -5,7 +5,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 using Quoll.Core;
 using Quoll.Server.Config;
 using Quoll.Server.Epoll;
@@ -26,11 +25,10 @@ internal sealed class ClientListener(
 
     /// <summary>The number of connections of each address, and of each owner of a certificate.</summary>
     private readonly ConcurrentDictionary<string, int> _bySource = new();
-    private readonly ConcurrentDictionary<ConnectionContext, byte> _open = new();
-    private readonly ConcurrentDictionary<ConnectionContext, Instant> _ending = new();
+    private int _open;
     private volatile bool _isStopping;
 
-    public int Open => _open.Count;
+    public int Open => _open;
 
     private ServerConfig Config => configuration();
 
@@ -46,7 +44,7 @@ internal sealed class ClientListener(
         var address = AddressOf(connection.RemoteEndPoint);
         var fromHere = Enter(address);
         using var memory = new MemoryReservation(loop.Memory, MemoryPart.Connections);
-        _open.TryAdd(connection, 0);
+        Interlocked.Increment(ref _open);
         try
         {
             if (_isStopping)
@@ -60,43 +58,27 @@ internal sealed class ClientListener(
             }
             else
             {
-                await ServeAdmittedAsync(connection, address, protection);
+                if (Config.Listen.TcpKeepAlive)
+                    connection.Tcp?.KeepAlive();
+
+                // A plain client begins with the length of a short frame, and a poller serves it without pipes.
+                var socket = connection as PolledSocket;
+                int? first = socket is null ? null : await FirstByteAsync(socket);
+                if (first == 0 && protection != Protection.Demanded && !_isStopping)
+                    await new EpollConnection(connection, socket!, loop, address).RunAsync();
+                else if (first is not < 0)
+                    await ServePipesAsync(connection, address, protection);
             }
         }
         finally
         {
-            _ending.TryAdd(connection, PeerLoop.Now);
-            _open.TryRemove(connection, out _);
+            Interlocked.Decrement(ref _open);
             Leave(address);
         }
     }
 
     /// <summary>The server stops, and serves no further connection.</summary>
     public void RefuseNew() => _isStopping = true;
-
-    /// <summary>Ends all connections, also later ones: a server that stops must confirm nothing that the others would lack.</summary>
-    public void AbortAll()
-    {
-        _isStopping = true;
-        foreach (var connection in _open.Keys.Concat(_ending.Keys))
-            connection.Abort();
-    }
-
-    /// <summary>
-    /// Kestrel keeps a closed connection's socket until the client has read the last bytes, which may never happen. Aborts such connections
-    /// after the timeout of those without a session.
-    /// </summary>
-    public void AbortLingeringConnections()
-    {
-        foreach (var (connection, since) in _ending)
-        {
-            var late = PeerLoop.Now - since > Config.Listen.SessionlessTimeout.TotalMilliseconds;
-            if (late)
-                connection.Abort();
-            if (late || SocketOf(connection) is not { SafeHandle.IsClosed: false })
-                _ending.TryRemove(connection, out _);
-        }
-    }
 
     /// <summary>The address of a client, as ACLs name it.</summary>
     public static string AddressOf(EndPoint? endPoint)
@@ -105,11 +87,6 @@ internal sealed class ClientListener(
             return "127.0.0.1";   // a connection within the process
         return (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
     }
-
-    public static void KeepAlive(ConnectionContext connection) =>
-        SocketOf(connection)?.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-
-    private static Socket? SocketOf(ConnectionContext connection) => connection.Features.Get<IConnectionSocketFeature>()?.Socket;
 
     private int Enter(string source) => _bySource.AddOrUpdate(source, 1, static (_, count) => count + 1);
 
@@ -138,12 +115,8 @@ internal sealed class ClientListener(
         refusals.OnRefused(address, reason);
     }
 
-    private async Task ServeAdmittedAsync(ConnectionContext connection, string address, Protection protection)
+    private async Task ServePipesAsync(ConnectionContext connection, string address, Protection protection)
     {
-        if (Config.Listen.TcpKeepAlive)
-            KeepAlive(connection);
-        if (connection is AcceptedSocket raw && await TryPollAsync(raw, address, protection))
-            return;
         if (await FirstBytesAsync(connection) is not { } first)
             return;
         var isSecure = ConnectionSecurity.IsTls(first.FirstSpan[0]);
@@ -155,27 +128,7 @@ internal sealed class ClientListener(
             Refuse(address, "it speaks without TLS, but this port accepts only TLS (secureClientPort)");
     }
 
-    // A client begins with the length of a short frame. False for all else, such as words and TLS, which need pipes.
-    private async Task<bool> TryPollAsync(AcceptedSocket socket, string address, Protection protection)
-    {
-        try
-        {
-            var first = await FirstByteAsync(socket);
-            var isClient = first == 0 && protection != Protection.Demanded;
-            if (isClient && !_isStopping)
-                await new EpollConnection(socket, socket, loop, address).RunAsync();
-            else if (first > 0 && protection != Protection.None && ConnectionSecurity.IsTls((byte)first))
-                socket.UsePolledPipes();
-            return isClient || first < 0;
-        }
-        catch (IOException e)
-        {
-            Refuse(address, e.Message);
-            return true;
-        }
-    }
-
-    private async Task<int> FirstByteAsync(AcceptedSocket socket)
+    private async Task<int> FirstByteAsync(PolledSocket socket)
     {
         using var timeout = new CancellationTokenSource(Config.Listen.SessionlessTimeout);
         var first = await socket.PeekAsync(timeout.Token);
@@ -283,15 +236,13 @@ internal sealed class ClientListener(
     {
         if (FourLetterWords.NameOf(CodeOf(first)) is { } word)
         {
-            // Do not wait for the flush. If the client does not read a long answer, AbortLingeringConnections aborts the connection.
-            var answer = await words.AnswerAsync(word, first.Slice(4), loop, connection);
-            connection.Transport.Output.Write(answer.Span);
+            await words.AnswerAsync(word, first.Slice(4), loop, connection);
             return;
         }
 
         if (_isStopping)
             return;
-        if (connection is SecureConnection { Plain: AcceptedSocket socket })
+        if (connection is SecureConnection { Plain: PolledSocket socket })
         {
             using var buffers = new RecordBuffers(loop.Memory);
             var polled = new EpollConnection(connection, socket, loop, address) { Buffers = buffers };

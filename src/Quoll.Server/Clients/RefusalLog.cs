@@ -55,7 +55,7 @@ internal sealed class RefusalLog(ILogger logger)
     public void OnDescriptorsShort(long max)
     {
         if (IsNews(null, nameof(OnDescriptorsShort)))
-            logger.DescriptorsShort(max, DescriptorReserve.SizeFor(max));
+            logger.DescriptorsShort(max, AcceptedConnections.ReserveOf(max));
     }
 
     private static string Printable(string text) => string.Concat(text.Select(letter => char.IsControl(letter) ? '?' : letter));

@@ -63,7 +63,7 @@ internal sealed record ListenSettings
     /// <summary>The number of threads that wait for sockets; 0 lets the server choose.</summary>
     public int Threads { get; init; }
 
-    /// <summary>On Linux, the server's own epoll loops serve the ports for clients.</summary>
+    /// <summary>On Linux, the server's own epoll loops wait for its sockets.</summary>
     public bool UsesEpoll { get; init; }
 }
 

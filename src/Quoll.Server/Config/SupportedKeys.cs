@@ -49,7 +49,7 @@ internal static class SupportedKeys
         Int("nio.numSelectorThreads", "0", 0, (c, v) => c with { Listen = c.Listen with { Threads = v } }, max: 1024)
             .Means("Threads that receive requests and answer reads. 0: one for two processors; for TLS, one for each."),
         Flag("nio.epoll", "true", (c, v) => c with { Listen = c.Listen with { UsesEpoll = v } })
-            .Means("On Linux, an epoll loop serves the ports for clients. `false`: Kestrel does, more slowly."),
+            .Means("On Linux, the server's epoll loops wait for its sockets. `false`: .NET does, more slowly."),
         Millis("nio.sessionlessCnxnTimeout", "10000", 1, (c, v) =>
             c with { Listen = c.Listen with { SessionlessTimeout = v } })
             .Means("Milliseconds for which a connection may stay without a session."),

@@ -11,7 +11,7 @@ namespace Quoll.Server.Epoll;
 /// A client's connection that a <see cref="Poller"/> reads: once for each event, and not again before the peer has
 /// taken the frames. Meanwhile TCP slows the client down.
 /// </summary>
-internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket socket, PeerLoop loop, string address)
+internal sealed class EpollConnection(ConnectionContext context, PolledSocket socket, PeerLoop loop, string address)
     : ClientConnection(context, loop, address), IPolled
 {
     private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -107,20 +107,10 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
         _released.SetResult();
     }
 
-    protected override bool TryEndSending()
-    {
-        socket.Shutdown(SocketShutdown.Send);
-        return true;
-    }
-
     // With TLS, close_notify follows when the connection is released.
     protected override void Finish() => socket.Shutdown(_tls is null ? SocketShutdown.Both : SocketShutdown.Receive);
 
-    protected override void OnAborted()
-    {
-        Context.Abort();
-        socket.Poller.Rearm(socket);
-    }
+    protected override void OnAborted() => Context.Abort();
 
     private WriteResult WritePlain(ReplyQueue replies, int share)
     {
@@ -132,7 +122,7 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
                 ? (socket.Send(joined), joined.Length)
                 : (socket.SendTogether(parts), length);
             if (sent < 0)
-                return sent == AcceptedSocket.WouldBlock ? WriteResult.Blocked : WriteResult.Failed;
+                return sent == PolledSocket.WouldBlock ? WriteResult.Blocked : WriteResult.Failed;
             replies.Remove(sent);
             share = sent < length ? 0 : share - sent;
         }
@@ -159,7 +149,7 @@ internal sealed class EpollConnection(ConnectionContext context, AcceptedSocket 
         {
             Report(ChannelEvent.HalfClosed);
         }
-        else if (count != AcceptedSocket.WouldBlock)
+        else if (count != PolledSocket.WouldBlock)
         {
             socket.ServeBy(null);
             Report(ChannelEvent.Closed);

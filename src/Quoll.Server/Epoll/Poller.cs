@@ -39,7 +39,7 @@ internal sealed class Poller : IDisposable
     private const int AddOperation = 1;
     private const int ModifyOperation = 3;
 
-    private readonly ConcurrentDictionary<uint, AcceptedSocket> _sockets = new();
+    private readonly ConcurrentDictionary<uint, PolledSocket> _sockets = new();
     private readonly SafeFileHandle _epoll;
     private readonly SafeFileHandle _wakeUp;
     private readonly PeerLoop _loop;
@@ -47,13 +47,13 @@ internal sealed class Poller : IDisposable
     private volatile bool _isStopping;
 
     /// <exception cref="IOException">The system has no descriptors left.</exception>
-    public Poller(PeerLoop loop)
+    public Poller(PeerLoop loop, string name)
     {
         _loop = loop;
         _epoll = Own(Libc.EpollCreate(Libc.CloseOnExec), "epoll_create");
         _wakeUp = Own(Libc.EventCreate(0, Libc.CloseOnExec), "eventfd");
         Control(AddOperation, _wakeUp, number: 0, Readiness.Readable);
-        new Thread(Run) { Name = "quoll clients", IsBackground = true }.Start();
+        new Thread(Run) { Name = name, IsBackground = true }.Start();
     }
 
     /// <summary>Other pollers read at the same time. A single one is faster with one turn for all reads.</summary>
@@ -65,7 +65,7 @@ internal sealed class Poller : IDisposable
     private static int EntryWords => Libc.EpollEntryWords;
 
     /// <exception cref="IOException">The system cannot watch another socket.</exception>
-    public void Add(AcceptedSocket socket)
+    public void Add(PolledSocket socket)
     {
         while (socket.Number == 0 || !_sockets.TryAdd(socket.Number, socket))
             socket.Number = Interlocked.Increment(ref _added);
@@ -73,10 +73,10 @@ internal sealed class Poller : IDisposable
     }
 
     /// <summary>Ignores the socket's events. The kernel forgets it when it is closed.</summary>
-    public void Remove(AcceptedSocket socket) => _sockets.TryRemove(socket.Number, out _);
+    public void Remove(PolledSocket socket) => _sockets.TryRemove(socket.Number, out _);
 
     /// <summary>On any thread: reports the socket again if it is ready, behind the others that are.</summary>
-    public void Rearm(AcceptedSocket socket)
+    public void Rearm(PolledSocket socket)
     {
         try
         {
@@ -127,7 +127,7 @@ internal sealed class Poller : IDisposable
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _loop.Fail(new InvalidOperationException("a thread for the clients' sockets has failed", e));
+            _loop.Fail(new InvalidOperationException("a thread that waits for sockets has failed", e));
         }
     }
 

@@ -8,7 +8,7 @@ namespace Quoll.Server.Epoll;
 /// Encrypts and sends a client's replies. They stay in their queue until the socket has taken their records, so the
 /// rules for slow readers are those of plain connections. Refused records count in the budget for replies, too.
 /// </summary>
-internal sealed class RecordSender(AcceptedSocket socket, MemoryTls tls, RecordBuffers buffers, ReplyMemory memory)
+internal sealed class RecordSender(PolledSocket socket, MemoryTls tls, RecordBuffers buffers, ReplyMemory memory)
 {
     private const int BytesAtOnce = 64 * 1024;
     private const int BytesAtOnceIfTight = 4 * 1024;
@@ -44,8 +44,8 @@ internal sealed class RecordSender(AcceptedSocket socket, MemoryTls tls, RecordB
 
     private WriteResult Send(ReadOnlySpan<byte> records)
     {
-        var sent = records.IsEmpty ? AcceptedSocket.Failed : socket.Send(records);
-        if (sent == AcceptedSocket.Failed)
+        var sent = records.IsEmpty ? PolledSocket.Failed : socket.Send(records);
+        if (sent == PolledSocket.Failed)
             return WriteResult.Failed;
         sent = Math.Max(sent, 0);
         if (_refused.Length > 0)

@@ -14,7 +14,7 @@ namespace Quoll.Server.Host;
 /// <param name="written">The version of the list in the configuration file.</param>
 /// <param name="openPorts">Opens the ports of this server's new line, and closes the others.</param>
 /// <param name="logger">The server's log.</param>
-internal sealed class LocalMembers(ServerConfig config, long written, Func<Member, Task> openPorts, ILogger logger)
+internal sealed class LocalMembers(ServerConfig config, long written, Action<Member> openPorts, ILogger logger)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
     private readonly Lock _gate = new();
@@ -49,22 +49,22 @@ internal sealed class LocalMembers(ServerConfig config, long written, Func<Membe
         await before;
         await Task.Yield();
         var self = list.Members.GetValueOrDefault(config.Quorum.ServerId);
-        var fault = self is null ? null : await MoveAsync(self);
+        var fault = self is null ? null : Move(self);
         if (fault is not null)
             logger.PortsNotMoved($"server.{self!.Id}={self}", fault);
         Save(list, self);
         while (fault is not null && await Task.WhenAny(isOld, Task.Delay(RetryAfter)) != isOld)
-            fault = await MoveAsync(self!);
+            fault = Move(self!);
     }
 
     // Returns why the ports can't be opened; null if they are open.
-    private async Task<string?> MoveAsync(Member self)
+    private string? Move(Member self)
     {
         if (self.ToString() == _self.ToString())
             return null;
         try
         {
-            await openPorts(self);
+            openPorts(self);
             _self = self;
             return null;
         }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Core.Quorum;
 using Quoll.Protocol.Platform;
@@ -22,9 +23,10 @@ internal sealed class Network : IDisposable
     private readonly PeerLoop _loop;
     private readonly Certificates _certificates;
     private readonly ServerPorts _open;
+    private readonly AcceptedConnections _accepted;
 
-    /// <summary>Null if Kestrel serves the ports for clients.</summary>
-    private readonly EpollSockets? _epoll;
+    /// <summary>Null if .NET waits for the sockets.</summary>
+    private readonly Pollers? _pollers;
 
     /// <summary>Null for a standalone server.</summary>
     private readonly (PeerPorts Ports, LocalMembers Members, RejoinWatch Rejoin)? _ensemble;
@@ -37,11 +39,18 @@ internal sealed class Network : IDisposable
     {
         (_context, _loop, _certificates) = (context, peer.Loop, certificates);
         var config = context.Config;
+        if (config.Listen.UsesEpoll && Libc.HasEpoll)
+        {
+            _pollers = new Pollers(_loop, ThreadsFor(config), hasPeers: config.Quorum.Ensemble is not null);
+            _loop.Helper = _pollers.Wake;
+        }
+
         if (config.Quorum.Ensemble is not null)
         {
-            var members = new LocalMembers(config, written, MoveAsync, context.Logger);
+            var members = new LocalMembers(config, written, Move, context.Logger);
             var onChanged = (Action<EnsembleConfig>)context.OnMembersChanged + members.Take;
-            var ports = new PeerPorts(config, _loop, peer.Files, certificates.ForPeers, context.Loggers, onChanged);
+            var ports = new PeerPorts(
+                config, _loop, peer.Files, certificates.ForPeers, context.Loggers, ForPeer, onChanged);
             _loop.Links = ports.Links;
             _ensemble = (ports, members, new RejoinWatch(peer.Directory.Snapshots, _loop));
         }
@@ -51,13 +60,8 @@ internal sealed class Network : IDisposable
         Metrics = new ServerMetrics(context.Current, context.Counters, measured);
         var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints, Metrics);
         Clients = new ClientListener(() => context.Config, _loop, words, context.Refusals, certificates.ForClients);
-        if (config.Listen.UsesEpoll && Libc.HasEpoll)
-        {
-            _epoll = new EpollSockets(_loop, ThreadsFor(config), Backlog, context.Logger);
-            _loop.Helper = _epoll.Wake;
-        }
-
-        _open = new ServerPorts(ServerOf, Sockets(), context.Loggers);
+        _accepted = new AcceptedConnections(OpenFiles.Count().Max, context.Logger);
+        _open = new ServerPorts(config.Listen.Backlog is > 0 and var given ? given : DefaultBacklog, OnAccepted);
     }
 
     public ClientListener Clients { get; }
@@ -75,18 +79,20 @@ internal sealed class Network : IDisposable
         ? config.Listen.Threads
         : Math.Max(1, Environment.ProcessorCount / (config.Tls.ForClients ? 1 : 2));
 
-    /// <exception cref="IOException">A port can't be opened.</exception>
-    public async Task OpenAsync(List<Port> ports)
+    /// <exception cref="SocketException">A port can't be opened.</exception>
+    public void Open(List<Port> ports)
     {
-        await _open.OpenAsync(ports.FindAll(port => port.IsTcp));
-        EndPoints = [.. ports.Where(port => port.IsForClients).Select(_open.EndPointOf)];
+        ListenOn(ports);
         _ensemble?.Ports.Start(ports);
     }
 
-    public void Tick()
+    public void Tick() => _ensemble?.Rejoin.Look();
+
+    /// <summary>Ends the connections of clients, also later ones, so that the server confirms nothing more.</summary>
+    public void AbortClients()
     {
-        Clients.AbortLingeringConnections();
-        _ensemble?.Rejoin.Look();
+        Clients.RefuseNew();
+        _accepted.Abort(port => port.IsForClients);
     }
 
     /// <summary>Answers the clients, hands over, and closes all connections and ports.</summary>
@@ -101,27 +107,27 @@ internal sealed class Network : IDisposable
         }
 
         await Departure.UntilClientsHaveLeftAsync(_loop);
-        Clients.AbortAll();
-        await _open.CloseAsync();
+        _open.Dispose();
+        await _accepted.AbortAllAsync();
     }
 
     public void Dispose()
     {
         _open.Dispose();
-        _epoll?.Dispose();
+        _pollers?.Dispose();
     }
 
-    private int Backlog => _context.Config.Listen.Backlog is > 0 and var given ? given : DefaultBacklog;
-
-    private PortPlan Plan => new(_context.Current(), _context.Logger);
-
     // A change of the ensemble has given this server another line.
-    private async Task MoveAsync(Member self)
+    private void Move(Member self)
     {
         _context.OnMoved(self);
         _certificates.ForPeers?.Stores.HostNames = [.. self.Addresses.Select(address => address.Host)];
-        var ports = Plan.For(self);
-        await _open.ChangeAsync(ports.FindAll(port => port.IsTcp));
+        ListenOn(new PortPlan(_context.Current(), _context.Logger).For(self));
+    }
+
+    private void ListenOn(List<Port> ports)
+    {
+        _open.Change(ports.FindAll(port => port.IsTcp));
         EndPoints = [.. ports.Where(port => port.IsForClients).Select(_open.EndPointOf)];
     }
 
@@ -132,30 +138,15 @@ internal sealed class Network : IDisposable
         _ => _ensemble!.Value.Ports.ServerOf(kind),
     };
 
-    private IConnectionListenerFactory Kestrel(int unsentBytes) => KestrelSockets.Create(_context.Loggers, options =>
-    {
-        options.UnsafePreferInlineScheduling = true;
-        options.MaxReadBufferSize = Math.Clamp(unsentBytes, 16 * 1024, 256 * 1024);
-        options.MaxWriteBufferSize = unsentBytes;
-        options.Backlog = Backlog;
-    });
+    private SocketConnection ForPeer(Socket socket) => _pollers?.ForPeer(socket) ?? new SocketConnection(socket);
 
-    // A flush to a client ends only when the socket has all bytes, so that waiting replies count in their budget.
-    private IConnectionListenerFactory TransportOf(int port)
-    {
-        var config = _context.Config;
-        return port == config.Listen.Port || port == config.Tls.Port ? _epoll ?? Kestrel(2) : Kestrel(1024 * 1024);
-    }
+    private SocketConnection ForClient(Socket socket) => _pollers?.ForClient(socket) ?? new SocketConnection(socket);
 
-    private IConnectionListenerFactory Sockets()
+    private void OnAccepted(Port port, Socket socket)
     {
-        var sockets = new SocketsByPort(TransportOf);
-        var maxFiles = OpenFiles.Count().Max;
-        int[] forClients = [.. Plan.ForClients().Select(port => port.Number)];
-        return maxFiles < 0 ? sockets : new DescriptorReserve(sockets, forClients, maxFiles, () =>
-        {
-            _context.Counters.ConnectionsRejected++;
-            _context.Refusals.OnDescriptorsShort(maxFiles);
-        });
+        if (_accepted.TryServe(port, port.IsForClients ? ForClient(socket) : ForPeer(socket), ServerOf(port.Kind)))
+            return;
+        _context.Counters.ConnectionsRejected++;
+        _context.Refusals.OnDescriptorsShort(_accepted.MaxFiles);
     }
 }

@@ -14,7 +14,7 @@ internal sealed record ServerParts(ServerContext Context, RunningPeer Peer, Netw
     /// <summary>Closes the connections of clients, and asks for a new start.</summary>
     public void Restart()
     {
-        Network.Clients.AbortAll();
+        Network.AbortClients();
         _restarts.TrySetResult();
     }
 

@@ -32,7 +32,7 @@ internal sealed class ServerStart(ServerConfig config, ILoggerFactory loggers) :
         try
         {
             var (parts, ports) = await BuildAsync(stop);
-            await parts.Network.OpenAsync(ports);
+            parts.Network.Open(ports);
             var admin = await openAdmin(parts);
             _context.Logger.Serving(string.Join(" and ", parts.Network.EndPoints), clock.ElapsedMilliseconds);
             var host = new ServerHost(parts, admin);

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Core.Requests;
@@ -41,7 +40,7 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     public double RequestsPerSecond => _meter.RateAt(RequestMeter.Now);
 
     /// <summary>Null for a connection within the process.</summary>
-    public Socket? Socket => context.Features.Get<IConnectionSocketFeature>()?.Socket;
+    public Socket? Socket => context.Tcp?.Socket;
 
     protected PeerLoop Loop => loop;
 
@@ -70,6 +69,12 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
 
     // If the client's machine dies, its queued requests would renew its session for the 15 minutes that TCP tries.
     public override void OnPaused() => SetOption(socket => socket.LimitRetransmissions(Client!.SessionTimeout));
+
+    protected override bool TryEndSending()
+    {
+        context.Tcp?.Shutdown(SocketShutdown.Send);
+        return context.Tcp is not null;
+    }
 
     protected void Post(ChannelEvent what) => loop.Post(new Input(InputKind.Client, this, (long)what));
 

@@ -7,7 +7,7 @@ using Quoll.Hosting.Clients;
 
 namespace Quoll.Server.Loop;
 
-/// <summary>A client's connection over pipes: Kestrel's, those of TLS, or within the process. A task reads.</summary>
+/// <summary>A client's connection that a task reads from pipes: within the process, or without epoll.</summary>
 internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, string address)
     : ClientConnection(context, loop, address), IValueTaskSource
 {
@@ -27,7 +27,6 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
     private readonly PipeWriter _output = context.Transport.Output;
     private ManualResetValueTaskSourceCore<bool> _taken = new() { RunContinuationsAsynchronously = true };
     private Task _flush = Task.CompletedTask;
-    private HalfClose? _halfClose;
 
     /// <summary>Reads until the connection ends, starting with the bytes already read.</summary>
     public async Task RunAsync(ReadOnlySequence<byte> first)
@@ -110,13 +109,6 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
     public override void ResumeReceiving() => _taken.SetResult(true);
 
     protected override void OnReleased() => _taken.SetResult(true);
-
-    protected override bool TryEndSending()
-    {
-        if (Socket is { } socket)
-            (_halfClose ??= new HalfClose(socket)).Begin();
-        return _halfClose is not null;
-    }
 
     protected override void Finish()
     {

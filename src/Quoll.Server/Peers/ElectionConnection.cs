@@ -2,11 +2,11 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
 using Quoll.Core;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Ports;
+using Quoll.Server.Tls;
 
 namespace Quoll.Server.Peers;
 
@@ -36,7 +36,7 @@ internal sealed class ElectionConnection(ConnectionContext context)
     /// <param name="forgottenAfter">The longest time (ms) for which a message may stay unacknowledged.</param>
     public void NoticeSilence(int probedAfter, long forgottenAfter)
     {
-        if (context.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
+        if (context.Tcp?.Socket is not { } socket)
             return;
         try
         {
@@ -57,6 +57,7 @@ internal sealed class ElectionConnection(ConnectionContext context)
     /// </param>
     public async Task<string?> RunAsync(Func<byte[], Task<string?>> take)
     {
+        context.Tcp?.ContinuesInline = true;
         _ = SendAllAsync();
         var input = context.Transport.Input.AsStream(leaveOpen: true);
         var header = new byte[sizeof(int)];

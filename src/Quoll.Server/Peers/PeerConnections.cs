@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
-using Quoll.Server.Clients;
 using Quoll.Server.Config;
 using Quoll.Server.Kerberos;
 using Quoll.Server.Loop;
@@ -15,7 +14,9 @@ namespace Quoll.Server.Peers;
 /// Makes and accepts the connections with other servers, plain or with TLS, and decides whether a certificate belongs to the server that
 /// shows it.
 /// </summary>
-internal sealed class PeerConnections(ServerConfig config, MemberList members, ConnectionSecurity? security, ILogger logger) : IDisposable
+internal sealed class PeerConnections(
+    ServerConfig config, MemberList members, ConnectionSecurity? security, Func<Socket, SocketConnection> wrap,
+    ILogger logger)
 {
     /// <summary>The limit of connections without a complete handshake; no ensemble has as many.</summary>
     private const int MaxNewcomers = 512;
@@ -29,7 +30,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     private readonly int[] _open = new int[2];
     private int _newcomers;
 
-    public Dialer Dialer { get; } = new(config.Quorum.ConnectTimeout, config.Quorum.TcpKeepAlive);
+    public Dialer Dialer { get; } = new(config.Quorum.ConnectTimeout, config.Quorum.TcpKeepAlive, wrap);
 
     public ReportedAddresses Reported { get; } = new(config.Quorum.ServerId, members);
 
@@ -47,7 +48,7 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
     public async Task ServeAsync(ConnectionContext connection, Func<ConnectionContext, Task> serve)
     {
         if (config.Quorum.TcpKeepAlive)
-            ClientListener.KeepAlive(connection);
+            connection.Tcp?.KeepAlive();
         if (await AcceptAsync(connection) is not { } accepted)
             return;
         var kind = accepted is SecureConnection ? WithTls : WithoutTls;
@@ -140,8 +141,6 @@ internal sealed class PeerConnections(ServerConfig config, MemberList members, C
             ? null
             : $"server {server} is {string.Join(" or ", wanted)}, but its certificate names {CertificateFacts.NamesOf(certificate)} {Hint}";
     }
-
-    public void Dispose() => Dialer.Dispose();
 
     private async Task<ConnectionContext?> AcceptAsync(ConnectionContext connection)
     {

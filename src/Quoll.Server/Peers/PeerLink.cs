@@ -6,6 +6,7 @@ using Quoll.Core;
 using Quoll.Core.Zab;
 using Quoll.Server.Loop;
 using Quoll.Server.Ports;
+using Quoll.Server.Tls;
 
 namespace Quoll.Server.Peers;
 
@@ -65,6 +66,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     {
         _context = context;
         Remote = RemoteAddress.Of(context.RemoteEndPoint);
+        context.Tcp?.ContinuesInline = true;
         loop.Post(begin);
         try
         {
@@ -112,7 +114,7 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
                 _start = _end = 0;
         }
 
-        if (_kept && _end - _start <= links.MaxPacketSize)
+        if (_kept && (_ended || _end - _start <= links.MaxPacketSize))
             Release();
     }
 
@@ -178,8 +180,10 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
     /// <summary>On the loop: the connection has ended.</summary>
     public void OnEnded()
     {
+        // After an orderly close, a reset would drop the last bytes.
+        if (!_ended)
+            _context?.Abort();
         _ended = true;
-        _context?.Abort();
         if (!_busy)
             Release();
     }
@@ -308,20 +312,13 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
         }
     }
 
+    // Reading ends, and the owner of the connection then closes it.
     private void Finish()
     {
         _ended = true;
-        try
-        {
-            _context?.Transport.Output.Complete();
-        }
-        catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException)
-        {
-            // Complete retries the bytes that a broken connection did not take. The peer learns of the end when reading ends.
-        }
-
         _context?.Transport.Input.CancelPendingRead();
-        Release();
+        if (_kept)
+            Release();
     }
 
     /// <summary>Bytes, or a part of the history.</summary>

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Quoll.Core.Election;
@@ -29,10 +30,10 @@ internal sealed class PeerPorts : IAsyncDisposable
 
     public PeerPorts(
         ServerConfig config, PeerLoop loop, ServerFiles files, ConnectionSecurity? security, ILoggerFactory loggers,
-        Action<EnsembleConfig> onConfigChanged)
+        Func<Socket, SocketConnection> wrap, Action<EnsembleConfig> onConfigChanged)
     {
         var logger = new RepeatLimit(loggers.CreateLogger("Quoll.Server.Peers"), () => PeerLoop.Now);
-        _connections = new PeerConnections(config, new MemberList(config.Quorum), security, logger);
+        _connections = new PeerConnections(config, new MemberList(config.Quorum), security, wrap, logger);
         _election = config.Quorum.ElectionAlg == ElectionAlgorithm.Basic
             ? new ElectionDatagrams(config.Quorum, loop, _connections.Dialer.Names, logger)
             : new ElectionPort(config.Quorum, loop, _connections, logger);
@@ -81,7 +82,6 @@ internal sealed class PeerPorts : IAsyncDisposable
         await _beat.DisposeAsync();
         await _election.DisposeAsync();
         Links.AbortAll();
-        _connections.Dispose();
     }
 
     private ConnectionDelegate Accepted(Func<ConnectionContext, Task> serve) =>

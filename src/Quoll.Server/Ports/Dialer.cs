@@ -5,12 +5,10 @@ using Microsoft.AspNetCore.Connections;
 namespace Quoll.Server.Ports;
 
 /// <summary>Connects to other servers. It resolves names for each attempt, and uses the first address that answers.</summary>
-internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
+internal sealed class Dialer(TimeSpan timeout, bool keepAlive, Func<Socket, SocketConnection> wrap)
 {
     /// <summary>The time after which names are tried although the preferred address may still answer.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(100);
-
-    private readonly SocketBufferPool _buffers = new();
 
     public NameMemory Names { get; } = new(Dns.GetHostAddressesAsync);
 
@@ -20,7 +18,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
     {
         using var waitTimeout = CancellationTokenSource.CreateLinkedTokenSource(hints.Outdated);
         waitTimeout.CancelAfter(timeout);
-        var attempts = new List<Task<(DialedConnection? Connection, string Why)>>();
+        var attempts = new List<Task<(SocketConnection? Connection, string Why)>>();
         if (hints.Preferred is { } preferred && addresses is [var listed, ..])
         {
             var attempt = TryAsync($"{preferred}", listed.Port, [], waitTimeout.Token);
@@ -31,7 +29,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
         }
 
         attempts.AddRange(addresses.Select(each => TryAsync(each.Host, each.Port, hints.Taken, waitTimeout.Token)));
-        DialedConnection? first = null;
+        SocketConnection? first = null;
         var whys = new List<string>();
         await foreach (var done in Task.WhenEach(attempts))
         {
@@ -64,34 +62,35 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive) : IDisposable
         return Array.TrueForAll(found, known => known.Length > 0);
     }
 
-    public void Dispose() => _buffers.Dispose();
-
-    private async Task<(DialedConnection? Connection, string Why)> TryAsync(
+    private async Task<(SocketConnection? Connection, string Why)> TryAsync(
         string host, int port, IReadOnlyList<IPAddress> taken, CancellationToken waitTimeout)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
+        var found = await Names.FindAsync(host, waitTimeout);
+        var why = found is [var stale, ..]
+            ? $"the name {host} resolves to {stale}, which another member has now"
+            : $"the name {host} can't be resolved";
+        foreach (var address in found.Except(taken))
         {
-            if (keepAlive)
-                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            var found = await Names.FindAsync(host, waitTimeout);
-            if (found.Except(taken).ToArray() is { Length: > 0 } free)
+            SocketConnection? connection = null;
+            try
             {
-                await socket.ConnectAsync(free, port, waitTimeout);
-
-                // This throws, too, if the other server has reset the connection meanwhile.
-                return (new DialedConnection(socket, _buffers), "");
+                waitTimeout.ThrowIfCancellationRequested();
+                connection = wrap(new Socket(SocketType.Stream, ProtocolType.Tcp));
+                if (keepAlive)
+                    connection.KeepAlive();
+                await connection.ConnectAsync(new IPEndPoint(address, port), waitTimeout);
+                return (connection, "");
             }
+            catch (Exception e)
+                when (e is SocketException or IOException or NotSupportedException or OperationCanceledException)
+            {
+                await (connection?.DisposeAsync() ?? default);
+                why = e is OperationCanceledException
+                    ? $"{host}:{port} did not answer in time"
+                    : $"{host}:{port}: {e.Message}";
+            }
+        }
 
-            socket.Dispose();
-            return found is [var stale, ..]
-                ? (null, $"the name {host} resolves to {stale}, which another member has now")
-                : (null, $"the name {host} can't be resolved");
-        }
-        catch (Exception e) when (e is SocketException or OperationCanceledException)
-        {
-            socket.Dispose();
-            return (null, e is SocketException ? $"{host}:{port}: {e.Message}" : $"{host}:{port} did not answer in time");
-        }
+        return (null, why);
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 
 namespace Quoll.Server.Ports;
 
@@ -32,5 +33,42 @@ internal sealed record Port(PortKind Kind, IPAddress? Address, int Number)
         return sharesAddress && Number != 0 && (Number, IsTcp) == (other.Number, other.IsTcp);
     }
 
+    /// <summary>Returns a socket that is bound to this port.</summary>
+    /// <param name="backlog">The length of its queue of connections; null if it must not listen.</param>
+    /// <exception cref="SocketException">The port can't be opened. The message names it.</exception>
+    public Socket Bind(int? backlog = null)
+    {
+        try
+        {
+            return Bind(Address ?? IPAddress.IPv6Any, backlog);
+        }
+        catch (SocketException e) when (Address is null && e.SocketErrorCode != SocketError.AddressAlreadyInUse)
+        {
+            return Bind(IPAddress.Any, backlog);   // this machine has no IPv6
+        }
+    }
+
     public override string ToString() => $"{new IPEndPoint(Address ?? IPAddress.Any, Number)}";
+
+    private Socket Bind(IPAddress address, int? backlog)
+    {
+        Socket? socket = null;
+        try
+        {
+            socket = IsTcp
+                ? new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
+                : new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            if (address.Equals(IPAddress.IPv6Any))
+                socket.DualMode = true;
+            socket.Bind(new IPEndPoint(address, Number));
+            if (backlog is { } length)
+                socket.Listen(length);
+            return socket;
+        }
+        catch (SocketException e)
+        {
+            socket?.Dispose();
+            throw new SocketException((int)e.SocketErrorCode, $"{this}: {e.Message}");
+        }
+    }
 }

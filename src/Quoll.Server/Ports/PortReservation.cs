@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Quoll.Protocol.Platform;
 
@@ -15,17 +14,15 @@ internal sealed class PortReservation : IDisposable
     /// <exception cref="SocketException">A port can't be bound. The message names it.</exception>
     public PortReservation(IEnumerable<Port> ports)
     {
-        foreach (var port in ports)
+        try
         {
-            try
-            {
-                Bind(port);
-            }
-            catch (SocketException e)
-            {
-                Dispose();
-                throw new SocketException((int)e.SocketErrorCode, $"{port}: {e.Message}");
-            }
+            foreach (var port in ports)
+                _sockets.Add(port.Bind());
+        }
+        catch (SocketException)
+        {
+            Dispose();
+            throw;
         }
     }
 
@@ -33,27 +30,4 @@ internal sealed class PortReservation : IDisposable
     public void KeepOthersOut() => _sockets.ForEach(socket => socket.MakeExclusive());
 
     public void Dispose() => _sockets.ForEach(socket => socket.Dispose());
-
-    private void Bind(Port port)
-    {
-        try
-        {
-            Bind(port, port.Address ?? IPAddress.IPv6Any);
-        }
-        catch (SocketException e) when (port.Address is null && e.SocketErrorCode != SocketError.AddressAlreadyInUse)
-        {
-            Bind(port, IPAddress.Any);   // this machine has no IPv6
-        }
-    }
-
-    private void Bind(Port port, IPAddress address)
-    {
-        var socket = port.IsTcp
-            ? new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
-            : new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
-        _sockets.Add(socket);
-        if (address.Equals(IPAddress.IPv6Any))
-            socket.DualMode = true;
-        socket.Bind(new IPEndPoint(address, port.Number));
-    }
 }

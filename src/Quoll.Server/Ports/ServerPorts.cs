@@ -1,132 +1,84 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Http.Features;
-using Microsoft.AspNetCore.Server.Kestrel.Core;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
 
 namespace Quoll.Server.Ports;
 
-/// <summary>The ports of a server. They can change while it runs, and the connections that were made through an old port stay.</summary>
-internal sealed class ServerPorts(
-    Func<PortKind, ConnectionDelegate> serverOf, IConnectionListenerFactory sockets, ILoggerFactory loggers)
-    : IDisposable
+/// <summary>A server's ports. They can change while it runs, and the connections through an old port stay.</summary>
+/// <param name="backlog">The length of each port's queue of connections.</param>
+/// <param name="onAccepted">Takes over a connection, without waiting.</param>
+internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted) : IDisposable
 {
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
-    private readonly List<KestrelServer> _all = [];
-    private readonly List<(Port Port, IConnectionListener Listener)> _open = [];
+    /// <summary>The pause after an error that another attempt would meet again, such as a lack of memory.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Opens the first ports.</summary>
-    /// <exception cref="IOException">A port can't be opened.</exception>
-    public async Task OpenAsync(IReadOnlyList<Port> ports)
-    {
-        if (ports.Count == 0)
-            return;
-
-        // Kestrel runs without its usual host: the server handles signals and its lifetime itself.
-        var listeners = new Listeners(sockets);
-        var kestrel = new KestrelServer(Options.Create(OptionsFor(ports)), listeners, loggers);
-        try
-        {
-            await kestrel.StartAsync(new NoHttp(), CancellationToken.None);
-        }
-        catch
-        {
-            kestrel.Dispose();
-            throw;
-        }
-
-        _all.Add(kestrel);
-        _open.AddRange(ports.Zip(listeners.All));
-    }
+    private readonly List<(Port Port, Socket Listener)> _open = [];
 
     /// <summary>The address and number at which an open port listens.</summary>
-    public IPEndPoint EndPointOf(Port port) => (IPEndPoint)_open.Find(open => open.Port == port).Listener.EndPoint;
+    public IPEndPoint EndPointOf(Port port) => (IPEndPoint)_open.Find(open => open.Port == port).Listener.LocalEndPoint!;
 
-    /// <summary>
-    /// Opens the ports that are new, and then closes those that are no longer wanted. If a port can't be opened, all old ones stay open.
-    /// </summary>
-    /// <exception cref="IOException">A port can't be opened.</exception>
-    public async Task ChangeAsync(IReadOnlyList<Port> wanted)
+    /// <summary>Opens the ports that are new, and then closes those that are no longer wanted.</summary>
+    /// <exception cref="SocketException">A port can't be opened. All old ones then stay open.</exception>
+    public void Change(IReadOnlyList<Port> wanted)
     {
-        var gone = _open.FindAll(open => !wanted.Contains(open.Port));
-        Port[] added = [.. wanted.Where(port => !_open.Exists(open => open.Port == port))];
+        var old = _open.ConvertAll(open => open.Port);
+        var (gone, added) = (old.Except(wanted).ToList(), wanted.Except(old).ToList());
 
         // One port at one address and at every address exclude each other.
-        var inTheWay = gone.FindAll(open => Array.Exists(added, port => port.Number == open.Port.Number));
-        await CloseAsync(inTheWay);
+        var inTheWay = gone.FindAll(port => added.Exists(other => other.Number == port.Number));
+        Close(inTheWay);
         try
         {
-            await OpenAsync(added);
+            added.ForEach(Open);
         }
-        catch (Exception e) when (e is IOException or SocketException)
+        catch (SocketException)
         {
-            await OpenAsync([.. inTheWay.Select(open => open.Port)]);
+            Close(added);
+            inTheWay.ForEach(Open);
             throw;
         }
 
-        await CloseAsync(gone.Except(inTheWay));
+        Close(gone);
     }
 
-    /// <summary>Closes all ports, and all connections that do not end at once.</summary>
-    public async Task CloseAsync()
+    public void Dispose() => Change([]);
+
+    private void Open(Port port)
     {
-        using var timeout = new CancellationTokenSource(StopTimeout);
-        await Task.WhenAll(_all.Select(kestrel => kestrel.StopAsync(timeout.Token)));
+        var listener = port.Bind(backlog);
+        _open.Add((port, listener));
+        _ = Task.Run(() => AcceptAllAsync(port, listener));
     }
 
-    public void Dispose() => _all.ForEach(kestrel => kestrel.Dispose());
-
-    private async Task CloseAsync(IEnumerable<(Port Port, IConnectionListener Listener)> ports)
+    private void Close(List<Port> ports)
     {
-        foreach (var port in ports.ToList())
+        foreach (var open in _open.FindAll(open => ports.Contains(open.Port)))
         {
-            await port.Listener.UnbindAsync();
-            _open.Remove(port);
+            open.Listener.Dispose();
+            _open.Remove(open);
         }
     }
 
-    private KestrelServerOptions OptionsFor(IEnumerable<Port> ports)
+    private async Task AcceptAllAsync(Port port, Socket listener)
     {
-        var kestrel = new KestrelServerOptions();
-        foreach (var port in ports)
+        while (true)
         {
-            if (port.Address is null)
-                kestrel.ListenAnyIP(port.Number, Serve);
-            else
-                kestrel.Listen(port.Address, port.Number, Serve);
-
-            void Serve(ListenOptions listen) => listen.Run(serverOf(port.Kind).Invoke);
-        }
-
-        return kestrel;
-    }
-
-    /// <summary>Keeps the listeners, since Kestrel closes a port only together with its connections.</summary>
-    private sealed class Listeners(IConnectionListenerFactory inner) : IConnectionListenerFactory
-    {
-        public List<IConnectionListener> All { get; } = [];
-
-        public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
-        {
-            var listener = await inner.BindAsync(endpoint, cancellationToken);
-            All.Add(listener);
-            return listener;
-        }
-    }
-
-    /// <summary>Kestrel requires an HTTP application; no connection reaches this one.</summary>
-    private sealed class NoHttp : IHttpApplication<object>
-    {
-        public object CreateContext(IFeatureCollection contextFeatures) => throw new UnreachableException();
-
-        public Task ProcessRequestAsync(object context) => throw new UnreachableException();
-
-        public void DisposeContext(object context, Exception? exception)
-        {
+            try
+            {
+                onAccepted(port, await listener.AcceptAsync(CancellationToken.None));
+            }
+            catch (ObjectDisposedException)
+            {
+                return;
+            }
+            catch (SocketException e)
+                when (e.SocketErrorCode is SocketError.ConnectionReset or SocketError.ConnectionAborted)
+            {
+                // The client has left before it was accepted.
+            }
+            catch (Exception e) when (e is SocketException or OutOfMemoryException)
+            {
+                await Task.Delay(Pause);
+            }
         }
     }
 }

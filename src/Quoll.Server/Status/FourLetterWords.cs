@@ -90,8 +90,7 @@ internal sealed class FourLetterWords(
     /// <param name="rest">The bytes after the word.</param>
     /// <param name="loop">Runs the peer.</param>
     /// <param name="connection">The operator's connection, which Apache's server counts among those of clients.</param>
-    /// <returns>The bytes that remain to be sent.</returns>
-    public async Task<ReadOnlyMemory<byte>> AnswerAsync(
+    public async Task AnswerAsync(
         string word, ReadOnlySequence<byte> rest, PeerLoop loop, ConnectionContext connection)
     {
         Counters.Words++;
@@ -99,11 +98,11 @@ internal sealed class FourLetterWords(
         var texts = word == ViewQuestion.Word
             ? [await ViewAsync(rest, connection, memory)]
             : await TextAsync(word, rest, loop, connection.RemoteEndPoint, memory);
-        return await SendAsync(texts, connection);
+        await SendAsync(texts, connection);
     }
 
     // A large answer keeps its reservation until the caller has taken it, or has lost the connection for not reading.
-    private async Task<ReadOnlyMemory<byte>> SendAsync(IEnumerable<string> texts, ConnectionContext connection)
+    private async Task SendAsync(IEnumerable<string> texts, ConnectionContext connection)
     {
         using var late = new CancellationTokenSource();
         var unsent = new ArrayBufferWriter<byte>();
@@ -112,25 +111,27 @@ internal sealed class FourLetterWords(
             foreach (var text in texts)
             {
                 Encoding.UTF8.GetBytes(text, unsent);
-                if (unsent.WrittenCount <= SentAtOnce)
-                    continue;
-                for (var sent = 0; sent < unsent.WrittenCount; sent += SentAtOnce)
-                {
-                    late.CancelAfter(Config.Listen.SessionlessTimeout);
-                    var part = unsent.WrittenMemory.Slice(sent, Math.Min(SentAtOnce, unsent.WrittenCount - sent));
-                    if ((await connection.Transport.Output.WriteAsync(part, late.Token)).IsCompleted)
-                        return default;
-                }
-
-                unsent.ResetWrittenCount();
+                if (unsent.WrittenCount > SentAtOnce)
+                    await FlushAsync();
             }
 
-            return unsent.WrittenMemory;
+            await FlushAsync();
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
             connection.Abort();
-            return default;
+        }
+
+        async Task FlushAsync()
+        {
+            for (var sent = 0; sent < unsent.WrittenCount; sent += SentAtOnce)
+            {
+                late.CancelAfter(Config.Listen.SessionlessTimeout);
+                var part = unsent.WrittenMemory.Slice(sent, Math.Min(SentAtOnce, unsent.WrittenCount - sent));
+                await connection.Transport.Output.WriteAsync(part, late.Token);
+            }
+
+            unsent.ResetWrittenCount();
         }
     }
 
@@ -156,12 +157,7 @@ internal sealed class FourLetterWords(
             return "it expects a line with a topic after view\n";
         var question = new ViewQuestion(line, from, to, connection is SecureConnection, await _members.HasAsync(from))
         {
-            SendAsync = async (bytes, stop) =>
-            {
-                var sent = await connection.Transport.Output.WriteAsync(bytes, stop);
-                if (sent.IsCompleted || sent.IsCanceled)
-                    throw new IOException("The caller has left.");
-            },
+            SendAsync = async (bytes, stop) => await connection.Transport.Output.WriteAsync(bytes, stop),
         };
         var text = Counters.Tools is { } tools ? await tools.ViewAsync(question) : "it is still starting\n";
         return memory.TryAdd(AnswerMemory.OfText(text)) ? text : $"{AnswerMemory.Refusal}\n";

@@ -144,6 +144,8 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         try
         {
             await handshake.AcquireAsync();
+            if (plain.Tcp is { HasEnded: true })
+                throw new IOException("the other side has closed the connection during the TLS handshake");
             await authenticate(stream);
             transport.Handshake = null;
             return stream;

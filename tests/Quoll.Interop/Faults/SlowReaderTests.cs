@@ -78,9 +78,9 @@ public sealed class SlowReaderTests
 
     [Theory]
     [InlineData(Transport.Epoll, 100_000)]   // the reply waits in the socket's own buffers
-    [InlineData(Transport.Kestrel, 100_000)]
+    [InlineData(Transport.Streams, 100_000)]
     [InlineData(Transport.Epoll, Large)]
-    [InlineData(Transport.Kestrel, Large)]
+    [InlineData(Transport.Streams, Large)]
     public async Task A_client_that_closes_its_session_and_never_reads_the_reply_does_not_keep_a_socket(
         Transport transport, int bytes)
     {

@@ -3,7 +3,7 @@ using Quoll.Protocol;
 
 namespace Quoll.Interop.Faults;
 
-/// <summary>Both of Quoll's transports serve many connections, and end each one properly.</summary>
+/// <summary>With and without epoll, the server serves many connections, and ends each one properly.</summary>
 public sealed class TransportTests
 {
     [Theory, EachTransport]

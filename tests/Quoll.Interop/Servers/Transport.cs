@@ -4,15 +4,15 @@ using Xunit.v3;
 
 namespace Quoll.Interop.Servers;
 
-/// <summary>The code that serves the connections of clients: one of Quoll's two transports, or Apache's.</summary>
+/// <summary>The code that serves the connections of clients: Quoll with or without epoll, or Apache's.</summary>
 public enum Transport
 {
     Epoll,
-    Kestrel,
+    Streams,
     Apache,
 }
 
-/// <summary>Runs a theory on each of Quoll's transports.</summary>
+/// <summary>Runs a theory on Quoll with and without epoll.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class EachTransportAttribute : DataAttribute
 {

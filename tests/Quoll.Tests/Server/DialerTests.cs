@@ -1,17 +1,36 @@
 using System.Net;
 using System.Net.Sockets;
 using Quoll.Server.Ports;
+using Quoll.Tests.Server.Clients;
 
 namespace Quoll.Tests.Server;
 
 public sealed class DialerTests
 {
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_closed_port_is_reported_as_refused(bool polls)
+    {
+        using var host = new LoopHost();
+        using var closed = new Port(PortKind.Quorum, IPAddress.Loopback, 0).Bind();
+        var port = ((IPEndPoint)closed.LocalEndPoint!).Port;
+
+        var (connection, why) = await host.NewDialer(polls).ConnectAsync([("127.0.0.1", port)], DialHints.None);
+
+        Assert.Null(connection);
+        Assert.Contains("refused", why, StringComparison.Ordinal);
+    }
+
     // A server that stops resets the connections in its backlog. The moment of the reset differs in each round.
-    [Fact]
-    public async Task A_connection_that_is_reset_at_once_is_returned_or_has_a_reason()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_connection_that_is_reset_at_once_is_returned_or_has_a_reason(bool polls)
     {
         const int Rounds = 2000;
-        using var dialer = new Dialer(TimeSpan.FromMinutes(1), keepAlive: false);
+        using var host = new LoopHost();
+        var dialer = host.NewDialer(polls);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;

@@ -1,12 +1,17 @@
 using System.IO.Pipelines;
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quoll.Core;
 using Quoll.Hosting;
+using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
+using Quoll.Server.Epoll;
 using Quoll.Server.Files;
 using Quoll.Server.Loop;
 using Quoll.Server.Peers;
+using Quoll.Server.Ports;
 using Quoll.Storage;
 
 namespace Quoll.Tests.Server.Clients;
@@ -19,7 +24,9 @@ internal sealed class LoopHost : IFileEvents, IDisposable
     private readonly LogThread _log;
     private readonly SnapshotThread _snapshots;
     private readonly PeerConnections _connections =
-        new(new ServerConfig(), new MemberList(new QuorumSettings()), null, NullLogger.Instance);
+        new(new ServerConfig(), new MemberList(new QuorumSettings()), null, socket => new(socket), NullLogger.Instance);
+
+    private Pollers? _pollers;
 
     public LoopHost(int maxFrame = 0xfffff)
     {
@@ -82,11 +89,25 @@ internal sealed class LoopHost : IFileEvents, IDisposable
         async Task ServeAsync() => await connection.RunAsync((await toServer.Reader.ReadAtLeastAsync(4)).Buffer);
     }
 
+    /// <summary>Returns a dialer whose connections a poller serves, if that is wanted and the system has epoll.</summary>
+    public Dialer NewDialer(bool polls) => new(TimeSpan.FromMinutes(1), keepAlive: false, socket =>
+        polls && Libc.HasEpoll ? (_pollers ??= new Pollers(Loop, 1, hasPeers: true)).ForPeer(socket) : new(socket));
+
+    /// <summary>Returns both ends of a connection between two servers.</summary>
+    public async Task<(ConnectionContext Here, Socket There)> DialAsync(bool polls)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var port = ((IPEndPoint)listener.LocalEndpoint).Port;
+        var (here, why) = await NewDialer(polls).ConnectAsync([("127.0.0.1", port)], DialHints.None);
+        return (here ?? throw new IOException(why), await listener.AcceptSocketAsync());
+    }
+
     public void Dispose()
     {
         _log.Dispose();
         _snapshots.Dispose();
-        _connections.Dispose();
+        _pollers?.Dispose();
         _data.Dispose();
         Directory.Delete(_directory, recursive: true);
     }

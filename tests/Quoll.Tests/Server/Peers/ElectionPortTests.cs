@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
@@ -27,7 +26,7 @@ public sealed class ElectionPortTests : ILogger, IAsyncDisposable
         var list = ListWith("zk1:2888:3888");
         var settings = new QuorumSettings { ServerId = 1, Ensemble = list, ConnectTimeout = Timeout };
         var config = new ServerConfig { Quorum = settings };
-        _connections = new PeerConnections(config, new MemberList(settings), null, this);
+        _connections = new PeerConnections(config, new MemberList(settings), null, socket => new(socket), this);
         _port = new ElectionPort(settings, _host.Loop, _connections, this);
     }
 
@@ -64,8 +63,8 @@ public sealed class ElectionPortTests : ILogger, IAsyncDisposable
         _port.Start();
 
         var socket = await _third.AcceptSocketAsync(Stop).AsTask().WaitAsync(Timeout, Stop);
-        await using var accepted = new DialedConnection(socket, MemoryPool<byte>.Shared);
-        accepted.LocalEndPoint = socket.LocalEndPoint;
+        await using var accepted = new SocketConnection(socket);
+        accepted.Begin();
         await _port.OnConnectedAsync(accepted);
 
         var warning = await _warning.Task.WaitAsync(Timeout, Stop);
@@ -77,7 +76,6 @@ public sealed class ElectionPortTests : ILogger, IAsyncDisposable
     {
         await _port.DisposeAsync();
         _third.Dispose();
-        _connections.Dispose();
         _host.Dispose();
     }
 

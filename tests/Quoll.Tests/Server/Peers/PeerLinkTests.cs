@@ -1,10 +1,7 @@
-using System.Buffers;
 using System.IO.Pipelines;
-using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Server.Peers;
-using Quoll.Server.Ports;
 using Quoll.Tests.Server.Clients;
 
 namespace Quoll.Tests.Server.Peers;
@@ -13,21 +10,19 @@ public sealed class PeerLinkTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    [Fact]
-    public async Task A_connection_that_breaks_while_the_server_sends_ends_and_the_server_continues()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_connection_that_breaks_while_the_server_sends_ends_and_the_server_continues(bool polls)
     {
         using var host = new LoopHost();
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        using var here = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await here.ConnectAsync(listener.LocalEndpoint, TestContext.Current.CancellationToken);
-        var there = await listener.AcceptSocketAsync(TestContext.Current.CancellationToken);
-        await using var dialed = new DialedConnection(here, MemoryPool<byte>.Shared);
+        var (here, there) = await host.DialAsync(polls);
+        await using var dialed = here;
 
         // No data arrives, so the server notices only on sending that the connection is broken.
         var quiet = new Pipe();
-        var context = new DefaultConnectionContext(
-            "test", new Duplex(quiet.Reader, dialed.Output), new Duplex(quiet.Reader, dialed.Output));
+        var pipes = new Duplex(quiet.Reader, dialed.Transport.Output);
+        var context = new DefaultConnectionContext("test", pipes, pipes);
         var link = new PeerLink(host.Loop, host.Links);
         var run = link.RunAsync(context, _ => { });
         there.LingerState = new LingerOption(true, 0);
@@ -42,16 +37,16 @@ public sealed class PeerLinkTests
         Assert.Empty(host.Failures);
     }
 
-    [Fact]
-    public async Task A_server_that_is_a_hundred_megabytes_behind_receives_them_all()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_server_that_is_a_hundred_megabytes_behind_receives_them_all(bool polls)
     {
         const int Parts = 100;
         using var host = new LoopHost();
-        var (quiet, pipe) = (new Pipe(), new Pipe());
-        var context = new DefaultConnectionContext(
-            "test", new Duplex(quiet.Reader, pipe.Writer), new Duplex(pipe.Reader, quiet.Writer));
+        var (here, there) = await host.DialAsync(polls);
         var link = new PeerLink(host.Loop, host.Links);
-        var run = link.RunAsync(context, _ => { });
+        var run = RunAsync();
         var part = new byte[1024 * 1024];
         host.Loop.Post(_ =>
         {
@@ -64,12 +59,41 @@ public sealed class PeerLinkTests
             link.CloseWhenSent();
         });
 
-        await using var all = pipe.Reader.AsStream();
+        await using var all = new NetworkStream(there, ownsSocket: true);
         var taken = 0L;
         while (await all.ReadAsync(part, TestContext.Current.CancellationToken) is > 0 and var read)
             taken += read;
 
         Assert.Equal(Parts * (long)part.Length, taken);
         await run.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+
+        async Task RunAsync()
+        {
+            await using (here)
+                await link.RunAsync(here, _ => { });
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_abort_ends_a_link_to_a_server_that_reads_nothing(bool polls)
+    {
+        using var host = new LoopHost();
+        var (here, there) = await host.DialAsync(polls);
+        using var deaf = there;
+        await using var dialed = here;
+        var link = new PeerLink(host.Loop, host.Links);
+        var run = link.RunAsync(dialed, _ => { });
+
+        host.Loop.Post(_ =>
+        {
+            link.Send(new byte[32 * 1024 * 1024]);
+            link.Flush();
+            link.Abort();
+        });
+
+        await run.WaitAsync(Timeout, TestContext.Current.CancellationToken);
+        Assert.Empty(host.Failures);
     }
 }

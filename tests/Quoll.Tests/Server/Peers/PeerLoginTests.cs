@@ -24,7 +24,8 @@ public sealed class PeerLoginTests
     public void A_caller_without_a_login_can_report_addresses_only_if_this_server_does_not_log_in(bool logsIn)
     {
         var config = new ServerConfig { PeerLogin = new PeerLoginSettings { IsOn = true, LogsIn = logsIn } };
-        using var connections = new PeerConnections(config, new MemberList(config.Quorum), null, NullLogger.Instance);
+        var connections = new PeerConnections(
+            config, new MemberList(config.Quorum), null, socket => new(socket), NullLogger.Instance);
 
         Assert.Equal(!logsIn, connections.IsAuthenticated(new DefaultConnectionContext()));
     }

@@ -1,95 +1,116 @@
-using System.IO.Pipelines;
+using System.Net;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Http.Features;
 using Quoll.Hosting.Clients;
 using Quoll.Protocol.Platform;
+using Quoll.Server.Ports;
 
 namespace Quoll.Server.Epoll;
 
 /// <summary>
-/// A connection that a <see cref="Poller"/> serves, unless somebody asks for its pipes. Once .NET has waited for a
-/// socket, each packet also wakes a thread of .NET's. So the poller waits even for the first byte.
+/// A connection for which a <see cref="Poller"/> waits. Once .NET has waited for a socket, each packet also wakes a
+/// thread of .NET's. So the poller waits even for the connect and for the first byte.
 /// </summary>
-internal sealed class AcceptedSocket : ConnectionContext, IConnectionSocketFeature
+internal sealed class PolledSocket(Socket socket, Poller poller, int bufferSize) : SocketConnection(socket, bufferSize)
 {
     /// <summary>The results of <see cref="Receive"/> and <see cref="Send"/> that are no number of bytes.</summary>
     public const int WouldBlock = -1, Failed = -2;
 
-    private readonly Func<Socket, ConnectionContext> _openPipes;
-    private volatile ConnectionContext? _pipes;
-    private volatile bool _isAborted;
     private volatile IPolled? _served;
+    private volatile Incoming _incoming;
     private TaskCompletionSource? _nextEvent;
-#pragma warning disable CA2213 // Neither holds a resource, and the poller may still report an event.
-    private volatile CancellationTokenSource? _ended;
-    private PolledStream? _stream;
+#pragma warning disable CA2213 // It holds no resource, and the poller may still report an event.
+    private CancellationTokenSource? _ended;
 #pragma warning restore CA2213
 
-    public AcceptedSocket(Socket socket, Poller poller, Func<Socket, ConnectionContext> openPipes)
+    /// <summary>The poller's report since the stream's last receive.</summary>
+    private enum Incoming
     {
-        (Socket, Poller, _openPipes) = (socket, poller, openPipes);
-        RemoteEndPoint = socket.RemoteEndPoint;
-        Features.Set<IConnectionSocketFeature>(this);
+        Nothing,
+        Bytes,
+
+        /// <summary>No further event follows, and no receive has to wait.</summary>
+        End,
     }
 
-    public Socket Socket { get; }
-
-    public Poller Poller { get; }
+    public Poller Poller => poller;
 
     /// <summary>Its number at the poller. Unlike a descriptor, a late event cannot find it reused.</summary>
     public uint Number { get; set; }
 
-    public bool IsAborted => _isAborted;
-
-    public override IDuplexPipe Transport
+    public override CancellationToken ConnectionClosed
     {
-        get => _stream ?? (_pipes ??= _openPipes(Socket)).Transport;
+        get
+        {
+            var ended = LazyInitializer.EnsureInitialized(ref _ended, () => new CancellationTokenSource());
+            return _incoming == Incoming.End ? new CancellationToken(canceled: true) : ended.Token;
+        }
+
         set => throw new NotSupportedException();
     }
 
-    public override System.Net.EndPoint? LocalEndPoint
+    public override void Begin()
     {
-        get => Socket.LocalEndPoint;
-        set => throw new NotSupportedException();
+        ReadAddresses();
+        poller.Add(this);
     }
 
-    public override string ConnectionId { get; set; } = "";
+    public override async Task ConnectAsync(IPEndPoint remote, CancellationToken stop)
+    {
+        Socket.Blocking = false;
+        try
+        {
+#pragma warning disable CA1849 // The socket does not block.
+            Socket.Connect(remote);
+#pragma warning restore CA1849
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.WouldBlock)
+        {
+            // The socket becomes writable when the attempt has ended.
+        }
 
-    public override IFeatureCollection Features { get; } = new FeatureCollection();
-
-    public override IDictionary<object, object?> Items { get => field ??= new Dictionary<object, object?>(); set; }
+        poller.Add(this);
+        await RetryAsync(() => Socket.Poll(0, SelectMode.SelectWrite) ? 0 : WouldBlock, stop);
+        if (Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is int error and not 0)
+            throw new SocketException(error);
+        ReadAddresses();
+    }
 
     /// <summary>Returns the first byte, and leaves it in the socket; -1 if the connection ends before.</summary>
-    /// <exception cref="IOException">The system cannot watch another socket.</exception>
     public async Task<int> PeekAsync(CancellationToken timeout)
     {
         var first = new byte[1];
-        Poller.Add(this);
         await using (timeout.Register(() => Shutdown(SocketShutdown.Both)))
             return await RetryAsync(Peek, CancellationToken.None) > 0 ? first[0] : -1;
 
         int Peek() => Receive(first, Libc.Peek) is var count and not Failed ? count : 0;
     }
 
-    /// <summary>A TLS handshake follows, after which the poller may serve the connection.</summary>
-    public void UsePolledPipes()
-    {
-        (_stream, _ended) = (new PolledStream(this), new CancellationTokenSource());
-        ConnectionClosed = _ended.Token;
-        Poller.Rearm(this);
-    }
-
     /// <summary>Passes the socket's events to a client's connection, or with null to the pipes again.</summary>
     public void ServeBy(IPolled? connection)
     {
         _served = connection;
-        Poller.Rearm(this);
+        poller.Rearm(this);
     }
 
     public int Receive(Span<byte> buffer, int flags = 0) =>
-        _isAborted ? Failed : ResultOf(Libc.Receive(Socket.SafeHandle, buffer, buffer.Length, flags | Libc.DontWait));
+        IsAborted ? Failed : ResultOf(Libc.Receive(Socket.SafeHandle, buffer, buffer.Length, flags | Libc.DontWait));
+
+    /// <summary>
+    /// Receives once for each event, so that a busy connection cannot keep the poller from the others. With an empty
+    /// buffer, it only tells whether there was an event.
+    /// </summary>
+    public int ReceiveReported(Span<byte> buffer)
+    {
+        if (_incoming == Incoming.Nothing && !IsAborted)
+            return WouldBlock;
+        if (buffer.IsEmpty)
+            return 0;
+        Interlocked.CompareExchange(ref _incoming, Incoming.Nothing, Incoming.Bytes);
+        var count = Receive(buffer);
+        if (count == buffer.Length)
+            poller.Rearm(this);
+        return count;
+    }
 
     public int Send(ReadOnlySpan<byte> bytes) =>
         ResultOf(Libc.Send(Socket.SafeHandle, bytes, bytes.Length, Libc.DontWait | Libc.NoSignal));
@@ -107,7 +128,8 @@ internal sealed class AcceptedSocket : ConnectionContext, IConnectionSocketFeatu
     {
         while (true)
         {
-            var fresh = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var fresh = new TaskCompletionSource(
+                ContinuesInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
             var next = Interlocked.CompareExchange(ref _nextEvent, fresh, null) ?? fresh;
             if (call() is var count and not WouldBlock)
                 return count == Failed ? throw new IOException("the connection is broken") : count;
@@ -115,41 +137,11 @@ internal sealed class AcceptedSocket : ConnectionContext, IConnectionSocketFeatu
         }
     }
 
-    /// <summary>Ending both halves makes the poller report the socket.</summary>
-    public void Shutdown(SocketShutdown halves)
-    {
-        try
-        {
-            Socket.Shutdown(halves);
-        }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
-        {
-            // The connection is closed already.
-        }
-    }
-
-    public override void Abort(ConnectionAbortedException abortReason)
-    {
-        _isAborted = true;
-        _pipes?.Abort(abortReason);
-        Shutdown(SocketShutdown.Both);
-    }
-
     public override async ValueTask DisposeAsync()
     {
-        Poller.Remove(this);
-
-        // With unread bytes, such as a close_notify, the kernel would reset the connection and drop the last answer.
-        if (_stream is not null)
-            Receive(new byte[4096]);
-        if (_pipes is { } pipes)
-            await pipes.DisposeAsync();
-        else if (_isAborted)
-            Socket.Close(timeout: 0);   // the kernel drops the bytes that the client has not taken
-        else
-            Socket.Dispose();
-        Interlocked.Exchange(ref _nextEvent, null)?.SetResult();
+        poller.Remove(this);
         await base.DisposeAsync();
+        Interlocked.Exchange(ref _nextEvent, null)?.SetResult();
     }
 
     /// <inheritdoc cref="IPolled.OnReady"/>
@@ -162,9 +154,21 @@ internal sealed class AcceptedSocket : ConnectionContext, IConnectionSocketFeatu
         }
 
         if ((readiness & (Readiness.Ended | Readiness.Broken)) != 0)
+        {
+            Interlocked.Exchange(ref _incoming, Incoming.End);
             _ = _ended?.CancelAsync();
+        }
+        else if ((readiness & Readiness.Readable) != 0)
+        {
+            _incoming = Incoming.Bytes;
+        }
+
         Interlocked.Exchange(ref _nextEvent, null)?.SetResult();
     }
+
+    protected override Stream OpenStream() => new PolledStream(this);
+
+    protected override void OnAborted() => poller.Rearm(this);
 
     // Each level keeps one part in its place until the call returns.
     private unsafe nint PinAndSend(ReadOnlySpan<ReplyPart> parts, Libc.Message message)
