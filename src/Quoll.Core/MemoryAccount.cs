@@ -11,8 +11,11 @@ namespace Quoll.Core;
 /// </remarks>
 internal sealed class MemoryAccount
 {
-    /// <summary>An idle connection with its buffers for small requests, and with its socket in the kernel.</summary>
+    /// <summary>A connection with its buffers for small requests, and with its socket in the kernel.</summary>
     public const int OfConnection = 12 * 1024;
+
+    /// <summary>A plain connection without buffers. Half of it is the kernel's.</summary>
+    public const int OfIdle = 5 * 1024;
 
     /// <summary>The additional memory of a connection with TLS. Most of it is OpenSSL's.</summary>
     public const int OfTls = 52 * 1024;
@@ -58,6 +61,18 @@ internal sealed class MemoryAccount
     /// <summary>The bytes of connections that belong to OpenSSL, and that the garbage collector cannot see.</summary>
     public long Native { get; set; }
 
+    /// <summary>The connections that take only <see cref="OfIdle"/> between their requests.</summary>
+    public long PlainConnections { get; set; }
+
+    /// <summary>The memory of OpenSSL and of the kernel's sockets, to which the heap must give way.</summary>
+    public long OffHeap => Native + (PlainConnections * OfIdle / 2);
+
+    /// <summary>Plain connections exceed the share, and no memory is reserved for their buffers.</summary>
+    public bool IsCrowded => PlainConnections * OfConnection > ForOperators
+        && UseOf(MemoryPart.Connections) > ShareOfConnections + ForOperators;
+
+    private long ShareOfConnections => WithOutside(RoomFor(MemoryPart.Connections));
+
     public long UseOf(MemoryPart part) => _used[(int)part];
 
     /// <summary>The bytes by which a part is above its limit; negative if it has room.</summary>
@@ -69,7 +84,7 @@ internal sealed class MemoryAccount
         MemoryPart.Watches =>
             Math.Min(RoomFor(part), Limits.Tables - Math.Min(UseOf(MemoryPart.Tree), Limits.TreeSize)),
         MemoryPart.Sessions => Math.Min(RoomFor(part), Limits.Usable / 4),
-        MemoryPart.Connections => WithOutside(RoomFor(part)),
+        MemoryPart.Connections => WithIdle(ShareOfConnections),
         MemoryPart.RecentChanges => Limits.RecentChanges,
         MemoryPart.Received => Limits.Received,
 
@@ -96,19 +111,38 @@ internal sealed class MemoryAccount
         // that, so they count these only with their regular shares.
         var tree = UseOf(MemoryPart.Tree) + (part == MemoryPart.Connections ? Math.Min(Growth, Limits.Usable / 4) : 0);
         var room = Limits.Usable - spare - (IsLasting(part) ? Math.Min(tree, Limits.Usable / 2) : tree);
+        return Math.Max(room - ClaimedBeside(part), _guaranteed[(int)part]);
+    }
+
+    private long ClaimedBeside(MemoryPart part)
+    {
+        var claimed = 0L;
         for (var other = MemoryPart.Watches; other <= MemoryPart.Admin; other++)
         {
-            var givesWay = IsLasting(part) && !IsLasting(other);
+            var use = other == MemoryPart.Connections ? HeapOfConnections(areIdle: IsLasting(part)) : UseOf(other);
             if (other != part)
-                room -= Math.Max(_guaranteed[(int)other], givesWay ? 0 : HeapOf(other));
+                claimed += Math.Max(_guaranteed[(int)other], IsLasting(part) && !IsLasting(other) ? 0 : use);
         }
 
-        return Math.Max(room, _guaranteed[(int)part]);
+        return claimed;
     }
 
     // About half of a connection's memory belongs to the kernel and to OpenSSL, and so lies outside the heap.
-    private long HeapOf(MemoryPart part) =>
-        UseOf(part) - (part == MemoryPart.Connections ? Math.Min(UseOf(part) / 2, Limits.Outside) : 0);
+    private long HeapOfConnections(bool areIdle)
+    {
+        var idle = areIdle ? PlainConnections : 0;
+        var use = UseOf(MemoryPart.Connections) - (idle * OfConnection);
+        return use - Math.Min(use / 2, Limits.Outside) + (idle * OfIdle / 2);
+    }
 
     private long WithOutside(long heap) => heap + Math.Min(heap, Limits.Outside);
+
+    // Most sessions only send pings. So plain connections may exceed the share for as long as they fit while idle.
+    private long WithIdle(long share)
+    {
+        var tree = Math.Min(UseOf(MemoryPart.Tree), Limits.Usable / 2);
+        var free = Limits.Process - tree - (tree / 2) - ClaimedBeside(MemoryPart.Connections);
+        var limit = Math.Min(share, free - (PlainConnections * OfIdle)) + (PlainConnections * OfConnection);
+        return Math.Max(share, limit);
+    }
 }

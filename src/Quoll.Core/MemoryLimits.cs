@@ -14,6 +14,9 @@ internal sealed record MemoryLimits
     /// <summary>The memory beside the heap, which only connections use.</summary>
     public long Outside { get; init; }
 
+    /// <summary>All memory of the process except the program itself. Only idle connections may fill it.</summary>
+    public long Process { get; init; }
+
     /// <summary>If not 0, one answer may be as large as this, even if <see cref="Replies"/> is less.</summary>
     public long LargestAnswer { get; init; }
 

@@ -9,6 +9,7 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
     private long _bytes;
     private long _native;
     private long _overdraft;
+    private int _plain;
 
     public long Bytes => _bytes;
 
@@ -34,13 +35,21 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
         }
     }
 
+    /// <summary>Counts the connection among <see cref="MemoryAccount.PlainConnections"/>.</summary>
+    public void CountAsPlain()
+    {
+        lock (Gate)
+            account.PlainConnections += _plain = 1;
+    }
+
     public void Dispose()
     {
         lock (Gate)
         {
             Add(-_bytes, -_native);
             account.Overdraft -= _overdraft;
-            _overdraft = 0;
+            account.PlainConnections -= _plain;
+            (_overdraft, _plain) = (0, 0);
         }
     }
 

@@ -35,6 +35,7 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
         {
             OversizedTree = ofTree.OversizedTree,
             LargestAnswer = ofTree.Replies,
+            Process = Math.Min(Physical - Program, MaxHeap / 2 * 3),
             Outside = Math.Max(Math.Min(Physical, (High ?? long.MaxValue) / 10 * 9) - Program - Heap, 0),
         };
     }

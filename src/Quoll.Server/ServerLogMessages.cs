@@ -177,6 +177,11 @@ internal static partial class ServerLogMessages
     [LoggerMessage(750, LogLevel.Error, "closed the connection of {Address} after an unexpected exception")]
     public static partial void ConnectionFailed(this ILogger logger, Exception reason, string address);
 
+    [LoggerMessage(751, LogLevel.Warning,
+        "{Count} connections fit into memory only while most of them are idle. Add memory, or set maxCnxns; "
+        + "see docs/operate/memory.md")]
+    public static partial void ConnectionsExceedShare(this ILogger logger, int count);
+
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
     public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);
 }

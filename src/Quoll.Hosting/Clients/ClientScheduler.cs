@@ -79,6 +79,8 @@ internal sealed class ClientScheduler
             case ChannelEvent.Received:
                 _peer.OnClientMoved(channel.Client!);
                 channel.TakeArrived(_now);
+                if (Received.HasManySmall && _peer.Outbox.Memory.IsCrowded)
+                    CrowdOut(channel);
                 if (channel.Awaits is Awaiting.Bytes or Awaiting.Reader)
                     Enqueue(channel);
                 return;
@@ -212,6 +214,14 @@ internal sealed class ClientScheduler
         channel.Awaits = _large.TryContinue(channel, _now) ? Awaiting.Bytes : Awaiting.Room;
         if (channel.Awaits == Awaiting.Bytes)
             channel.Receive();
+    }
+
+    private void CrowdOut(ClientChannel channel)
+    {
+        if (channel is not { IsClosed: false, Requests: { IsReserved: false, Size: > RequestMemory.Tiny } })
+            return;
+        Options.OnCrowdedOut(channel);
+        channel.Abort();
     }
 
     private void Discard(ClientChannel channel)

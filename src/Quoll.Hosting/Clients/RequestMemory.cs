@@ -6,7 +6,14 @@ internal sealed class RequestMemory(long limit)
     /// <summary>Buffers up to this size are a part of each connection's own memory, and need no room here.</summary>
     public const int Small = 2048;
 
+    /// <summary>Buffers up to this size, such as that of a ping, are a part even of an idle connection.</summary>
+    public const int Tiny = 256;
+
     private long _bytes;
+    private long _smallBytes;
+
+    /// <summary>The small buffers take as much as the large ones may.</summary>
+    public bool HasManySmall => Volatile.Read(ref _smallBytes) > limit;
 
     public long Bytes => Volatile.Read(ref _bytes);
 
@@ -19,5 +26,9 @@ internal sealed class RequestMemory(long limit)
     {
         if (before > Small || after > Small)
             Interlocked.Add(ref _bytes, (after > Small ? after : 0) - (before > Small ? before : 0));
+        if (IfSmall(after) - IfSmall(before) is not 0 and var change)
+            Interlocked.Add(ref _smallBytes, change);
     }
+
+    private static long IfSmall(long size) => size is > Tiny and <= Small ? size : 0;
 }

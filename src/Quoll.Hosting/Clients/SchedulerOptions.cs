@@ -22,6 +22,9 @@ internal sealed record SchedulerOptions
 
     public Action<ClientChannel> OnTooSlow { get; init; } = _ => { };
 
+    /// <summary>Called with a client whose request finds no buffer, because connections exceed their share.</summary>
+    public Action<ClientChannel> OnCrowdedOut { get; init; } = _ => { };
+
     /// <summary>Called with a client that has stopped within a large request, while others wait for room.</summary>
     public Action<ClientChannel> OnUnfinished { get; init; } = _ => { };
 }

@@ -21,7 +21,7 @@ internal sealed class ClientListener(
     Func<ServerConfig> configuration, PeerLoop loop, FourLetterWords words, RefusalLog refusals,
     ConnectionSecurity? security)
 {
-    private const string NoMemory = "the memory for connections is used up; see docs/operate/memory.md";
+    public const string NoMemory = "the memory for connections is used up; see docs/operate/memory.md";
 
     /// <summary>The number of connections of each address, and of each owner of a certificate.</summary>
     private readonly ConcurrentDictionary<string, int> _bySource = new();
@@ -47,27 +47,20 @@ internal sealed class ClientListener(
         Interlocked.Increment(ref _open);
         try
         {
-            if (_isStopping)
-            {
-                connection.Abort();
-            }
-            else if (LimitReached(fromHere, memory) is { } reason)
-            {
-                Refuse(address, reason);
-                connection.Abort();
-            }
-            else
-            {
-                if (Config.Listen.TcpKeepAlive)
-                    connection.Tcp?.KeepAlive();
+            if (!TryAdmit(connection, address, fromHere, memory))
+                return;
 
-                // A plain client begins with the length of a short frame, and a poller serves it without pipes.
-                var socket = connection as PolledSocket;
-                int? first = socket is null ? null : await FirstByteAsync(socket);
-                if (first == 0 && protection != Protection.Demanded && !_isStopping)
-                    await new EpollConnection(connection, socket!, loop, address).RunAsync();
-                else if (first is not < 0)
-                    await ServePipesAsync(connection, address, protection);
+            // A plain client begins with the length of a short frame, and a poller serves it without pipes.
+            var socket = connection as PolledSocket;
+            int? first = socket is null ? null : await FirstByteAsync(socket);
+            if (first == 0 && protection != Protection.Demanded && !_isStopping)
+            {
+                memory.CountAsPlain();
+                await new EpollConnection(connection, socket!, loop, address).RunAsync();
+            }
+            else if (first is not < 0)
+            {
+                await ServePipesAsync(connection, address, protection);
             }
         }
         finally
@@ -94,6 +87,22 @@ internal sealed class ClientListener(
     {
         if (_bySource.AddOrUpdate(source, 0, static (_, count) => count - 1) == 0)
             _bySource.TryRemove(new KeyValuePair<string, int>(source, 0));
+    }
+
+    private bool TryAdmit(ConnectionContext connection, string address, int fromHere, MemoryReservation memory)
+    {
+        var reason = _isStopping ? null : LimitReached(fromHere, memory);
+        if (reason is not null)
+            Refuse(address, reason);
+        if (reason is not null || _isStopping)
+        {
+            connection.Abort();
+            return false;
+        }
+
+        if (Config.Listen.TcpKeepAlive)
+            connection.Tcp?.KeepAlive();
+        return true;
     }
 
     private string? LimitReached(int fromHere, MemoryReservation memory)

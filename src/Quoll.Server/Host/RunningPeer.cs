@@ -146,6 +146,7 @@ internal sealed class RunningPeer
             Timeout = (long)config.Listen.SessionlessTimeout.TotalMilliseconds,
             OnSessionless = () => _context.Counters.SessionlessExpired++,
             OnTooSlow = slow => logger.ClientTooSlow(slow.Client!.SessionId, slow.Client.Address),
+            OnCrowdedOut = sender => refusals.OnRefused(sender.Client!.Address, Clients.ClientListener.NoMemory),
             OnUnfinished = slow => logger.RequestUnfinished(slow.Client!.SessionId, slow.Client.Address),
             OnTooLong = (sender, length) => refusals.OnTooLong(sender.Client!.Address, length, config.Limits.MaxFrame),
         };
@@ -154,7 +155,7 @@ internal sealed class RunningPeer
         var heapLimit = new SoftHeapLimit(ProcessMemory.Own, logger, SoftHeapLimit.TrySet);
         return new PeerLoop(_peer, options, _log, _snapshots, _context.OnNotice, Fail)
         {
-            OnStep = () => heapLimit.Look(_peer.Serves, _peer.Introspection.Tree.Size, _peer.Outbox.Memory.Native),
+            OnStep = () => heapLimit.Look(_peer.Serves, _peer.Introspection.Tree.Size, _peer.Outbox.Memory.OffHeap),
             OnAudited = refusals.Take,
             Tickets = KerberosAcceptor.Open(config.Sasl, ReplayCache.In(config.Storage.DataDir)),
         };

@@ -4,7 +4,7 @@ using Quoll.Core.Tree;
 
 namespace Quoll.Server.Host;
 
-/// <summary>Logs a tree that comes near its limit, the changes that were refused, and the end of that.</summary>
+/// <summary>Logs when the tree or the connections come near their limits, and the changes that were refused.</summary>
 internal sealed class TreeWatch(ILogger logger)
 {
     public const double WarnsAt = 0.8;
@@ -15,6 +15,7 @@ internal sealed class TreeWatch(ILogger logger)
     private readonly CounterWatch _counters = new(logger);
     private bool _hasWarned;
     private bool _wasOversized;
+    private Instant _crowdQuietUntil;
     private long _refused;
     private Instant _quietUntil;
 
@@ -25,6 +26,12 @@ internal sealed class TreeWatch(ILogger logger)
         if (!about.Serves)
             return;
         _counters.Look(about.Tree.Counters);
+        if (about.Memory.IsCrowded && now >= _crowdQuietUntil)
+        {
+            _crowdQuietUntil = now + (60 * RepeatsAfterMs);
+            logger.ConnectionsExceedShare(about.ConnectionCount);
+        }
+
         if (about.IsTreeOversized && !_wasOversized)
             logger.TreeIsOversized(Describe(about));
         _wasOversized = about.IsTreeOversized;

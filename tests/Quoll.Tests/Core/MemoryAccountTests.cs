@@ -50,6 +50,24 @@ public sealed class MemoryAccountTests
     }
 
     [Fact]
+    public void In_128_MB_fifteen_thousand_idle_sessions_fit_but_not_twenty_thousand()
+    {
+        var (account, crowd) = (new MemoryAccount(In(128 * Megabyte)), new List<MemoryReservation>());
+        while (account.ExcessOf(MemoryPart.Connections) < 0 && account.ExcessOf(MemoryPart.Sessions) < 0)
+        {
+            crowd.Add(new MemoryReservation(account, MemoryPart.Connections));
+            Assert.True(crowd[^1].TryAdd(MemoryAccount.OfConnection));
+            crowd[^1].CountAsPlain();
+            account.Report(MemoryPart.Sessions, (long)crowd.Count * MemoryAccount.OfSession);
+        }
+
+        Assert.InRange(crowd.Count, 15_000, 20_000);
+        Assert.True(account.IsCrowded);
+        crowd.ForEach(memory => memory.Dispose());
+        Assert.Equal((false, 0), (account.IsCrowded, account.OffHeap));
+    }
+
+    [Fact]
     public void Beyond_the_share_of_connections_only_a_local_client_gets_a_session()
     {
         var server = new PeerDriver(new PeerOptions { Memory = In(128 * Megabyte) });

@@ -22,12 +22,11 @@ public sealed class LocalMembersTests
         await members.StopAsync();
         Assert.Equal(2, attempts);
 
-        Task Open(Member self)
+        void Open(Member self)
         {
             if (++attempts == 1)
                 throw new SocketException((int)SocketError.AddressAlreadyInUse);
             opened.SetResult(self);
-            return Task.CompletedTask;
         }
     }
 
