@@ -152,6 +152,24 @@ public sealed class MemoryTests
         }));
     }
 
+    [Fact]
+    public async Task Idle_sessions_may_exceed_their_share_but_their_unfinished_requests_may_not()
+    {
+        await using var server = await StartAsync(Transport.Epoll);
+        using var witness = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+        var crowd = new List<RawClient>();
+        foreach (var some in Enumerable.Range(0, 10_000).Chunk(200))
+            crowd.AddRange(await Task.WhenAll(some.Select(_ => RawClient.OpenAsync(server.Port, timeout: 600_000))));
+        await server.UntilSaidAsync("only while most of them are idle");
+
+        foreach (var client in crowd)
+            await client.SendAsync(client.Frame(Ask.SetData("/", new byte[2000]))[..1900]);
+
+        await server.UntilSaidAsync("the memory for connections is used up");
+        await witness.DoAsync(Ask.Create("/served"));
+        crowd.ForEach(client => client.Socket.Close(timeout: 0));
+    }
+
     private static Task<ServerProcess> StartAsync(Transport transport) => ServerProcess.StartAsync(
         transport.Kind, SmallHeap, transport.Setting, "forceSync=no", "maxSessionTimeout=600000", "snapCount=20000");
 

@@ -82,10 +82,57 @@ public sealed class TlsTransportTests : IDisposable
         Assert.Null(await client.ReadFrameAsync());
     }
 
-    private Task<ServerProcess> StartAsync(Transport transport) => ServerProcess.StartAsync(
+    [Theory, EachTransport]
+    public async Task Records_may_arrive_one_byte_at_a_time_and_a_truncated_one_is_not_executed(Transport transport)
+    {
+        await using var server = await StartAsync(transport);
+        using var plain = await RawClient.DialAsync(_port);
+        await using var line = new Trickle(plain.Socket);
+        using var client = await RawClient.OpenAsync(await TlsSocket.SecureAsync(line, key: null), timeout: 600_000);
+        await client.DoAsync(Ask.Create("/whole", new byte[3000]));
+
+        line.DroppedBytes = 1;
+        await client.SendAsync(Ask.Create("/truncated"));
+        plain.FinishSending();
+        await plain.ReadToEndAsync();
+
+        var other = (await OpenAsync()).Client;
+        Assert.Equal(ErrorCode.NoNode, (await other.CallAsync(Ask.Exists("/truncated"))).Error);
+    }
+
+    [Theory, EachTransport]
+    public async Task An_invalid_frame_closes_the_connection_and_leaves_its_session_alive(Transport transport)
+    {
+        await using var server = await StartAsync(transport);
+        var (client, _, plain) = await OpenAsync();
+        await client.DoAsync(Ask.Create("/mine", [], CreateMode.Ephemeral));
+
+        await client.SendAsync((byte[])[0x7f, 0xff, 0xff, 0xff, 0]);
+        await plain.ReadToEndAsync();
+
+        Assert.Equal(ErrorCode.Ok, (await (await OpenAsync()).Client.CallAsync(Ask.Exists("/mine"))).Error);
+    }
+
+    [Theory, EachTransport]
+    public async Task A_client_that_never_reads_keeps_no_socket_and_does_not_delay_a_stop(Transport transport)
+    {
+        await using var server = await StartAsync(transport, "nio.sessionlessCnxnTimeout=3000");
+        var staying = (await OpenAsync(receiveBuffer: 4096)).Client;
+        await staying.DoAsync(Ask.Create("/large", new byte[900_000]));
+        var sockets = server.OpenSockets();
+
+        await staying.SendAsync(Ask.GetData("/large"));
+        await (await OpenAsync(receiveBuffer: 4096)).Client.SendAsync(Ask.GetData("/large"), Ask.Close);
+
+        await server.UntilAsync("its socket is closed", () => server.OpenSockets() <= sockets);
+        Assert.Equal(0, await server.StopAsync());
+        Assert.DoesNotContain("exception", server.Output, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private Task<ServerProcess> StartAsync(Transport transport, string more = "") => ServerProcess.StartAsync(
         transport.Kind, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000" }, transport.Setting,
         $"secureClientPort={_port}", $"ssl.keyStore.location={_authority.Issue("CN=server", ["localhost"])}",
-        "ssl.clientAuth=none", "maxClientCnxns=0", "maxSessionTimeout=600000");
+        "ssl.clientAuth=none", "maxClientCnxns=0", "maxSessionTimeout=600000", more);
 
     private async Task<(RawClient Client, SslStream Tls, RawClient Plain)> OpenAsync(int receiveBuffer = 0)
     {
@@ -93,5 +140,20 @@ public sealed class TlsTransportTests : IDisposable
         var tls = await TlsSocket.SecureAsync(new NetworkStream(plain.Socket), key: null);
         _clients.AddRange(plain, await RawClient.OpenAsync(tls, timeout: 600_000));
         return (_clients[^1], tls, plain);
+    }
+
+    /// <summary>Sends each byte in a packet of its own.</summary>
+    private sealed class Trickle(Socket socket) : NetworkStream(socket)
+    {
+        /// <summary>So many bytes at the end of each write are not sent.</summary>
+        public int DroppedBytes { get; set; }
+
+        public override async ValueTask WriteAsync(
+            ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            Socket.NoDelay = true;
+            for (var at = 0; at < buffer.Length - DroppedBytes; at++)
+                await base.WriteAsync(buffer.Slice(at, 1), cancellationToken);
+        }
     }
 }
