@@ -163,7 +163,7 @@ public sealed class MemoryTests
         await server.UntilSaidAsync("only while most of them are idle");
 
         foreach (var client in crowd)
-            await client.SendAsync(client.Frame(Ask.SetData("/", new byte[2000]))[..1900]);
+            await client.SendAsync(client.Frame(Ask.SetData("/", new byte[2000])).AsMemory(0, 1900));
 
         await server.UntilSaidAsync("the memory for connections is used up");
         await witness.DoAsync(Ask.Create("/served"));
