@@ -47,7 +47,7 @@ internal static class SupportedKeys
         Int("maxSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MaxSessionTimeout = v } })
             .Means("The longest session timeout that a client gets, in ms. -1: 20 ticks."),
         Int("nio.numSelectorThreads", "0", 0, (c, v) => c with { Listen = c.Listen with { Threads = v } }, max: 1024)
-            .Means("Threads that receive requests and answer reads. 0: one for two processors; for TLS, one for each."),
+            .Means("Threads that receive requests and answer reads. 0: one for two processors."),
         Flag("nio.epoll", "true", (c, v) => c with { Listen = c.Listen with { UsesEpoll = v } })
             .Means("On Linux, the server's epoll loops wait for its sockets. `false`: .NET does, more slowly."),
         Millis("nio.sessionlessCnxnTimeout", "10000", 1, (c, v) =>

@@ -73,11 +73,11 @@ internal sealed class Network : IDisposable
 
     /// <summary>
     /// The number of threads that wait for sockets. More would answer more reads, but changes would go from one thread
-    /// to the next. TLS takes longer than the rest of a request, and any core can do it.
+    /// to the next.
     /// </summary>
     public static int ThreadsFor(ServerConfig config) => config.Listen.Threads > 0
         ? config.Listen.Threads
-        : Math.Max(1, Environment.ProcessorCount / (config.Tls.ForClients ? 1 : 2));
+        : Math.Max(1, Environment.ProcessorCount / 2);
 
     /// <exception cref="SocketException">A port can't be opened.</exception>
     public void Open(List<Port> ports)
