@@ -182,6 +182,9 @@ internal static partial class ServerLogMessages
         + "see docs/operate/memory.md")]
     public static partial void ConnectionsExceedShare(this ILogger logger, int count);
 
+    [LoggerMessage(752, LogLevel.Warning, "closing connections of {Address} that send requests, because {Reason}")]
+    public static partial void ConnectionsCrowdedOut(this ILogger logger, string address, string reason);
+
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
     public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);
 }

@@ -68,6 +68,9 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     /// <summary>True from <see cref="ResumeReceiving"/> until the transport's next report.</summary>
     public bool IsReceiving { get; private set; } = true;
 
+    /// <summary>The client has ended its sending half. The connection closes after the requests that wait.</summary>
+    public bool HasSentAll { get; set; }
+
     /// <summary>The bytes of one receive. They belong to the transport until it reports them.</summary>
     public FrameBuffer Arrived { get; } = new(scheduler.Received);
 

@@ -100,8 +100,8 @@ internal sealed class ClientScheduler
                 _peer.OnClientMoved(channel.Client!);
                 break;
             case ChannelEvent.HalfClosed:
-                channel.Enter(ChannelState.Closing);
-                Wake(channel);
+                channel.HasSentAll = true;
+                CloseIfAllTaken(channel);
                 break;
             case ChannelEvent.Overflowed:
                 channel.AbortAsTooSlow();
@@ -208,12 +208,22 @@ internal sealed class ClientScheduler
             _large.Release(channel, _now);
         }
 
+        CloseIfAllTaken(channel);
         if (channel.State != ChannelState.Open)
             Discard(channel);
         requests.Trim();
         channel.Awaits = _large.TryContinue(channel, _now) ? Awaiting.Bytes : Awaiting.Room;
         if (channel.Awaits == Awaiting.Bytes)
             channel.Receive();
+    }
+
+    private void CloseIfAllTaken(ClientChannel channel)
+    {
+        if (channel is not { HasSentAll: true, State: ChannelState.Open, Requests.HasFrame: false })
+            return;
+        channel.Enter(ChannelState.Closing);
+        Wake(channel);
+        Touch(channel);
     }
 
     private void CrowdOut(ClientChannel channel)

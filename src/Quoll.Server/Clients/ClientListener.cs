@@ -60,7 +60,7 @@ internal sealed class ClientListener(
             }
             else if (first is not < 0)
             {
-                await ServePipesAsync(connection, address, protection);
+                await ServePipesAsync(connection, address, protection, memory);
             }
         }
         finally
@@ -124,11 +124,14 @@ internal sealed class ClientListener(
         refusals.OnRefused(address, reason);
     }
 
-    private async Task ServePipesAsync(ConnectionContext connection, string address, Protection protection)
+    private async Task ServePipesAsync(
+        ConnectionContext connection, string address, Protection protection, MemoryReservation memory)
     {
         if (await FirstBytesAsync(connection) is not { } first)
             return;
         var isSecure = ConnectionSecurity.IsTls(first.FirstSpan[0]);
+        if (!isSecure)
+            memory.CountAsPlain();
         if (isSecure && protection != Protection.None)
             await ServeSecureAsync(connection, address, first.Start);
         else if (isSecure || protection != Protection.Demanded)

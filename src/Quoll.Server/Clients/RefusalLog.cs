@@ -36,6 +36,12 @@ internal sealed class RefusalLog(ILogger logger)
             logger.ConnectionRefused(address, reason);
     }
 
+    public void OnCrowdedOut(string address)
+    {
+        if (IsNews(address, nameof(OnCrowdedOut)))
+            logger.ConnectionsCrowdedOut(address, ClientListener.NoMemory);
+    }
+
     /// <summary>Passes records to the audit log, and logs the first failed logins of each address and minute.</summary>
     public void Take(List<AuditRecord> records)
     {

@@ -41,10 +41,6 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
     /// <summary>The connection was closed, because there was no memory for a large TLS record.</summary>
     public bool LacksMemory { get; private set; }
 
-    // A client that has closed its session may leave before the sending thread returns, and must not count any longer.
-    private bool HasUnsentReplies =>
-        Client is { State: Core.Requests.ClientState.Closed } ? Replies.Waiting > 0 : !Replies.IsIdle;
-
     /// <summary>Serves the connection until it ends.</summary>
     /// <param name="first">With TLS: the bytes that were read from its pipe.</param>
     public Task RunAsync(ReadOnlySequence<byte> first = default)
@@ -145,7 +141,7 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
         {
             OnReceived(scratch[..count], hasMore: count == scratch.Length || endFollows);
         }
-        else if (count == 0 && State <= ChannelState.Closing && HasUnsentReplies)
+        else if (count == 0 && OwesReplies)
         {
             Report(ChannelEvent.HalfClosed);
         }

@@ -10,9 +10,6 @@ namespace Quoll.Server.Epoll;
 /// </summary>
 internal sealed class Pollers(PeerLoop loop, int threads, bool hasPeers) : IDisposable
 {
-    /// <summary>A client uses its pipes only for a TLS handshake or a four-letter word.</summary>
-    private const int BufferOfClient = 4096;
-
     private readonly Poller[] _ofClients =
         [.. Enumerable.Range(0, threads).Select(_ => new Poller(loop, "quoll clients") { SharesReads = threads > 1 })];
 
@@ -22,10 +19,10 @@ internal sealed class Pollers(PeerLoop loop, int threads, bool hasPeers) : IDisp
     /// <inheritdoc cref="Poller.Wake"/>
     public void Wake() => _ofClients[0].Wake();
 
-    public SocketConnection ForClient(Socket socket) =>
-        new PolledSocket(socket, _ofClients[Interlocked.Increment(ref _accepted) % threads], BufferOfClient);
+    public SocketConnection ForClient(Socket socket) => new PolledSocket(
+        socket, _ofClients[Interlocked.Increment(ref _accepted) % threads], SocketConnection.ClientBuffer);
 
-    public SocketConnection ForPeer(Socket socket) => new PolledSocket(socket, _ofPeers!, SocketConnection.LargeBuffer);
+    public SocketConnection ForPeer(Socket socket) => new PolledSocket(socket, _ofPeers!, SocketConnection.PeerBuffer);
 
     public void Dispose()
     {

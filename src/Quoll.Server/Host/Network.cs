@@ -140,7 +140,8 @@ internal sealed class Network : IDisposable
 
     private SocketConnection ForPeer(Socket socket) => _pollers?.ForPeer(socket) ?? new SocketConnection(socket);
 
-    private SocketConnection ForClient(Socket socket) => _pollers?.ForClient(socket) ?? new SocketConnection(socket);
+    private SocketConnection ForClient(Socket socket) =>
+        _pollers?.ForClient(socket) ?? new SocketConnection(socket, SocketConnection.ClientBuffer);
 
     private void OnAccepted(Port port, Socket socket)
     {

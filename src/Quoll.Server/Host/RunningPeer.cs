@@ -146,7 +146,7 @@ internal sealed class RunningPeer
             Timeout = (long)config.Listen.SessionlessTimeout.TotalMilliseconds,
             OnSessionless = () => _context.Counters.SessionlessExpired++,
             OnTooSlow = slow => logger.ClientTooSlow(slow.Client!.SessionId, slow.Client.Address),
-            OnCrowdedOut = sender => refusals.OnRefused(sender.Client!.Address, Clients.ClientListener.NoMemory),
+            OnCrowdedOut = sender => refusals.OnCrowdedOut(sender.Client!.Address),
             OnUnfinished = slow => logger.RequestUnfinished(slow.Client!.SessionId, slow.Client.Address),
             OnTooLong = (sender, length) => refusals.OnTooLong(sender.Client!.Address, length, config.Limits.MaxFrame),
         };

@@ -25,6 +25,7 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
 
     private readonly PipeReader _input = context.Transport.Input;
     private readonly PipeWriter _output = context.Transport.Output;
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ManualResetValueTaskSourceCore<bool> _taken = new() { RunContinuationsAsynchronously = true };
     private Task _flush = Task.CompletedTask;
 
@@ -49,10 +50,16 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
                 // sent before the end.
                 var result = await _input.ReadAsync();
                 if (result.IsCanceled || (result.IsCompleted && result.Buffer.IsEmpty))
-                    return;
+                    break;
                 bytes = result.Buffer;
                 if (HasHadItsShare())
                     await Task.Yield();
+            }
+
+            if (Socket is not null && OwesReplies)
+            {
+                Post(ChannelEvent.HalfClosed);
+                await _closed.Task;
             }
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
@@ -114,12 +121,14 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
     {
         _output.Complete();
         _input.CancelPendingRead();
+        _closed.TrySetResult();
     }
 
     protected override void OnAborted()
     {
         Context.Abort();
         _input.CancelPendingRead();
+        _closed.TrySetResult();
     }
 
     private ValueTask PostAsync(ChannelEvent what)

@@ -12,9 +12,10 @@ namespace Quoll.Server.Ports;
 /// </summary>
 /// <param name="socket">An accepted socket, or a new one for <see cref="ConnectAsync"/>.</param>
 /// <param name="bufferSize">The most bytes of one receive. An idle connection has no buffer.</param>
-internal class SocketConnection(Socket socket, int bufferSize = SocketConnection.LargeBuffer) : ConnectionContext
+internal class SocketConnection(Socket socket, int bufferSize = SocketConnection.PeerBuffer) : ConnectionContext
 {
-    public const int LargeBuffer = 32 * 1024;
+    /// <summary>There are few other servers, but thousands of clients may hold a buffer at once.</summary>
+    public const int PeerBuffer = 32 * 1024, ClientBuffer = 4 * 1024;
 
     private readonly bool _wasAccepted = socket.Connected;
     private Pipes? _pipes;

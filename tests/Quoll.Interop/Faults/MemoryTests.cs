@@ -152,10 +152,10 @@ public sealed class MemoryTests
         }));
     }
 
-    [Fact]
-    public async Task Idle_sessions_may_exceed_their_share_but_their_unfinished_requests_may_not()
+    [Theory, EachTransport]
+    public async Task Idle_sessions_may_exceed_their_share_but_their_unfinished_requests_may_not(Transport transport)
     {
-        await using var server = await StartAsync(Transport.Epoll);
+        await using var server = await StartAsync(transport);
         using var witness = await RawClient.OpenAsync(server.Port, timeout: 600_000);
         var crowd = new List<RawClient>();
         foreach (var some in Enumerable.Range(0, 10_000).Chunk(200))

@@ -58,6 +58,22 @@ public sealed class TransportTests
     }
 
     [Theory, EachTransport]
+    public async Task Reads_that_wait_for_a_slow_client_are_answered_after_its_half_close(Transport transport)
+    {
+        await using var server = await transport.StartAsync();
+        using var client = await RawClient.OpenAsync(server.Port, receiveBuffer: 16 * 1024);
+        await client.DoAsync(Ask.Create("/large", new byte[500_000]));
+
+        await client.SendAsync([.. Enumerable.Repeat(Ask.GetData("/large"), 10)]);
+        await server.UntilAsync("the first answer is under way", () => client.Socket.Available > 0);
+        client.FinishSending();
+
+        for (var i = 0; i < 10; i++)
+            Assert.Equal(500_000, (await client.ReadReplyAsync()).Read().Buffer()!.Length);
+        Assert.Null(await client.ReadFrameAsync());
+    }
+
+    [Theory, EachTransport]
     public async Task A_slow_client_gets_each_byte_of_shared_and_copied_replies_in_order(Transport transport)
     {
         await using var server = await transport.StartAsync();

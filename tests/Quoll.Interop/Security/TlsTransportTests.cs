@@ -67,10 +67,10 @@ public sealed class TlsTransportTests : IDisposable
         Assert.All(replies, reply => Assert.Equal(ErrorCode.Ok, reply.Error));
     }
 
-    [Fact]
-    public async Task A_client_that_ends_its_sending_half_still_gets_a_waiting_reply()
+    [Theory, EachTransport]
+    public async Task A_client_that_ends_its_sending_half_still_gets_a_waiting_reply(Transport transport)
     {
-        await using var server = await StartAsync(Transport.Epoll);
+        await using var server = await StartAsync(transport);
         var (client, _, plain) = await OpenAsync(receiveBuffer: 16 * 1024);
         await client.DoAsync(Ask.Create("/large", new byte[900_000]));
 
