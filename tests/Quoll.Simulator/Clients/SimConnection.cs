@@ -25,6 +25,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     private long _lineIsFree;
     private int _waiting;
     private bool _answered;   // the first frame has no header
+    private bool _hasReportedEnd;
     private bool _awaitsRoom;
     private bool _left;       // the client has left, and the server knows it
     private bool _closed;
@@ -116,7 +117,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
 
     public override void ResumeReceiving()
     {
-        if (!IsReceiving || State >= ChannelState.Ended)
+        if (!IsReceiving || _hasReportedEnd)
             return;
         if (!_socket.Bytes.IsEmpty)
         {
@@ -126,6 +127,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         }
         else if (_left)
         {
+            _hasReportedEnd = true;
             Report(ChannelEvent.Closed);
         }
     }

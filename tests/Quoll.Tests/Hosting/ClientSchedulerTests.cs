@@ -40,6 +40,23 @@ public sealed class ClientSchedulerTests
     }
 
     [Fact]
+    public void Connections_with_many_watches_that_close_together_are_removed_in_separate_turns()
+    {
+        const int Watches = 10_000;
+        var server = new ScheduledServer(new MemoryLimits());
+        var clients = server.Connect(3);
+        foreach (var client in clients)
+            client.Send(Enumerable.Range(0, Watches).Select(each => Ask.Exists($"/{each}", watch: true)));
+
+        clients.ForEach(client => client.Report(ChannelEvent.Closed));
+
+        Assert.Equal([0, Watches, Watches], clients.Select(client => client.Client!.WatchCount));
+        server.Run();
+        Assert.All(clients, client => Assert.Equal(ChannelState.Released, client.State));
+        Assert.All(clients, client => Assert.Equal(0, client.Client!.WatchCount));
+    }
+
+    [Fact]
     public void The_events_of_many_transactions_are_spread_over_steps_between_which_reads_are_answered()
     {
         var (writer, reader, watchers) = (_server.Connect(), _server.Connect(), _server.Connect(200));
