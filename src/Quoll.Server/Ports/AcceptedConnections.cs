@@ -20,7 +20,7 @@ internal sealed class AcceptedConnections(long maxFiles, ILogger logger)
     /// <summary>The descriptors that clients leave to the log, to snapshots and to other servers.</summary>
     public static long ReserveOf(long maxFiles) => Math.Min(100, maxFiles / 4);
 
-    /// <summary>Takes over a connection. Returns false if it was closed, because it would take from the reserve.</summary>
+    /// <summary>Takes over a connection. Closes it and returns false if it would use the reserve.</summary>
     public bool TryServe(Port port, SocketConnection connection, ConnectionDelegate serve)
     {
         // The system returns the lowest free number, so this number shows how many descriptors are in use.

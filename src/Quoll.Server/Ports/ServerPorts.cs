@@ -14,7 +14,8 @@ internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted) 
     private readonly List<(Port Port, Socket Listener)> _open = [];
 
     /// <summary>The address and number at which an open port listens.</summary>
-    public IPEndPoint EndPointOf(Port port) => (IPEndPoint)_open.Find(open => open.Port == port).Listener.LocalEndPoint!;
+    public IPEndPoint EndPointOf(Port port) =>
+        (IPEndPoint)_open.Find(open => open.Port == port).Listener.LocalEndPoint!;
 
     /// <summary>Opens the ports that are new, and then closes those that are no longer wanted.</summary>
     /// <exception cref="SocketException">A port can't be opened. All old ones then stay open.</exception>

@@ -28,7 +28,7 @@ internal class SocketConnection(Socket socket, int bufferSize = SocketConnection
     /// <summary>The other side has closed the connection. Valid only while nobody reads.</summary>
     public bool HasEnded => _isAborted || (socket.Poll(0, SelectMode.SelectRead) && socket.Available == 0);
 
-    /// <summary>Readers may continue on the thread that waits for sockets. Set this after handshakes and logins.</summary>
+    /// <summary>Readers may continue on the thread that waits for sockets. Set this after the login.</summary>
     public bool ContinuesInline { get; set; }
 
     public override IDuplexPipe Transport

@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Hosting.Clients;
 using Quoll.Protocol;
 using static Quoll.Tests.Hosting.ScheduledServer;
 

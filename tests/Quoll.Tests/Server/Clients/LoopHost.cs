@@ -89,7 +89,7 @@ internal sealed class LoopHost : IFileEvents, IDisposable
         async Task ServeAsync() => await connection.RunAsync((await toServer.Reader.ReadAtLeastAsync(4)).Buffer);
     }
 
-    /// <summary>Returns a dialer whose connections a poller serves, if that is wanted and the system has epoll.</summary>
+    /// <summary>Returns a dialer whose connections a poller serves, if wanted and the system has epoll.</summary>
     public Dialer NewDialer(bool polls) => new(TimeSpan.FromMinutes(1), keepAlive: false, socket =>
         polls && Libc.HasEpoll ? (_pollers ??= new Pollers(Loop, 1, hasPeers: true)).ForPeer(socket) : new(socket));
 
