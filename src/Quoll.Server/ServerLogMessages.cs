@@ -185,6 +185,9 @@ internal static partial class ServerLogMessages
     [LoggerMessage(752, LogLevel.Warning, "closing connections of {Address} that send requests, because {Reason}")]
     public static partial void ConnectionsCrowdedOut(this ILogger logger, string address, string reason);
 
+    [LoggerMessage(753, LogLevel.Warning, "cannot accept a connection at {Port}, and keeps trying: {Why}")]
+    public static partial void AcceptFailed(this ILogger logger, string port, string why);
+
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]
     public static partial void LoginFailed(this ILogger logger, string? address, long id, string user, string scheme, string why);
 }

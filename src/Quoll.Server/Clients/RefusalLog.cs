@@ -64,6 +64,13 @@ internal sealed class RefusalLog(ILogger logger)
             logger.DescriptorsShort(max, AcceptedConnections.ReserveOf(max));
     }
 
+    /// <summary>A port cannot accept connections. Logs this once a minute for each port and reason.</summary>
+    public void OnAcceptFailed(Port port, string reason)
+    {
+        if (IsNews(port.ToString(), reason))
+            logger.AcceptFailed(port.ToString(), reason);
+    }
+
     private static string Printable(string text) => string.Concat(text.Select(letter => char.IsControl(letter) ? '?' : letter));
 
     private bool IsNews(string? address, string reason, int max = 1)

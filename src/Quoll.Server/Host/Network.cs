@@ -61,7 +61,8 @@ internal sealed class Network : IDisposable
         var words = new FourLetterWords(context.Current, context.Counters, peer.Directory, () => EndPoints, Metrics);
         Clients = new ClientListener(() => context.Config, _loop, words, context.Refusals, certificates.ForClients);
         _accepted = new AcceptedConnections(OpenFiles.Count().Max, context.Logger);
-        _open = new ServerPorts(config.Listen.Backlog is > 0 and var given ? given : DefaultBacklog, OnAccepted);
+        var backlog = config.Listen.Backlog is > 0 and var given ? given : DefaultBacklog;
+        _open = new ServerPorts(backlog, OnAccepted, context.Refusals.OnAcceptFailed);
     }
 
     public ClientListener Clients { get; }

@@ -6,7 +6,9 @@ namespace Quoll.Server.Ports;
 /// <summary>A server's ports. They can change while it runs, and the connections through an old port stay.</summary>
 /// <param name="backlog">The length of each port's queue of connections.</param>
 /// <param name="onAccepted">Takes over a connection, without waiting.</param>
-internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted) : IDisposable
+/// <param name="onFault">Receives the reason why a port has failed to accept one. The port then tries again.</param>
+internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted, Action<Port, string> onFault)
+    : IDisposable
 {
     /// <summary>The pause after an error that another attempt would meet again, such as a lack of memory.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
@@ -61,11 +63,17 @@ internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted) 
 
     private async Task AcceptAllAsync(Port port, Socket listener)
     {
-        while (true)
+        for (Exception? fault = null; ;)
         {
+            Socket? accepted = null;
             try
             {
-                onAccepted(port, await listener.AcceptAsync(CancellationToken.None));
+                // Here and not in the handler below, because logging may itself fail for lack of memory.
+                if (fault is not null)
+                    await PauseAsync(port, listener, fault);
+                fault = null;
+                accepted = await listener.AcceptAsync(CancellationToken.None);
+                onAccepted(port, accepted);
             }
             catch (ObjectDisposedException)
             {
@@ -78,8 +86,18 @@ internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted) 
             }
             catch (Exception e) when (e is SocketException or OutOfMemoryException)
             {
-                await Task.Delay(Pause);
+                accepted?.Dispose();
+                fault = e;
             }
         }
+    }
+
+    private async Task PauseAsync(Port port, Socket listener, Exception fault)
+    {
+        await Task.Delay(Pause);
+
+        // Closing a port makes its waiting accept fail, too.
+        if (!listener.SafeHandle.IsClosed)
+            onFault(port, fault is OutOfMemoryException ? "the server is out of memory" : fault.Message);
     }
 }
