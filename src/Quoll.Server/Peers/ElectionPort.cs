@@ -8,7 +8,6 @@ using Quoll.Core;
 using Quoll.Hosting;
 using Quoll.Server.Config;
 using Quoll.Server.Loop;
-using Quoll.Server.Ports;
 using Member = Quoll.Core.Quorum.Member;
 
 namespace Quoll.Server.Peers;
@@ -76,7 +75,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             server = Interlocked.Decrement(ref _anonymous);
         if (server == _settings.ServerId)
         {
-            _logger.PeerRefused(RemoteOf(connection), message == OwnMessage && IsFromThisMachine(connection)
+            _links.LogRefusal(connection, message == OwnMessage && IsFromThisMachine(connection)
                 ? $"this server has connected to itself at another server's address. Check that {server} in myid "
                     + "is the number of this machine's line"
                 : $"it says it is server {server}, which is this one: two servers have one number");
@@ -189,8 +188,6 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         }
     }
 
-    private static string RemoteOf(ConnectionContext connection) => RemoteAddress.Of(connection.RemoteEndPoint);
-
     private static bool IsFromThisMachine(ConnectionContext connection) =>
         connection is { RemoteEndPoint: IPEndPoint remote, LocalEndPoint: IPEndPoint local }
         && (IPAddress.IsLoopback(remote.Address) || remote.Address.Equals(local.Address));
@@ -206,7 +203,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 if ((_links.CheckServerId(connection, message.Server) ?? await _links.Login.AcceptAsync(connection))
                     is { } doubt)
                 {
-                    _logger.PeerRefused(RemoteOf(connection), doubt);
+                    _links.LogRefusal(connection, doubt);
                     return null;
                 }
 
@@ -215,7 +212,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 return message;
             }
 
-            _logger.PeerRefused(RemoteOf(connection), $"{MaxNewcomers} other connections have not sent an initial message");
+            _links.LogRefusal(connection, $"{MaxNewcomers} other connections have not sent an initial message");
             return null;
         }
         finally
@@ -235,7 +232,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 var result = await input.ReadAsync(timeout.Token);
                 if (!InitialMessage.TryRead(result.Buffer.ToArray(), out var message, out var length))
                 {
-                    _logger.PeerRefused(RemoteOf(connection), "its first bytes are not those of a ZooKeeper server");
+                    _links.LogRefusal(connection, "its first bytes are not those of a ZooKeeper server");
                     return null;
                 }
 
@@ -248,7 +245,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         }
         catch (OperationCanceledException)
         {
-            _logger.PeerRefused(RemoteOf(connection), "it did not send an initial message in time");
+            _links.LogRefusal(connection, "it did not send an initial message in time");
             return null;
         }
         catch (Exception e) when (e is IOException or SocketException)
@@ -340,7 +337,8 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         if (!isKept)
         {
             if (isUnknown)
-                _logger.PeerRefused(RemoteOf(context), $"server {server} and {MaxUnknownPeers} others are not in the configuration");
+                _links.LogRefusal(
+                    context, $"server {server} and {MaxUnknownPeers} others are not in the configuration");
             return;
         }
 
@@ -348,10 +346,10 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
             _logger.ElectionPeerUnknown(server, connection.Remote);
         if (replaced is not null)
             _logger.ElectionReplaced(server, connection.Remote, replaced.Remote);
-        _logger.ElectionConnected(server, RemoteOf(context));
+        _logger.ElectionConnected(server, connection.Remote);
         _loop.Post(peer => peer.OnReachable(server, true));
         if (await connection.RunAsync(message => TakeAsync(server, context, message)) is { } fault)
-            _logger.PeerRefused(connection.Remote, $"server {server} sent {fault}");
+            _links.LogRefusal(context, $"server {server} sent {fault}");
         _links.Reported.OnClosed(server, context);
         if (!WithContacts((contacts, now) => contacts.OnDisconnected(server, connection, now)))
             return;

@@ -96,6 +96,13 @@ internal sealed class PeerConnections(
         return connection is SecureConnection { Certificate: not null } secure && !(secure.WasAccepted && skipsNames);
     }
 
+    /// <summary>Logs why a connection is refused, unless this server has aborted it first, as in a stop.</summary>
+    public void LogRefusal(ConnectionContext connection, string why)
+    {
+        if (connection.Tcp is not { IsAborted: true })
+            logger.PeerRefused(RemoteAddress.Of(connection.RemoteEndPoint), why);
+    }
+
     private async Task<(ConnectionContext? Connection, string Why)> SecureAsync(long server, ConnectionContext plain)
     {
         if (security is null || !_tls.ToPeers)
@@ -159,7 +166,7 @@ internal sealed class PeerConnections(
         }
         catch (Exception e) when (e is AuthenticationException or IOException or TimeoutException or SocketException)
         {
-            logger.PeerRefused(RemoteAddress.Of(connection.RemoteEndPoint), e.Message);
+            LogRefusal(connection, e.Message);
             return null;
         }
         finally

@@ -5,7 +5,6 @@ using Quoll.Core.Quorum;
 using Quoll.Core.Zab;
 using Quoll.Server.Config;
 using Quoll.Server.Loop;
-using Quoll.Server.Ports;
 
 namespace Quoll.Server.Peers;
 
@@ -125,15 +124,14 @@ internal sealed class PeerLinks(
         {
             if (Interlocked.Increment(ref _open) > MaxLinks)
             {
-                logger.PeerRefused(
-                    RemoteAddress.Of(connection.RemoteEndPoint), $"there are {MaxLinks} connections already");
+                connections.LogRefusal(connection, $"there are {MaxLinks} connections already");
                 connection.Abort();
                 return;
             }
 
             if (await connections.Login.AcceptAsync(connection) is { } fault)
             {
-                logger.PeerRefused(RemoteAddress.Of(connection.RemoteEndPoint), fault);
+                connections.LogRefusal(connection, fault);
                 return;
             }
 

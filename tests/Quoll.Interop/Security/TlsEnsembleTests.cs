@@ -123,6 +123,27 @@ public sealed class TlsEnsembleTests : IDisposable
         });
     }
 
+    [Theory]
+    [InlineData("nio.epoll=true")]
+    [InlineData("nio.epoll=false")]
+    public async Task A_stop_does_not_warn_of_the_connections_and_ports_that_it_closes(string transport)
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Quick(2, [.. Settings("127.0.0.1"), "sslQuorum=true", transport]));
+        var leader = await ensemble.LeaderAsync();
+        using var silent = await RawClient.DialAsync(ensemble.ElectionPort(leader));
+        using var begun = await RawClient.DialAsync(ensemble.QuorumPort(leader));
+        await begun.SendAsync((byte[])[0x16, 3, 1]);
+        await ensemble.AgreeAsync();
+
+        Assert.Equal(0, await leader.StopAsync());
+
+        Assert.DoesNotContain($"from 127.0.0.1:{silent.LocalPort}:", leader.WholeOutput, StringComparison.Ordinal);
+        Assert.DoesNotContain($"from 127.0.0.1:{begun.LocalPort}:", leader.WholeOutput, StringComparison.Ordinal);
+        Assert.DoesNotContain("cannot accept", leader.WholeOutput, StringComparison.Ordinal);
+        Assert.DoesNotContain("exception", leader.WholeOutput, StringComparison.OrdinalIgnoreCase);
+    }
+
     private string[] Settings(params string[] hosts) =>
         [$"ssl.quorum.keyStore.location={_authority.Issue("CN=server", hosts)}", $"ssl.quorum.trustStore.location={_authority.Trust}"];
 }
