@@ -68,8 +68,14 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     /// <summary>True from <see cref="ResumeReceiving"/> until the transport's next report.</summary>
     public bool IsReceiving { get; private set; } = true;
 
-    /// <summary>The client has ended its sending half. The connection closes after the requests that wait.</summary>
+    /// <summary>
+    /// The client has ended its sending half, so the connection closes after the last reply. Such a client sends no
+    /// pings, so its session's timeout limits the wait.
+    /// </summary>
     public bool HasSentAll { get; set; }
+
+    /// <summary>The peer has taken requests, such as writes, that it has not answered yet.</summary>
+    public bool HasUnanswered => Client is { Outstanding: > 0 };
 
     /// <summary>The bytes of one receive. They belong to the transport until it reports them.</summary>
     public FrameBuffer Arrived { get; } = new(scheduler.Received);

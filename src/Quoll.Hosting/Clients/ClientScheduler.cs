@@ -115,7 +115,6 @@ internal sealed class ClientScheduler
                 break;
             case ChannelEvent.HalfClosed:
                 channel.HasSentAll = true;
-                CloseIfAllTaken(channel);
                 break;
             case ChannelEvent.Overflowed:
                 channel.AbortAsTooSlow();
@@ -172,6 +171,7 @@ internal sealed class ClientScheduler
         _peer.Outbox.Clear();
         foreach (var channel in _touched)
         {
+            CloseIfAllAnswered(channel);
             channel.Complete(replies);
             Deadlines.OnChanged(channel, _now);
             NotifyCapacity(channel);
@@ -222,7 +222,8 @@ internal sealed class ClientScheduler
             _large.Release(channel, _now);
         }
 
-        CloseIfAllTaken(channel);
+        if (channel.HasSentAll)
+            Touch(channel);
         if (channel.State != ChannelState.Open)
             Discard(channel);
         requests.Trim();
@@ -231,13 +232,13 @@ internal sealed class ClientScheduler
             channel.Receive();
     }
 
-    private void CloseIfAllTaken(ClientChannel channel)
+    private void CloseIfAllAnswered(ClientChannel channel)
     {
-        if (channel is not { HasSentAll: true, State: ChannelState.Open, Requests.HasFrame: false })
+        if (channel is not { HasSentAll: true, State: ChannelState.Open, Requests.HasFrame: false }
+            or { HasUnanswered: true })
             return;
         channel.Enter(ChannelState.Closing);
         Wake(channel);
-        Touch(channel);
     }
 
     private void CrowdOut(ClientChannel channel)

@@ -49,7 +49,8 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
     // A client that has closed its session may leave before the sending thread returns, and must not count any longer.
     protected bool OwesReplies => State <= ChannelState.Closing && (Client is { State: ClientState.Closed }
         ? Replies.Waiting > 0
-        : this is { HasSentAll: true } or { Replies.IsIdle: false } or { Awaits: not Awaiting.Bytes });
+        : this is { HasSentAll: true } or { HasUnanswered: true } or { Replies.IsIdle: false }
+            or { Awaits: not Awaiting.Bytes });
 
     /// <summary>The caller runs the loop afterwards.</summary>
     public override void Report(ChannelEvent what) => loop.Enqueue(new Input(InputKind.Client, this, (long)what));

@@ -74,6 +74,20 @@ public sealed class TransportTests
     }
 
     [Theory, EachTransport]
+    public async Task Writes_before_a_half_close_are_answered(Transport transport)
+    {
+        await using var server = await transport.StartAsync();
+        using var client = await RawClient.OpenAsync(server.Port);
+
+        await client.SendAsync([.. Enumerable.Range(0, 50).Select(i => Ask.Create($"/n{i}"))]);
+        client.FinishSending();
+
+        for (var i = 0; i < 50; i++)
+            Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
+        Assert.Null(await client.ReadFrameAsync());
+    }
+
+    [Theory, EachTransport]
     public async Task A_slow_client_gets_each_byte_of_shared_and_copied_replies_in_order(Transport transport)
     {
         await using var server = await transport.StartAsync();

@@ -55,6 +55,20 @@ public sealed class TlsTransportTests : IDisposable
     }
 
     [Theory, EachTransport]
+    public async Task Writes_before_close_notify_are_answered(Transport transport)
+    {
+        await using var server = await StartAsync(transport);
+        var (client, tls, _) = await OpenAsync();
+
+        await client.SendAsync([.. Enumerable.Range(0, 50).Select(i => Ask.Create($"/n{i}"))]);
+        await tls.ShutdownAsync();
+
+        for (var i = 0; i < 50; i++)
+            Assert.Equal(ErrorCode.Ok, (await client.ReadReplyAsync()).Error);
+        Assert.Null(await client.ReadFrameAsync());
+    }
+
+    [Theory, EachTransport]
     public async Task More_large_writes_than_the_heap_holds_all_succeed(Transport transport)
     {
         await using var server = await StartAsync(transport);
