@@ -193,6 +193,13 @@ int main(int argc, char **argv) {
   context = SSL_CTX_new(TLS_client_method());
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+
+  /* Java's clients prefer X25519. A system's configuration may prefer P-384, which takes OpenSSL 3.0 so long that this
+   * one thread would time out its own handshakes. */
+  if (SSL_CTX_set1_groups_list(context, "X25519") != 1) {
+    fprintf(stderr, "tlssessions: OpenSSL has no X25519\n");
+    return 1;
+  }
   if (SSL_CTX_use_certificate_chain_file(context, argv[3]) != 1
       || SSL_CTX_use_PrivateKey_file(context, argv[3], SSL_FILETYPE_PEM) != 1
       || SSL_CTX_load_verify_locations(context, argv[4], NULL) != 1) {
