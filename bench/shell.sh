@@ -13,7 +13,6 @@ wide=$((quick ? 100 : 1000))   # an archive has the square of this number of zno
 zkcli=/usr/share/zookeeper/bin/zkCli.sh
 
 build_all
-build_dotnet_client
 start quoll
 start apache
 
@@ -30,17 +29,15 @@ print(f"{took:.3f} {resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss}")
 END
 }
 
-seconds() { # file of measurements
-  awk '{ print $1 }' "$1" | median
+result() { # name: the medians of its time and of its memory
+  echo "$(cut -d ' ' -f 1 "$work/$1.runs" | median) s, $(megabytes "$(cut -d ' ' -f 2 "$work/$1.runs" | median)")"
 }
-
-memory() { megabytes "$(awk '{ print $2 }' "$1" | median)"; }
 
 repeat() { # name command...
   local name=$1 round
   shift
   for round in $(seq "$rounds"); do measure "$@" >> "$work/$name.runs"; done
-  say "$name: $(seconds "$work/$name.runs") s, $(memory "$work/$name.runs")"
+  say "$name: $(result "$name")"
 }
 
 # Prints an archive as export writes it: a znode with $1 children, each with $2 children.
@@ -66,40 +63,23 @@ run_get() {
   {
     echo "| one command, start and session included | on Quoll | on Apache |"
     echo "|---|---|---|"
-    echo "| \`quoll get /x\` | $(seconds "$work/get-quoll.runs") s, $(memory "$work/get-quoll.runs") | $(seconds "$work/get-apache.runs") s, $(memory "$work/get-apache.runs") |"
-    echo "| \`zkCli.sh get /x\` | $(seconds "$work/zkcli-get-quoll.runs") s, $(memory "$work/zkcli-get-quoll.runs") | $(seconds "$work/zkcli-get-apache.runs") s, $(memory "$work/zkcli-get-apache.runs") |"
+    echo "| \`quoll get /x\` | $(result get-quoll) | $(result get-apache) |"
+    echo "| \`zkCli.sh get /x\` | $(result zkcli-get-quoll) | $(result zkcli-get-apache) |"
   } | publish shell-get
 }
 
 run_list() {
-  local kind round
+  local kind
   archive 100 1000 > "$work/tree.jsonl"
   for kind in "${kinds[@]}"; do
     "$quoll" import --server "$(at "$kind")" /tree -f "$work/tree.jsonl" > /dev/null
-    for round in $(seq "$rounds"); do
-      field "$("${dotnet_client[@]}" "$(at "$kind")" lists /tree 2048)" seconds >> "$work/reads-$kind.runs"
-    done
-    repeat "start-$kind" "$quoll" get --server "$(at "$kind")" /tree
     repeat "list-$kind" "$quoll" ls -R --server "$(at "$kind")" /tree
     repeat "zkcli-list-$kind" "$zkcli" -server "$(at "$kind")" ls -R /tree
   done
   {
-    echo "| 100,101 znodes | on Quoll | on Apache |"
-    echo "|---|---|---|"
-    echo "| the reads alone, 2,048 at a time | $(seconds "$work/reads-quoll.runs") s | $(seconds "$work/reads-apache.runs") s |"
-    for kind in list zkcli-list; do
-      [ $kind = list ] && echo -n "| \`quoll ls -R /tree\`" || echo -n "| \`zkCli.sh ls -R /tree\`"
-      for of in quoll apache; do
-        echo -n " | $(seconds "$work/$kind-$of.runs") s, $(calc "$(seconds "$work/$kind-$of.runs") / $(seconds "$work/reads-$of.runs")") × the reads"
-      done
-      echo " |"
-    done
-    echo -n "| \`quoll ls -R /tree\`, without the start"
-    for of in quoll apache; do
-      took=$(awk -v all="$(seconds "$work/list-$of.runs")" -v start="$(seconds "$work/start-$of.runs")" 'BEGIN { printf "%.3f", all - start }')
-      echo -n " | $took s, $(calc "$took / $(seconds "$work/reads-$of.runs")") × the reads"
-    done
-    echo " |"
+    heading "100,101 znodes" "on Quoll" "on Apache"
+    row '`quoll ls -R /tree`' "$(result list-quoll)" "$(result list-apache)"
+    row '`zkCli.sh ls -R /tree`' "$(result zkcli-list-quoll)" "$(result zkcli-list-apache)"
   } | publish shell-list
 }
 
@@ -119,7 +99,7 @@ run_archive() {
     echo "| $(wc -l < "$work/large.jsonl") znodes | on Quoll | on Apache |"
     echo "|---|---|---|"
     for what in import export delete; do
-      echo "| \`quoll ${what/delete/deleteall}\` | $(seconds "$work/$what-quoll.runs") s, $(memory "$work/$what-quoll.runs") | $(seconds "$work/$what-apache.runs") s, $(memory "$work/$what-apache.runs") |"
+      echo "| \`quoll ${what/delete/deleteall}\` | $(result "$what-quoll") | $(result "$what-apache") |"
     done
   } | publish shell-archive
 }

@@ -14,7 +14,6 @@ internal static class ClientLoad
     private const string Usage = """
         client HOST:PORT reads PATH OUTSTANDING SECONDS
         client HOST:PORT locks PATH OUTSTANDING SECONDS
-        client HOST:PORT lists PATH OUTSTANDING
         client HOST:PORT delays PATH DELAY_MS ROUNDS
         client HOST:PORT resume|resync PATH ROUNDS
         client HOST:PORT proxy PORT DELAY_MS
@@ -31,9 +30,6 @@ internal static class ClientLoad
                 return 0;
             case [var server, "locks", var path, var outstanding, var seconds]:
                 await LocksAsync(server, path, int.Parse(outstanding, CultureInfo.InvariantCulture), Seconds(seconds));
-                return 0;
-            case [var server, "lists", var path, var outstanding]:
-                await ListsAsync(server, path, int.Parse(outstanding, CultureInfo.InvariantCulture));
                 return 0;
             case [var server, "delays", var path, var delay, var rounds]:
                 await Delays.MeasureAsync(server, path, Milliseconds(delay), int.Parse(rounds, CultureInfo.InvariantCulture));
@@ -68,25 +64,6 @@ internal static class ClientLoad
             var count = 0L;
             for (; goesOn(); count++)
                 await client.GetAsync(path);
-            return count;
-        }
-    }
-
-    // Reads the children of all znodes of a subtree whose paths are known. A recursive listing needs at least these reads.
-    private static async Task ListsAsync(string server, string path, int outstanding)
-    {
-        await using var client = await ZooKeeperClient.ConnectAsync(server);
-        var paths = new List<string> { path };
-        for (var at = 0; at < paths.Count; at++)
-            paths.AddRange((await client.GetChildrenAsync(paths[at])).Names.Select(name => $"{paths[at]}/{name}"));
-        var next = -1;
-        Console.WriteLine(Invariant($"{await MeasureAsync(TimeSpan.MaxValue, outstanding, ReadAsync)}"));
-
-        async Task<long> ReadAsync(int caller, Func<bool> goesOn)
-        {
-            var count = 0L;
-            for (; Interlocked.Increment(ref next) is var own && own < paths.Count; count++)
-                await client.GetChildrenAsync(paths[own]);
             return count;
         }
     }
