@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The nightly tier: the tiers systems, apache39 and platforms, the manual's commands that build, an upgrade from the
-# last release, the protocol's models, ClickHouse, and the memory search. Then all mutants, new seeds of the
-# simulator, and the fuzzers run within a budget of time. These three need only the SDK.
+# last release, the protocol's models, ClickHouse, and all mutants. The searches have no natural end, so they get a
+# budget of time: new seeds of the simulator, the fuzzers, and the memory search.
 minutes=60
 
 # The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
@@ -49,10 +49,19 @@ covered() {
   echo "$1" >> "$logs/covered"
 }
 
-# The mutants may take all but a tenth of the time. Their number decides how much of it they need.
-run_mutants() {
-  local status=0 limit=$(($(seconds_left) * 9 / 10))
-  "$simulator" mutants --time-limit $((limit > 0 ? limit : 0)) 2>&1 | tee "$results/mutants.md" || status=$?
+# The mutants need one processor for most of an hour, and no real timeouts, so they run beside the other parts. They
+# get a compiler process of their own, because the other builds must not wait for one with their low priority.
+start_mutants() {
+  SharedCompilationId=quoll-mutants nice -n 5 "$simulator" mutants --time-limit $((3 * 3600)) \
+    > "$results/mutants.md" 2>&1 &
+  mutants=$!
+  trap 'kill "$mutants" 2> /dev/null || true; rm -rf "$logs"' EXIT
+}
+
+await_mutants() {
+  local status=0
+  wait "$mutants" || status=$?
+  trap 'rm -rf "$logs"' EXIT
   covered "mutants: $(tail -n 1 "$results/mutants.md")"
   case $status in
     0) ;;
@@ -168,7 +177,14 @@ run_memory_search() {
   done
 }
 
+# The emulators and the memory search need idle processors, so the mutants run between the two.
 . tests/tiers/systems.sh
+dotnet build tests/Quoll.Simulator --configuration Release
+dotnet build tests/Quoll.Fuzz --configuration Release
+rm -rf "$results"
+mkdir -p "$results"
+start_mutants
+
 . tests/tiers/apache39.sh
 . tests/tiers/platforms.sh
 run_part manual test_manual
@@ -180,14 +196,8 @@ if command -v npm > /dev/null; then
 else
   leave_out "ClickHouse's client" "  because this machine lacks npm"
 fi
-rm -rf "$results"
-run_memory_search
-began=$SECONDS
 
-dotnet build tests/Quoll.Simulator --configuration Release
-dotnet build tests/Quoll.Fuzz --configuration Release
-mkdir -p "$results"
-run_mutants
+began=$SECONDS
 for simulation in "${simulations[@]}"; do
   read -r -a options <<< "$simulation"
   run_share "simulator $simulation" "$simulator $simulation --seed SEED" \
@@ -198,5 +208,8 @@ for reader in "${readers[@]}"; do
   run_share "fuzzer $reader" "$fuzzer $reader --replay FILE" "$fuzzer" "$reader" --guided --seed "$seed" --seconds
 done
 
-printf '\nCovered in %d of %d minutes:\n' $(((SECONDS - began + 30) / 60)) "$minutes"
+await_mutants
+run_memory_search
+
+printf '\nCovered with --minutes %d --seed %d:\n' "$minutes" "$seed"
 sed 's/^/  /' "$logs/covered"
