@@ -10,7 +10,7 @@ namespace Quoll.Interop.Recipes;
 
 /// <summary>Thousands of contenders wait for one lock.</summary>
 [Collection(nameof(Undisturbed))]
-public sealed class ManyWaitersTests(RecipeServers servers)
+public sealed class ManyWaitersTests
 {
     private const int Waiters = 10_000;
     private const int Sessions = 20;
@@ -24,15 +24,17 @@ public sealed class ManyWaitersTests(RecipeServers servers)
     [EachServer]
     public async Task A_release_wakes_only_one_waiter(ServerKind kind)
     {
+        // Each waiter parses the whole queue, and all share this process. On a slow machine, that delays its pings for
+        // longer than the 10 s that the shared servers grant.
+        await using var servers = new RecipeServers { Settings = [$"maxSessionTimeout={Bound.TotalMilliseconds}"] };
         var root = await servers.CreateRootAsync(kind);
         var addresses = await servers.AddressesAsync(kind);
-        await using var witness = await servers.ConnectAsync(kind, root);
         for (var session = 0; session < Sessions; session++)
         {
             var wire = new FaultyWire { Deliver = CountEvents };
             _wires.Add(wire);
             _clients.Add(await ZooKeeperClient.ConnectAsync(
-                wire.For(addresses + root) with { RequestTimeout = Bound, SessionTimeout = TimeSpan.FromSeconds(30) }));
+                wire.For(addresses + root) with { RequestTimeout = Bound, SessionTimeout = Bound }));
         }
 
         var begun = Stopwatch.GetTimestamp();
@@ -44,6 +46,7 @@ public sealed class ManyWaitersTests(RecipeServers servers)
         await Deadline.UntilAsync(
             Bound, "all wait", async () => await WatchesBelowAsync(addresses, root) >= Waiters - 1);
         var queued = Stopwatch.GetElapsedTime(begun);
+        await using var witness = await servers.ConnectAsync(kind, root);
         await witness.SyncAsync();
         Assert.Equal(Waiters, (await witness.GetChildrenAsync("/lock")).Names.Length);
 

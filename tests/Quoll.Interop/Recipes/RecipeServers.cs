@@ -18,12 +18,23 @@ public sealed class RecipeServers : IAsyncDisposable
     // Apache's server reads that setting only from a system property.
     private static readonly Dictionary<string, string> Flags = new() { ["JAVA_TOOL_OPTIONS"] = $"-D{KeepContainers}" };
 
-    private readonly Lazy<Task<ServerProcess>> _apache = new(() => ServerProcess.StartAsync(ServerKind.Apache, Flags));
-
-    private readonly Lazy<Task<EnsembleRun>> _quoll = new(() => EnsembleRun.StartAsync(
-        new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll) { Environment = _ => Flags }));
-
+    private readonly Lazy<Task<ServerProcess>> _apache;
+    private readonly Lazy<Task<EnsembleRun>> _quoll;
     private int _roots;
+
+    public RecipeServers()
+    {
+        _apache = new(() => ServerProcess.StartAsync(ServerKind.Apache, Flags, [.. Settings]));
+        _quoll = new(() => EnsembleRun.StartAsync(
+            new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll)
+            {
+                Environment = _ => Flags,
+                Settings = [.. Settings],
+            }));
+    }
+
+    /// <summary>Further lines of the configuration, for a test that creates its own servers.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
 
     /// <summary>
     /// Connects a new client whose paths are below a test's own znode. It chooses any of the servers, and that one may
