@@ -74,25 +74,25 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
             var next = (await guide.States.AskAsync(left)).OrderBy(server => server.Mode == "leader").First();
             left.Remove(next.Server);
             await using var own = new ZooKeeperClient(client.Options with { ConnectionString = next.Server });
-            if (await HasAsync(own, member))
+            if (await HasAsync(own, member, invocation.Stop) == true)
                 continue;
             guide.Say($"Write the new line of server {member.Id} into the configuration of {next.Server} ({next.Mode}), and restart it.");
-            await guide.AwaitRestartAsync(next.Server, servers, _ => HasAsync(own, member));
+            await guide.AwaitRestartAsync(next.Server, servers, _ => HasAsync(own, member, invocation.Stop));
             guide.Say($"{next.Server} has the new line, and all servers are in sync.");
         }
     }
 
-    private async Task<bool> HasAsync(ZooKeeperClient server, Member member)
+    /// <summary>Whether a server has the member's line; null if it does not answer, as during its restart.</summary>
+    internal static async Task<bool?> HasAsync(ZooKeeperClient server, Member member, CancellationToken stop)
     {
         try
         {
-            var list = EnsembleConfig.Parse(Encoding.UTF8.GetString((await server.GetConfigAsync(invocation.Stop)).Data));
+            var list = EnsembleConfig.Parse(Encoding.UTF8.GetString((await server.GetConfigAsync(stop)).Data));
             return list?.Members.GetValueOrDefault(member.Id)?.Addresses.SequenceEqual(member.Addresses) == true;
         }
-        catch (ConnectionLossException)
+        catch (Exception e) when (e is ConnectionLossException or RequestTimeoutException or SessionExpiredException)
         {
-            // It is being restarted.
-            return false;
+            return null;
         }
     }
 }

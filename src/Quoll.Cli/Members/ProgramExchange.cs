@@ -23,7 +23,8 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
                 + (next.IsQuoll ? "Use SIGTERM, so that it answers its clients and hands over. " : "")
                 + $"Then start {Name} on the same files, as the same user:\n"
                 + (toQuoll ? "  quoll serve /etc/zookeeper/conf/zoo.cfg" : "  zkServer.sh start /etc/zookeeper/conf/zoo.cfg"));
-            await guide.AwaitRestartAsync(next.Server, servers, answer => Task.FromResult(answer.IsQuoll == toQuoll));
+            await guide.AwaitRestartAsync(
+                next.Server, servers, answer => Task.FromResult<bool?>(answer.IsQuoll == toQuoll));
             guide.Say($"{next.Server} runs {Name} and is in sync, as are all others.");
         }
 

@@ -31,9 +31,10 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
     /// <summary>Waits until the operator has restarted a server and the ensemble is whole again.</summary>
     /// <param name="server">The server.</param>
     /// <param name="all">All servers.</param>
-    /// <param name="isNew">Returns true if a serving server has what it was restarted for.</param>
+    /// <param name="isNew">Tells whether a serving server has what it was restarted for; null if unknown.</param>
     /// <exception cref="ShellException">Something is not as expected.</exception>
-    public async Task AwaitRestartAsync(string server, IReadOnlyCollection<string> all, Func<AskedServer, Task<bool>> isNew)
+    public async Task AwaitRestartAsync(
+        string server, IReadOnlyCollection<string> all, Func<AskedServer, Task<bool?>> isNew)
     {
         var watch = new RestartWatch(server);
         var stoppedAt = 0L;
@@ -41,7 +42,7 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
         {
             var answers = await States.AskAsync(all);
             var answer = answers.First(each => each.Server == server);
-            if (watch.OnAnswers(answers, answer.Serves && await isNew(answer)) is { } unexpected)
+            if (watch.OnAnswers(answers, answer.Serves ? await isNew(answer) : null) is { } unexpected)
                 throw Stop(unexpected);
             if (watch.IsDone)
                 break;

@@ -21,15 +21,15 @@ internal sealed class RestartWatch(string server)
 
     /// <summary>Takes the next answers. Returns what is not as expected, or null.</summary>
     /// <param name="answers">The answers of all servers.</param>
-    /// <param name="isNew">The restarted server has what it was restarted for.</param>
-    public string? OnAnswers(IEnumerable<AskedServer> answers, bool isNew)
+    /// <param name="isNew">The restarted server has what it was restarted for; null if unknown.</param>
+    public string? OnAnswers(IEnumerable<AskedServer> answers, bool? isNew)
     {
         foreach (var answer in answers)
         {
             if (answer.Server == server)
             {
-                IsDone = answer.Serves && isNew;
-                if (HasStopped && answer.Serves && !isNew)
+                IsDone = answer.Serves && isNew == true;
+                if (HasStopped && answer.Serves && isNew == false)
                     return $"{server} runs again, but as before";
                 HasStopped |= !answer.Answers;
                 continue;

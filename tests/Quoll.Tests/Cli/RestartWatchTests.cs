@@ -1,4 +1,5 @@
 using Quoll.Cli.Members;
+using Quoll.Client;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tests.Cli;
@@ -36,6 +37,28 @@ public sealed class RestartWatchTests
     }
 
     [Fact]
+    public void A_server_that_could_not_be_asked_is_neither_done_nor_as_before()
+    {
+        Assert.Null(See(a: null));
+        Assert.Null(See(a: "follower", isNew: null));
+        Assert.False(_watch.IsDone);
+    }
+
+    [Fact]
+    public async Task A_server_may_stay_stopped_for_longer_than_a_request_waits()
+    {
+        await using var client = new ZooKeeperClient(new ZooKeeperClientOptions
+        {
+            ConnectionString = "127.0.0.1:2181",
+            RequestTimeout = TimeSpan.FromMilliseconds(50),
+            Connect = (_, _, _) => ValueTask.FromException<Stream>(new IOException("the server is stopped")),
+        });
+        var member = MemberExchange.MemberOf("server.1=zk1:2888:3888;2181");
+
+        Assert.Null(await MachineExchange.HasAsync(client, member, TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
     public void Another_server_may_miss_some_answers_but_not_five_in_a_row()
     {
         for (var i = 0; i < 4; i++)
@@ -46,7 +69,8 @@ public sealed class RestartWatchTests
         Assert.Equal("b has stopped, too: refused", See(a: null, b: null));
     }
 
-    private string? See(string? a, string? b = "leader", bool isNew = false) => _watch.OnAnswers([Server("a", a), Server("b", b)], isNew);
+    private string? See(string? a, string? b = "leader", bool? isNew = false) =>
+        _watch.OnAnswers([Server("a", a), Server("b", b)], isNew);
 
     private static AskedServer Server(string name, string? mode) => mode is null
         ? new AskedServer(name, false, "no answer", "", new Dictionary<string, string>()) { Why = "refused" }
