@@ -23,8 +23,12 @@ public sealed class RunningApacheTests
     [Fact]
     public async Task A_start_or_rejoin_on_the_files_of_a_member_is_refused_and_loses_no_write()
     {
-        // With two voters, each confirmed write is in the log of both.
-        await using var ensemble = await EnsembleRun.StartAsync([ServerKind.Apache, ServerKind.Apache]);
+        // With two voters, each confirmed write is in the log of both. With Apache's default settings, the client's
+        // writes neither add a file nor grow one.
+        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(ServerKind.Apache, ServerKind.Apache)
+        {
+            Settings = ["snapCount=100000", "preAllocSize=65536"],
+        });
         var apache = ensemble.Servers[0];
         var shell = new QuollShell(apache.Address);
 
