@@ -14,8 +14,8 @@ Usage:
                       the image in Podman, the package under systemd, and the chart on Kubernetes' control plane;
                       needs Debian 12, root rights and micromamba
   ./test.sh nightly [--minutes N] [--seed N]
-                      systems, apache39, platforms, the manual's builds, a rolling upgrade, ClickHouse's client and
-                      all mutants; then the simulator and the fuzzers for 60 minutes, and the memory search for 40
+                      systems, apache39, platforms, the manual's builds, a rolling upgrade and ClickHouse's client;
+                      then all mutants, beside 60 minutes of the simulator and the fuzzers; then the memory search
 
 The last lines list what was left out. With CI=true, leaving anything out is a failure.
 END

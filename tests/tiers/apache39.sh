@@ -18,10 +18,12 @@ fetch_jars() {
     mv "$jars.new" "$jars"
 }
 
+# The tests' timeouts assume the native program: with a JIT compiler, each start takes seconds beside the other tests.
 # The one test that is filtered out needs the snapshot that 3.8 writes at each start.
 test_beside_39() {
   { [ -d "$jars" ] || fetch_jars; } &&
     dotnet build tests/Quoll.Interop --configuration Release --verbosity quiet -p:Native=false -p:RunAnalyzers=false &&
+    dotnet publish src/Quoll.Cli --configuration Release --verbosity quiet --no-build &&
     QUOLL_APACHE_39_JARS=$jars test_project Quoll.Interop --filter-class "${beside_apache[@]/#/Quoll.Interop.}" \
       --filter-not-method '*.A_real_server_whose_snapshot_is_one_transaction_ahead_*'
 }

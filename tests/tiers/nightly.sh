@@ -49,11 +49,10 @@ covered() {
   echo "$1" >> "$logs/covered"
 }
 
-# The mutants need one processor for most of an hour, and no real timeouts, so they run beside the other parts. They
-# get a compiler process of their own, because the other builds must not wait for one with their low priority.
+# The mutants, the simulator and the fuzzers each use one processor, so the mutants run beside the other two. All other
+# parts have real timeouts, which such a load would make them miss.
 start_mutants() {
-  SharedCompilationId=quoll-mutants nice -n 5 "$simulator" mutants --time-limit $((3 * 3600)) \
-    > "$results/mutants.md" 2>&1 &
+  "$simulator" mutants --time-limit $((3 * 3600)) > "$results/mutants.md" 2>&1 &
   mutants=$!
   trap 'kill "$mutants" 2> /dev/null || true; rm -rf "$logs"' EXIT
 }
@@ -177,14 +176,7 @@ run_memory_search() {
   done
 }
 
-# The emulators and the memory search need idle processors, so the mutants run between the two.
 . tests/tiers/systems.sh
-dotnet build tests/Quoll.Simulator --configuration Release
-dotnet build tests/Quoll.Fuzz --configuration Release
-rm -rf "$results"
-mkdir -p "$results"
-start_mutants
-
 . tests/tiers/apache39.sh
 . tests/tiers/platforms.sh
 run_part manual test_manual
@@ -197,6 +189,11 @@ else
   leave_out "ClickHouse's client" "  because this machine lacks npm"
 fi
 
+dotnet build tests/Quoll.Simulator --configuration Release
+dotnet build tests/Quoll.Fuzz --configuration Release
+rm -rf "$results"
+mkdir -p "$results"
+start_mutants
 began=$SECONDS
 for simulation in "${simulations[@]}"; do
   read -r -a options <<< "$simulation"
