@@ -244,6 +244,11 @@ internal class RawClient(Stream input, Stream output) : IDisposable
             // A reset is an ordinary end of a TCP connection: it is sent if the server closes with unread bytes.
             return 0;
         }
+        catch (NotSupportedException e) when (!_input.CanRead)
+        {
+            // The buffer reports a stream that was disposed between two reads in this way.
+            throw new ObjectDisposedException("the test has closed the connection", e);
+        }
         catch (OperationCanceledException)
         {
             throw new TimeoutException($"the server neither sent anything nor closed the connection for {WaitTimeout}");
