@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.ComponentModel;
+using Quoll.Protocol;
 
 namespace Quoll.Core;
 
@@ -54,7 +55,9 @@ public sealed class LaneBuffer : IBufferWriter<byte>
 
     private void Reserve(int count)
     {
-        if (_bytes.Length - Length < count)
-            Array.Resize(ref _bytes, (int)Math.Min(Math.Max((long)_bytes.Length * 2, Length + (long)count), Array.MaxLength));
+        if (_bytes.Length - Length >= count)
+            return;
+        var capacity = Math.Max((long)_bytes.Length * 2, Length + (long)count);
+        _bytes = LargeArray.Copy(_bytes, (int)Math.Min(capacity, Array.MaxLength));
     }
 }

@@ -1,3 +1,5 @@
+using Quoll.Protocol;
+
 namespace Quoll.Core;
 
 /// <summary>Bytes of replies that never change, so that connections can wait with them without a copy.</summary>
@@ -17,7 +19,7 @@ internal sealed class SharedBytes(ReadOnlyMemory<byte> memory)
     {
         try
         {
-            return GC.AllocateUninitializedArray<byte>((int)length);
+            return LargeArray.Uninitialized((int)length);
         }
         catch (OutOfMemoryException)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Quoll.Protocol;
 
 namespace Quoll.Storage;
 
@@ -37,7 +38,7 @@ internal sealed class AlignedBuffer
 
     private void Allocate(int capacity)
     {
-        var bytes = GC.AllocateUninitializedArray<byte>(capacity + Alignment, pinned: true);
+        var bytes = LargeArray.Pinned(capacity + Alignment);
         var address = (long)Marshal.UnsafeAddrOfPinnedArrayElement(bytes, 0);
         var start = (int)(-address & (Alignment - 1));
         Written.CopyTo(bytes.AsSpan(start));

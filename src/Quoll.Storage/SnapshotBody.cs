@@ -28,13 +28,13 @@ public static class SnapshotBody
             return false;
         using var stream = DiskFileStream.OpenSnapshot(new DiskFileStream(disk.Open(found.Path)), found.Path);
         var parser = new SnapshotParser(new Nobody());
-        var buffer = new byte[BlockSize];
+        var buffer = LargeArray.Zeroed<byte>(BlockSize);
         stream.ReadExactly(buffer, 0, SnapshotFileWriter.HeaderLength);
         var filled = 0;
         while (true)
         {
             if (filled == buffer.Length)
-                Array.Resize(ref buffer, buffer.Length * 2);
+                buffer = LargeArray.Copy(buffer, buffer.Length * 2);
             var read = stream.Read(buffer, filled, buffer.Length - filled);
             if (read == 0)
                 throw new InvalidDataException($"{found.Path}: the file ends too early");

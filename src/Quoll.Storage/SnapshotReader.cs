@@ -40,7 +40,8 @@ public sealed class SnapshotReader : IDisposable
         _file = new DiskFileStream(disk.Open(path));
         try
         {
-            _buffer = new byte[Math.Clamp(_file.Length, SnapshotFileWriter.HeaderLength, BlockSize)];
+            var capacity = Math.Clamp(_file.Length, SnapshotFileWriter.HeaderLength, BlockSize);
+            _buffer = LargeArray.Zeroed<byte>((int)capacity);
             _stream = DiskFileStream.OpenSnapshot(_file, path);
         }
         catch
@@ -172,7 +173,7 @@ public sealed class SnapshotReader : IDisposable
         while (_end < count || _end < _buffer.Length / 2)
         {
             if (_end == _buffer.Length)
-                Array.Resize(ref _buffer, _buffer.Length * 2);
+                _buffer = LargeArray.Copy(_buffer, _buffer.Length * 2);
             var read = ReadStream(_buffer.AsSpan(_end));
             _atEnd = read == 0;
             if (_atEnd)

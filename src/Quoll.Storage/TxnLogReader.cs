@@ -198,7 +198,7 @@ public sealed class TxnLogReader : IDisposable
         if (offset >= _bufferStart && offset + count <= _bufferStart + _buffered)
             return _buffer.AsSpan((int)(offset - _bufferStart), (int)count);
         if (_buffer.Length < count)
-            _buffer = new byte[Math.Min(count + _ahead, Math.Min(_length, Array.MaxLength))];
+            _buffer = LargeArray.Zeroed<byte>((int)Math.Min(count + _ahead, Math.Min(_length, Array.MaxLength)));
         _buffered = _file.Read(offset, _buffer);
         _bufferStart = offset;
         return _buffer.AsSpan(0, (int)Math.Min(count, _buffered));

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Quoll.Protocol;
 
 namespace Quoll.Core.Clients;
 
@@ -15,7 +16,7 @@ internal sealed class Backlog
     /// <summary>Queues a request in its session, with a copy of its body.</summary>
     public void Add(SessionRequests requests, in WaitingRequest request, ReadOnlySpan<byte> body)
     {
-        var copy = ArrayPool<byte>.Shared.Rent(Math.Max(body.Length, 1));
+        var copy = LargeArray.Rent(Math.Max(body.Length, 1));
         body.CopyTo(copy);
         requests.Add(request with { Body = copy, BodyLength = body.Length });
         Count++;

@@ -56,7 +56,7 @@ internal sealed class PendingWrites
         if (_bodies.Length - _start - Bytes >= length)
             return;
         var needed = Math.Min(2L * ((long)Bytes + length), Array.MaxLength);
-        var next = _bodies.Length >= needed ? _bodies : new byte[Math.Max(needed, 4096)];
+        var next = _bodies.Length >= needed ? _bodies : LargeArray.Zeroed<byte>((int)Math.Max(needed, 4096));
         _bodies.AsSpan(_start, Bytes).CopyTo(next);
         (_bodies, _start) = (next, 0);
     }

@@ -50,7 +50,7 @@ internal sealed class RequestThrottle(
             return;
         }
 
-        var copy = ArrayPool<byte>.Shared.Rent(Math.Max(body.Length, 1));
+        var copy = LargeArray.Rent(Math.Max(body.Length, 1));
         body.CopyTo(copy);
         _waiting.Enqueue(new ThrottledRequest(client, client.Identities, header, copy, body.Length, state.Clock.Real));
         client.Session.Requests.Throttled++;

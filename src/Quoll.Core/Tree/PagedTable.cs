@@ -1,5 +1,6 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using Quoll.Protocol;
 
 namespace Quoll.Core.Tree;
 
@@ -101,7 +102,7 @@ internal sealed class PagedTable<T>
             page = new Page { Rows = [], Used = new ulong[Words] };
         if (page.Rows.Length == PageLength)
             return;
-        var rows = _spare ?? new T[PageLength];
+        var rows = _spare ?? LargeArray.Zeroed<T>(PageLength);
         _spare = null;
         for (var word = 0; word < Words; word++)
         {
@@ -115,7 +116,7 @@ internal sealed class PagedTable<T>
 
     private void Pack(ref Page page)
     {
-        var rows = new T[page.Live + 1];
+        var rows = LargeArray.Zeroed<T>(page.Live + 1);
         var packed = page.Packed ?? new PackedWord[Words];
         var next = 1;
         for (var word = 0; word < Words; word++)

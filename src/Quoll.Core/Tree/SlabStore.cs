@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Quoll.Protocol;
 
 namespace Quoll.Core.Tree;
 
@@ -39,7 +40,7 @@ internal sealed class SlabStore
         if (size == 0)
             return default;
         if (size > MaxSlot)
-            return new SlabRef(AddPage(new Page { Bytes = new byte[size], Class = None }), 0);
+            return new SlabRef(AddPage(new Page { Bytes = LargeArray.Zeroed<byte>(size), Class = None }), 0);
 
         var (number, capacity) = ClassOf(size);
         ref var sizeClass = ref _classes[number];
@@ -126,9 +127,7 @@ internal sealed class SlabStore
         var size = (int)Math.Clamp(sizeClass.Reserved / 8, Math.Max(FirstPageSize, slotSize), PageSize);
         if (size < PageSize || slotSize > FirstPageSize)
             size -= size % slotSize;
-        var bytes = size == PageSize && _spare.TryPop(out var spare)
-            ? spare
-            : GC.AllocateUninitializedArray<byte>(size);
+        var bytes = size == PageSize && _spare.TryPop(out var spare) ? spare : LargeArray.Uninitialized(size);
         sizeClass.Reserved += size;
         return AddPage(new Page { Bytes = bytes, SlotSize = slotSize, Class = number, Below = sizeClass.Top });
     }

@@ -378,7 +378,7 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
 
     private void SendActivation(in Proposal proposal)
     {
-        var data = new byte[sizeof(long) + proposal.Txn.Length];
+        var data = LargeArray.Zeroed<byte>(sizeof(long) + proposal.Txn.Length);
         BinaryPrimitives.WriteInt64BigEndian(data, LeaderAfterChange);
         proposal.Txn.Span.CopyTo(data.AsSpan(sizeof(long)));
         foreach (var learner in Learners)

@@ -44,7 +44,9 @@ internal sealed class Proposals(Zxid last)
             if (_filling.Live == 0)
                 Recycle(_filling);
             var fits = txn.Length <= ChunkSize;
-            _filling = fits && _spare.TryPop(out var spare) ? spare : new Chunk(new byte[Math.Max(txn.Length, ChunkSize)]);
+            _filling = fits && _spare.TryPop(out var spare)
+                ? spare
+                : new Chunk(LargeArray.Zeroed<byte>(Math.Max(txn.Length, ChunkSize)));
         }
 
         var memory = _filling.Bytes.AsMemory(_filling.Used, txn.Length);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Quoll.Protocol;
 
 namespace Quoll.Hosting.Clients;
 
@@ -42,7 +43,7 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
     public void Append(ReadOnlySpan<byte> bytes)
     {
         if (_bytes.Length - _end < bytes.Length)
-            MoveTo(ArrayPool<byte>.Shared.Rent(Bytes.Length + bytes.Length));
+            MoveTo(LargeArray.Rent(Bytes.Length + bytes.Length));
         bytes.CopyTo(_bytes.AsSpan(_end));
         _end += bytes.Length;
     }
@@ -78,7 +79,7 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
     public void Trim()
     {
         if (_bytes.Length > Math.Max(4L * Bytes.Length, RequestMemory.Small))
-            MoveTo(ArrayPool<byte>.Shared.Rent(Bytes.Length));
+            MoveTo(LargeArray.Rent(Bytes.Length));
     }
 
     private void MoveTo(byte[] next)

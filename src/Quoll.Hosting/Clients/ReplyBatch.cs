@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Protocol;
 
 namespace Quoll.Hosting.Clients;
 
@@ -57,11 +58,11 @@ internal sealed class ReplyBatch
         _copied += part.Length;
         if (_isFannedOut && _copied > _bytes.Length / 8 && _bytes.Written.Overlaps(part.Bytes.Span, out var offset))
         {
-            var all = _sharedCopy ??= new SharedBytes(_bytes.Written.ToArray());
+            var all = _sharedCopy ??= new SharedBytes(LargeArray.Copy(_bytes.Written, _bytes.Length));
             return part with { Bytes = all.Memory.Slice(offset, part.Bytes.Length), Owner = all, IsCopy = true };
         }
 
-        var copy = GC.AllocateUninitializedArray<byte>(part.Length);
+        var copy = LargeArray.Uninitialized(part.Length);
         part.CopyTo(copy);
         return new ReplyPart(copy, new SharedBytes(copy), IsCopy: true);
     }

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Quoll.Core;
 using Quoll.Core.Zab;
+using Quoll.Protocol;
 using Quoll.Server.Loop;
 using Quoll.Server.Ports;
 using Quoll.Server.Tls;
@@ -222,7 +223,9 @@ internal sealed class PeerLink(PeerLoop loop, PeerLinks links)
         if (_received.Length - _end < length)
         {
             var kept = _end - _start;
-            var larger = _received.Length - kept >= length ? _received : new byte[Math.Max(_received.Length * 2, kept + length)];
+            var larger = _received.Length - kept >= length
+                ? _received
+                : LargeArray.Zeroed<byte>(Math.Max(_received.Length * 2, kept + length));
             _received.AsSpan(_start, kept).CopyTo(larger);
             (_end, _start) = (kept, 0);
             _received = larger;

@@ -14,16 +14,10 @@ public sealed class FeedLimitTests
     public async Task The_end_of_a_large_session_is_read_whole_or_is_refused_if_the_memory_is_in_use()
     {
         var port = LoopbackPorts.Free();
-        await using var server = await ServerProcess.StartAsync(
-            ServerKind.Quoll, new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000" },
-            "admin.enableServer=true", $"admin.serverPort={port}", "maxSessionTimeout=600000");
+        await using var server = await StartAsync(port);
         await server.UntilPortsAreOpenAsync(port);
         using var api = new ApiPort(port);
-        using var owner = await RawClient.OpenAsync(server.Port, timeout: 600_000);
-        var (create, after) = (Ask.Create($"/{new string('x', 87)}", "", CreateMode.EphemeralSequential), "");
-        for (var i = 0; i < 45; i++)
-            after = $"0x{(await owner.DoAsync(Ask.Multi([.. Enumerable.Repeat(create, 1000)]))).Zxid:x}";
-        await owner.EndSessionAsync();
+        var after = await EndLargeSessionAsync(server);
 
         var feed = await api.SendTextAsync(HttpMethod.Get, $"changes?follow=false&after={after}", null);
         var lines = feed.TrimEnd().Split('\n')
@@ -34,15 +28,55 @@ public sealed class FeedLimitTests
 
         // The tree and its watches leave too little for the feed, however often the command tries.
         using var filler = await RawClient.OpenAsync(server.Port, timeout: 600_000);
-        for (var i = 0; i < 240; i++)
-        {
-            await filler.CreateAsync($"/data{i}", new byte[100_000]);
-            await filler.CallAsync(Ask.Exists($"/{i}{new string('w', 50_000)}", watch: true));
-        }
+        await FillAsync(filler, 240);
 
         var (code, printed) = await new QuollShell(server.Address).RunAsync("changes", "--after", after);
 
         Assert.Equal(1, code);
         Assert.Matches($"memory.*stopped after {after}", string.Join(' ', printed));
+    }
+
+    // The feed leaves small objects, and the tree and the watches then need large arrays.
+    [Fact]
+    public async Task The_garbage_of_a_feed_leaves_room_for_a_full_tree_and_its_watches()
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await StartAsync(port);
+        await server.UntilPortsAreOpenAsync(port);
+        using var api = new ApiPort(port);
+        var after = await EndLargeSessionAsync(server);
+        await api.SendTextAsync(HttpMethod.Get, $"changes?follow=false&after={after}", null);
+        await api.GetAsync("changes?limit=5");
+        using var filler = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+
+        await FillAsync(filler, 310);
+
+        Assert.True(await filler.ExistsAsync("/data309"));
+    }
+
+    // .NET derives the size of the youngest generation from the processor's cache. 48 MB imitates a large cache.
+    private static Task<ServerProcess> StartAsync(int adminPort) => ServerProcess.StartAsync(
+        ServerKind.Quoll,
+        new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000", ["DOTNET_GCgen0size"] = "3000000" },
+        "admin.enableServer=true", $"admin.serverPort={adminPort}", "maxSessionTimeout=600000");
+
+    // Returns the zxid before the session's end.
+    private static async Task<string> EndLargeSessionAsync(ServerProcess server)
+    {
+        using var owner = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+        var (create, after) = (Ask.Create($"/{new string('x', 87)}", "", CreateMode.EphemeralSequential), "");
+        for (var i = 0; i < 45; i++)
+            after = $"0x{(await owner.DoAsync(Ask.Multi([.. Enumerable.Repeat(create, 1000)]))).Zxid:x}";
+        await owner.EndSessionAsync();
+        return after;
+    }
+
+    private static async Task FillAsync(RawClient filler, int znodes)
+    {
+        for (var i = 0; i < znodes; i++)
+        {
+            await filler.CreateAsync($"/data{i}", new byte[100_000]);
+            await filler.CallAsync(Ask.Exists($"/{i}{new string('w', 50_000)}", watch: true));
+        }
     }
 }
