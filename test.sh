@@ -15,7 +15,7 @@ Usage:
                       needs Debian 12, root rights and micromamba
   ./test.sh nightly [--minutes N] [--seed N]
                       systems, apache39, platforms, the manual's builds, a rolling upgrade and ClickHouse's client;
-                      then all mutants, beside 60 minutes of the simulator and the fuzzers; then the memory search
+                      then 60 minutes of the simulator and the fuzzers, and the memory search; all mutants run meanwhile
 
 The last lines list what was left out. With CI=true, leaving anything out is a failure.
 END

@@ -49,10 +49,11 @@ covered() {
   echo "$1" >> "$logs/covered"
 }
 
-# The mutants, the simulator and the fuzzers each use one processor, so the mutants run beside the other two. All other
-# parts have real timeouts, which such a load would make them miss.
+# The mutants run beside all other parts. Those have real timeouts, so the mutants get only idle processor time. They
+# need a compiler and build processes of their own, because the other builds would inherit that priority with them.
 start_mutants() {
-  "$simulator" mutants --time-limit $((3 * 3600)) > "$results/mutants.md" 2>&1 &
+  SharedCompilationId=quoll-mutants MSBUILDDISABLENODEREUSE=1 chrt --idle 0 \
+    "$simulator" mutants --time-limit $((6 * 3600)) > "$results/mutants.md" 2>&1 &
   mutants=$!
   trap 'kill "$mutants" 2> /dev/null || true; rm -rf "$logs"' EXIT
 }
@@ -176,6 +177,12 @@ run_memory_search() {
   done
 }
 
+dotnet build tests/Quoll.Simulator --configuration Release
+dotnet build tests/Quoll.Fuzz --configuration Release
+rm -rf "$results"
+mkdir -p "$results"
+start_mutants
+
 . tests/tiers/systems.sh
 . tests/tiers/apache39.sh
 . tests/tiers/platforms.sh
@@ -189,11 +196,6 @@ else
   leave_out "ClickHouse's client" "  because this machine lacks npm"
 fi
 
-dotnet build tests/Quoll.Simulator --configuration Release
-dotnet build tests/Quoll.Fuzz --configuration Release
-rm -rf "$results"
-mkdir -p "$results"
-start_mutants
 began=$SECONDS
 for simulation in "${simulations[@]}"; do
   read -r -a options <<< "$simulation"
