@@ -22,6 +22,8 @@ internal static class LargeArray
     /// <summary>Rents an array from <see cref="ArrayPool{T}.Shared"/>.</summary>
     public static byte[] Rent(int length) => Allocate(static count => ArrayPool<byte>.Shared.Rent(count), length);
 
+    public static byte[] Copy(ReadOnlySpan<byte> bytes) => Copy(bytes, bytes.Length);
+
     /// <summary>Returns an array of the given length that begins with a copy of the bytes.</summary>
     public static byte[] Copy(ReadOnlySpan<byte> bytes, int length)
     {

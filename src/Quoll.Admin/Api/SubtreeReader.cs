@@ -72,8 +72,9 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
             var below = znode.Path == root ? "" : znode.Path[(root == "/" ? 0 : root.Length)..];
             if (znode.Owner is not null)
                 continue;
-            var line = archive.LineOf(below, znode.Data, znode.Acl, (uint)znode.Stat.Cversion);
-            await lines.WriteLineAsync(line.AsMemory(), stop);
+            foreach (var piece in archive.PiecesOf(below, znode.Data, znode.Acl, (uint)znode.Stat.Cversion))
+                await lines.WriteAsync(piece.AsMemory(), stop);
+            await lines.WriteLineAsync(ReadOnlyMemory<char>.Empty, stop);
         }
     }
 
@@ -148,7 +149,7 @@ internal sealed class SubtreeReader(ZnodeReader znodes)
             acl = AccessControl.Redact(acl);
         return found with
         {
-            Data = tree[node].DataLength < 0 ? null : tree.DataOf(node).ToArray(),
+            Data = tree[node].DataLength < 0 ? null : Protocol.LargeArray.Copy(tree.DataOf(node)),
             Acl = [.. acl.Select(entry => new AclEntry(entry.Permissions, entry.Scheme ?? "", entry.Name ?? ""))],
         };
     }

@@ -74,9 +74,9 @@ internal static class ArchiveCommands
             }
 
             hidden += visited.Acl.Any(ZnodeCopy.IsHidden) ? 1 : 0;
-            var line = archive.LineOf(
+            var line = string.Concat(archive.PiecesOf(
                 Subtree.Below(root, visited.Path), visited.IsDataNull ? null : visited.Data, visited.Acl,
-                ZnodeCopy.CounterOf(visited.Stat));
+                ZnodeCopy.CounterOf(visited.Stat)));
             if (lines is null)
                 invocation.Console.Line(line);
             else

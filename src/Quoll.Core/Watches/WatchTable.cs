@@ -1,5 +1,6 @@
 using Quoll.Core.Requests;
 using Quoll.Core.Tree;
+using Quoll.Protocol;
 
 namespace Quoll.Core.Watches;
 
@@ -55,7 +56,7 @@ internal sealed class WatchTable : ISessionPaths
 
     (long Session, byte[] Path)? ISessionPaths.At(int row) =>
         _watches.IsThere(row) && _watches[row] is { Path: > 0 } watch
-            ? (_clientAt(watch.Client).SessionId, NameOf(watch.Path).ToArray())
+            ? (_clientAt(watch.Client).SessionId, LargeArray.Copy(NameOf(watch.Path)))
             : null;
 
     public void Add(ReadOnlySpan<byte> path, Client client, WatchModes mode)

@@ -58,7 +58,7 @@ internal sealed class ReplyBatch
         _copied += part.Length;
         if (_isFannedOut && _copied > _bytes.Length / 8 && _bytes.Written.Overlaps(part.Bytes.Span, out var offset))
         {
-            var all = _sharedCopy ??= new SharedBytes(LargeArray.Copy(_bytes.Written, _bytes.Length));
+            var all = _sharedCopy ??= new SharedBytes(LargeArray.Copy(_bytes.Written));
             return part with { Bytes = all.Memory.Slice(offset, part.Bytes.Length), Owner = all, IsCopy = true };
         }
 

@@ -23,30 +23,35 @@ internal sealed record ArchivedZnode(ZnodeCopy Znode, bool HasAcl);
 /// </summary>
 internal static partial class ArchiveLine
 {
+    /// <summary>The bytes of data in one piece. A multiple of three, so that base64 needs no padding between pieces.</summary>
+    private const int PieceBytes = 3 * 2048;
+
     private static readonly string[] Keys = ["path", "data", "base64", "acl", "entries"];
 
     // Text in all languages remains readable. This is safe because the lines are never embedded in HTML.
     private static readonly JsonSerializerOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static string Write(
+    /// <summary>
+    /// Returns the line in short pieces. To escape a value of 1 MB at once, the JSON library would take up to 50 MB, and
+    /// keep them in its pools.
+    /// </summary>
+    public static IEnumerable<string> PiecesOf(
         string below, byte[]? data, IReadOnlyList<AclEntry> acl, bool? isSequential = null, long counter = 0)
     {
-        var line = new JsonObject { ["path"] = below };
-        if (data is null || Utf8.IsValid(data))
-            line["data"] = data is null ? null : Encoding.UTF8.GetString(data);
-        else
-            line["base64"] = Convert.ToBase64String(data);
+        var rest = new JsonObject();
         if (!acl.SequenceEqual(AclEntry.Open))
         {
             var text = AclText.Join(acl);
-            (line["acl"], line["entries"], line["aclChecksum"]) = (text, AclText.ToJson(acl), ChecksumOf(text));
+            (rest["acl"], rest["entries"], rest["aclChecksum"]) = (text, AclText.ToJson(acl), ChecksumOf(text));
         }
 
         if (isSequential is not null)
-            line["sequential"] = isSequential;
+            rest["sequential"] = isSequential;
         if (counter > 0)
-            line["sequenceCounter"] = counter;
-        return line.ToJsonString(Options);
+            rest["sequenceCounter"] = counter;
+        return DataPieces(data)
+            .Prepend($"{{\"path\":\"{JsonEncodedText.Encode(below, Options.Encoder)}\",")
+            .Append(rest.Count == 0 ? "}" : $",{rest.ToJsonString(Options)[1..]}");
     }
 
     /// <summary>Reads a whole export, so that a fault in it shows before anything is written. The servers' znodes are omitted.</summary>
@@ -79,6 +84,30 @@ internal static partial class ArchiveLine
             ZnodeCopy.RefuseHidden(line.Znode.Path, line.Znode.Acl);
             yield return (line, text);
         }
+    }
+
+    private static IEnumerable<string> DataPieces(byte[]? data)
+    {
+        if (data is null)
+        {
+            yield return "\"data\":null";
+            yield break;
+        }
+
+        var isText = Utf8.IsValid(data);
+        yield return isText ? "\"data\":\"" : "\"base64\":\"";
+        for (int start = 0, end; start < data.Length; start = end)
+        {
+            // A piece of text must not end before a continuation byte of UTF-8.
+            end = Math.Min(start + PieceBytes, data.Length);
+            while (isText && end < data.Length && (data[end] & 0xC0) == 0x80)
+                end++;
+            yield return isText
+                ? JsonEncodedText.Encode(data.AsSpan(start..end), Options.Encoder).Value
+                : Convert.ToBase64String(data.AsSpan(start..end));
+        }
+
+        yield return "\"";
     }
 
     private static ArchivedZnode Read(string line, int number, string root)

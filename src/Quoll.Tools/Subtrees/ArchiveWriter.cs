@@ -7,11 +7,12 @@ internal sealed class ArchiveWriter
 {
     private readonly Stack<(string Below, long Counter)> _ancestors = [];
 
+    /// <summary>Returns the pieces of the next line, without its line break.</summary>
     /// <param name="below">The path below the root of the export.</param>
     /// <param name="data">Null if the znode has none.</param>
     /// <param name="acl">Its ACL.</param>
     /// <param name="counter">The number of its next sequential child.</param>
-    public string LineOf(string below, byte[]? data, IReadOnlyList<AclEntry> acl, long counter)
+    public IEnumerable<string> PiecesOf(string below, byte[]? data, IReadOnlyList<AclEntry> acl, long counter)
     {
         while (_ancestors.TryPeek(out var last) && !ZnodeCopy.IsWithin(below, last.Below))
             _ancestors.Pop();
@@ -19,6 +20,6 @@ internal sealed class ArchiveWriter
             ? number < parent.Counter
             : null;
         _ancestors.Push((below, counter));
-        return ArchiveLine.Write(below, data, acl, isSequential, counter);
+        return ArchiveLine.PiecesOf(below, data, acl, isSequential, counter);
     }
 }

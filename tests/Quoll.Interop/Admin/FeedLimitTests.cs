@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Quoll.Admin.Shapes;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
@@ -52,6 +53,26 @@ public sealed class FeedLimitTests
         await FillAsync(filler, 310);
 
         Assert.True(await filler.ExistsAsync("/data309"));
+    }
+
+    // JSON needs six characters for each of these bytes.
+    [Fact]
+    public async Task A_tree_of_the_largest_values_is_exported_whole()
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await StartAsync(port);
+        await server.UntilPortsAreOpenAsync(port);
+        using var api = new ApiPort(port);
+        using var writer = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+        for (var i = 0; i < 30; i++)
+        {
+            var data = Enumerable.Repeat(i % 10 == 0 ? (byte)0 : (byte)'v', 1_000_000).ToArray();
+            Assert.Equal(ErrorCode.Ok, (await writer.CreateAsync($"/{i}", data)).Error);
+        }
+
+        var lines = (await api.SendTextAsync(HttpMethod.Get, "export/", null)).TrimEnd().Split('\n');
+
+        Assert.Equal(30, lines.Count(line => JsonNode.Parse(line)!["data"]?.GetValue<string>().Length == 1_000_000));
     }
 
     // .NET derives the size of the youngest generation from the processor's cache. 48 MB imitates a large cache.

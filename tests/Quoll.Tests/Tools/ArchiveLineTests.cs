@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Encodings.Web;
+using System.Text.Json.Nodes;
 using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Tools.Subtrees;
@@ -19,7 +21,32 @@ public class ArchiveLineTests
     {
         AclEntry[] odd = [.. Acl, new(Permissions.Read, "x509", "CN=a:r,ip:b")];
 
-        Assert.Equal(odd, Assert.Single(await ReadAsync(ArchiveLine.Write("", [], odd))).Znode.Acl);
+        Assert.Equal(odd, Assert.Single(await ReadAsync(LineOf("", [], odd))).Znode.Acl);
+    }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("\0")]
+    [InlineData("ü\"€\\😀\n<+")]
+    public void Long_text_comes_in_short_pieces_that_are_the_same_JSON(string part)
+    {
+        var text = string.Concat(Enumerable.Repeat(part, 100_000));
+        var whole = new JsonObject { ["path"] = "/ü\"😀", ["data"] = text, ["sequenceCounter"] = 7 };
+
+        var pieces = ArchiveLine.PiecesOf("/ü\"😀", Encoding.UTF8.GetBytes(text), AclEntry.Open, counter: 7).ToList();
+
+        Assert.All(pieces, piece => Assert.InRange(piece.Length, 1, 40_000));
+        Assert.Equal(
+            whole.ToJsonString(new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }), string.Concat(pieces));
+    }
+
+    [Fact]
+    public void Long_binary_data_is_one_text_of_base64()
+    {
+        var data = new byte[100_001];
+        new Random(1).NextBytes(data);
+
+        Assert.Equal($$"""{"path":"","base64":"{{Convert.ToBase64String(data)}}"}""", LineOf("", data, AclEntry.Open));
     }
 
     [Fact]
@@ -29,7 +56,7 @@ public class ArchiveLineTests
     [Fact]
     public async Task Lines_in_any_order_become_a_walk()
     {
-        var lines = ((string[])["/a-b", "/a/b", "", "/a"]).Select(path => ArchiveLine.Write(path, [], AclEntry.Open));
+        var lines = ((string[])["/a-b", "/a/b", "", "/a"]).Select(path => LineOf(path, [], AclEntry.Open));
 
         Assert.Equal(["/r", "/r/a", "/r/a/b", "/r/a-b"], (await ReadAsync(string.Join("\r\n", lines))).Select(line => line.Znode.Path));
     }
@@ -39,7 +66,7 @@ public class ArchiveLineTests
     [InlineData("\"r\"", "\"rw\"")]
     public async Task The_edited_form_of_an_ACL_counts(string before, string after)
     {
-        var line = ArchiveLine.Write("", [], [Acl[1]]).Replace(before, after, StringComparison.Ordinal);
+        var line = LineOf("", [], [Acl[1]]).Replace(before, after, StringComparison.Ordinal);
 
         Assert.Equal("ip:::1/128:rw", AclText.Join(Assert.Single(await ReadAsync(line)).Znode.Acl));
     }
@@ -52,7 +79,7 @@ public class ArchiveLineTests
     {
         var (random, stop) = (new Random(1), TestContext.Current.CancellationToken);
         var text = string.Join('\n', Enumerable.Range(0, 200).Select(number =>
-            ArchiveLine.Write($"/{random.Next(12)}/ü{random.Next(9)}", [(byte)number], AclEntry.Open)));
+            LineOf($"/{random.Next(12)}/ü{random.Next(9)}", [(byte)number], AclEntry.Open)));
         using var archive = new SortedArchive("/r", Assert.Fail, chunkLength);
 
         await archive.LoadAsync(new StringReader(text), stop);
@@ -85,6 +112,9 @@ public class ArchiveLineTests
 
         Assert.Equal("Zürich"u8.ToArray(), Assert.Single(read).Znode.Data);
     }
+
+    private static string LineOf(string below, byte[] data, IReadOnlyList<AclEntry> acl) =>
+        string.Concat(ArchiveLine.PiecesOf(below, data, acl));
 
     private static async Task<List<ArchivedZnode>> ReadAsync(string text, Encoding? encoding = null)
     {
