@@ -121,6 +121,11 @@ class Exercise:
         found = wait_until("the check finds two holders", lambda: double_holders(self.contenders.values()))
         say(f"With leaderTimeout=0, the check fails as it should: {found[0]}.")
 
+        # Python can crash if it exits while another thread is in OpenSSL.
+        for contender in self.contenders.values():
+            contender.stop()
+            contender.client.stop()
+
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
