@@ -43,9 +43,9 @@ repeat() { # name command...
 # Prints an archive as export writes it: a znode with $1 children, each with $2 children.
 archive() { # width depth2
   awk -v w="$1" -v d="$2" 'BEGIN {
-    print "{\"path\":\"\",\"data\":\"\"}"
+    printf "{\"path\":\"\",\"data\":\"\",\"sequenceCounter\":%d}\n", w
     for (i = 0; i < w; i++) {
-      printf "{\"path\":\"/n%04d\",\"data\":\"\"}\n", i
+      printf "{\"path\":\"/n%04d\",\"data\":\"\",\"sequenceCounter\":%d}\n", i, d
       for (j = 0; j < d; j++) printf "{\"path\":\"/n%04d/n%04d\",\"data\":\"some data of a znode, as they are: short\"}\n", i, j
     }
   }'
@@ -83,23 +83,21 @@ run_list() {
   } | publish shell-list
 }
 
+# Runs only once, because an export from Apache's server takes minutes.
 run_archive() {
-  local kind round
+  local kind what
   archive "$wide" "$wide" > "$work/large.jsonl"
   for kind in "${kinds[@]}"; do
-    for round in $(seq "$rounds"); do
-      measure "$quoll" import --server "$(at "$kind")" /large -f "$work/large.jsonl" >> "$work/import-$kind.runs"
-      measure "$quoll" export --server "$(at "$kind")" /large -f "$work/out.jsonl" >> "$work/export-$kind.runs"
-      cmp -s "$work/large.jsonl" "$work/out.jsonl" || { echo "the exported archive differs from the imported one" >&2; exit 1; }
-      measure "$quoll" deleteall --yes --server "$(at "$kind")" /large >> "$work/delete-$kind.runs"
-      say "$kind: import $(tail -n 1 "$work/import-$kind.runs"), export $(tail -n 1 "$work/export-$kind.runs")"
-    done
+    measure "$quoll" import --server "$(at "$kind")" /large -f "$work/large.jsonl" > "$work/import-$kind.runs"
+    measure "$quoll" export --server "$(at "$kind")" /large -f "$work/out.jsonl" > "$work/export-$kind.runs"
+    cmp -s "$work/large.jsonl" "$work/out.jsonl" || { echo "the exported archive differs from the imported one" >&2; exit 1; }
+    measure "$quoll" deleteall --yes --server "$(at "$kind")" /large > "$work/deleteall-$kind.runs"
+    say "$kind: import $(result "import-$kind"), export $(result "export-$kind")"
   done
   {
-    echo "| $(wc -l < "$work/large.jsonl") znodes | on Quoll | on Apache |"
-    echo "|---|---|---|"
-    for what in import export delete; do
-      echo "| \`quoll ${what/delete/deleteall}\` | $(result "$what-quoll") | $(result "$what-apache") |"
+    heading "$(wc -l < "$work/large.jsonl") znodes, one run" "on Quoll" "on Apache"
+    for what in import export deleteall; do
+      row "\`quoll $what\`" "$(result "$what-quoll")" "$(result "$what-apache")"
     done
   } | publish shell-archive
 }
