@@ -160,7 +160,9 @@ def disks(zk: Release) -> None:
         assert zk.get("persistentvolumeclaims/data-zk-quoll-2")["spec"]["resources"]["requests"]["storage"] == "16Gi"
     secret = zk.get("secrets/zk-quoll")["data"]
     zk.inside(0, "quoll create /kept yes")
-    zk.run("helm uninstall zk --wait --cascade foreground")
+    # Helm's own wait for a deletion sometimes fails at once, while the pods are still stopping.
+    zk.run("helm uninstall zk")
+    until("the servers' pods are gone", lambda: not any(zk.get(f"pods/{pod.name}") for pod in before.values()))
     zk.install()
     assert zk.get("secrets/zk-quoll")["data"] == secret
     assert zk.inside(0, "quoll get /kept") == "yes"
