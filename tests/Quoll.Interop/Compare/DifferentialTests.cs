@@ -8,15 +8,22 @@ namespace Quoll.Interop.Compare;
 [Trait("server", "Quoll")]
 public sealed class DifferentialTests
 {
+    // Each server would delete empty containers at its own time, and the zxids would then differ.
+    private const string KeepContainers = "znode.container.checkIntervalMs=86400000";
+
+    // Apache's server reads that setting only from a system property.
+    private static readonly Dictionary<string, string> Flags = new() { ["JAVA_TOOL_OPTIONS"] = $"-D{KeepContainers}" };
+
     // The range of timeouts lets some sessions expire while the run waits, and others live for a whole sequence.
-    private static readonly string[] Settings = ["tickTime=100", "minSessionTimeout=200", "maxSessionTimeout=40000", "forceSync=no"];
+    private static readonly string[] Settings =
+        ["tickTime=100", "minSessionTimeout=200", "maxSessionTimeout=40000", "forceSync=no", KeepContainers];
 
     [Theory]
     [InlineData(101, false)]
     [InlineData(202, true)]
     public async Task Quoll_answers_as_Apaches_server_does(int seed, bool pipeline)
     {
-        await using var apache = await ServerProcess.StartAsync(Servers.ServerKind.Apache, Settings);
+        await using var apache = await ServerProcess.StartAsync(Servers.ServerKind.Apache, Flags, Settings);
         await using var quoll = await ServerProcess.StartAsync(Servers.ServerKind.Quoll, Settings);
         var options = new DifferentialOptions(EndPointOf(apache), EndPointOf(quoll))
         {
