@@ -45,7 +45,10 @@ internal sealed class NewestLogFile(IDisk disk, string snapshots, string logs)
     {
         if (snapshots == logs || SmallFile.Read(disk, snapshots, Name) is not { } text || DataFiles.FirstOf(text.Trim()) is not { } first)
             return null;
-        if (DataFiles.Logs(disk, logs).Exists(log => log.Zxid >= first && !TxnLogReader.IsUnfinished(disk, log.Path)))
+
+        // Another process may be purging the older logs.
+        var newestFirst = Enumerable.Reverse(DataFiles.Logs(disk, logs));
+        if (newestFirst.Any(log => log.Zxid >= first && !TxnLogReader.IsUnfinished(disk, log.Path)))
             return null;
         return $"{logs} does not have {text.Trim()}, the newest log of this server: is its volume missing? The log has the changes "
             + $"since {first}. If it is lost for good, delete {Path.Combine(snapshots, Name)} and start again";

@@ -86,7 +86,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         var zxid = snapshot?.Zxid ?? default;
         var snapshotTime = clock.Elapsed;
         clock.Restart();
-        var unfinished = logs.FindAll(log => TxnLogReader.IsUnfinished(disk, log.Path));
+        var unfinished = logs.FindAll(log => IsUnfinished(log.Path));
         var (count, last) = ReplayLogs(target, [.. logs.Except(unfinished)], zxid);
         CheckReach(last);
         unfinished.ForEach(log => Remove(log.Path));
@@ -184,6 +184,19 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         }
 
         _remarks.Add($"none of the {snapshots} snapshots can be used; the log goes back to the first transaction, and is used alone");
+    }
+
+    // Another process may purge old logs during a start. If the replay needs a deleted log, it fails when it opens it.
+    private bool IsUnfinished(string log)
+    {
+        try
+        {
+            return TxnLogReader.IsUnfinished(disk, log);
+        }
+        catch (FileNotFoundException)
+        {
+            return false;
+        }
     }
 
     private (long Count, Zxid Last) ReplayLogs<T>(T target, List<(Zxid Zxid, string Path)> logs, Zxid from)

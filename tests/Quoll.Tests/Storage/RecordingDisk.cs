@@ -10,6 +10,9 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
     /// <summary>Runs before each new name, new length, write or sync. It may throw to prevent the change.</summary>
     public Action BeforeChange { get; init; } = () => { };
 
+    /// <summary>Runs before an existing file is opened.</summary>
+    public Action BeforeOpen { get; init; } = () => { };
+
     public List<Action<PowerCut>> Changes { get; } = [];
 
     /// <summary>Directories in the order in which they were created and synced.</summary>
@@ -43,6 +46,7 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
 
     public IDiskFile Open(string path)
     {
+        BeforeOpen();
         var file = new RecordedFile(this, inner.Open(path), _files++);
         Changes.Add(cut => cut.Open(file.Number, path));
         return file;

@@ -358,6 +358,66 @@ public class RecoveryTests
         Assert.Equal(new Zxid(7), RecoveredDirectory.From(_disk).Report.LastZxid);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(4)]
+    [InlineData(5)]
+    [InlineData(6)]
+    public void Another_process_may_purge_old_files_during_a_start(int beforeOpen)
+    {
+        Snapshot(0);
+        Snapshot(6);
+        Log(1, 3);
+        Log(4, 6);
+        Log(7, 9);
+        var disk = Disturbed(beforeOpen, () => Retention.Purge(_disk, Directory, Directory, keep: 1));
+
+        var report = RecoveredDirectory.From(disk).Report;
+
+        Assert.Equal((3L, new Zxid(9)), (report.Transactions, report.LastZxid));
+        Assert.Equal(["log.7", "snapshot.6"], _disk.List(Directory));
+    }
+
+    [Theory]
+    [InlineData("log.1")]
+    [InlineData("log.7")]
+    public void A_start_fails_if_a_log_that_it_needs_is_deleted_meanwhile(string name)
+    {
+        Snapshot(5);
+        Log(1, 6);
+        Log(7, 9);
+        var disk = Disturbed(beforeOpen: 1, () => _disk.Delete($"{Directory}/{name}"));
+
+        var error = Assert.Throws<FileNotFoundException>(() => RecoveredDirectory.From(disk));
+
+        Assert.Equal($"{Directory}/{name}", error.FileName);
+    }
+
+    // The saved name is that of an old log if Apache's server has used the directories since.
+    [Fact]
+    public void The_check_for_a_missing_log_volume_tolerates_a_purge()
+    {
+        Log(1, 3);
+        Log(4, 6);
+        new NewestLogFile(_disk, "/snapshots", Directory).Save("log.1");
+        var disk = Disturbed(beforeOpen: 2, () => _disk.Delete($"{Directory}/log.1"));
+
+        Assert.Null(new NewestLogFile(disk, "/snapshots", Directory).Missing());
+        Assert.Equal(["log.4"], _disk.List(Directory));
+    }
+
+    /// <summary>A disk that runs an action before one of the calls that open a file, counted from 1.</summary>
+    private RecordingDisk Disturbed(int beforeOpen, Action action) => new(_disk)
+    {
+        BeforeOpen = () =>
+        {
+            if (--beforeOpen == 0)
+                action();
+        },
+    };
+
     private void Snapshot(long zxid) => new SnapshotBuilder(zxid).Znode("/zookeeper", 0).Znode("/at" + zxid).Write(_disk);
 
     /// <summary>Writes a log file of creates: /n1 with zxid 1, and so on.</summary>
