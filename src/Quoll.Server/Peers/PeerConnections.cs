@@ -182,7 +182,9 @@ internal sealed class PeerConnections(
         {
             var input = connection.Transport.Input;
             var first = (await input.ReadAsync(timeout.Token)).Buffer;
-            var isTls = !first.IsEmpty && ConnectionSecurity.IsTls(first.FirstSpan[0]);
+            if (first.IsEmpty)
+                throw new IOException("it closed the connection before it sent anything");
+            var isTls = ConnectionSecurity.IsTls(first.FirstSpan[0]);
             input.AdvanceTo(first.Start);
             return isTls;
         }

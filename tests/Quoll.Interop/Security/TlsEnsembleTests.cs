@@ -119,6 +119,10 @@ public sealed class TlsEnsembleTests : IDisposable
                 await plain.SendAsync(introduce(1));
                 await server.UntilSaidAsync(
                     $"refused a server's connection from 127.0.0.1:{plain.LocalPort}: it does not use TLS, which this server demands");
+
+                using var probe = await RawClient.DialAsync(port);
+                probe.FinishSending();
+                await server.UntilSaidAsync($":{probe.LocalPort}: it closed the connection before it sent anything");
             }
         });
     }
