@@ -105,6 +105,30 @@ public sealed class MemoryTests
         Assert.Equal(error, (await client.CreateAsync("/second", new byte[60_000])).Error);
     }
 
+    [Theory]
+    [InlineData(ServerKind.Quoll)]
+    [InlineData(ServerKind.Apache)]
+    public async Task Only_Quoll_closes_stalled_readers_before_it_answers_another_large_read(ServerKind kind)
+    {
+        const int Readers = 24;
+        await using var server = await ServerProcess.StartAsync(kind, SmallHeap, "maxSessionTimeout=600000");
+        using var healthy = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+        for (var i = 0; i <= Readers; i++)
+            await healthy.DoAsync(Ask.Create($"/{i}", new byte[1_000_000]));
+        var stalled = new List<RawClient>();
+        for (var i = 0; i < Readers; i++)
+        {
+            stalled.Add(await RawClient.OpenAsync(server.Port, timeout: 600_000, receiveBuffer: 8192));
+            await stalled[i].SendAsync(Ask.GetData($"/{i}"));
+        }
+
+        await healthy.DoAsync(Ask.GetData($"/{Readers}"));
+
+        var replies = await Task.WhenAll(stalled.Select(reader => reader.ReadFrameAsync()));
+        stalled.ForEach(reader => reader.Dispose());
+        Assert.Equal(kind == ServerKind.Quoll, replies.Any(reply => reply is null));
+    }
+
     [Fact]
     public async Task A_large_report_is_sent_whole_and_one_that_does_not_fit_is_refused()
     {
