@@ -1,3 +1,5 @@
+using Quoll.Client;
+using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Clients;
@@ -42,5 +44,27 @@ public sealed class KazooTests
         using var client = ClientProgram.Python("kazoo_expiry.py", server.Address);
 
         await client.FinishWithStepsAsync("killed", "slept", "alive");
+    }
+
+    [Fact]
+    public async Task Kazoo_keeps_its_session_its_lock_and_its_watch_when_the_leader_is_killed()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(
+            new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll));
+        await ensemble.ExplainAsync(async () =>
+        {
+            await using (var before = await ZooKeeperClient.ConnectAsync(ensemble.Addresses))
+                await before.CreateAsync("/bell", "before");
+            using var kazoo = ClientProgram.Python("kazoo_through_all.py", ensemble.Addresses);
+            await kazoo.ExpectAsync("heard before");
+
+            (await ensemble.LeaderAsync()).Kill();
+            await ensemble.AgreeAsync();
+
+            await using var after = await ZooKeeperClient.ConnectAsync((await ensemble.LeaderAsync()).Address);
+            await after.SetAsync("/bell", "after");
+            await kazoo.ExpectAsync("heard after");
+            await kazoo.FinishAsync();
+        });
     }
 }

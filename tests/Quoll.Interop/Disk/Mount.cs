@@ -115,7 +115,12 @@ internal sealed class Mount : IDisposable
     {
         Directory.CreateDirectory(point);
         if (CommandRun.Of("mount", [.. how, point]) is { ExitCode: not 0 } run)
-            Assert.Skip($"this test needs to mount a file system, and was refused: {run.Errors}");
+        {
+            // Without the temporary path, the summary lists all these tests under one reason.
+            var reason = run.Errors.Replace($"{point}: ", "", StringComparison.Ordinal);
+            Assert.Skip($"this machine refuses to mount file systems: {reason}");
+        }
+
         _mounted.Add(point);
     }
 

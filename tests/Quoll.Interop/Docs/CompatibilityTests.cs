@@ -52,8 +52,7 @@ public sealed class CompatibilityTests
     [MemberData(nameof(Commits))]
     public async Task What_a_release_has_stored_opens_whole(string commit)
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "a network namespace needs root");
-        Prerequisites.Require("ip");
+        Prerequisites.RequireNamespaces();
         string[] check = ["check", ServerCommand.QuollProgram, $"{Releases}/{commit}/stored.tar.gz"];
 
         var run = await PackagingScript.RunAsync(new("unshare", ["--net", $"{Releases}/stored.sh", .. check]));
@@ -65,8 +64,8 @@ public sealed class CompatibilityTests
     [MemberData(nameof(RecordedCommits))]
     public async Task The_commands_and_configurations_of_a_release_give_the_recorded_results(string commit)
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "a network namespace needs root");
-        Prerequisites.Require("ip", "curl", "openssl", "python3");
+        Prerequisites.RequireNamespaces();
+        Prerequisites.Require("curl", "openssl", "python3");
         string[] build = [ServerCommand.QuollProgram, AppContext.BaseDirectory, $"{NewUser.Root}/packaging/bin"];
 
         var run = await PackagingScript.RunAsync(

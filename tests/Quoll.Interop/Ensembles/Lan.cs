@@ -34,8 +34,7 @@ internal sealed partial class Lan : IDisposable
     /// <summary>Creates a network, or skips the test if that is not possible.</summary>
     public static Lan Create(int places)
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "network namespaces need root");
-        Prerequisites.Require("ip");
+        Prerequisites.RequireNamespaces();
         RemoveLeftovers();
         var lan = new Lan(places);
         try

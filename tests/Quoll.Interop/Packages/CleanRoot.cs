@@ -12,8 +12,8 @@ internal static class CleanRoot
     /// <summary>Skips the test without root rights, without the compiler of the native program, or without these programs.</summary>
     public static void Require(params string[] programs)
     {
-        Assert.SkipUnless(Environment.IsPrivilegedProcess, "packages are installed in a copy of a root directory, which needs root");
-        Prerequisites.Require(["gcc", "ip", .. programs]);
+        Prerequisites.RequireNamespaces();
+        Prerequisites.Require(["gcc", .. programs]);
     }
 
     /// <summary>The command that runs a command in a copy of this machine.</summary>

@@ -12,6 +12,15 @@ internal sealed class Prerequisites(params string[] names)
     /// <summary>Skips the test unless the machine has all of these.</summary>
     public static void Require(params string[] names) => new Prerequisites(names).Require();
 
+    /// <summary>Skips the test unless it may create namespaces. In a container, even root often may not.</summary>
+    public static void RequireNamespaces()
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "namespaces need root");
+        Require("unshare", "ip");
+        var trial = CommandRun.Of("unshare", "--net", "--mount", "ip", "link", "set", "lo", "up");
+        Assert.SkipWhen(trial.ExitCode != 0, $"namespaces need CAP_SYS_ADMIN and CAP_NET_ADMIN: {trial.Errors}");
+    }
+
     /// <summary>The path of a Java library of Debian.</summary>
     public static string Jar(string name) => $"/usr/share/java/{name}.jar";
 
