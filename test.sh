@@ -1,13 +1,17 @@
 #!/usr/bin/env bash
-# Runs one tier of the tests. CONTRIBUTING.md describes the tiers; tests/tiers has their steps.
+# Runs the tests. docs/internals/testing.md describes the tiers; tests/tiers has their steps.
 set -euo pipefail
 cd "$(dirname "$0")"
 
 usage() {
   cat <<END
 Usage:
+  ./test.sh           the tier server: the unit tests, the simulator, and real servers with failovers and crashes
   ./test.sh quick     the unit tests; needs only the .NET SDK
-  ./test.sh           all tests; on Debian or Ubuntu it first installs the packages that they need
+  ./test.sh lint      the format of C# files, and the linters of shell and Python scripts
+  ./test.sh full      the tiers lint, server, compatibility and delivery, which CI runs for each change
+  ./test.sh [--no-build] TIER...
+                      some of those four; with --no-build, they test what the previous run has built
   ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
   ./test.sh apache39  mixed ensembles, data directories and replies beside Apache 3.9.4; also needs micromamba
   ./test.sh platforms [image] [package] [kubernetes]
@@ -17,6 +21,7 @@ Usage:
                       systems, apache39, platforms, the manual's builds, a rolling upgrade and ClickHouse's client;
                       then 60 minutes of the simulator and the fuzzers, and the memory search; all mutants run meanwhile
 
+On Debian or Ubuntu, a tier first installs the packages that it needs, without starting or enabling their services.
 The last lines list what was left out. With CI=true, leaving anything out is a failure.
 END
 }
@@ -28,10 +33,11 @@ refuse() {
 }
 
 case " $* " in *" -h "* | *" --help "*) usage; exit 0 ;; esac
-tier=${1:-full}
+tier=${1:-server}
 [ $# -eq 0 ] || shift
 case $tier in
   quick | full | systems | apache39) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
+  lint | server | compatibility | delivery | --no-build) ;;
   platforms | nightly) ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
@@ -40,10 +46,11 @@ command -v dotnet > /dev/null || { echo "test.sh: install the .NET 10 SDK, and p
 . tests/tiers/common.sh
 case $tier in
   quick) . tests/tiers/quick.sh ;;
-  full) . tests/tiers/full.sh ;;
+  full) . tests/tiers/full.sh lint server compatibility delivery ;;
   systems) . tests/tiers/systems.sh ;;
   apache39) . tests/tiers/apache39.sh ;;
   platforms) . tests/tiers/platforms.sh ;;
   nightly) . tests/tiers/nightly.sh ;;
+  *) . tests/tiers/full.sh "$tier" "$@" ;;
 esac
-finish "$tier"
+finish

@@ -24,7 +24,12 @@ jobs:
           global-json-file: global.json
       - run: ./test.sh quick
 
+  # These are the tiers of .ci/run, side by side.
   full:
+    strategy:
+      fail-fast: false
+      matrix:
+        tier: [lint, server, compatibility, delivery]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     # The tests use Debian's packages. They mount file systems and create network namespaces.
@@ -44,9 +49,9 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 22
-      # The tests install MinIO with micromamba, whose archive needs bzip2.
+      # The tests install MinIO, Helm and ruff with micromamba, whose archive needs bzip2.
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run
+      - run: ./test.sh ${{ matrix.tier }}

@@ -28,7 +28,7 @@ test_beside_39() {
       --filter-not-method '*.A_real_server_whose_snapshot_is_one_transaction_ahead_*'
 }
 
-[ -n "$(why_no_installation)" ] || install "${compilers[@]}" "${packages[@]}"
+[ -n "$(why_no_installation)" ] || install "${compilers[@]}" "${compatibility_packages[@]}"
 if [ -d "$jars" ] || command -v micromamba > /dev/null; then
   run_part apache39 test_beside_39
 else

@@ -3,7 +3,7 @@
 # Parts may run in the background, so the records are files.
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
-touch "$logs/failed" "$logs/left-out"
+touch "$logs/failed" "$logs/left-out" "$logs/times"
 
 # With these, tests would rewrite the files that they are to compare.
 unset QUOLL_ACCEPT_EXCHANGES QUOLL_ACCEPT_DOCS QUOLL_ACCEPT_CONSOLE_TYPES
@@ -20,13 +20,23 @@ record_failure() { printf '%s\n' "$@" >> "$logs/failed"; }
 
 leave_out() { printf '%s\n' "$@" >> "$logs/left-out"; }
 
+# Usage: record_time NAME SECONDS LOGS
+# Adds a row to the summary, with the number of tests in the logs whose names match the pattern LOGS.
+record_time() {
+  local tests
+  tests=$(find "$logs" -maxdepth 1 -name "$3.log" -exec cat {} + |
+    awk '/^  total: [0-9]+$/ { sum += $2 } END { print sum }')
+  printf '%4d:%02d %6s  %s\n' $(($2 / 60)) $(($2 % 60)) "$tests" "$1" >> "$logs/times"
+}
+
 # Usage: run_part NAME COMMAND...
 # Prints the output when the command has ended, so that parts beside each other do not mix their lines.
 run_part() {
-  local name=$1 log=$logs/$1.log status=0
+  local name=$1 log=$logs/$1.log status=0 start=$SECONDS
   shift
   "$@" > "$log" 2>&1 || status=$?
-  cat "$log"
+  sed '/^passed Quoll\./d' "$log"
+  record_time "  $name" $((SECONDS - start)) "$name"
   report "the part '$name' has ended"
   [ "$status" -ne 0 ] || return 0
 
@@ -40,7 +50,7 @@ test_project() {
   # Under nohup, or in the background of a script, these signals are ignored, and would be by all that the tests start and end.
   local command=(env --default-signal=HUP --default-signal=INT --default-signal=QUIT)
   "${command[@]}" true 2> /dev/null || command=(env)
-  "${command[@]}" dotnet test --no-ansi --test-modules "artifacts/bin/$1/release/$1.dll" "${@:2}"
+  "${command[@]}" dotnet test --no-ansi --output Detailed --test-modules "artifacts/bin/$1/release/$1.dll" "${@:2}"
 }
 
 # The last row of the table of releases names the commit.
@@ -62,9 +72,28 @@ skipped_tests() {
   '
 }
 
-# Usage: finish TIER
+# The line of a test ends with its duration, such as (1m 02s 345ms).
+slowest_classes() {
+  find "$logs" -maxdepth 1 -name '*.log' -exec cat {} + | awk '
+    /^(passed|failed) Quoll\./ && match($0, /\([0-9hms ]+\)$/) {
+      class = $2; sub(/\(.*/, "", class); sub(/\.[^.]*$/, "", class)
+      tests[class]++
+      for (i = split(substr($0, RSTART + 1, RLENGTH - 2), terms, " "); i > 0; i--)
+        seconds[class] += terms[i] * (terms[i] ~ /ms/ ? 0.001 : terms[i] ~ /s/ ? 1 : terms[i] ~ /m/ ? 60 : 3600)
+    }
+    END { for (class in tests) print int(seconds[class] + 0.5), tests[class], class }
+  ' | sort -nr | awk '
+    NR == 1 { print "\nSlowest classes:" }
+    NR <= 10 { printf "%4d:%02d %6d  %s\n", $1 / 60, $1 % 60, $2, $3 }
+  '
+}
+
 # Prints the summary, and ends the script.
 finish() {
+  record_time "the whole run" "$SECONDS" '*'
+  printf '\nSummary:\n   time  tests\n'
+  cat "$logs/times"
+  slowest_classes
   skipped_tests >> "$logs/left-out"
   if [ -s "$logs/left-out" ]; then
     printf '\nLeft out:\n'
@@ -77,9 +106,9 @@ finish() {
     exit 1
   fi
   if [ -s "$logs/left-out" ]; then
-    printf '\nThe %s tier has passed in part: the list above did not run.\n' "$1"
+    printf '\nThe run has passed in part: the list above was left out.\n'
   else
-    printf '\nThe whole %s tier has passed.\n' "$1"
+    printf '\nThe whole run has passed.\n'
   fi
   exit 0
 }

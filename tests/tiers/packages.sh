@@ -1,30 +1,43 @@
 # shellcheck shell=bash
-# The Debian packages of the full tier, and functions that install them.
+# The Debian packages of the tests, and functions that install them.
 
 # The build compiles the server to a native program with these.
 compilers=(gcc libc6-dev)
 
-packages=(
-  # Apache's server and shells, and their logging and compression
-  zookeeper zookeeper-bin libslf4j-java liblogback-java libsnappy-java default-jdk-headless
-  # The clients of C, Python and Go, and Curator
-  libzookeeper-mt-dev python3-kazoo python3-pure-sasl golang-go golang-github-samuel-go-zookeeper-dev
-  libcurator-discovery-java libcurator-recipes-java libjackson2-databind-java
+# None of these has a daemon, or depends on a package that has one.
+server_packages=(
+  # Apache's server as a library, with its logging and compression
+  libzookeeper-java libslf4j-java libsnappy-java libjackson2-databind-java default-jre-headless
+  # The Python client
+  python3-kazoo python3-pure-sasl
+  # Networks that can fall apart, and file systems that fill up
+  iproute2 e2fsprogs
+)
+
+compatibility_packages=(
+  "${server_packages[@]}"
+  # Apache's shells, and the Java compiler
+  zookeeper zookeeper-bin liblogback-java default-jdk-headless
+  # The clients of C and Go, and Curator
+  libzookeeper-mt-dev golang-go golang-github-samuel-go-zookeeper-dev libcurator-discovery-java libcurator-recipes-java
   # TLS and Kerberos
   openssl libgssapi-krb5-2 krb5-kdc krb5-admin-server krb5-user python3-kerberos
-  # Networks that can fall apart
-  iproute2 nftables
+  nftables curl git procps tzdata
+)
+
+delivery_packages=(
+  "${compatibility_packages[@]}"
   # A terminal, and the shells that complete commands in it
   tmux fish zsh
-  # File systems that fill up, and the checks of the package and its services
-  e2fsprogs systemd systemd-container lintian
-  prometheus chromium curl git procps tzdata
+  # The checks of the package and its services
+  systemd systemd-container lintian
+  prometheus chromium
   # A container engine, which loads and runs the image
   podman crun netavark
 )
 
 # The tests build the console again, to compare it.
-command -v npm > /dev/null || packages+=(npm)
+command -v npm > /dev/null || delivery_packages+=(npm)
 
 as_root() {
   if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi
@@ -63,11 +76,19 @@ install() {
   [ -n "$missing" ] || return 0
   read -r -a command <<< "env DEBIAN_FRONTEND=noninteractive apt-get install --yes --quiet --no-install-recommends $missing"
 
+  # The packages' scripts find replacements for the commands that start and enable services. Unlike a policy-rc.d, this
+  # affects no other installation, and leaves nothing to undo.
+  command+=(--no-remove -o "DPkg::Path=$PWD/tests/tiers/no-services:/usr/sbin:/usr/bin:/sbin:/bin")
+
+  # In its own session, apt-get finishes even after Ctrl-C. A later "dpkg --configure" would start the services.
+  command=(setsid --fork --wait env NEEDRESTART_SUSPEND=1 "${command[@]}")
+
   # Parts that run beside each other take turns, because apt-get fails if another one is running.
   command=(flock "$logs" "${command[@]}")
 
   # The lists of packages may be absent or too old to find the files that they name.
-  if ! { as_root "${command[@]}" || { as_root apt-get update --quiet && as_root "${command[@]}"; }; } > "$logs/apt" 2>&1; then
+  if ! { as_root "${command[@]}" || { as_root apt-get update --quiet && as_root "${command[@]}"; }; } \
+    < /dev/null > "$logs/apt" 2>&1; then
     leave_out "the installation of ${missing% }" "  because apt-get failed: $(tail -n 1 "$logs/apt")"
   fi
 }
