@@ -1,3 +1,4 @@
+using Quoll.Core.Zab;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
 using Quoll.Protocol.Records;
@@ -8,7 +9,8 @@ namespace Quoll.Simulator;
 /// <summary>
 /// In some runs, servers sometimes act as Apache's do. A learner omits the mark that it truncates its log exactly. A leader omits
 /// the table of its epochs, or sends a tree to a learner that it would otherwise tell to truncate its log.
-/// The other side must handle both.
+/// The other side must handle both. In a mixed ensemble, a connection lacks all that the <see cref="Make"/> of either
+/// end does not know.
 /// </summary>
 internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
 {
@@ -18,6 +20,8 @@ internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
     /// <summary>Returns what is sent instead of this packet; nothing if the replacement was sent already.</summary>
     public byte[] Replace(SimLinkEnd end, ReadOnlySpan<byte> bytes)
     {
+        if (simulation.Neighbours.AreMixed)
+            return Restrict(bytes, [end.Server.Make, end.Other.Server.Make]);
         if (!simulation.Traits.OtherMakes || simulation.AreAllQuoll)
             return bytes.ToArray();
         var reader = new JuteReader(bytes);
@@ -43,6 +47,33 @@ internal sealed class OtherMakes(Simulation simulation, SimHistorySender sender)
             && sender.SendTreeUpTo(end, new Zxid(packet.Zxid), zxid => Packet(PacketType.Snapshot, zxid.Value, null)))
             return [];
         return bytes.ToArray();
+    }
+
+    private static byte[] Restrict(ReadOnlySpan<byte> bytes, Make[] ends)
+    {
+        var hasApache = ends.Contains(Make.Apache);
+        var result = new List<byte>(bytes.Length);
+        for (var reader = new JuteReader(bytes); !reader.AtEnd;)
+        {
+            var rest = reader.Rest;
+            var packet = QuorumPacket.Read(ref reader);
+            if (reader.Malformed)
+                throw new InvalidOperationException("A server sends a part of a packet.");
+            var type = (PacketType)packet.Type;
+            var data = packet.Data.Span;
+            result.AddRange(type switch
+            {
+                PacketType.FollowerInfo or PacketType.ObserverInfo when hasApache =>
+                    Packet(type, packet.Zxid, data[..LearnerInfoLength].ToArray()),
+                PacketType.LeaderInfo when hasApache => Packet(type, packet.Zxid, data[..sizeof(int)].ToArray()),
+                PacketType.UpToDate when hasApache => Packet(type, packet.Zxid, null),
+                PacketType.LeaderInfo when ends.Contains(Make.OneConnection) && LeaderInfo.Read(data) is { } info =>
+                    Packet(type, packet.Zxid, (info with { LeaseOffer = null }).Write().ToArray()),
+                _ => rest[..^reader.Rest.Length].ToArray(),
+            });
+        }
+
+        return [.. result];
     }
 
     private static byte[] Packet(PacketType type, long zxid, byte[]? data) =>

@@ -75,10 +75,19 @@ SeedLoop.Define(datagrams, (_, seed) =>
 });
 
 var hardship = new Option<Hardship?>("--only") { Description = "the hardship of all rounds" };
-var slow = new Command("slow", "Slows down lines, disks and processors, and changes timeouts.") { seconds, hardship };
+var mixed = new Option<bool>("--mixed") { Description = "let some servers act as Apache's, or as older versions" };
+var slow = new Command("slow", "Slows down lines, disks and processors, and changes timeouts.")
+{
+    seconds, hardship, mixed,
+};
+slow.Validators.Add(result =>
+{
+    if (result.GetValue(mixed) && result.GetValue(hardship) is { } only && !SlowRun.HardshipsOf(true).Contains(only))
+        result.AddError($"The hardship {only} cannot be combined with --mixed.");
+});
 SeedLoop.Define(slow, (parsed, seed) =>
 {
-    var run = new SlowRun(seed, parsed.GetValue(hardship));
+    var run = new SlowRun(seed, parsed.GetValue(hardship), parsed.GetValue(mixed));
     var violations = run.Run();
     return new SeedResult(string.Join(' ', run.Met), violations, run.Trace, run.Reached);
 });

@@ -74,6 +74,8 @@ internal sealed class SimServer
 
     public long Id { get; }
 
+    public Make Make { get; set; }
+
     public MemoryDisk Disk { get; } = new();
 
     public string LogDirectory { get; }

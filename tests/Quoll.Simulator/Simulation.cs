@@ -40,6 +40,7 @@ internal sealed class Simulation
             ? new EnsembleConfig(members, groups, new Dictionary<long, long> { [1] = 2 })
             : new EnsembleConfig(members);
         _quorum = new QuorumRule(Config);
+        Neighbours = new Slow.Neighbours(this);
         Ledger = new Ledger(this);
         Network = new SimNetwork(this);
         Servers = [.. Config.Members.Keys.Order().Select(id => new SimServer(this, id))];
@@ -75,6 +76,8 @@ internal sealed class Simulation
     public Action<SimServer, Moment> Happens { get; set; } = (_, _) => { };
 
     public IReadOnlyList<SimServer> Servers { get; }
+
+    public Slow.Neighbours Neighbours { get; }
 
     public SimNetwork Network { get; }
 

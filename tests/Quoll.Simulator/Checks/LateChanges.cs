@@ -20,7 +20,7 @@ internal static class LateChanges
             return;
 
         // Without a logged move, a leader may answer before earlier changes are committed, or after it was deposed.
-        var isLate = simulation.Traits.AllLogMoves && !mayBeLocal
+        var isLate = simulation.Traits.AllLogMoves && simulation.Neighbours.AllGrantLeases && !mayBeLocal
             ? zxid > resumed.Committed
             : change.Epoch <= resumed.Epoch && resumed.Epoch < new Zxid(zxid).Epoch;
         if (isLate)

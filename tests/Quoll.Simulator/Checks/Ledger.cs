@@ -165,7 +165,7 @@ internal sealed class Ledger(Simulation simulation)
         var reader = new JuteReader(_entries[zxid].Txn);
         var header = TxnHeader.Read(ref reader);
         if (header is { Type: (int)OpCode.CloseSession, Cxid: 0 })
-            Promises.OnExpired(header.ClientId);
+            Promises.OnExpired(header.ClientId, _entries[zxid].Time);
         if (header.Type == (int)OpCode.CloseSession)
             Closed.TryAdd(header.ClientId, simulation.Now);
         else if (header.Type == (int)OpCode.Reconfig)

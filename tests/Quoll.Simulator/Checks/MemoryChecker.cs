@@ -41,6 +41,9 @@ internal sealed class MemoryChecker(Simulation simulation, SimServer server)
 
     private long Backlog => server.Peer!.Master?.BacklogBytes ?? 0;
 
+    /// <summary>A learner without the second connection must go on reading while its disk is behind.</summary>
+    private long Unsynced => simulation.Neighbours.AreMixed ? _limits.Learners : 0;
+
     public void OnConnected(ClientChannel channel)
     {
         _channels.Add(channel);
@@ -66,7 +69,7 @@ internal sealed class MemoryChecker(Simulation simulation, SimServer server)
 
         // Beside its own requests, a server has the proposals for those of all servers.
         var requests = _requestLimit + OneBuffer + (_mostChannels * PerConnection);
-        Bound("requests under way", peer.OutstandingBytes, (1 + simulation.Servers.Count) * requests);
+        Bound("requests under way", peer.OutstandingBytes, ((1 + simulation.Servers.Count) * requests) + Unsynced);
 
         // Pages are freed over many steps, so only Leftover compares them with the present size.
         _largestTree = Math.Max(_largestTree, peer.Tree.Size);

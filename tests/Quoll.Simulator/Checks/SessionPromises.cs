@@ -21,9 +21,16 @@ internal sealed class SessionPromises(Simulation simulation)
     /// <summary>The number of sessions that have expired after a promise.</summary>
     public int Checked => _expired.Keys.Count(_promised.ContainsKey);
 
+    public ReportedSessions Reported { get; } = new(simulation);
+
     /// <summary>The expiry of a session is committed.</summary>
-    public void OnExpired(long session)
+    public void OnExpired(long session, long proposedAt)
     {
+        Reported.OnExpired(session, proposedAt + Rounding);
+
+        // A leader that grants no leases does not wait for those of its predecessor.
+        if (simulation.Ledger.Leader() is { } leader && !Slow.Neighbours.GrantsLeases(leader))
+            return;
         _expired.TryAdd(session, simulation.Now);
         Check(session);
     }
@@ -33,7 +40,9 @@ internal sealed class SessionPromises(Simulation simulation)
 
     private void OnPromised(long session, long until, SimServer server)
     {
-        if (server.Options.LeaderTimeout == 0 || simulation.Traits.ClocksDiffer)
+        Reported.OnAnswered(session, until, server);
+        if (server.Options.LeaderTimeout == 0 || simulation.Traits.ClocksDiffer
+            || !simulation.Neighbours.NeedsLease(server))
             return;
         if (until > _promised.GetValueOrDefault(session).Until)
             _promised[session] = (until, server.Id);

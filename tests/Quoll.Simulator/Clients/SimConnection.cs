@@ -27,6 +27,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     private bool _answered;   // the first frame has no header
     private bool _hasReportedEnd;
     private bool _awaitsRoom;
+    private bool _isFrozen;
     private bool _left;       // the client has left, and the server knows it
     private bool _closed;
 
@@ -37,7 +38,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     /// <summary>The bytes per millisecond that the client writes; 0 for no limit.</summary>
     public long WriteRate { get; init; }
 
-    /// <summary>The bytes that a slow line's socket takes.</summary>
+    /// <summary>The bytes that the socket takes on a slow line, or after <see cref="Freeze"/>.</summary>
     public int SocketSize { get; init; } = 200;
 
     /// <summary>False once the server has stopped. The client is not notified.</summary>
@@ -57,6 +58,8 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     // The ledger learns of a commit when it is sent or applied. An only voter may have done neither yet.
     private long Committed =>
         Math.Max(simulation.Ledger.LastCommitted, simulation.IsQuorum([server.Id]) ? server.Mirror.LastSynced : 0);
+
+    private bool HasRoom => _left || _waiting < SocketSize;
 
     public void Connect(byte[] request) => Up(() =>
     {
@@ -111,6 +114,9 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
             simulation.After(timeout * 1000L, () => InStep(DropPausedRequests));
     }
 
+    /// <summary>The client's process stops. Its kernel still takes bytes until the socket is full.</summary>
+    public void Freeze() => _closed = _isFrozen = true;
+
     public override Core.Requests.Client Connect(QuorumPeer peer) => peer.OnConnected("10.0.0.1", this);
 
     public override void OnRequest(ReadOnlySpan<byte> frame) => _onTaken.Dequeue()(server);
@@ -137,10 +143,11 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         // A reply to a closed socket causes a reset, which discards the requests that wait for the rate limit.
         if (_left && Client!.Pace is not null)
             return WriteResult.Failed;
-        var isSlow = ReadRate > 0 && !_left;
-        while (replies.Length > 0 && (!isSlow || _waiting < SocketSize))
+        var isSlow = (ReadRate > 0 || _isFrozen) && !_left;
+        while (replies.Length > 0 && share > 0 && HasRoom)
         {
-            var bytes = replies.Peek(isSlow ? SocketSize : int.MaxValue);
+            var bytes = replies.Peek(isSlow ? Math.Min(SocketSize, share) : share);
+            share -= bytes.Length;
             if (isSlow)
                 Wait(bytes.Length);
             for (_written.Append(bytes); _written.HasFrame; _written.RemoveFrame())
@@ -151,7 +158,13 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         return replies.Length == 0 ? WriteResult.All : WriteResult.Blocked;
     }
 
-    public override void AwaitRoom() => _awaitsRoom = true;
+    // After a write that has only used up its share, the poller reports room at once.
+    public override void AwaitRoom()
+    {
+        _awaitsRoom = true;
+        if (HasRoom)
+            simulation.After(0, ReportRoom);
+    }
 
     protected override void Finish()
     {
@@ -227,15 +240,24 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     private void Wait(int bytes)
     {
         _waiting += bytes;
+        if (_isFrozen)
+            return;
         _lineIsFree = Math.Max(_lineIsFree, simulation.Now) + (bytes * 1000 / ReadRate);
         simulation.After(_lineIsFree - simulation.Now, () =>
         {
-            _waiting -= bytes;
-            if (!_awaitsRoom)
+            if (_isFrozen)
                 return;
-            _awaitsRoom = false;
-            InStep(() => Report(ChannelEvent.Flushed));
+            _waiting -= bytes;
+            ReportRoom();
         });
+    }
+
+    private void ReportRoom()
+    {
+        if (!_awaitsRoom)
+            return;
+        _awaitsRoom = false;
+        InStep(() => Report(ChannelEvent.Flushed));
     }
 
     private void Take(byte[] frame, long least)

@@ -62,7 +62,9 @@ internal sealed class Writer(Simulation simulation, int number, int maxPause = 4
     {
         _unanswered.AddRange(_outstanding);
         _outstanding.Clear();
-        (_xid, _hasFarewell) = (0, false);
+
+        // Unless the leader logs moves, a learner can mistake an earlier connection's change for one with the same xid.
+        (_xid, _hasFarewell) = (simulation.Neighbours.AllGrantLeases ? 0 : _xid, false);
         base.Forget();
     }
 

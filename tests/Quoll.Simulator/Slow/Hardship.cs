@@ -32,4 +32,16 @@ public enum Hardship
 
     /// <summary>One learner falls behind by more than its master may keep in memory.</summary>
     Backlog,
+
+    /// <summary>During bulk writes, a learner's disk hangs for longer than a session's timeout.</summary>
+    StalledDisk,
+
+    /// <summary>The same, with more writes than the learner may keep in memory.</summary>
+    DiskBacklog,
+
+    /// <summary>Clients stop while the server sends them events and replies.</summary>
+    FrozenClients,
+
+    /// <summary>A client reads one reply for three timeouts, and sends no ping.</summary>
+    LongReply,
 }

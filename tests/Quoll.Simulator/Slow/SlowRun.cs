@@ -15,8 +15,11 @@ public sealed class SlowRun
     /// <summary>In microseconds: a round trip of 260 ms.</summary>
     private const int FarDelay = 130_000;
 
+    private const int FewOutstandingBytes = 100_000;
+
     private readonly Simulation _simulation;
     private readonly SlowWorld _world;
+    private readonly SilentClients _silent;
     private readonly Hardship[] _hardships;
 
     /// <summary>The readers that must keep their sessions in this round, with those sessions.</summary>
@@ -24,10 +27,11 @@ public sealed class SlowRun
 
     /// <param name="seed">The source of all randomness.</param>
     /// <param name="only">The hardship of all rounds; null for any.</param>
-    public SlowRun(int seed, Hardship? only = null)
+    /// <param name="isMixed">Some servers are of another <see cref="Make"/>.</param>
+    public SlowRun(int seed, Hardship? only = null, bool isMixed = false)
     {
         _simulation = new Simulation(seed, seed % 3 == 0 ? 5 : 3, observers: seed % 4 < 2 ? 2 : 0, world: World.Slow);
-        _hardships = only is { } one ? [one] : Enum.GetValues<Hardship>();
+        _hardships = only is { } one ? [one] : [.. HardshipsOf(isMixed)];
         foreach (var server in Servers)
         {
             server.Configure(options => options with
@@ -37,11 +41,16 @@ public sealed class SlowRun
                 MinSessionTimeout = 2 * TickTime,
                 MaxSessionTimeout = 20 * TickTime,
                 SnapCount = 2_000,
-                OutstandingBytesLimit = seed % 5 == 0 ? 100_000 : options.OutstandingBytesLimit,
+                OutstandingBytesLimit = seed % 5 == 0 ? FewOutstandingBytes : options.OutstandingBytesLimit,
             });
         }
 
         _world = new SlowWorld(_simulation);
+        _silent = new SilentClients(_simulation, _world);
+        if (!isMixed)
+            return;
+        _simulation.Neighbours.Draw(FewOutstandingBytes);
+        _world.Readers.AddRange(Servers.Select(home => new SteadyClient(_simulation, 2 * TickTime, home)));
     }
 
     /// <summary>The events of the run, one line each.</summary>
@@ -56,6 +65,15 @@ public sealed class SlowRun
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
 
     private int LongestLease => 2 * Servers.Max(server => server.Options.LeaderTimeout);
+
+    /// <summary>The hardships that a run draws from.</summary>
+    public static IReadOnlyList<Hardship> HardshipsOf(bool isMixed) => isMixed
+        ?
+        [
+            Hardship.Bulk, Hardship.Lag, Hardship.SlowDisks, Hardship.Links, Hardship.StalledDisk,
+            Hardship.DiskBacklog, Hardship.FrozenClients, Hardship.LongReply,
+        ]
+        : [.. Enum.GetValues<Hardship>().Except([Hardship.FrozenClients])];
 
     /// <summary>Returns the violations.</summary>
     public IReadOnlyList<string> Run(int rounds = Rounds)
@@ -90,6 +108,10 @@ public sealed class SlowRun
         Hardship.Stop => StopDistantLeader,
         Hardship.Pause => PauseNeededFollower,
         Hardship.Backlog => _ => ExceedBacklog(),
+        Hardship.StalledDisk => StallDisk,
+        Hardship.DiskBacklog => ExceedDiskBacklog,
+        Hardship.FrozenClients => _ => _silent.Freeze(),
+        Hardship.LongReply => _ => _silent.ReadSlowly(),
         _ => _ => HarmLinks(),
     };
 
@@ -108,7 +130,10 @@ public sealed class SlowRun
         _world.MoveBulkWriter(_simulation.AnyOf([learner, leader]));
         var dead = _world.AbandonSessions(learner, 2);
         var rate = Throttle([learner]);
-        for (var left = DyingClient.Timeout + TickTime + (2 * LongestLease); left > 0;)
+
+        // Without the second connection, the last report of a session may wait behind a burst.
+        var lateReport = _simulation.Neighbours.LacksSecondConnection(learner) ? SyncTime : 0;
+        for (var left = DyingClient.Timeout + TickTime + (2 * LongestLease) + lateReport; left > 0;)
         {
             var time = WriteBurst(rate) + 500;
             _world.RunUndisturbed(time);
@@ -124,7 +149,7 @@ public sealed class SlowRun
         const int Limit = 1_500_000, Burst = 50_000;
         var usual = Servers[0].Options.Memory.Learners;
         Place(Servers[0], farDelay: 0, nearDelay: 0);
-        if (RestartWithBacklogLimit(Limit) is not { } leader)
+        if (RestartWithBacklogLimit(Servers, Limit) is not { } leader)
             return;
         var (learner, tenure) = (_simulation.AnyOf([.. Servers.Except([leader])]), leader.Tenure);
         _world.MoveBulkWriter(leader);
@@ -142,14 +167,14 @@ public sealed class SlowRun
         _world.Await(() => !master.Learners.Contains(handler), 1_000, $"the backlog of {learner.Id} is still kept");
         _world.Settle();
         _world.Require(leader.Tenure == tenure, "a learner's backlog causes an election");
-        RestartWithBacklogLimit(usual);
+        RestartWithBacklogLimit(Servers, usual);
     }
 
     // Returns the leader afterwards; null after violations.
-    private SimServer? RestartWithBacklogLimit(long bytes)
+    private SimServer? RestartWithBacklogLimit(IEnumerable<SimServer> servers, long bytes)
     {
         SimServer? leader = null;
-        foreach (var server in Servers)
+        foreach (var server in servers)
         {
             Stop(server);
             server.Configure(options => options with { Memory = options.Memory with { Learners = bytes } });
@@ -176,6 +201,43 @@ public sealed class SlowRun
         var (since, readers) = (_simulation.Now, _protected.ConvertAll(each => each.Reader));
         _world.Await(() => SlowWorld.AreServed(readers, since), 30_000, "slow disks still keep readers out");
         _world.Require(leader.Tenure == tenure, "slow disks cause an election");
+    }
+
+    private void StallDisk(SimServer leader)
+    {
+        var learner = _simulation.AnyOf([.. Servers.Except([leader])]);
+        _world.MoveBulkWriter(leader);
+        _silent.FreezeIdleClient(learner);
+        StallDuringBurst(learner, _simulation.AnyOf([200_000, 600_000]));
+        _world.RunUndisturbed(Math.Max(SyncTime, _silent.TimeToExpire));
+    }
+
+    // The learner may leave. It must neither exceed its memory (I15), nor serve sessions without reporting them (I16).
+    private void ExceedDiskBacklog(SimServer leader)
+    {
+        var (learner, tenure) = (_simulation.AnyOf([.. Servers.Except([leader])]), leader.Tenure);
+        var usual = learner.Options.Memory.Learners;
+        Place(leader, farDelay: 0, nearDelay: 0);
+        RestartWithBacklogLimit([learner], Neighbours.IsThisVersion(learner) ? 500_000 : usual);
+        ExemptClientsOf(learner);
+        _world.MoveBulkWriter(leader);
+        StallDuringBurst(learner, 3_000_000);
+        _simulation.Run(SyncTime);
+        _world.Settle();
+        _world.Require(leader.Tenure == tenure, "a learner's stalled disk causes an election");
+        RestartWithBacklogLimit([learner], usual);
+    }
+
+    // The stall is longer than the shortest timeout and a tick, and shorter than syncLimit.
+    private void StallDuringBurst(SimServer learner, int bytes)
+    {
+        const int Part = 100_000;
+        var milliseconds = _simulation.Random.Next(3 * TickTime, SyncTime - 1_000);
+        _simulation.Say($"the disk of {learner.Id} hangs for {milliseconds} ms, while {bytes} bytes are written");
+        learner.Lanes.IsHung = true;
+        _simulation.After(milliseconds * 1000L, () => learner.Lanes.IsHung = false);
+        for (var part = 0; part < bytes / Part; part++)
+            _simulation.After(part * 50_000L, () => _world.WriteBulk(Part));
     }
 
     // Another program takes each block that a server frees. The leader's disk is slow enough for it to propose the
@@ -257,6 +319,8 @@ public sealed class SlowRun
     private void HarmLinks()
     {
         _protected.Clear();
+        foreach (var server in Servers)
+            _simulation.Ledger.Promises.Reported.OnIsolated(server);
         _world.MoveBulkWriter(_simulation.AnyOf(Servers));
         var rate = Throttle(_simulation.Chance(0.3) ? Servers : [_simulation.AnyOf(Servers)]);
         for (var faults = 0; faults < 3; faults++)
@@ -285,7 +349,24 @@ public sealed class SlowRun
         _simulation.Say($"the lines of {string.Join(", ", servers.Select(server => server.Id))} carry {rate} KB/s");
         foreach (var line in servers.SelectMany(_world.LinesOf))
             line.Rate = rate;
+        ExcuseServersBehind(servers);
         return rate;
+    }
+
+    // Without the second connection, pings wait behind data, so a full line isolates a server for a time. If a leader
+    // needs such servers for its own lease, no server has one.
+    private void ExcuseServersBehind(IReadOnlyList<SimServer> throttled)
+    {
+        var neighbours = _simulation.Neighbours;
+        var isolated = Servers.Where(neighbours.LacksSecondConnection)
+            .Where(server => neighbours.PathOf(server).Exists(throttled.Contains)).ToList();
+        foreach (var server in isolated.Where(server => !neighbours.NeedsLease(server)))
+            _simulation.Ledger.Promises.Reported.OnIsolated(server);
+        if (!_simulation.IsQuorum(Servers.Except(isolated).Select(server => server.Id)))
+            isolated.AddRange(Servers.Where(neighbours.NeedsLease));
+        _world.Excused.UnionWith(
+            _world.Readers.Where(reader => isolated.Exists(server => server.Id == reader.Open?.Server)));
+        _protected.RemoveAll(each => _world.Excused.Contains(each.Reader));
     }
 
     // Returns the time (ms) for which the writes fill a line. It is below syncLimit, which ends any learner's role.

@@ -27,6 +27,9 @@ internal sealed class SlowWorld
 
     public List<SteadyClient> Readers { get; }
 
+    /// <summary>The readers that may be disturbed until the next <see cref="Settle"/>.</summary>
+    public HashSet<SteadyClient> Excused { get; } = [];
+
     private IReadOnlyList<SimServer> Servers => _simulation.Servers;
 
     private Writer BulkWriter => _writers[0];
@@ -64,6 +67,8 @@ internal sealed class SlowWorld
             Await(() => AllServe(committed) && AreServed(Readers, since), Timeout, "not all clients are served");
         }
 
+        Excused.Clear();
+        _simulation.Ledger.Promises.Reported.OnRepaired();
         return _simulation.Violations.Count == 0 ? _simulation.Ledger.Leader() : null;
     }
 
@@ -122,10 +127,13 @@ internal sealed class SlowWorld
         {
             _simulation.Run(50);
             Require(Servers.Sum(server => server.Tenure) == tenures, "a role ends, although no server is silent");
-            if (Readers.Find(reader => reader.Open is null || reader.Waits > MaxReadMs) is { } reader)
+            if (Readers.Find(IsDisturbed) is { } reader)
                 Require(false, $"{reader} is disconnected or waits for a read, although no server is silent");
         }
     }
+
+    private bool IsDisturbed(SteadyClient reader) =>
+        (reader.Open is null || reader.Waits > MaxReadMs) && !Excused.Contains(reader);
 
     private bool AllServe(long committed) => _simulation.Ledger.Leader() is { } leader && Servers.All(server =>
         server.ServesChanges && server.Mirror.Epoch == leader.Mirror.Epoch

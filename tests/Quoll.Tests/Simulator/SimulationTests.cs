@@ -26,7 +26,7 @@ public sealed class SimulationTests
         { 1, 3, 0 }, { 2, 3, 1 }, { 3, 5, 1 }, { 4, 3, 0 },
     };
 
-    public static TheoryData<Hardship> Hardships => [.. Enum.GetValues<Hardship>()];
+    public static TheoryData<Hardship> Hardships => [.. SlowRun.HardshipsOf(isMixed: false)];
 
     [Theory]
     [MemberData(nameof(Ensembles))]
