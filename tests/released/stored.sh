@@ -22,7 +22,7 @@ start_member() { start member standaloneEnabled=false reconfigEnabled=true serve
 
 start_voters() { # ids
   for id; do
-    file=zoo.cfg.$id start "voter$id" "clientPort=218$id" leaderTimeout=0 \
+    file=zoo.cfg.$id start "${name:-voter}$id" "clientPort=218$id" leaderTimeout=0 \
       server.1=127.0.0.1:2881:3881 server.2=127.0.0.1:2882:3882 server.3=127.0.0.1:2883:3883
   done
 }
@@ -69,6 +69,69 @@ check_histories() {
   grep --line-regexp --fixed-strings "$first" $history
 }
 
+# There are too few transactions for a snapshot, and no child shows the counter. Only the jump in the log has it.
+write_counter() {
+  start counter
+  echo '{"path":"","data":"","sequenceCounter":1500000000}' | ask import /queue
+  ask export /queue -f counter.jsonl
+  ask backup counter-backups --data zoo.cfg
+  crash
+  grep --text --count quoll-raises-counter-to-1500000000 counter/version-2/log.1
+}
+
+counter_continues() { # path
+  ask create -s "$1/item-" | diff <(echo "Created $1/item-1500000000") -
+}
+
+check_counter() {
+  start counter
+  counter_continues /queue
+  ask import /copy -f counter.jsonl
+  counter_continues /copy
+  crash
+  "$quoll" restore counter-backups --to counter-restored
+  start counter-restored
+  counter_continues /queue
+  crash
+}
+
+await() { # command
+  local deadline=$((SECONDS + 60))
+  until "$@" &> /dev/null; do
+    if ((SECONDS > deadline)); then echo "$*: no success in time" >> log; return 1; fi
+    sleep 0.05
+  done
+}
+
+# Server 1 runs alone until a client has seen an ephemeral znode expire. No client writes, so the run has only the mark.
+write_mark() {
+  for id in 1 2; do mkdir "marked$id" && echo "$id" > "marked$id/myid"; done
+  name=marked start_voters 1 2
+  ask create /lock
+  mkfifo input
+  "$quoll" shell --timeout 10 <> input &
+  echo 'create -e /lock/holder' > input
+  await ask stat /lock/holder
+  crash
+  start marked1
+  ask ls -w /lock
+  crash
+  rm -r input marked2
+}
+
+# Without the mark, the server would undo the run as soon as it starts as a member, and the lock's holder would return.
+# The other voters stay down, so that only the files decide.
+check_mark() {
+  "$quoll" log marked1/version-2 > marked.txt
+  name=marked start_voters 1
+  await "$quoll" health
+  crash
+  "$quoll" log marked1/version-2 | diff marked.txt -
+  start marked1
+  ask ls /lock | diff <(echo '[]') -
+  crash
+}
+
 write() {
   start data
   {
@@ -92,6 +155,7 @@ write() {
     crash
   fi
   if "$quoll" --help | grep '^ *rejoin '; then write_histories; fi
+  if "$quoll" --help | grep '^ *undelete '; then write_counter; write_mark; fi
   tar --create --gzip --numeric-owner --file="$archive" --exclude=./log --exclude='./zoo.cfg*' .
 }
 
@@ -113,6 +177,8 @@ check() {
   ask config | diff members.txt -
   crash
   [ ! -d voter1 ] || check_histories
+  [ ! -d counter ] || check_counter
+  [ ! -d marked1 ] || check_mark
 }
 
 case $1 in

@@ -86,7 +86,7 @@ scenario_derived() {
   stop
 }
 
-# Podman cannot load the image of 0.2.1000, so the released program runs in the present image.
+# The last release's program writes the volumes, in the present image.
 scenario_upgrade() {
   local volumes=(--volume "$PWD/data:/data" --volume "$PWD/datalog:/datalog")
   dpkg-deb --extract /run/released.deb released
