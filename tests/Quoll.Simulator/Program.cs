@@ -6,6 +6,7 @@ using Quoll.Simulator.Mutants;
 using Quoll.Simulator.Operators;
 using Quoll.Simulator.Programs;
 using Quoll.Simulator.Slow;
+using Quoll.TestKit;
 
 var seconds = new Option<int>("--seconds") { Description = "simulated seconds of each run", DefaultValueFactory = _ => 60 };
 var servers = new Option<int>("--servers") { Description = "voting servers", DefaultValueFactory = _ => 3 };
@@ -92,10 +93,16 @@ SeedLoop.Define(slow, (parsed, seed) =>
     return new SeedResult(string.Join(' ', run.Met), violations, run.Trace, run.Reached);
 });
 
-var memory = new Command("memory", "Combines loads that need memory, on servers with small limits.") { seconds };
-SeedLoop.Define(memory, (_, seed) =>
+var heap = new Option<int>("--heap") { Description = "in megabytes", DefaultValueFactory = _ => MemoryRun.UsualHeap };
+var readers = new Option<bool>("--readers") { Description = "require that no reading client is closed" };
+var loads = new Option<LoadKind[]>("--only") { Description = "the loads", AllowMultipleArgumentsPerToken = true };
+var memory = new Command("memory", "Combines loads that need memory, on servers with small limits.")
 {
-    var run = new MemoryRun(seed);
+    seconds, heap, readers, loads,
+};
+SeedLoop.Define(memory, (parsed, seed) =>
+{
+    var run = new MemoryRun(seed, parsed.GetValue(heap), parsed.GetValue(readers), parsed.GetValue(loads) ?? []);
     var violations = run.Run();
     return new SeedResult(run.Summary, violations, run.Trace, run.Reached);
 });

@@ -37,4 +37,19 @@ internal enum LoadKind
 
     /// <summary>The clients of the other loads use TLS. Only on real servers.</summary>
     Tls,
+
+    /// <summary>Clients load their caches over one <see cref="SharedLink"/>.</summary>
+    BusyLink,
+
+    /// <summary>Clients load their caches. A few of them pause for a sixth of their session timeout.</summary>
+    PausedReaders,
+
+    /// <summary>Each client pipelines many small reads behind a write, which waits for a slow disk.</summary>
+    ReadsBehindWrite,
+
+    /// <summary>Clients load their caches beside a full tree. Then others overwrite a large value at once.</summary>
+    BurstBesideReaders,
+
+    /// <summary>One of many watchers holds a lock, and stops while the events go on. Only on real servers.</summary>
+    StoppedWatcher,
 }

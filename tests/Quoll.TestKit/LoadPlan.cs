@@ -19,10 +19,18 @@ internal sealed class LoadPlan
     private const int ZnodeOverhead = 150;
     private const int DriftPasses = 30;
     private const int RecursiveWatch = 1;
+    private const string Registry = "/registry";
+
+    /// <summary>An answer of this length waits for room in the budget, and is too short to be shared.</summary>
+    private const int CachedValue = 30_000;
+
+    private static readonly LoadKind[] ReaderLoads =
+        [LoadKind.BusyLink, LoadKind.PausedReaders, LoadKind.ReadsBehindWrite, LoadKind.BurstBesideReaders];
 
     private readonly Random _random;
     private readonly LoadScale _scale;
     private readonly string _description;
+    private LoadKind _adding;
 
     /// <param name="seed">The source of all randomness.</param>
     /// <param name="scale">The size of the loads.</param>
@@ -32,6 +40,8 @@ internal sealed class LoadPlan
         (_random, _scale, Kinds) = (new Random(seed), scale, [.. kinds.Distinct().Order()]);
         _description = string.Join(' ', Kinds.Select(kind => Add(kind) is { } how ? $"{kind}({how})" : $"{kind}"));
     }
+
+    public static Ask WatchRegistry { get; } = Ask.AddWatch(Registry, RecursiveWatch);
 
     public IReadOnlyList<LoadKind> Kinds { get; }
 
@@ -50,21 +60,43 @@ internal sealed class LoadPlan
 
     public int LinkMilliseconds { get; private set; }
 
+    /// <summary>The index of the server at which a watcher of the registry stops; null if none does.</summary>
+    public int? StoppedAt { get; private set; }
+
+    /// <summary>The bytes that a client reads to load its cache.</summary>
+    private int CacheSize => _scale.Clients * 3_000;
+
     /// <summary>Draws one to four loads of clients, and each of the other conditions in one run of three.</summary>
     public static LoadKind[] Draw(int seed)
     {
-        var (random, all) = (new Random(seed * 7_919), Enum.GetValues<LoadKind>());
+        var (random, all) = (new Random(seed * 7_919), Enum.GetValues<LoadKind>()[..(int)LoadKind.BusyLink]);
         var loads = Array.FindAll(all, kind => kind < LoadKind.SlowDisks);
         random.Shuffle(loads);
         return [.. loads.Take(random.Next(1, 5)), .. all.Except(loads).Where(_ => random.Next(3) == 0)];
     }
+
+    /// <summary>Draws one more load in every second run, in which clients load their caches.</summary>
+    public static LoadKind[] DrawReaders(int seed) =>
+        seed % 2 == 0 ? [ReaderLoads[Math.Abs(seed / 2 % ReaderLoads.Length)]] : [];
+
+    /// <summary>Draws a client that stops in every third run.</summary>
+    public static LoadKind[] DrawStopped(int seed) => seed % 3 == 0 ? [LoadKind.StoppedWatcher] : [];
+
+    /// <summary>Returns a fault for each group of clients that should have kept their connections.</summary>
+    /// <param name="closed">The clients that were admitted and then closed by a server that went on serving.</param>
+    public static IEnumerable<string> JudgeClosed(IEnumerable<ClientScript> closed) =>
+        from client in closed
+        where !client.MayBeClosed
+        let conduct = client.PausesAfter is null ? "kept reading" : "paused only briefly"
+        group client by (client.Server, client.Load, Conduct: conduct) into same
+        select $"server {same.Key.Server + 1} closed {same.Count()} clients of {same.Key.Load} that {same.Key.Conduct}";
 
     public override string ToString() => _description;
 
     private static IEnumerable<Ask> Times(int count, Func<int, Ask> ask) => Enumerable.Range(0, count).Select(ask);
 
     // Each of these methods returns the figures that it has drawn.
-    private string? Add(LoadKind kind) => kind switch
+    private string? Add(LoadKind kind) => (_adding = kind) switch
     {
         LoadKind.Drift => AddDrift(),
         LoadKind.FullTree => AddFullTree(),
@@ -77,6 +109,11 @@ internal sealed class LoadPlan
         LoadKind.Connections => AddConnections(),
         LoadKind.SlowDisks => AddSlowDisks(),
         LoadKind.SlowLinks => AddSlowLinks(),
+        LoadKind.BusyLink => AddBusyLink(),
+        LoadKind.PausedReaders => AddPausedReaders(),
+        LoadKind.ReadsBehindWrite => AddReadsBehindWrite(),
+        LoadKind.BurstBesideReaders => AddBurstBesideReaders(),
+        LoadKind.StoppedWatcher => AddStoppedWatcher(),
         _ => null,
     };
 
@@ -125,6 +162,7 @@ internal sealed class LoadPlan
                 Times(each, i => Ask.Create($"/owned{i % subtrees}/{owner}-{i}", "", CreateMode.Ephemeral)),
                 ZnodeOverhead),
             Work = [Ask.Close],
+            MayBeClosed = true,
         });
         return $"{owners} x {each}, {AddWatchers("/owned", subtrees)}";
     }
@@ -138,6 +176,7 @@ internal sealed class LoadPlan
         {
             Preparation = [Ask.AddWatch($"{prefix}{i % subtrees}", RecursiveWatch)],
             ReadRate = i < slow ? 2 : 0,
+            MayBeClosed = i < slow,
         });
         return $"{count} watchers of {subtrees} subtrees, {slow} slow";
     }
@@ -151,6 +190,7 @@ internal sealed class LoadPlan
         {
             Preparation = Enumerable.Range(0, each).Select(i => $"/{watcher}-{i}{name}").Chunk(PerRequest)
                 .Select(paths => Ask.SetWatches(0, [], paths, [])),
+            MayBeClosed = true,
         });
         return $"{Watchers} x {each} paths of {name.Length} B";
     }
@@ -193,12 +233,90 @@ internal sealed class LoadPlan
         return $"{LinkRate / 1_000} KB/s, {LinkMilliseconds} ms";
     }
 
+    private string AddBusyLink()
+    {
+        var (count, rate) = (AnyOf(100, 150), CacheSize / AnyOf(120, 240));
+        var reader = NewCache(CachedValue) with { ReadRate = rate / 20, Link = new SharedLink(rate, _random.Next()) };
+        Clients.AddRange(Enumerable.Repeat(reader, count));
+        return $"{count} share {rate} KB/s";
+    }
+
+    // The clients that pause hold too little of the budget to stop the others.
+    private string AddPausedReaders()
+    {
+        var (count, paused, reader) = (AnyOf(100, 150), AnyOf(2, 5), NewCache(CachedValue));
+        Clients.AddRange(Enumerable.Repeat(reader with { PausesAfter = CacheSize / AnyOf(4, 6) }, paused));
+        Clients.AddRange(Enumerable.Repeat(reader, count - paused));
+        return $"{paused} of {count}";
+    }
+
+    // The answers are so short that they never wait for room in the budget.
+    private string AddReadsBehindWrite()
+    {
+        var (count, size) = (AnyOf(100, 150), _scale.Clients * AnyOf(10, 14));
+        var reader = NewCache(size);
+        Setup.Add(Ask.Create("/member"));
+        Clients.AddRange(Enumerable.Repeat(reader with { Work = [Ask.SetData("/member", ""), .. reader.Work] }, count));
+        return $"{count} read values of {size} B, {DelayWrites()}";
+    }
+
+    // A full tree accepts the writes, because they keep the value's length.
+    private string AddBurstBesideReaders()
+    {
+        var (count, value, reader) = (AnyOf(40, 80), new byte[_scale.MaxValue / AnyOf(1, 2)], NewCache(CachedValue));
+        var writer = NewClient(reader.Server) with { Work = [Ask.SetData("/overwritten", value)], Delay = 2_000 };
+        Setup.Add(Ask.Create("/overwritten", value));
+        Clients.AddRange(Enumerable.Repeat(reader, count));
+        for (var i = 0; i < count; i++)
+            Clients.Add(writer with { Server = i % Servers });
+        if (!Kinds.Contains(LoadKind.FullTree))
+            AddFullTree();
+        return $"{count} read, {count} write {value.Length} B, {DelayWrites()}";
+    }
+
+    private string AddStoppedWatcher()
+    {
+        const int Seconds = 14;
+        var (count, client) = (_scale.Clients / 10 * AnyOf(1, 6, 10), NewClient(_random.Next(Servers)));
+        var entries = Enumerable.Range(0, AnyOf(25, 50)).Select(i => $"{Registry}/instance-{i:D40}").ToList();
+        var change = Ask.Multi([.. entries.Select(path => Ask.SetData(path, ""))]);
+        Setup.Add(Ask.Multi([.. entries.Prepend(Registry).Select(path => Ask.Create(path))]));
+        Clients.AddRange(Enumerable.Repeat(client with { Preparation = [WatchRegistry] }, count));
+        for (var second = 0; second < Seconds; second++)
+            Clients.Add(client with { Work = [change], Delay = second * 1_000 });
+        StoppedAt = client.Server;
+        return $"{count} watchers on {StoppedAt + 1}, {entries.Count} changes a second";
+    }
+
+    // Returns a client that requests all of its cache at once, and takes ten seconds to read it.
+    // The paths are short, so that even a simulated server has room for many requests.
+    private ClientScript NewCache(int size)
+    {
+        var (prefix, znodes) = ($"/{(int)_adding}-", (int)(Math.Min(CacheSize, _scale.Memory / 100) / size));
+        Setup.AddRange(InMultis(Times(znodes, i => Ask.Create($"{prefix}{i}", new byte[size])), size + ZnodeOverhead));
+        return NewClient(_random.Next(Servers)) with
+        {
+            Work = Times(CacheSize / size, i => Ask.GetData($"{prefix}{i % znodes}")),
+            Window = int.MaxValue,
+            ReadRate = CacheSize / 10_000,
+        };
+    }
+
+    private ClientScript NewClient(int server) => new(server) { Load = _adding };
+
+    private string DelayWrites()
+    {
+        if (SlowDisks is [])
+            (SlowDisks, SyncMilliseconds) = ([0, 1, 2], AnyOf(300, 1_000));
+        return $"fsyncs of {SyncMilliseconds} ms";
+    }
+
     // The clients of a load usually crowd one server, because that server then needs the most memory.
     private void AddClients(int count, Func<ClientScript, int, ClientScript> script)
     {
         var (first, spread) = (_random.Next(Servers), AnyOf(1, 1, Servers));
         for (var i = 0; i < count; i++)
-            Clients.Add(script(new ClientScript((first + (i % spread)) % Servers), i));
+            Clients.Add(script(NewClient((first + (i % spread)) % Servers), i));
     }
 
     private IEnumerable<Ask> InMultis(IEnumerable<Ask> asks, int longest) =>

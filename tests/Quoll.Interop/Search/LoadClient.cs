@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -26,6 +27,7 @@ internal sealed class LoadClient(ClientScript script, CancellationToken stop) : 
         LingerState = new LingerOption(true, 0),
     };
 
+    private readonly ReadDelays _delays = new(script);
     private readonly SemaphoreSlim _answered = new(0);
     private readonly byte[] _header = new byte[HeaderLength];
     private Stream _stream = Stream.Null;
@@ -41,6 +43,9 @@ internal sealed class LoadClient(ClientScript script, CancellationToken stop) : 
 
     /// <summary>The server has refused or closed the connection.</summary>
     public bool IsLost { get; private set; }
+
+    /// <summary>The server has answered the handshake.</summary>
+    public bool WasAdmitted { get; private set; }
 
     /// <summary>1 after the preparation, and 2 after the work.</summary>
     public int PhasesDone { get; private set; }
@@ -95,12 +100,19 @@ internal sealed class LoadClient(ClientScript script, CancellationToken stop) : 
             await secure.AuthenticateAsClientAsync(tls!, stop);
         await _stream.WriteAsync(Ask.Connect(script.Timeout).ToFrame(), stop);
         await _stream.ReadExactlyAsync(new byte[AnswerLength], stop);
+        WasAdmitted = true;
     }
 
     private async Task PlayAsync(Task go)
     {
         await SendAllAsync(script.Preparation);
         await PingUntilAsync(go);
+        if (script.Delay > 0)
+        {
+            await SendAsync(Ask.Ping, Reply.PingXid);
+            await PingUntilAsync(Task.Delay(script.Delay, stop));
+        }
+
         await SendAllAsync(script.Work);
         await PingUntilAsync(Task.Delay(Timeout.Infinite, stop));
     }
@@ -149,7 +161,7 @@ internal sealed class LoadClient(ClientScript script, CancellationToken stop) : 
 
     private async Task ReadAsync()
     {
-        var piece = script.ReadRate > 0 ? script.ReadRate * PauseMilliseconds : Chunk;
+        var piece = script.ReadRate > 0 ? Math.Min(script.ReadRate * PauseMilliseconds, Chunk) : Chunk;
         while (true)
         {
             _ = await _stream.ReadAsync(Memory<byte>.Empty, stop);
@@ -160,11 +172,14 @@ internal sealed class LoadClient(ClientScript script, CancellationToken stop) : 
 
             // A watcher lets a few events gather, because a system call for each would take a whole processor.
             if (script.ReadRate > 0)
-                await Task.Delay(read / script.ReadRate, stop);
+                await Task.Delay(TimeToRead(read), stop);
             else if (Events > 0 && read < Chunk / 8)
                 await Task.Delay(PauseMilliseconds, stop);
         }
     }
+
+    private TimeSpan TimeToRead(int bytes) =>
+        TimeSpan.FromMilliseconds(bytes / script.ReadRate) + _delays.Next(bytes, Stopwatch.GetElapsedTime(0));
 
     private void Count(ReadOnlySpan<byte> bytes)
     {

@@ -9,6 +9,9 @@ internal static class MemorySearch
 {
     public const string Verb = "memory-search";
 
+    /// <summary>A server with fewer megabytes may close clients that read.</summary>
+    private const int MemoryForReaders = 512;
+
     private static readonly Option<FileInfo> Program =
         new Option<FileInfo>("--program") { Description = "the program quoll", Required = true }.AcceptExistingOnly();
 
@@ -16,6 +19,16 @@ internal static class MemorySearch
     private static readonly Option<int> Seed = Positive("--seed", 1, "the seed of the first round");
     private static readonly Option<int> Seconds = Positive("--seconds", 1, "start no round after this time");
     private static readonly Option<bool> All = new("--all") { Description = "continue after a failed round" };
+
+    private static readonly Option<bool> Readers = new("--readers")
+    {
+        Description = $"from {MemoryForReaders} MB, require that no reading client is closed",
+    };
+
+    private static readonly Option<bool> Stopped = new("--stopped")
+    {
+        Description = "require that a client that stops loses its session",
+    };
 
     private static readonly Option<LoadKind[]> Only = new("--only")
     {
@@ -34,7 +47,7 @@ internal static class MemorySearch
     {
         var command = new Command(Verb, "Combines loads that need memory, on three real servers.")
         {
-            Program, Memory, Seed, Seconds, All, Only, Logs,
+            Program, Memory, Seed, Seconds, All, Readers, Stopped, Only, Logs,
         };
         command.SetAction(SearchAsync);
 
@@ -46,6 +59,7 @@ internal static class MemorySearch
     private static async Task<int> SearchAsync(ParseResult parsed, CancellationToken stop)
     {
         var (megabytes, first) = (parsed.GetValue(Memory), parsed.GetValue(Seed));
+        var checksReaders = parsed.GetValue(Readers) && megabytes >= MemoryForReaders;
         var scale = new LoadScale((long)megabytes << 20, Clients: 1_000, MaxValue: 1_000_000);
         await using var site = new SearchSite(parsed.GetRequiredValue(Program).FullName, scale.Memory);
         Console.WriteLine($"Each server has {megabytes} MB, {site.HowLimited}.");
@@ -53,9 +67,15 @@ internal static class MemorySearch
         while (clock.Elapsed.TotalSeconds < parsed.GetValue(Seconds) && (failed == 0 || parsed.GetValue(All)))
         {
             var seed = first + rounds++;
-            var plan = new LoadPlan(seed, scale, parsed.GetValue(Only) is [_, ..] only ? only : LoadPlan.Draw(seed));
+            LoadKind[] drawn =
+            [
+                .. LoadPlan.Draw(seed),
+                .. checksReaders ? LoadPlan.DrawReaders(seed) : [],
+                .. parsed.GetValue(Stopped) ? LoadPlan.DrawStopped(seed) : [],
+            ];
+            var plan = new LoadPlan(seed, scale, parsed.GetValue(Only) is [_, ..] only ? only : drawn);
             await using var ensemble = await site.StartAsync(plan);
-            var round = new SearchRound(site, ensemble, plan);
+            var round = new SearchRound(site, ensemble, plan, checksReaders);
             var faults = await round.RunAsync(stop);
             Console.WriteLine($"seed {seed}: {(faults.Count == 0 ? "ok" : "FAILED")}; {plan}; {round.Figures}");
             if (faults.Count == 0)

@@ -9,9 +9,10 @@ namespace Quoll.Interop.Search;
 
 /// <summary>
 /// Runs one <see cref="LoadPlan"/> on a new ensemble. No server may end, no election may happen, healthy clients must
-/// keep their sessions, and all refusals must end when the load does.
+/// keep their sessions, and all refusals must end when the load does. A client that stops must lose its session, and
+/// with <paramref name="checksReaders"/>, clients that read must keep their connections.
 /// </summary>
-internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPlan plan)
+internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPlan plan, bool checksReaders)
 {
     private const int PhaseSeconds = 15;
 
@@ -83,6 +84,10 @@ internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPla
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var handshakes = new SemaphoreSlim(HandshakesAtOnce);
         var go = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var stopped = plan.StoppedAt is { } at
+            ? await StoppedClient.OpenAsync(Servers[at].Port, Servers[^1].Port)
+            : null;
+        var expiring = stopped?.RunAsync(go.Task) ?? Task.FromResult<string?>(null);
         var clients = plan.Clients.ConvertAll(script => new LoadClient(script, end.Token));
         var playing = Task.WhenAll(clients.Zip(
             plan.Clients, (client, script) => client.RunAsync(PortOf(script.Server), Tls, handshakes, go.Task)));
@@ -94,10 +99,14 @@ internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPla
             polled.Zip(site.AdminPorts, (each, port) => AdminLoad.RunAsync(each, port, end.Token)));
         go.SetResult();
         await AwaitPhaseAsync(clients, 2, stop);
+        if (await expiring is { } fault && !WasDropped(plan.StoppedAt!.Value))
+            _faults.Add(fault);
         var delayed = site.SpeedUp();
         await end.CancelAsync();
         await playing;
         clients.ForEach(client => client.Dispose());
+        if (checksReaders)
+            JudgeReaders(clients);
 
         _figures.AddRange(
             $"{clients.Sum(client => client.Replies)} replies", $"{clients.Sum(client => client.Errors)} errors",
@@ -108,6 +117,26 @@ internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPla
         if (plan.SlowDisks.Length > 0)
             _figures.Add($"{delayed} slow fsyncs");
     }
+
+    private void JudgeReaders(List<LoadClient> clients)
+    {
+        var closed = plan.Clients.Where((_, index) => clients[index] is { WasAdmitted: true, IsLost: true });
+        foreach (var ofServer in closed.GroupBy(script => script.Server))
+        {
+            if (WasDropped(ofServer.Key) || WasOverfilled(ofServer.Key))
+                _figures.Add($"the readers of server {ofServer.Key + 1} are not judged");
+            else
+                _faults.AddRange(LoadPlan.JudgeClosed(ofServer));
+        }
+    }
+
+    // Such a follower closes all its connections, and the timeouts of their sessions start again.
+    private bool WasDropped(int server) => Servers[^1].WholeOutput.Contains(
+        $"server {server + 1} was disconnected: its network or disk cannot keep up", StringComparison.Ordinal);
+
+    // Traffic cannot cause this: only the tree, the watches, the sessions and the connections count.
+    private bool WasOverfilled(int server) =>
+        Servers[server].WholeOutput.Contains("of clients, because memory is short", StringComparison.Ordinal);
 
     // A phase ends early once all requests are answered, and no event has arrived for a second.
     private async Task AwaitPhaseAsync(List<LoadClient> clients, int phase, CancellationToken stop)

@@ -8,6 +8,8 @@ namespace Quoll.Interop.Search;
 /// <summary>The environment of all rounds: memory limits, certificates, and slow disks and links.</summary>
 internal sealed class SearchSite : IAsyncDisposable
 {
+    public const int TickTime = 2_000;
+
     private readonly string _program;
     private readonly TempDirectory _home = new();
     private readonly RelaySet _relays = new();
@@ -56,7 +58,7 @@ internal sealed class SearchSite : IAsyncDisposable
             Leader = LoadPlan.Servers,
             Settings =
             [
-                "tickTime=2000", "initLimit=10", "syncLimit=5", "snapCount=100000", "preAllocSize=65536",
+                $"tickTime={TickTime}", "initLimit=10", "syncLimit=5", "snapCount=100000", "preAllocSize=65536",
                 "admin.enableServer=true", "admin.serverAddress=127.0.0.1",
             ],
             OwnSettings = number =>

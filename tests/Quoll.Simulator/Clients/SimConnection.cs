@@ -35,6 +35,9 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     public long ReadRate { get; init; } =
         simulation.Traits.SlowLines && simulation.Chance(0.5) ? simulation.Between(2, 40) : 0;
 
+    /// <summary>Further delays of a slow line.</summary>
+    public TestKit.ReadDelays? Delays { get; init; }
+
     /// <summary>The bytes per millisecond that the client writes; 0 for no limit.</summary>
     public long WriteRate { get; init; }
 
@@ -243,6 +246,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
         if (_isFrozen)
             return;
         _lineIsFree = Math.Max(_lineIsFree, simulation.Now) + (bytes * 1000 / ReadRate);
+        _lineIsFree += (long)(Delays?.Next(bytes, TimeSpan.FromMicroseconds(simulation.Now)).TotalMicroseconds ?? 0);
         simulation.After(_lineIsFree - simulation.Now, () =>
         {
             if (_isFrozen)

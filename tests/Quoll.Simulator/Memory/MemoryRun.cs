@@ -11,6 +11,9 @@ namespace Quoll.Simulator.Memory;
 /// </summary>
 public sealed class MemoryRun
 {
+    /// <summary>In megabytes. Half of the scale's memory is usable, as in a container of 128 MB.</summary>
+    public const int UsualHeap = 18;
+
     private const int TickTime = 2_000;
     private const int PhaseTime = 15_000;
 
@@ -19,17 +22,26 @@ public sealed class MemoryRun
 
     private static readonly LoadScale Scale = new(Memory: 12 << 20, Clients: 100, MaxValue: 30_000);
 
-    /// <summary>Half of the scale's memory is usable, as in a container of 128 MB.</summary>
-    private static readonly MemoryLimits Limits = MemoryLimits.Of(heap: 18 << 20);
-
     private readonly Simulation _simulation;
     private readonly SlowWorld _world;
     private readonly LoadPlan _plan;
+    private readonly bool _checksReaders;
 
-    public MemoryRun(int seed)
+    /// <param name="seed">The source of all randomness.</param>
+    /// <param name="heap">The megabytes of each server's heap. The loads do not depend on it.</param>
+    /// <param name="checksReaders">Also draws loads of readers, and requires that no reader is closed.</param>
+    public MemoryRun(int seed, int heap = UsualHeap, bool checksReaders = false)
+        : this(seed, heap, checksReaders, only: [])
     {
+    }
+
+    internal MemoryRun(int seed, int heap, bool checksReaders, LoadKind[] only)
+    {
+        var limits = MemoryLimits.Of((long)heap << 20);
+        var kinds = only is [] ? [.. LoadPlan.Draw(seed), .. checksReaders ? LoadPlan.DrawReaders(seed) : []] : only;
+        _checksReaders = checksReaders;
         _simulation = new Simulation(seed, LoadPlan.Servers, world: World.Slow);
-        _plan = new LoadPlan(seed, Scale, LoadPlan.Draw(seed).Except([LoadKind.Admin, LoadKind.Tls]));
+        _plan = new LoadPlan(seed, Scale, kinds.Except([LoadKind.Admin, LoadKind.Tls, LoadKind.StoppedWatcher]));
         Summary = _plan.ToString();
         foreach (var server in _simulation.Servers)
         {
@@ -40,8 +52,8 @@ public sealed class MemoryRun
                 MinSessionTimeout = 2 * TickTime,
                 MaxSessionTimeout = 20 * TickTime,
                 SnapCount = 2_000,
-                Memory = Limits,
-                OutstandingBytesLimit = Limits.Requests,
+                Memory = limits,
+                OutstandingBytesLimit = limits.Requests,
             });
         }
 
@@ -93,6 +105,7 @@ public sealed class MemoryRun
     private void RunLoads()
     {
         _simulation.Say($"the clients connect: {_plan}");
+        var tenures = _simulation.Servers.Select(server => server.Tenure).ToList();
         var clients = _plan.Clients.ConvertAll(script => new ScriptedClient(_simulation, script));
         _simulation.RunUntil(() => clients.TrueForAll(client => client.IsDone), PhaseTime);
         foreach (var index in _plan.SlowDisks)
@@ -105,6 +118,12 @@ public sealed class MemoryRun
         _simulation.Run(PhaseTime);
         Summary += $": {clients.Sum(client => client.Replies)} replies, {clients.Sum(client => client.Errors)} errors, "
             + $"{clients.Sum(client => client.Events)} events, {clients.Count(client => client.IsClosed)} closed";
+
+        // A follower that the leader drops closes all its connections.
+        var closed = _plan.Clients.Where((script, index) =>
+            clients[index].IsDropped && _simulation.Servers[script.Server].Tenure == tenures[script.Server]);
+        if (_checksReaders)
+            LoadPlan.JudgeClosed(closed).ToList().ForEach(_simulation.Report);
         _simulation.Say("the clients leave");
         clients.ForEach(client => client.Close());
     }

@@ -22,6 +22,7 @@ internal sealed class ScriptedClient : ISimClient
         _connection = new SimConnection(simulation, simulation.Servers[script.Server], this)
         {
             ReadRate = script.ReadRate,
+            Delays = new ReadDelays(script),
             WriteRate = script.WriteRate,
             SocketSize = 2_000,
         };
@@ -44,12 +45,23 @@ internal sealed class ScriptedClient : ISimClient
 
     public bool IsClosed => _phase == Phase.Closed;
 
+    /// <summary>The server has closed the connection after the handshake. The client may not know that yet.</summary>
+    public bool IsDropped => _connection is { Greeted: not null, IsClosed: true };
+
     public bool IsDone => IsClosed || (_unsent.Count == 0 && Replies == _sent);
 
     public void Work()
     {
-        _unsent.Enqueue(_script.Work.GetEnumerator());
-        FillWindow();
+        if (_script.Delay > 0)
+            _simulation.After(_script.Delay * 1000L, Begin);
+        else
+            Begin();
+
+        void Begin()
+        {
+            _unsent.Enqueue(_script.Work.GetEnumerator());
+            FillWindow();
+        }
     }
 
     public void Close()
