@@ -34,7 +34,10 @@ record_time() {
 run_part() {
   local name=$1 log=$logs/$1.log status=0 start=$SECONDS
   shift
-  "$@" > "$log" 2>&1 || status=$?
+  "$@" > "$log.raw" 2>&1 || status=$?
+
+  # The runner names the assembly below each test. The lines of passed tests are kept only for the summary.
+  sed '/^  from .*\.dll (net/d' "$log.raw" > "$log"
   sed '/^passed Quoll\./d' "$log"
   record_time "  $name" $((SECONDS - start)) "$name"
   report "the part '$name' has ended"
