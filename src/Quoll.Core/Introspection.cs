@@ -67,7 +67,19 @@ public sealed class Introspection
     /// <summary>The milliseconds until the lease ends; null if the leader grants none.</summary>
     internal long? LeaseLeft => Serves ? _replica.State.Term.Lease?.TimeLeft(_replica.Clock.Real) : null;
 
-    internal bool IsDiskFull => !_replica.State.DiskHasFreeSpace;
+    /// <summary>The log has no room, or a member could not save a new epoch. Only the former stops writes.</summary>
+    internal bool IsDiskFull => !_replica.State.DiskHasFreeSpace || _peer.HasRoomForFiles == false;
+
+    /// <summary>On the leader: the pairs of active followers that have no connection for elections.</summary>
+    internal IEnumerable<(long Lower, long Higher)> BrokenLinks =>
+        from lower in ActiveFollowers
+        from higher in ActiveFollowers
+        where lower.Server < higher.Server && !lower.Reaches(higher)
+        orderby lower.Server, higher.Server
+        select (lower.Server, higher.Server);
+
+    private IEnumerable<LearnerHandler> ActiveFollowers =>
+        _peer.Master?.Learners.Where(learner => learner is { State: HandlerState.Active, IsObserver: false }) ?? [];
 
     /// <summary>How far each active learner of this server is behind.</summary>
     internal IEnumerable<(long Server, long Milliseconds, long Bytes)> Lags => _peer.Master is { } master

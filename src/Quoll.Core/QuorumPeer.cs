@@ -62,6 +62,9 @@ public sealed class QuorumPeer
 
     internal LeaderReport? LeaderReport => _member?.Report;
 
+    /// <summary>Null for a standalone server.</summary>
+    internal bool? HasRoomForFiles => _member?.Roles.Ensemble.HasRoomForFiles;
+
     internal long? Follows => _member?.Roles.Learner is { Phase: LearnerPhase.Active } learner ? learner.Master : null;
 
     internal Conflict? Conflict => _member?.Roles.Watch.Conflicts.Current;

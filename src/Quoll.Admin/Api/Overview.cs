@@ -25,12 +25,16 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         }
     }
 
-    /// <summary>Null for a standalone server.</summary>
-    public MemberReport? Member => subject.Configuration().Quorum is { Ensemble: { } ensemble } own
-        ? new(own.ServerId, $"{ensemble}", Secret)
-        : null;
-
     private SecretReport Secret => SecretReport.Of(subject.Configuration().Peer.SessionSecret);
+
+    /// <summary>Returns null for a standalone server.</summary>
+    public async Task<MemberReport?> ReportMemberAsync()
+    {
+        if (subject.Configuration().Quorum is not { Ensemble: { } ensemble } own)
+            return null;
+        var broken = await subject.Loop.AskAsync(peer => BrokenLinksOf(peer.Introspection));
+        return new MemberReport(own.ServerId, $"{ensemble}", Secret, broken);
+    }
 
     public async Task<OverviewAnswer> ReadAsync(ProvedIdentity[] identities, CancellationToken stop)
     {
@@ -60,12 +64,13 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
     public async Task<OwnReport> ReportAsync(OpenFiles files, ProvedIdentity[]? identities)
     {
         var config = subject.Configuration();
-        var (measurement, conflict, ofTree, waited) = await subject.Loop.AskAsync(peer => (
+        var (measurement, conflict, ofTree, waited, broken) = await subject.Loop.AskAsync(peer => (
             subject.Metrics.Copy(peer.Introspection), ConflictText.Of(peer.Introspection, config),
-            JudgeTree(peer.Introspection, identities), MetricTable.WaitsOf(peer.Introspection)));
+            JudgeTree(peer.Introspection, identities), MetricTable.WaitsOf(peer.Introspection),
+            BrokenLinksOf(peer.Introspection)));
         var numbers = _recent.Of("", NumbersOf(measurement, files), PeerLoop.WallClock);
         var (status, ensemble) = (measurement.Status, config.Quorum.Ensemble);
-        var role = status is { Serves: true, IsReadOnly: false, Mode: not "looking" } ? status.Mode : "none";
+        var role = status is { Serves: true, IsReadOnly: false } ? AskedServer.ParseRole(status.Mode) : ServerRole.None;
         var server = new ServerAnswer(OwnName, ensemble is null ? null : config.Quorum.ServerId, true, role, "")
         {
             Version = ServerCounters.FullVersion.Split(',')[0],
@@ -75,8 +80,11 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
             Waits = _recent.WaitsOf("", waited, PeerLoop.WallClock),
         };
         long[] learners = status.Leader is { } leader ? [.. leader.Followers, .. leader.Observers] : [];
-        return new OwnReport(server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree, Secret);
+        return new OwnReport(server.With(numbers), ensemble?.ToString(), learners, numbers.All, ofTree, Secret, broken);
     }
+
+    private static BrokenLink[] BrokenLinksOf(Introspection about) =>
+        [.. about.BrokenLinks.Select(link => new BrokenLink(link.Lower, link.Higher))];
 
     // The keys of namespaces have the names of znodes.
     private static MonitorNumbers NumbersOf(Measurement measurement, OpenFiles files) => new(
@@ -99,7 +107,6 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
         ];
     }
 
-    private static FindingAnswer ToAnswer((string Server, Finding Finding) found) => new(
-        found.Finding.Weight == Weight.Fault ? "fault" : "warn", found.Server, found.Finding.What,
-        found.Finding.Advice);
+    private static FindingAnswer ToAnswer((string Server, Finding Finding) found) =>
+        new(found.Finding.Weight, found.Server, found.Finding.What, found.Finding.Advice);
 }

@@ -27,7 +27,7 @@ internal sealed class ToolWords(AdminSubject subject, ViewGuard guard, ServerVie
                 return await FeedAsync(question, query);
             var (caller, _) = await guard.IdentifyAsync(question, query.Hex("session"), query.Hex("pass"));
             if (topic == "member")
-                return await guard.MayReadConfigAsync(caller) ? Member() : "it hides its members from this caller\n";
+                return await MemberAsync(caller);
             return await guard.WhyRefusedAsync(question, caller) switch
             {
                 null => await AnswerAsync(topic, query, caller),
@@ -86,9 +86,14 @@ internal sealed class ToolWords(AdminSubject subject, ViewGuard guard, ServerVie
         }
     }
 
-    private string Member() => views.Overview.Member is { } member
-        ? JsonSerializer.Serialize(member, SurveyJson.Default.MemberReport)
-        : "it is standalone\n";
+    private async Task<string> MemberAsync(Caller caller)
+    {
+        if (!await guard.MayReadConfigAsync(caller))
+            return "it hides its members from this caller\n";
+        return await views.Overview.ReportMemberAsync() is { } member
+            ? JsonSerializer.Serialize(member, SurveyJson.Default.MemberReport)
+            : "it is standalone\n";
+    }
 
     private async Task<string> ReportAsync(Caller? admitted) => JsonSerializer.Serialize(
         await views.Overview.ReportAsync(OpenFiles.Count(), admitted?.Identities), SurveyJson.Default.OwnReport);

@@ -43,7 +43,8 @@ internal sealed record OwnConsole(int? Port, bool IsLocal, IReadOnlyList<EventAn
 internal sealed record UnaskedServer(string Server, string? Console, string Why);
 
 internal sealed record FindingAnswer(
-    [property: AllowedValues("ok", "warn", "fault")] string Weight, string Server, string Text, string Advice);
+    [property: JsonConverter(typeof(JsonStringEnumConverter<Weight>))] Weight Weight,
+    string Server, string Text, string Advice);
 
 /// <summary>A server's own numbers at a time.</summary>
 internal sealed record OwnSample(long At, ServerAnswer Server);

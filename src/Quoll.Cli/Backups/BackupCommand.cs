@@ -120,7 +120,7 @@ internal static class BackupCommand
     {
         // A read-only server has applied its whole log, confirmed or not.
         var answer = await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
-        if (answer is not { Serves: true, Mode: not "read-only", Zxid: { } last })
+        if (answer is not { Serves: true, IsReadOnly: false, Zxid: { } last })
         {
             throw new ShellException(
                 $"{server} does not serve clients ({(answer.Answers ? answer.Mode : answer.Why)}), and only it knows which changes are "

@@ -7,6 +7,7 @@ using Quoll.Cli.Trial;
 using Quoll.Core.Quorum;
 using Quoll.Core.Tree;
 using Quoll.Tools.Backups;
+using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Backups;
@@ -118,7 +119,7 @@ internal static class RestoreCommand
         var all = config?.Members.Values ?? [];
         servers.AddRange(all.Select(member => ClientAddresses.Stated(member, all, [], isTls: false)).OfType<string>());
         var answers = await new MemberStates(invocation).AskAsync(servers.Distinct());
-        if (Array.Find(answers, server => server.Serves || server.IsMute) is { } living)
+        if (Array.Find(answers, server => server.Serves || server.Health == ServerHealth.NeedsTls) is { } living)
         {
             invocation.Confirm(
                 $"{living.Server} {(living.Serves ? "serves" : "runs, and may serve")} clients. If a server with the restored data can "

@@ -1,5 +1,6 @@
 using Quoll.Core.Quorum;
 using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Doctor;
@@ -31,7 +32,7 @@ internal static class AgreementChecks
     /// <param name="configured">The members in the configuration file; null without one.</param>
     public static IEnumerable<Finding> OfVotes(IReadOnlyList<SurveyedServer> servers, EnsembleConfig? configured)
     {
-        if (servers.FirstOrDefault(server => server.Answer.Role == "leader")?.Ensemble is not { } current)
+        if (servers.FirstOrDefault(server => server.Answer.Role == ServerRole.Leader)?.Ensemble is not { } current)
             yield break;
         foreach (var server in servers)
         {

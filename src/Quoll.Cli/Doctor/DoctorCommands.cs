@@ -109,13 +109,13 @@ internal static class DoctorCommands
         return shell.Define("health", help, async invocation =>
         {
             var server = await AskedServer.AskAsync(StatusCommands.Servers(invocation).First(), invocation.Tls, invocation.Stop);
-            if (server.IsMute && await FourLetterWord.SpeaksTlsAsync(server.Server, invocation.Stop))
+            var speaksTls = server.Health == ServerHealth.NeedsTls
+                && await FourLetterWord.SpeaksTlsAsync(server.Server, invocation.Stop);
+            var isRight = invocation.Get(ready) ? server.IsReady : server.Role != ServerRole.Silent || speaksTls;
+            if (speaksTls)
                 server = server with { Mode = "answers by TLS; reading its role needs --client-configuration" };
-            if (server.LacksLease && invocation.Get(ready))
+            if (server.Health == ServerHealth.NoLease && invocation.Get(ready))
                 server = server with { Mode = $"{server.Mode} without a lease: no quorum confirms it" };
-            var isRight = invocation.Get(ready)
-                ? server is { Serves: true, LacksLease: false }
-                : server is { Answers: true, IsMute: false };
             invocation.Show(
                 () => server.Answers ? server.Conflict ?? server.Mode : $"{server.Server} does not answer: {server.Why}",
                 () => StatusCommands.ToJson(server));

@@ -51,14 +51,19 @@ internal static class ServerChecks
 
     private static Finding[] OfHeadline(EnsembleState state) => (state.Headline, state.HasQuorum) switch
     {
-        ({ Weight: "ok" } good, _) => [Finding.Ok(good.Text)],
-        ({ Weight: "warn" } weak, _) => [Finding.Warn(weak.Text, "Start the missing voters, or add more.")],
+        ({ Weight: Weight.Good } good, _) => [Finding.Ok(good.Text)],
+        ({ Weight: Weight.Warning } weak, _) => [Finding.Warn(weak.Text, AdviceOnWarning(state))],
         (var lost, false) => [Finding.Fault(lost.Text, "More than half of the voters must run, and reach each other.")],
 
         // Each server has a fault of its own.
         (_, null) when state.Servers.Any(server => server.Answer.IsAsked) => [],
         var (other, _) => [Finding.Fault(other.Text, "Read the logs of the servers.")],
     };
+
+    private static string AdviceOnWarning(EnsembleState state) =>
+        state.Servers.Any(server => server.Answer.Fault is not null || server.BrokenLinks.Count > 0)
+            ? "Run quoll status --can-stop before you stop a server."
+            : "Start the missing voters, or add more.";
 
     private static Finding? WhyUnchecked(SurveyedServer server) => server switch
     {

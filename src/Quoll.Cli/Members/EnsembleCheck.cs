@@ -16,7 +16,7 @@ internal static class EnsembleCheck
                 return problem;
         }
 
-        var leaders = servers.Where(server => server.Mode == "leader").ToArray();
+        var leaders = servers.Where(server => server.Leads).ToArray();
         if (leaders.Length != 1)
             return leaders.Length == 0 ? "no server leads" : $"{string.Join(" and ", leaders.Select(leader => leader.Server))} lead";
         return servers.Select(server => IfAhead(server, leaders[0])).FirstOrDefault(why => why is not null);
@@ -25,9 +25,15 @@ internal static class EnsembleCheck
     /// <summary>Returns why a server has no role in an ensemble; null if it has one.</summary>
     public static string? ProblemOf(AskedServer server) =>
         !server.Answers ? $"{server.Server} does not answer: {server.Why}"
-        : server is { Serves: false } or { LacksLease: true } ? $"{server.Server} does not serve clients"
+        : !server.IsReady ? $"{server.Server} does not serve clients"
         : server.HasOthers ? null
         : $"{server.Server} runs alone ({server.Mode}): its configuration has no lines server.N";
+
+    /// <summary>Returns a fault of a server that must work while another restarts; null if there is none.</summary>
+    public static string? FaultOfOthers(IEnumerable<AskedServer> servers, string restarting) => servers
+        .Where(server => server.Server != restarting && server.Role != ServerRole.Observer)
+        .Select(server => ServerFault.Of(server.Health) is { } fault ? $"{server.Server} {fault.Summary}" : null)
+        .FirstOrDefault(problem => problem is not null);
 
     private static string? IfAhead(AskedServer server, AskedServer leader) =>
         server.Zxid is { } zxid && leader.Zxid is { } last && new Zxid(zxid).Epoch > new Zxid(last).Epoch

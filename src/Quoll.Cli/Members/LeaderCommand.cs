@@ -45,7 +45,7 @@ internal static class LeaderCommand
     }
 
     private static long LeaderIn(Dictionary<long, AskedServer> members, EnsembleConfig config) =>
-        members.Where(member => member.Value.Mode == "leader").Select(member => member.Key).ToArray() switch
+        members.Where(member => member.Value.Leads).Select(member => member.Key).ToArray() switch
         {
             [var one] => one,
             [] when members.Count < config.Members.Count =>
@@ -57,7 +57,7 @@ internal static class LeaderCommand
     private static async Task UntilLeadsAsync(Invocation invocation, MemberStates states, long id, AskedServer target)
     {
         var start = Stopwatch.GetTimestamp();
-        while (await states.AskAsync([target.Server]) is not [{ Mode: "leader" }])
+        while (await states.AskAsync([target.Server]) is not [{ Leads: true }])
         {
             if (Stopwatch.GetElapsedTime(start) > Timeout)
             {

@@ -71,11 +71,12 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
         var left = servers.Where(server => server != moved).ToList();
         while (left.Count > 0)
         {
-            var next = (await guide.States.AskAsync(left)).OrderBy(server => server.Mode == "leader").First();
+            var next = (await guide.States.AskAsync(left)).OrderBy(server => server.Leads).First();
             left.Remove(next.Server);
             await using var own = new ZooKeeperClient(client.Options with { ConnectionString = next.Server });
             if (await HasAsync(own, member, invocation.Stop) == true)
                 continue;
+            await guide.RequireOthersHealthyAsync(next.Server, servers);
             guide.Say($"Write the new line of server {member.Id} into the configuration of {next.Server} ({next.Mode}), and restart it.");
             await guide.AwaitRestartAsync(next.Server, servers, _ => HasAsync(own, member, invocation.Stop));
             guide.Say($"{next.Server} has the new line, and all servers are in sync.");

@@ -97,6 +97,6 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
     private async Task<(long Old, string New)> NextAsync(EnsembleConfig list, IEnumerable<(long Old, string New)> left)
     {
         var answers = await guide.States.AskAsync(list.Members.Values.ToArray());
-        return left.MinBy(pair => answers.GetValueOrDefault(pair.Old)?.Mode == "leader");
+        return left.MinBy(pair => answers.GetValueOrDefault(pair.Old)?.Leads == true);
     }
 }

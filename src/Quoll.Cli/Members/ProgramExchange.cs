@@ -17,6 +17,7 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
         for (var left = Left(await guide.States.AskAsync(servers)); left.Count > 0; left = Left(await guide.States.AskAsync(servers)))
         {
             var next = left[0];
+            await guide.RequireOthersHealthyAsync(next.Server, servers);
             var program = next.IsQuoll ? "Quoll" : next.Version;
             guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Server} "
                 + $"({next.Mode}, {program}). "
@@ -33,5 +34,5 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
 
     // The servers that still run the other program. The leader is the last, so that there is only one election.
     private IReadOnlyList<AskedServer> Left(IEnumerable<AskedServer> servers) =>
-        [.. servers.Where(server => server.IsQuoll != toQuoll).OrderBy(server => server.Mode == "leader")];
+        [.. servers.Where(server => server.IsQuoll != toQuoll).OrderBy(server => server.Leads)];
 }

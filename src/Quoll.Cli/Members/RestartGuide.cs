@@ -28,6 +28,15 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
             throw Stop(problem);
     }
 
+    /// <exception cref="ShellException">Another voter has a fault, so the restart could stop the ensemble.</exception>
+    public async Task RequireOthersHealthyAsync(string restarting, IReadOnlyCollection<string> all)
+    {
+        var problem = await States.UntilAsync(
+            ForElections, async () => EnsembleCheck.FaultOfOthers(await States.AskAsync(all), restarting));
+        if (problem is not null)
+            throw Stop(problem);
+    }
+
     /// <summary>Waits until the operator has restarted a server and the ensemble is whole again.</summary>
     /// <param name="server">The server.</param>
     /// <param name="all">All servers.</param>

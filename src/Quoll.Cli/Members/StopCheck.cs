@@ -1,50 +1,73 @@
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
+using Quoll.Core.Quorum;
+using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Members;
 
-/// <summary><c>quoll status --can-stop</c>: whether the other voters that are in sync are a quorum.</summary>
-internal static class StopCheck
+/// <summary><c>quoll status --can-stop</c>: whether the other voters can serve without a server.</summary>
+/// <param name="CanStop">True if they can.</param>
+/// <param name="InSync">The other voters that are healthy and in sync.</param>
+/// <param name="Problems">Why the rest do not count, and which links are broken.</param>
+internal sealed record StopCheck(bool CanStop, IReadOnlyList<long> InSync, IReadOnlyList<string> Problems)
 {
     public static async Task RunAsync(Invocation invocation, long id)
     {
         var requests = new MemberRequests(invocation);
         var config = await requests.ReadConfigAsync(id);
         var members = await requests.States.FindAsync(config);
-        long[] others = [.. config.Voters.Where(voter => voter != id).Order()];
         var lags = await requests.States.LagsAsync(
-            others.Where(members.ContainsKey).Select(voter => members[voter].Asked.Server));
-        var problems = others.Select(voter => (Voter: voter, Text: ProblemOf(voter)))
-            .Where(problem => problem.Text is not null)
-            .ToDictionary(problem => problem.Voter, problem => $"server {problem.Voter}: {problem.Text}");
-        long[] left = [.. others.Except(problems.Keys)];
-        var canStop = config.Verifier.IsQuorum(left);
+            OthersOf(id, config).Where(members.ContainsKey).Select(voter => members[voter].Asked.Server));
+        var check = Of(id, config, members, lags);
         invocation.Show(
-            () => string.Join('\n', problems.Values.Prepend(Verdict(id, left, canStop))),
+            () => string.Join('\n', check.Problems.Prepend(check.Verdict(id))),
             () => new JsonObject
             {
                 ["id"] = id,
-                ["canStop"] = canStop,
-                ["problems"] = JsonAnswer.Array(problems.Values),
+                ["canStop"] = check.CanStop,
+                ["problems"] = JsonAnswer.Array(check.Problems),
             });
-        if (!canStop)
+        if (!check.CanStop)
             invocation.ExitCode = ExitCode.Refused;
+    }
+
+    /// <param name="id">The server that is to stop.</param>
+    /// <param name="config">The ensemble configuration.</param>
+    /// <param name="members">The members that could be asked.</param>
+    /// <param name="lags">Why servers are not in sync, by their addresses.</param>
+    public static StopCheck Of(
+        long id, EnsembleConfig config, IReadOnlyDictionary<long, SurveyedServer> members,
+        IReadOnlyDictionary<string, string> lags)
+    {
+        var others = OthersOf(id, config);
+        var left = Array.FindAll(others, voter => ProblemOf(voter) is null);
+        var links = SurveyedServer.LinksOf(members.Values);
+        string[] problems =
+        [
+            .. others.Except(left).Select(voter => $"server {voter}: {ProblemOf(voter)}"),
+            .. links.BrokenAmong(left).Select(link => link.ToString()),
+        ];
+        return new StopCheck(links.CanServe(config, left), left, problems);
 
         string? ProblemOf(long voter) => members.GetValueOrDefault(voter) switch
         {
             null => "it does not serve at any address of --server",
-            { Asked.Mode: "observer" } => "it still observes",
+            { Asked.Role: ServerRole.Observer } => "it still observes",
 
             // A follower applies transactions for a while after its disk has stopped taking them.
-            { Answer.Trouble: { } trouble } => $"it {trouble}",
+            { Answer.Fault: { } fault } => $"it {fault.Summary}",
             var server => lags.GetValueOrDefault(server.Asked.Server),
         };
     }
 
-    private static string Verdict(long id, long[] left, bool canStop)
+    private static long[] OthersOf(long id, EnsembleConfig config) =>
+        [.. config.Voters.Where(voter => voter != id).Order()];
+
+    private string Verdict(long id)
     {
-        var inSync = $"voters in sync without it: {(left.Length == 0 ? "none" : string.Join(", ", left))}";
-        return canStop
+        var inSync = $"voters in sync without it: {(InSync.Count == 0 ? "none" : string.Join(", ", InSync))}";
+        return CanStop
             ? $"Server {id} can stop ({inSync})."
             : $"Do not stop server {id}: there would be no quorum ({inSync}).";
     }

@@ -5,6 +5,7 @@ using Quoll.Cli.Members;
 using Quoll.Client;
 using Quoll.Core.Quorum;
 using Quoll.Protocol.Records;
+using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
 namespace Quoll.Cli.Shell;
@@ -46,7 +47,7 @@ internal sealed class ShellSurvey : IAsyncDisposable
         var best = named.OrderByDescending(
             server => (server.Answer.Serves, server.Ensemble is not null, server.Asked.Answers)).First();
         Ensemble = (await Questions.IdentifyAsync(best)).Ensemble ?? Ensemble;
-        if (Ensemble is null || best.Answer.Role == "standalone")
+        if (Ensemble is null || best.Answer.Role == ServerRole.Standalone)
             return new EnsembleState(named);
         var survey = new EnsembleSurvey(Questions, Ensemble, ClientAddresses.PortOf(best.Answer.Name));
         return await survey.CompleteAsync(named, _stop);

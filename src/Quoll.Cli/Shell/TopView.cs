@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quoll.Admin.Shapes;
+using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
@@ -41,7 +42,8 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
         ViewLine[] gap = IsForScripts ? [new("", IsResult: true)] : [];
         List<ViewLine> lines =
         [
-            new(In(Bold, Count()), IsResult: true), Addition(In(headline.Weight == "ok" ? null : Red, headline.Text)),
+            new(In(Bold, Count()), IsResult: true),
+            Addition(In(headline.Weight == Weight.Good ? null : Red, headline.Text)),
             .. gap, new(table[0], IsResult: true),
             .. servers.Zip(table.Skip(1), (each, line) => Of(each.Answer.Name, In(ColourOf(each.Answer), line))),
             .. notes.SelectMany(note => Paragraph.Wrap("", note, columns)).Select(Addition),
@@ -53,9 +55,9 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
 
     public static string RoleOf(SurveyedServer server) => server.Answer switch
     {
-        { Role: "silent" } silent => silent.IsAsked ? "no answer" : "unknown",
-        { Role: "none" } => server.Asked.Mode == "read-only" ? "read-only" : "no quorum",
-        var serving => serving.Role,
+        { Role: ServerRole.Silent } silent => silent.IsAsked ? "no answer" : "unknown",
+        { Role: ServerRole.None } => server.Asked.IsReadOnly ? "read-only" : "no quorum",
+        var serving => serving.Role.ToString().ToLowerInvariant(),
     };
 
     public static string LatencyOf(SurveyedServer server) => server.Answer is { Serves: true, LatencyMs: { } ms }
@@ -74,9 +76,9 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     {
         var servers = now.State.Servers.Where(server => server.IsNamed || !IsForScripts).ToList();
         var serving = servers.Count(server => server.Answer.Serves || server.Asked.Serves);
-        var unknown = servers.Count(server => !server.IsNamed && RoleOf(server) == "unknown");
+        var unknown = servers.Count(server => server is { IsNamed: false, Answer: { IsAsked: false, Serves: false } });
         var count = $"{serving} of {servers.Count - unknown} serve";
-        if (servers.Find(server => server.Answer.Role == "leader") is { } leader)
+        if (servers.Find(server => server.Answer.Role == ServerRole.Leader) is { } leader)
             count += $", {leader.Answer.Name} leads";
         else if (servers.Count > 1 && serving > 0)
             count += ", none of these leads";
@@ -139,7 +141,7 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
     private string In(string? colour, string text) => isColoured && colour is not null ? colour + text + Plain : text;
 
     private static string? ColourOf(ServerAnswer server) =>
-        !server.Serves ? Red : server.Role == "leader" ? Green : null;
+        !server.Serves ? Red : server.Role == ServerRole.Leader ? Green : null;
 
     private string[] Row(SurveyedServer server) =>
     [
@@ -170,7 +172,7 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
         var max = now.State.Servers.Where(each => each.Asked.HasOthers).Max(each => each.Asked.Zxid ?? 0);
 
         // A follower may have answered later than its leader.
-        return max >>> 32 == own >>> 32 ? Text(server.Mode == "leader" ? 0 : max - own) : "an epoch";
+        return max >>> 32 == own >>> 32 ? Text(server.Leads ? 0 : max - own) : "an epoch";
     }
 
     private static string Text(double? number) => number?.ToString("0", CultureInfo.InvariantCulture) ?? "";

@@ -186,7 +186,7 @@ internal static class MetricTable
             "log_disk_waits_ms", "ms", "Time for which the log's disk has been hanging; 0 if it answers.",
             s => (long)s.Counters.DiskWaits.TotalMilliseconds),
         TurnRow.Gauge(
-            "log_disk_full", "", "1 while the server refuses writes because its disk is full; otherwise absent.",
+            "log_disk_full", "", "1 while the disk of the log, or of a member's dataDir, is full; otherwise absent.",
             s => s.About.IsDiskFull ? 1 : null),
         TurnRow.Summary("snapshottime", "ms", "Time to write a snapshot.", s => s.Counters.SnapshotTimes),
         TurnRow.Summary("dbinittime", "ms", "Time to read the snapshot and the logs.", s => s.Counters.LoadTimes),

@@ -53,7 +53,7 @@ internal sealed class ServerStatus(Introspection about, ServerCounters counters,
     /// <inheritdoc cref="Introspection.LacksLease"/>
     public bool LacksLease { get; } = about.LacksLease;
 
-    /// <summary>The reason why the disk of the log takes no writes; null if it works.</summary>
+    /// <summary>The reason why a disk takes no writes; null if the disks work.</summary>
     public string? DiskFault { get; } = about.IsDiskFull ? "full" : counters.Fault is null ? null : "hangs";
 
     public bool IsReadOnly { get; } = about.IsReadOnly;

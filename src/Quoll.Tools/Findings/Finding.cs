@@ -1,10 +1,17 @@
+using System.Text.Json.Serialization;
+
 namespace Quoll.Tools.Findings;
 
-/// <summary>How much a finding matters.</summary>
+/// <summary>How much a finding matters. The HTTP API writes these names, and <c>view</c> the numbers.</summary>
 internal enum Weight
 {
+    [JsonStringEnumMemberName("ok")]
     Good,
+
+    [JsonStringEnumMemberName("warn")]
     Warning,
+
+    [JsonStringEnumMemberName("fault")]
     Fault,
 }
 

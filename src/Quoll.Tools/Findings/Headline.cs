@@ -1,12 +1,13 @@
-using System.ComponentModel.DataAnnotations;
 using System.Numerics;
+using System.Text.Json.Serialization;
 using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tools.Findings;
 
 /// <summary>The state of an ensemble in one sentence.</summary>
-internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")] string Weight, string Text)
+internal sealed record Headline(
+    [property: JsonConverter(typeof(JsonStringEnumConverter<Weight>))] Weight Weight, string Text)
 {
     public const string Unconfirmed = "A server reports a quorum, but too few voters answer here to confirm it.";
 
@@ -15,47 +16,53 @@ internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")]
     /// <summary>Says in a sentence whether the ensemble works, and how many more voters may fail.</summary>
     /// <param name="servers">Each server once.</param>
     /// <param name="ensemble">Null for a standalone server, and if the members are unknown.</param>
-    public static Headline Of(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble)
+    /// <param name="links">Null if they are unknown.</param>
+    public static Headline Of(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble, VoterLinks? links = null)
     {
-        var byRoles = OfRoles(servers, ensemble);
-        var troubles = servers.Where(each => each.Trouble is not null).Select(each => $"{each.Name} {each.Trouble}.");
-        return byRoles.Weight != "fault" && string.Join(' ', troubles) is { Length: > 0 } text
-            ? new("warn", text)
+        var byRoles = OfRoles(servers, ensemble, links ?? VoterLinks.Unknown);
+        var faults = servers.Where(each => each.Fault is not null)
+            .Select(each => $"{each.Name} {each.Fault!.Summary}.");
+        return byRoles.Weight != Weight.Fault && string.Join(' ', faults) is { Length: > 0 } text
+            ? Warn(text)
             : byRoles;
     }
 
-    private static Headline OfRoles(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble)
+    private static Headline OfRoles(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble, VoterLinks links)
     {
-        if (servers.Count(server => server.Role == "leader") is > 1 and var count)
+        if (servers.Count(server => server.Role == ServerRole.Leader) is > 1 and var count)
             return Fault($"{count} servers lead. If that lasts, their ensemble configurations and their data differ.");
         if (!servers.Any(server => server.Serves))
             return WithoutService(servers, ensemble);
-        if (servers is [{ Role: "standalone" }])
-            return new("ok", "Serving alone. If this server fails, nobody serves.");
-        if (servers.Any(server => server.Role == "standalone"))
+        if (servers is [{ Role: ServerRole.Standalone }])
+            return Ok("Serving alone. If this server fails, nobody serves.");
+        if (servers.Any(server => server.Role == ServerRole.Standalone))
             return Fault("These servers are not one ensemble: at least one is standalone.");
         if (ensemble is null)
-            return new("ok", "Serving with a quorum. The members are unknown, so this view may be partial.");
+            return Ok("Serving with a quorum. The members are unknown, so this view may be partial.");
         if (servers.Any(IsUnknown) || VotersIn(servers, ensemble) is not { } voters)
-            return new("ok", "Serving with a quorum. Not all members can be asked, so this view is partial.");
-        return CountSpare(ensemble, voters) switch
+            return Ok("Serving with a quorum. Not all members can be asked, so this view is partial.");
+        return CountSpare(ensemble, voters, links) switch
         {
             < 0 => Fault(Unconfirmed),
-            _ when servers.All(server => server.Role != "leader") =>
-                new("warn", "The leader does not answer here. Other servers still follow it."),
-            0 => new("warn", "Serving. If one more voter fails, the quorum is lost."),
-            1 => new("ok", "Serving with a quorum, and can lose one more server."),
-            var spare => new("ok", $"Serving with a quorum, and can lose {spare} more servers."),
+            _ when servers.All(server => server.Role != ServerRole.Leader) =>
+                Warn("The leader does not answer here. Other servers still follow it."),
+            0 => Warn("Serving. If one more voter fails, the quorum is lost."),
+            1 => Ok("Serving with a quorum, and can lose one more server."),
+            var spare => Ok($"Serving with a quorum, and can lose {spare} more servers."),
         };
     }
 
-    private static Headline Fault(string text) => new("fault", text);
+    private static Headline Ok(string text) => new(Weight.Good, text);
+
+    private static Headline Warn(string text) => new(Weight.Warning, text);
+
+    private static Headline Fault(string text) => new(Weight.Fault, text);
 
     private static bool IsUnknown(ServerAnswer server) => server is { IsAsked: false, Serves: false };
 
     private static Headline WithoutService(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble)
     {
-        var answering = servers.Where(server => server.Role != "silent").ToList();
+        var answering = servers.Where(server => server.Role != ServerRole.Silent).ToList();
         if (answering.Count == 0)
             return Fault("None of these servers has reported its state.");
         if (ensemble is null || servers.Any(IsUnknown))
@@ -67,24 +74,25 @@ internal sealed record Headline([property: AllowedValues("ok", "warn", "fault")]
     // Without groups and weights, only the number of voters matters. So their ids may be unknown.
     private static long[]? VotersIn(IReadOnlyList<ServerAnswer> servers, EnsembleConfig ensemble)
     {
-        var ids = servers.Where(server => server.Role is "leader" or "follower").Select(server => server.Id).ToList();
+        var ids = servers.Where(server => server.Role is ServerRole.Leader or ServerRole.Follower)
+            .Select(server => server.Id).ToList();
         if (!ids.Contains(null))
             return [.. ids.OfType<long>()];
         return ensemble.IsPlain ? [.. ensemble.Voters.Take(ids.Count)] : null;
     }
 
     // The largest number of voters of which any may fail. -1 if these are no quorum.
-    private static int CountSpare(EnsembleConfig ensemble, long[] there)
+    private static int CountSpare(EnsembleConfig ensemble, long[] there, VoterLinks links)
     {
         if (!ensemble.Verifier.IsQuorum(there))
             return -1;
         if (there.Length > MaxCounted)
-            return there.Length - (ensemble.Voters.Count / 2) - 1;
+            return Math.Max(there.Length - (ensemble.Voters.Count / 2) - 1 - links.Broken.Count, 0);
         var fewest = there.Length;
-        for (var gone = 0u; gone < 1u << there.Length; gone++)
+        for (var gone = 1u; gone < 1u << there.Length; gone++)
         {
             long[] left = [.. there.Where((_, place) => (gone & (1u << place)) == 0)];
-            if (!ensemble.Verifier.IsQuorum(left))
+            if (!links.CanServe(ensemble, left))
                 fewest = Math.Min(fewest, BitOperations.PopCount(gone));
         }
 

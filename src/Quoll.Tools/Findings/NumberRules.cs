@@ -14,10 +14,7 @@ internal static class NumberRules
     /// <summary>Names and limits of <c>mntr</c>, each with what it means.</summary>
     private static readonly Rule[] Rules =
     [
-        Fault("zk_log_disk_waits_ms", 0, "its disk has not answered for {0} ms", "Check its storage: no change is confirmed there."),
-        Fault("zk_log_disk_full", 0, "its disk is full, so it refuses writes", "Delete other files on that disk."),
-        Fault("zk_lease_ended", 0, "it answers no requests, because no quorum confirms it",
-            "Check the other servers, and the network between them."),
+        .. ServerFault.All.Select(fault => Fault(fault.Metric, 0, fault.Detail, fault.Advice)),
         Warn("zk_slowest_learner_lag", 0, "a server that follows it is {0} ms behind, and serves old data",
             "The metric quoll_learner_lag names it. Check its network and its disk."),
         Fault("zk_unrecoverable_error_count", 0, "{0} errors ended a part of the server", "Read its log, and restart it."),

@@ -5,21 +5,38 @@ using Quoll.Server.Status;
 namespace Quoll.Tools.StatusClient;
 
 /// <summary>A server's answer to <c>srvr</c>, which every server allows.</summary>
-internal sealed record AskedServer(string Server, bool Answers, string Mode, string Version, IReadOnlyDictionary<string, string> Fields)
+/// <param name="Server">Its address.</param>
+/// <param name="Health">Whether it works.</param>
+/// <param name="Mode">Only for output: the mode that it reports, or why it has none.</param>
+/// <param name="Fields">The lines of its answer, by their names.</param>
+internal sealed record AskedServer(
+    string Server, ServerHealth Health, string Mode, IReadOnlyDictionary<string, string> Fields)
 {
     private const string Mute = "closes the connection; its port may need TLS (--client-configuration)";
 
-    /// <summary>The server has a role, and so serves clients.</summary>
+    public ServerRole Role { get; private init; } = ServerRole.Silent;
+
+    /// <summary>The server has accepted the connection, and has not timed out.</summary>
+    public bool Answers => Health != ServerHealth.Unreachable;
+
+    /// <summary>The server accepts clients, although perhaps only read-only ones.</summary>
     public bool Serves => Fields.ContainsKey("Mode");
 
-    /// <summary>The server has taken the connection, and closed it without a word. A port for TLS does that to a caller without.</summary>
-    public bool IsMute => Mode == Mute;
+    public bool IsReadOnly => Field("Mode") == "read-only";
+
+    /// <summary>
+    /// The server answers requests. A fault of its disk does not count, because it still serves reads. Disks tend to
+    /// fill together, and readiness probes would then take all servers from their clients.
+    /// </summary>
+    public bool IsReady => Serves && Health != ServerHealth.NoLease;
 
     /// <summary>The server belongs to an ensemble.</summary>
-    public bool HasOthers => Mode is "leader" or "follower" or "observer";
+    public bool HasOthers => Role is ServerRole.Leader or ServerRole.Follower or ServerRole.Observer;
 
-    /// <summary>The server has a role, but answers no requests because its lease has ended.</summary>
-    public bool LacksLease => Fields.ContainsKey("Lease");
+    public bool Leads => Role == ServerRole.Leader;
+
+    /// <summary>Such as 3.8.0; empty if the answer does not contain it.</summary>
+    public string Version => Field("Zookeeper version").Split([',', ' ', '-'])[0];
 
     /// <summary>The server is Quoll's, and not Apache's.</summary>
     public bool IsQuoll => Field("Zookeeper version").Contains("-quoll-", StringComparison.Ordinal);
@@ -41,25 +58,40 @@ internal sealed record AskedServer(string Server, bool Answers, string Mode, str
     public static async Task<AskedServer> AskAsync(string server, Func<SslClientAuthenticationOptions>? tls, CancellationToken stop)
     {
         var (text, why) = await FourLetterWord.AskAsync(server, "srvr", tls, stop);
-        return text is not null
-            ? Parse(server, text)
-            : new AskedServer(server, false, "no answer", "", new Dictionary<string, string>()) { Why = why };
+        return text is not null ? Parse(server, text) : Unreachable(server, why);
     }
+
+    public static AskedServer Unreachable(string server, string why) =>
+        new(server, ServerHealth.Unreachable, "no answer", new Dictionary<string, string>()) { Why = why };
 
     public static AskedServer Parse(string server, string text)
     {
         var fields = new Dictionary<string, string>();
-        foreach (var line in text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        var lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (lines.Length == 0)
+            return new AskedServer(server, ServerHealth.NeedsTls, Mute, fields);
+        foreach (var line in lines)
         {
             var colon = line.IndexOf(": ", StringComparison.Ordinal);
             if (colon > 0)
                 fields[line[..colon]] = line[(colon + 2)..];
         }
 
-        var version = fields.GetValueOrDefault("Zookeeper version", "").Split([',', ' ', '-'])[0];
-        var firstLine = text.Trim().Split('\n')[0] is { Length: > 0 } said ? said : Mute;
-        return new AskedServer(server, true, fields.GetValueOrDefault("Mode", firstLine), version, fields);
+        var role = ParseRole(fields.GetValueOrDefault("Mode"));
+        var health = ServerFault.In(lines)?.Health
+            ?? (role == ServerRole.None ? ServerHealth.NoQuorum : ServerHealth.Healthy);
+        return new AskedServer(server, health, fields.GetValueOrDefault("Mode", lines[0]), fields) { Role = role };
     }
+
+    /// <summary>The role of a server that reports this mode.</summary>
+    public static ServerRole ParseRole(string? mode) => mode switch
+    {
+        "leader" => ServerRole.Leader,
+        "follower" => ServerRole.Follower,
+        "observer" => ServerRole.Observer,
+        "standalone" => ServerRole.Standalone,
+        _ => ServerRole.None,
+    };
 
     public string Field(string name) => Fields.GetValueOrDefault(name, "");
 

@@ -1,4 +1,3 @@
-using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Text.Json.Serialization;
 
@@ -8,17 +7,14 @@ namespace Quoll.Tools.StatusClient;
 internal sealed record WaitAnswer(string Reason, double Ms);
 
 /// <summary>The role and the metrics of one server, as the HTTP API shows them.</summary>
-internal sealed record ServerAnswer(
-    string Name, long? Id, bool Self,
-    [property: AllowedValues("leader", "follower", "observer", "standalone", "none", "silent")] string Role,
-    string Why)
+internal sealed record ServerAnswer(string Name, long? Id, bool Self, ServerRole Role, string Why)
 {
     /// <summary>False if the server could not be asked. Unless the leader knows it, its role is then silent.</summary>
     public bool IsAsked { get; init; } = true;
 
     /// <summary>The server has a role, and so is part of a quorum or connected to one.</summary>
     [JsonIgnore]
-    public bool Serves => Role is not ("none" or "silent");
+    public bool Serves => Role is not (ServerRole.None or ServerRole.Silent);
 
     /// <summary>Such as quoll-0.1.0, or 3.8.0 for Apache's server; empty if it is unknown.</summary>
     [JsonIgnore]
@@ -32,9 +28,9 @@ internal sealed record ServerAnswer(
     [JsonIgnore]
     public string? Conflict { get; init; }
 
-    /// <summary>The fault of a server that has a role, as the end of a sentence; null if nothing is known.</summary>
+    /// <summary>Null if the server has reported none.</summary>
     [JsonIgnore]
-    public string? Trouble { get; init; }
+    public ServerFault? Fault { get; init; }
 
     public string? Version { get; init; }
     public string? Zxid { get; init; }
@@ -65,13 +61,13 @@ internal sealed record ServerAnswer(
 
     /// <summary>A server's answer to <c>srvr</c>.</summary>
     public static ServerAnswer Of(AskedServer asked) =>
-        new(asked.Server, null, false, RoleOf(asked), asked.IsMute ? $"it {asked.Mode}" : asked.Why)
+        new(asked.Server, null, false, asked.Role, WhySilent(asked))
         {
-            IsAsked = !asked.IsMute,
+            IsAsked = asked.Health != ServerHealth.NeedsTls,
             Version = asked.Field("Zookeeper version").Split(',')[0],
             Zxid = asked.Field("Zxid"),
             Conflict = asked.Conflict,
-            Trouble = TroubleOf(asked.LacksLease, asked.Field("Disk") == "full", asked.Field("Disk") == "hangs"),
+            Fault = ServerFault.Of(asked.Health),
             Connections = Number(asked.Field("Connections")),
             Outstanding = Number(asked.Field("Outstanding")),
             Received = asked.Received,
@@ -81,8 +77,7 @@ internal sealed record ServerAnswer(
 
     public ServerAnswer With(MonitorNumbers known) => this with
     {
-        Trouble = Trouble
-            ?? TroubleOf(known["zk_lease_ended"] > 0, known["zk_log_disk_full"] > 0, known["zk_log_disk_waits_ms"] > 0),
+        Fault = Fault ?? ServerFault.In(known),
         Connections = known["zk_num_alive_connections"],
         Outstanding = known["zk_outstanding_requests"],
         Received = known["zk_packets_received"],
@@ -100,18 +95,8 @@ internal sealed record ServerAnswer(
         TreeLimitBytes = known["zk_tree_size_limit_bytes"],
     };
 
-    private static string? TroubleOf(bool lacksLease, bool isDiskFull, bool diskHangs) =>
-        lacksLease ? "answers no requests, because no quorum confirms it"
-        : isDiskFull ? "refuses writes, because its disk is full"
-        : diskHangs ? "confirms no writes, because its disk hangs"
-        : null;
-
-    private static string RoleOf(AskedServer asked) => asked switch
-    {
-        { Answers: false } or { IsMute: true } => "silent",
-        { HasOthers: true } or { Mode: "standalone" } => asked.Mode,
-        _ => "none",
-    };
+    private static string WhySilent(AskedServer asked) =>
+        asked.Health == ServerHealth.NeedsTls ? $"it {asked.Mode}" : asked.Why;
 
     private static double? Number(string? text) => double.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null;
 }

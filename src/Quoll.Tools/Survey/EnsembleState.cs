@@ -16,11 +16,12 @@ internal sealed class EnsembleState(
 
     /// <summary>True if a server serves, false if none of those that answer does, and null if none answers.</summary>
     public bool? HasQuorum =>
-        Answers.All(server => server.Role == "silent") ? null : Answers.Any(server => server.Serves);
+        Answers.All(server => server.Role == ServerRole.Silent) ? null : Answers.Any(server => server.Serves);
 
     // The caller may have named a server twice.
     public Headline Headline => Headline.Of(
-        [.. (members ?? Answers).DistinctBy(server => (server.Id, server.Id is null ? server.Name : ""))], ensemble);
+        [.. (members ?? Answers).DistinctBy(server => (server.Id, server.Id is null ? server.Name : ""))], ensemble,
+        SurveyedServer.LinksOf(servers));
 
     /// <summary>The gravest come first.</summary>
     public IEnumerable<(string Server, Finding Finding)> Findings
@@ -39,7 +40,8 @@ internal sealed class EnsembleState(
     public IEnumerable<string> Notes =>
         from server in servers
         let limit = NumberRules.JudgeRateLimit(server.Answer.Name, server.Numbers)
-        from note in new[] { SilenceOf(server.Answer) ?? FaultOf(server.Answer)?.What, limit?.What }.OfType<string>()
+        let fault = SilenceOf(server.Answer) ?? FaultOf(server.Answer)?.What
+        from note in new[] { fault, JudgeLinks(server)?.What, limit?.What }.OfType<string>()
         select note;
 
     private IEnumerable<ServerAnswer> Answers => servers.Select(server => server.Answer);
@@ -48,7 +50,7 @@ internal sealed class EnsembleState(
     public static string? SilenceOf(ServerAnswer server) => server switch
     {
         { IsAsked: false } => $"{server.Name} cannot be asked: {server.Why}.",
-        { Role: "silent" } => $"{server.Name} does not answer: {server.Why.TrimEnd('.')}.",
+        { Role: ServerRole.Silent } => $"{server.Name} does not answer: {server.Why.TrimEnd('.')}.",
         _ => null,
     };
 
@@ -57,18 +59,29 @@ internal sealed class EnsembleState(
         var server = surveyed.Answer;
         if (FaultOf(server) is { } fault)
             yield return fault;
+        if (JudgeLinks(surveyed) is { } links)
+            yield return links;
         foreach (var finding in surveyed.Numbers is { } numbers ? NumberRules.Judge(server.Name, numbers) : [])
             yield return finding;
-        if (server is { Role: "leader", Zxid: { } zxid } && NumberRules.JudgeZxid(server.Name, zxid) is { } ends)
+        if (server is { Role: ServerRole.Leader, Zxid: { } zxid }
+            && NumberRules.JudgeZxid(server.Name, zxid) is { } ends)
+        {
             yield return ends;
+        }
     }
+
+    private static Finding? JudgeLinks(SurveyedServer server) => server.BrokenLinks.Count == 0
+        ? null
+        : Finding.Warn(
+            $"{server.Answer.Name} reports that {string.Join(", and ", server.BrokenLinks)}.",
+            "The next election may need these connections. Check the firewalls of the election ports.");
 
     private Finding? FaultOf(ServerAnswer server) => server switch
     {
-        { Role: "silent", IsAsked: true } =>
+        { Role: ServerRole.Silent, IsAsked: true } =>
             Finding.Fault(SilenceOf(server)!, "If it does not run, read its log, and start it."),
         { Conflict: { } conflict } => Finding.Fault($"{server.Name}: {conflict}", ConflictText.Advice),
-        { Role: "none" } when HasQuorum == true =>
+        { Role: ServerRole.None } when HasQuorum == true =>
             Finding.Fault($"{server.Name} has not joined the quorum.", "If that lasts, its log says why."),
         { Id: { } id } when ensemble?.Members.ContainsKey(id) == false =>
             Finding.Warn($"{server.Name} is not in the ensemble configuration.", "Add it, or stop it."),

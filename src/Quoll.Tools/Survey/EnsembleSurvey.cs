@@ -25,14 +25,14 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
             found.RemoveAll(IsSilent);
 
         SurveyedServer[] all = [.. named, .. found];
-        var leader = Array.Find(all, server => server.Answer.Role == "leader")?.Report;
+        var leader = Array.Find(all, server => server.Answer.Role == ServerRole.Leader)?.Report;
         if (all.Any(server => server.Answer.Serves))
             all = [.. all.Select(server => IsSilent(server) ? SeenBy(leader, server) : server)];
         var members = all.Select(server => server.Answer).Where(server => areMembers || server.Id is not null);
         return new EnsembleState(all, members.Any(server => server.Serves) ? members : null, ensemble);
     }
 
-    private static bool IsSilent(SurveyedServer server) => server.Answer.Role == "silent";
+    private static bool IsSilent(SurveyedServer server) => server.Answer.Role == ServerRole.Silent;
 
     private async Task<SurveyedServer> IdentifyAsync(SurveyedServer server)
     {
@@ -68,10 +68,10 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
     // Two servers of a machine cannot have the same port for followers. Their own lines may say 0.0.0.0.
     private static bool IsStranger(SurveyedServer server, Member member) => server.Ensemble is { } own
         ? own.Members.GetValueOrDefault(member.Id)?.Addresses[0].QuorumPort != member.Addresses[0].QuorumPort
-        : server.Answer.Role == "standalone";
+        : server.Answer.Role == ServerRole.Standalone;
 
     private static SurveyedServer Unknown(Member member, string why) =>
-        new(new ServerAnswer($"server {member.Id}", member.Id, false, "silent", why) { IsAsked = false })
+        new(new ServerAnswer($"server {member.Id}", member.Id, false, ServerRole.Silent, why) { IsAsked = false })
         {
             HasAddress = false,
         };
@@ -87,7 +87,7 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
             return isGuess ? server with { Answer = answer with { IsAsked = false } } : server;
         var (votes, isInSync) = (ensemble.Voters.Contains(id), leader.Learners.Contains(id));
         if (isInSync && (isGuess || !answer.IsAsked))
-            answer = answer with { IsAsked = false, Role = votes ? "follower" : "observer" };
+            answer = answer with { IsAsked = false, Role = votes ? ServerRole.Follower : ServerRole.Observer };
         else if (isInSync)
             answer = answer with { Why = $"{answer.Why} (the leader counts it as in sync)" };
         else if (votes && !answer.IsAsked)

@@ -39,8 +39,8 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
         if (report is not null)
         {
             var reported = SurveyedServer.Of(report);
-            var trouble = answer.With(reported.Numbers!).Trouble;
-            answer = report.Server with { Name = address, Self = false, Conflict = asked.Conflict, Trouble = trouble };
+            var fault = answer.With(reported.Numbers!).Fault;
+            answer = report.Server with { Name = address, Self = false, Conflict = asked.Conflict, Fault = fault };
             return reported with { Answer = answer, Asked = asked };
         }
 
@@ -78,7 +78,7 @@ internal sealed class ServerQuestions(Func<SslClientAuthenticationOptions>? tls)
     {
         if (!MayBeQuoll(server))
             return (null, IsApache);
-        if (ServerAnswer.Of(server) is { Role: "silent" } silent)
+        if (ServerAnswer.Of(server) is { Role: ServerRole.Silent } silent)
             return (null, silent.Why);
         var (version, now) = (server.Field("Zookeeper version"), Environment.TickCount64);
         if (_lackView.TryGetValue(server.Server, out var lack) && lack.Version == version && now < lack.Until)

@@ -12,22 +12,24 @@ namespace Quoll.Tools.Survey;
 /// <param name="Numbers">The numbers of <c>mntr</c>, with recent averages.</param>
 /// <param name="OfTree">Findings about znodes, which all members share.</param>
 /// <param name="Secret">Null from an older version.</param>
+/// <param name="BrokenLinks">Only the leader knows any. Null from an older version.</param>
 internal sealed record OwnReport(
     ServerAnswer Server, string? Members, IReadOnlyList<long> Learners, IReadOnlyDictionary<string, double> Numbers,
-    IReadOnlyList<Finding> OfTree, SecretReport? Secret = null);
+    IReadOnlyList<Finding> OfTree, SecretReport? Secret = null, IReadOnlyList<BrokenLink>? BrokenLinks = null);
 
-/// <summary>A member's answer to <c>view member</c>. Clients can also read these facts in a session.</summary>
+/// <summary>A member's answer to <c>view member</c>, for all who may read the ensemble configuration.</summary>
 /// <param name="Id">Null if it is unknown.</param>
 /// <param name="Members">Its ensemble configuration.</param>
 /// <param name="Secret">Null if it is unknown.</param>
-internal sealed record MemberReport(long? Id, string Members, SecretReport? Secret = null);
+/// <param name="BrokenLinks">Only the leader knows any. Null from an older version.</param>
+internal sealed record MemberReport(
+    long? Id, string Members, SecretReport? Secret = null, IReadOnlyList<BrokenLink>? BrokenLinks = null);
 
 /// <summary>All that is known about one server.</summary>
 internal sealed record SurveyedServer(ServerAnswer Answer)
 {
     /// <summary>Its answer to <c>srvr</c>.</summary>
-    public AskedServer Asked { get; init; } =
-        new(Answer.Name, false, "no answer", "", new Dictionary<string, string>()) { Why = Answer.Why };
+    public AskedServer Asked { get; init; } = AskedServer.Unreachable(Answer.Name, Answer.Why);
 
     /// <summary>Null for Apache's server, and if the caller may not ask.</summary>
     public OwnReport? Report { get; init; }
@@ -37,6 +39,9 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
 
     /// <summary>Null if the server has not reported it.</summary>
     public SecretReport? Secret { get; init; }
+
+    /// <summary>The links between its followers that it has reported as broken.</summary>
+    public IReadOnlyList<BrokenLink> BrokenLinks { get; init; } = [];
 
     /// <summary>False for a member of which only the id is known.</summary>
     public bool HasAddress { get; init; } = true;
@@ -52,10 +57,17 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
     public static SurveyedServer Of(OwnReport report) => new(report.Server)
     {
         Report = report,
+        BrokenLinks = report.BrokenLinks ?? [],
         Secret = report.Secret,
         Ensemble = report.Members is { } text ? EnsembleConfig.Parse(text) : null,
         Numbers = new MonitorNumbers(report.Numbers.Select(each => (each.Key, each.Value))),
     };
+
+    /// <summary>The links as the leader among these servers has reported them.</summary>
+    public static VoterLinks LinksOf(IEnumerable<SurveyedServer> servers) =>
+        servers.FirstOrDefault(server => server.Answer.Role == ServerRole.Leader) is { } leader
+            ? new(leader.Answer.Id, leader.BrokenLinks)
+            : VoterLinks.Unknown;
 
     public SurveyedServer With(MemberReport? report) => report is null
         ? this
@@ -63,6 +75,7 @@ internal sealed record SurveyedServer(ServerAnswer Answer)
         {
             Answer = Answer with { Id = report.Id },
             Ensemble = EnsembleConfig.Parse(report.Members),
+            BrokenLinks = report.BrokenLinks ?? [],
             Secret = report.Secret,
         };
 }

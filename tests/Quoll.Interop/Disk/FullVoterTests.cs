@@ -25,7 +25,7 @@ public sealed class FullVoterTests
         await full.UntilSaidAsync("the disk of the log is full");
 
         var (code, printed) = await shell.RunAsync("status", "--can-stop", "2");
-        Assert.Equal((1, "server 1: it refuses writes, because its disk is full"), (code, printed[^1]));
+        Assert.Equal((1, "server 1: it has a full disk"), (code, printed[^1]));
         Assert.Contains("Disk: full", await full.AskAsync("srvr"), StringComparison.Ordinal);
         await shell.DoAsync("status", "--can-stop", "1");
     }

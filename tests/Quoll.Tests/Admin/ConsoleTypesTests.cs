@@ -1,4 +1,3 @@
-using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Quoll.Admin.Shapes;
@@ -48,8 +47,8 @@ public sealed class ConsoleTypesTests
 
     private string LineOf(JsonPropertyInfo member)
     {
-        var type = AttributeOf<AllowedValuesAttribute>(member) is { } allowed
-            ? string.Join(" | ", allowed.Values.Select(value => $"'{value}'"))
+        var type = OpenApiSchemas.ValuesOf(member) is { } allowed
+            ? string.Join(" | ", allowed.Select(value => $"'{value}'"))
             : NameOf(Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType);
         if (AttributeOf<JsonIgnoreAttribute>(member)?.Condition == JsonIgnoreCondition.WhenWritingNull)
             return $"  {member.Name}?: {type};\n";

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Reflection;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -25,7 +26,7 @@ internal sealed class OpenApiSchemas
 
     public JsonObject Of(Type type)
     {
-        if (Scalars.TryGetValue(type, out var scalar))
+        if (Scalars.TryGetValue(type.IsEnum ? typeof(string) : type, out var scalar))
             return scalar.DeepClone().AsObject();
         var shape = ApiJson.Default.GetTypeInfo(type) ?? FeedJson.Default.GetTypeInfo(type)!;
         if (shape.Kind == JsonTypeInfoKind.Enumerable)
@@ -41,6 +42,12 @@ internal sealed class OpenApiSchemas
         };
         return new() { ["$ref"] = $"#/components/schemas/{type.Name}" };
     }
+
+    /// <summary>The only strings that a member can have; null if it is not restricted.</summary>
+    public static IEnumerable<string>? ValuesOf(JsonPropertyInfo member) => member.PropertyType.IsEnum
+        ? Enum.GetNames(member.PropertyType).Select(
+            name => member.PropertyType.GetField(name)!.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()!.Name)
+        : AttributeOf<AllowedValuesAttribute>(member)?.Values.Cast<string>();
 
     private static T? AttributeOf<T>(JsonPropertyInfo member) =>
         member.AttributeProvider!.GetCustomAttributes(inherit: false).OfType<T>().SingleOrDefault();
@@ -61,8 +68,8 @@ internal sealed class OpenApiSchemas
     private JsonObject Of(JsonPropertyInfo member)
     {
         var schema = Of(Nullable.GetUnderlyingType(member.PropertyType) ?? member.PropertyType);
-        if (AttributeOf<AllowedValuesAttribute>(member) is { } allowed)
-            schema["enum"] = new JsonArray([.. allowed.Values.Select(value => JsonValue.Create((string?)value))]);
+        if (ValuesOf(member) is { } allowed)
+            schema["enum"] = new JsonArray([.. allowed.Select(value => JsonValue.Create(value))]);
         return member.IsGetNullable && IsAlwaysPresent(member)
             ? new() { ["anyOf"] = new JsonArray(schema, new JsonObject { ["type"] = "null" }) }
             : schema;

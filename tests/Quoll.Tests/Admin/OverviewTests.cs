@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Quoll.Admin.Shapes;
 using Quoll.Core.Quorum;
 using Quoll.Tools.Findings;
 using Quoll.Tools.StatusClient;
@@ -21,40 +23,44 @@ public class OverviewTests
         "fault 2 servers lead. If that lasts, their ensemble configurations and their data differ.")]
     public void A_sentence_says_whether_the_ensemble_works(string roles, string expected)
     {
-        var servers = roles.Split(' ')
+        var servers = roles.Split(' ').Select(role => Enum.Parse<ServerRole>(role, ignoreCase: true))
             .Select((role, place) => new ServerAnswer($"zk{place + 1}:2181", place + 1, place == 0, role, ""))
             .ToList();
         var lines = string.Concat(servers.Select(server => $"server.{server.Id}=zk{server.Id}:2888:3888:participant\n"));
         var headline = Headline.Of(servers, EnsembleConfig.Parse(lines + "version=0"));
-        Assert.Equal(expected, $"{headline.Weight} {headline.Text}");
+        var json = JsonSerializer.SerializeToNode(headline, ApiJson.Default.Headline)!;
+        Assert.Equal(expected, $"{json["weight"]} {json["text"]}");
     }
 
     [Theory]
     [InlineData("Lease: ended", "answers no requests, because no quorum confirms it")]
-    [InlineData("Disk: full", "refuses writes, because its disk is full")]
+    [InlineData("Disk: full", "has a full disk")]
     [InlineData("Disk: hangs", "confirms no writes, because its disk hangs")]
     public void A_server_without_a_lease_or_a_working_disk_is_not_called_healthy(string line, string trouble)
     {
         var server = ServerAnswer.Of(AskedServer.Parse("zk1:2181", $"Mode: follower\n{line}\n"));
 
-        Assert.Equal(new Headline("warn", $"zk1:2181 {trouble}."), Headline.Of([server], null));
+        Assert.Equal(new Headline(Weight.Warning, $"zk1:2181 {trouble}."), Headline.Of([server], null));
     }
 
     [Fact]
     public void Servers_that_cannot_be_asked_are_no_fault()
     {
         ServerAnswer[] servers =
-            [new("zk1:2181", 1, true, "leader", ""), new("server 2", 2, false, "silent", "") { IsAsked = false }];
+        [
+            new("zk1:2181", 1, true, ServerRole.Leader, ""),
+            new("server 2", 2, false, ServerRole.Silent, "") { IsAsked = false },
+        ];
         var list = EnsembleConfig.Parse("server.1=zk1:2888:3888:participant\nserver.2=zk2:2888:3888:participant\nversion=0");
         Assert.Equal(
-            new Headline("ok", "Serving with a quorum. Not all members can be asked, so this view is partial."),
+            new Headline(Weight.Good, "Serving with a quorum. Not all members can be asked, so this view is partial."),
             Headline.Of(servers, list));
     }
 
     [Fact]
     public void A_server_alone_says_so()
     {
-        var headline = Headline.Of([new ServerAnswer("localhost:2181", null, true, "standalone", "")], null);
+        var headline = Headline.Of([new ServerAnswer("localhost:2181", null, true, ServerRole.Standalone, "")], null);
         Assert.Equal("Serving alone. If this server fails, nobody serves.", headline.Text);
     }
 }

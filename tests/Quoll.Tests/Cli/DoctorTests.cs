@@ -21,7 +21,7 @@ public class DoctorTests
         Assert.Empty(Judge("zk_open_file_descriptor_count\t145\nzk_max_file_descriptor_count\t-1"));
 
     [Theory]
-    [InlineData("zk_log_disk_full\t1", "fault    zk1:2181: its disk is full, so it refuses writes.")]
+    [InlineData("zk_log_disk_full\t1", "fault    zk1:2181: its disk is full.")]
     [InlineData("zk_lease_ended\t1", "fault    zk1:2181: it answers no requests, because no quorum confirms it.")]
     [InlineData(
         "zk_slowest_learner_lag\t26000",

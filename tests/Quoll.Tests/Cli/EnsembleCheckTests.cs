@@ -30,10 +30,22 @@ public sealed class EnsembleCheckTests
     [Fact]
     public void A_silent_server_and_a_missing_leader_are_problems()
     {
-        var silent = new AskedServer("b", false, "no answer", "", new Dictionary<string, string>()) { Why = "Connection refused" };
+        var silent = AskedServer.Unreachable("b", "Connection refused");
 
         Assert.Equal("b does not answer: Connection refused", EnsembleCheck.Problem([Leader, silent]));
         Assert.Equal("no server leads", EnsembleCheck.Problem([Server("b", "follower", 1)]));
+    }
+
+    [Theory]
+    [InlineData("follower", "a", "b has a full disk")]
+    [InlineData("follower", "b", null)]
+    [InlineData("observer", "a", null)]
+    public void A_full_voter_prevents_only_the_restarts_of_others(string mode, string restarting, string? problem)
+    {
+        AskedServer[] servers = [Leader, Server("b", $"{mode}\nDisk: full", 0x200000005)];
+
+        Assert.Equal(problem, EnsembleCheck.FaultOfOthers(servers, restarting));
+        Assert.Null(EnsembleCheck.Problem(servers));
     }
 
     [Theory]

@@ -73,6 +73,6 @@ public sealed class RestartWatchTests
         _watch.OnAnswers([Server("a", a), Server("b", b)], isNew);
 
     private static AskedServer Server(string name, string? mode) => mode is null
-        ? new AskedServer(name, false, "no answer", "", new Dictionary<string, string>()) { Why = "refused" }
+        ? AskedServer.Unreachable(name, "refused")
         : AskedServer.Parse(name, mode.Contains(' ', StringComparison.Ordinal) ? mode : $"Mode: {mode}");
 }

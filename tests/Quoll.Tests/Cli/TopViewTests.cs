@@ -16,7 +16,7 @@ public sealed class TopViewTests
         var now = new TopSample(
             TimeSpan.FromSeconds(12),
             State(
-                Server("a:1", "leader", 300, 9), Server("b:1", "follower", 50, 7), new("c:1", false, "", "", NoFields)),
+                Server("a:1", "leader", 300, 9), Server("b:1", "follower", 50, 7), AskedServer.Unreachable("c:1", "")),
             [Client("a:1", "10.0.0.1:5", "0x1", 900), Client("a:1", "10.0.0.2:6", "0x2", 207)]);
 
         Assert.Equal(
@@ -131,8 +131,6 @@ public sealed class TopViewTests
         Assert.Equal((20, 2, "GETD"), (clients[1].Received, clients[1].Queued, clients[1].Field("lop")));
         Assert.Equal("1d 3h", TopView.Duration(clients[1].Age(DateTimeOffset.FromUnixTimeMilliseconds(1700000000000).AddHours(27.5))));
     }
-
-    private static readonly Dictionary<string, string> NoFields = [];
 
     private static string Words(ViewLine line) =>
         string.Join(' ', line.Text.Split(' ', StringSplitOptions.RemoveEmptyEntries));

@@ -1,0 +1,41 @@
+using System.Text.Json;
+using Quoll.Tools.Findings;
+using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
+
+namespace Quoll.Tests.Tools;
+
+public sealed class ServerHealthTests
+{
+    [Theory]
+    [InlineData("", "Silent NeedsTls", false)]
+    [InlineData("This ZooKeeper instance is not currently serving requests", "None NoQuorum", false)]
+    [InlineData("Mode: read-only", "None NoQuorum", true)]
+    [InlineData("Mode: standalone", "Standalone Healthy", true)]
+    [InlineData("Mode: leader\nDisk: full", "Leader DiskFull", true)]
+    [InlineData("Mode: observer\nDisk: hangs", "Observer DiskHung", true)]
+    [InlineData("Mode: follower\nLease: ended; requests wait\nDisk: full", "Follower NoLease", false)]
+    public void A_server_is_ready_while_it_answers_requests(string srvr, string state, bool isReady)
+    {
+        var server = AskedServer.Parse("zk1:2181", srvr);
+
+        Assert.Equal((state, isReady), ($"{server.Role} {server.Health}", server.IsReady));
+    }
+
+    [Fact]
+    public void Reports_are_exchanged_with_versions_that_know_no_broken_links()
+    {
+        const string Older = """
+            {"server":{"name":"zk1:2181","id":1,"self":true,"role":"leader","why":""},"members":null,
+            "learners":[2,3],"numbers":{},"ofTree":[{"weight":1,"what":"","advice":""}]}
+            """;
+
+        var report = JsonSerializer.Deserialize(Older, SurveyJson.Default.OwnReport)!;
+        var written = JsonSerializer.SerializeToNode(report, SurveyJson.Default.OwnReport)!;
+
+        Assert.Equal((ServerRole.Leader, Weight.Warning), (report.Server.Role, report.OfTree[0].Weight));
+        Assert.Empty(SurveyedServer.Of(report).BrokenLinks);
+        Assert.Equal("leader", (string?)written["server"]!["role"]);
+        Assert.Equal(1, (int?)written["ofTree"]![0]!["weight"]);
+    }
+}
