@@ -40,6 +40,30 @@ public sealed class Outbox
         Notices.Clear();
         Audited.Clear();
     }
+
+    /// <summary>Reports why a connection ends, unless it has an earlier reason.</summary>
+    /// <param name="client">The connection.</param>
+    /// <param name="reason">The reason.</param>
+    /// <param name="value">The number that the reason's message names, such as an opcode or a size.</param>
+    internal void OnClosing(Client client, CloseReason reason, long value = 0)
+    {
+        if (client.CloseReason is not null)
+            return;
+        client.CloseReason = reason;
+
+        // The kinds and their values are public, so some reasons have a kind of their own.
+        (var kind, value) = reason switch
+        {
+            CloseReason.UnknownSession => (NoticeKind.SessionRefused, 0),
+            CloseReason.Throttled or CloseReason.SessionsFull or CloseReason.ConnectionsFull =>
+                (NoticeKind.SessionRefused, 1),
+            CloseReason.ClientAhead => (NoticeKind.ClientAheadOfServer, value),
+            CloseReason.TooManyWatches => (NoticeKind.TooManyWatches, value),
+            _ => (NoticeKind.ConnectionClosed, value),
+        };
+        var session = client.Session?.Id ?? client.RequestedSession;
+        Notices.Add(new Notice(kind, session, value, client.Address) { Reason = reason });
+    }
 }
 
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -245,6 +269,12 @@ public enum NoticeKind
 
     /// <summary>ClickHouse asks for a variant of the protocol. The text has its address and its setting.</summary>
     HandshakeUnsupported,
+
+    /// <summary>A client's connection has ended. The id is its session, and the text its address.</summary>
+    ConnectionClosed,
+
+    /// <summary>A read was refused, because its reply would need as many bytes as the value says.</summary>
+    ReplyTooLarge,
 }
 
 /// <summary>A state change for the host to log.</summary>
@@ -254,14 +284,11 @@ public readonly record struct Notice(NoticeKind Kind, long Id, long Value, strin
     /// <summary>The details of <see cref="NoticeKind.QuotaExceeded"/>.</summary>
     internal QuotaExcess? Quota { get; init; }
 
-    /// <summary>For <see cref="NoticeKind.QuotaExceeded"/>: the value is the size of a reply above this one.</summary>
+    /// <summary>For <see cref="NoticeKind.ReplyTooLarge"/>: the limit.</summary>
     internal long? LargestReply { get; init; }
 
-    /// <summary>For <see cref="NoticeKind.SessionRefused"/>: too many sessions begin at once.</summary>
-    internal bool IsThrottled { get; init; }
-
-    /// <summary>For <see cref="NoticeKind.SessionRefused"/>: the part that has no room for the client.</summary>
-    internal MemoryPart? FullPart { get; init; }
+    /// <summary>Set if the notice reports the end of a client's connection.</summary>
+    internal CloseReason? Reason { get; init; }
 
     /// <summary>For <see cref="NoticeKind.RoleEnded"/>: why.</summary>
     internal EndCause Cause { get; init; }

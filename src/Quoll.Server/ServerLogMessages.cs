@@ -81,13 +81,6 @@ internal static partial class ServerLogMessages
     [LoggerMessage(16, LogLevel.Warning, "refused a connection from {Address}: {Reason}")]
     public static partial void ConnectionRefused(this ILogger logger, string address, string reason);
 
-    [LoggerMessage(17, LogLevel.Warning, "closed the connection of {Address}, session 0x{Session:x}: the client does not read its answers")]
-    public static partial void ClientTooSlow(this ILogger logger, long session, string address);
-
-    [LoggerMessage(670, LogLevel.Warning, "closed the connection of {Address}, session 0x{Session:x}: the client has "
-        + "stopped sending in the middle of a large request, and other requests wait for its memory")]
-    public static partial void RequestUnfinished(this ILogger logger, long session, string address);
-
     [LoggerMessage(461, LogLevel.Warning, "{State}. At the limit, a leader refuses changes that grow the tree")]
     public static partial void TreeIsLarge(this ILogger logger, string state);
 
@@ -153,10 +146,6 @@ internal static partial class ServerLogMessages
         "the file system of {Path} can't sync directories: after a power cut, complete files may be missing. Use a local disk")]
     public static partial void DirectoryNotSynced(this ILogger logger, string path);
 
-    [LoggerMessage(72, LogLevel.Warning,
-        "closed the connection of {Address}: its request has {Length} bytes, and jute.maxbuffer allows {Max}")]
-    public static partial void RequestTooLong(this ILogger logger, string address, long length, int max);
-
     [LoggerMessage(73, LogLevel.Warning,
         "refuses new clients: nearly all of the {Max} file descriptors of this process (ulimit -n) are in use, "
         + "and the last {Reserve} are reserved for the log, snapshots and other servers")]
@@ -181,9 +170,6 @@ internal static partial class ServerLogMessages
         "{Count} connections fit into memory only while most of them are idle. Add memory, or set maxCnxns; "
         + "see docs/operate/memory.md")]
     public static partial void ConnectionsExceedShare(this ILogger logger, int count);
-
-    [LoggerMessage(752, LogLevel.Warning, "closing connections of {Address} that send requests, because {Reason}")]
-    public static partial void ConnectionsCrowdedOut(this ILogger logger, string address, string reason);
 
     [LoggerMessage(753, LogLevel.Warning, "cannot accept a connection at {Port}, and keeps trying: {Why}")]
     public static partial void AcceptFailed(this ILogger logger, string port, string why);

@@ -16,12 +16,15 @@ internal sealed class ReachedStates
         .. Enum.GetValues<EndCause>(),
         .. Enum.GetValues<WaitReason>().Except([WaitReason.None]),
         .. Enum.GetValues<Fallback>(),
+        .. Enum.GetValues<CloseReason>().Where(reason => reason < CloseReason.TooManyConnections),
     ];
 
     public void OnNotice(Notice notice)
     {
         if (notice.Kind == NoticeKind.RoleEnded)
             _states.Add(notice.Cause);
+        if (notice.Reason is { } reason)
+            _states.Add(reason);
     }
 
     /// <summary>Keeps what a peer has counted, because the next process counts from zero.</summary>

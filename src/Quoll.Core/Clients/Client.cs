@@ -55,7 +55,13 @@ public sealed class Client
 
     internal ClientState State { get; set; }
 
+    /// <summary>Null until the end of the connection was reported.</summary>
+    internal CloseReason? CloseReason { get; set; }
+
     internal Session? Session { get; set; }
+
+    /// <summary>The session that the handshake has asked to resume; 0 for a new one.</summary>
+    internal long RequestedSession { get; set; }
 
     /// <summary>
     /// The identities that the client has proved. The array is replaced, never changed, because waiting requests keep it.

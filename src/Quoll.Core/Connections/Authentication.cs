@@ -26,9 +26,23 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         BadTicket = 2,
     }
 
-    /// <summary>Handles an <c>auth</c> or <c>sasl</c> request. False if the connection must be closed.</summary>
-    public bool OnRequest(Client client, in RequestHeader header, ReadOnlySpan<byte> body) =>
-        (OpCode)header.Type == OpCode.Auth ? OnAuth(client, header.Xid, body) : OnSasl(client, header.Xid, body);
+    /// <summary>Handles an <c>auth</c> or <c>sasl</c> request. Returns a reason if the connection must close.</summary>
+    public CloseReason? OnRequest(Client client, in RequestHeader header, ReadOnlySpan<byte> body)
+    {
+        var reader = new JuteReader(body);
+        if ((OpCode)header.Type == OpCode.Auth)
+        {
+            var packet = AuthPacket.Read(ref reader);
+            if (reader.Malformed)
+                return CloseReason.MalformedRequest;
+            return OnAuth(client, header.Xid, packet) ? null : CloseReason.LoginFailed;
+        }
+
+        var token = SaslRequest.Read(ref reader).Token;
+        if (token.IsNull || reader.Malformed)
+            return CloseReason.MalformedRequest;
+        return OnSasl(client, header.Xid, token.Span) ? null : CloseReason.LoginFailed;
+    }
 
     /// <summary>True if the client has an identity of a scheme that every client must use.</summary>
     public bool HasEnforcedIdentity(Client client) => access.Admits(client.Identities);
@@ -41,12 +55,8 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         OnFailed(client, Failure.Missing, fault);
     }
 
-    private bool OnAuth(Client client, int xid, ReadOnlySpan<byte> body)
+    private bool OnAuth(Client client, int xid, AuthPacket packet)
     {
-        var reader = new JuteReader(body);
-        var packet = AuthPacket.Read(ref reader);
-        if (reader.Malformed)
-            return false;
         var scheme = packet.Scheme.ToString();
         var identities = access.Authenticate(scheme, packet.Auth, client.Identities);
         if (scheme.Length > MaxSchemeLength)
@@ -62,27 +72,22 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         return true;
     }
 
-    private bool OnSasl(Client client, int xid, ReadOnlySpan<byte> body)
+    private bool OnSasl(Client client, int xid, ReadOnlySpan<byte> token)
     {
-        var reader = new JuteReader(body);
-        var token = SaslRequest.Read(ref reader).Token;
-        if (token.IsNull || reader.Malformed)
-            return false;
-
         // Like an Apache server without SASL, answer without a token; the client continues unauthenticated.
         if (!options.Sasl.IsOn)
             return Answer(client, xid, null, ErrorCode.Ok);
         var mayBeTicket = client.Login is null && options.Sasl.TakesTickets;
-        if (client.Tickets != TicketState.None || (mayBeTicket && KerberosServerLogin.IsFirst(token.Span)))
+        if (client.Tickets != TicketState.None || (mayBeTicket && KerberosServerLogin.IsFirst(token)))
         {
             if (token.Length > MaxTicketLength)
                 return Answer(client, xid, null, OnSaslFailed(client, "its ticket is too long"));
             client.Tickets = TicketState.Checking;
-            outbox.Tickets.Add(new TicketCheck(client, xid, token.Span.ToArray()));
+            outbox.Tickets.Add(new TicketCheck(client, xid, token.ToArray()));
             return true;
         }
 
-        var answer = Continue(client, token.Span);
+        var answer = Continue(client, token);
         return Answer(client, xid, answer, answer is null ? OnSaslFailed(client, null) : ErrorCode.Ok);
     }
 

@@ -131,7 +131,7 @@ internal sealed class ClientService : ISessionEvents
     public void OnFrame(Client client, ReadOnlySpan<byte> frame)
     {
         if (!State.Submits)
-            Disconnect(client);
+            Disconnect(client, CloseReason.NotServing);
         else if (client.State == ClientState.Connected)
             _handshake.OnConnectRequest(client, frame);
         else
@@ -181,7 +181,7 @@ internal sealed class ClientService : ISessionEvents
     public void OnTicketChecked(TicketCheck check, TicketAnswer? answer)
     {
         if (check.Client.State == ClientState.Open && !_authentication.OnTicketChecked(check, answer))
-            Disconnect(check.Client);
+            Disconnect(check.Client, CloseReason.LoginFailed);
     }
 
     /// <summary>
@@ -195,19 +195,20 @@ internal sealed class ClientService : ISessionEvents
         if (client.State == ClientState.Open && !_authentication.HasEnforcedIdentity(client))
         {
             _authentication.OnRefused(client);
-            Disconnect(client);
+            Disconnect(client, CloseReason.LoginFailed);
         }
 
         return client.State != ClientState.CreatingSession;
     }
 
     /// <summary>Closes a connection once all earlier replies are sent.</summary>
-    public void Disconnect(Client client)
+    /// <inheritdoc cref="Outbox.OnClosing" path="/param"/>
+    public void Disconnect(Client client, CloseReason reason, long value = 0)
     {
         Replaced.Close(client);
         if (client.State == ClientState.Closed)
             return;
-        Detach(client);
+        Detach(client, reason, value);
         _outbox.Clients.Close(client);
     }
 
@@ -219,21 +220,23 @@ internal sealed class ClientService : ISessionEvents
     {
         if (client.State == ClientState.Closed)
             return;
+        var reason = client.Session is { Closing: true } ? CloseReason.SessionEnded : CloseReason.SessionMoved;
         var inQuorum = _options.Ensemble is not null && !State.IsHolding;
         if (inQuorum && client is { State: ClientState.Open, Session: { IsLocal: false, Closing: false } })
         {
-            Detach(client);
+            Detach(client, reason);
             Replaced.Add(client, Now);
         }
         else
         {
-            Disconnect(client);
+            Disconnect(client, reason);
         }
     }
 
     /// <summary>The connection has closed: removes its watches, keeps its session.</summary>
-    public void Detach(Client client)
+    public void Detach(Client client, CloseReason reason, long value = 0)
     {
+        _outbox.OnClosing(client, reason, value);
         client.State = ClientState.Closed;
         Pipeline.Watches.RemoveAll(client);
         Pipeline.OnClosed(client);
@@ -248,7 +251,7 @@ internal sealed class ClientService : ISessionEvents
         var header = RequestHeader.Read(ref reader);
         if (reader.Malformed)
         {
-            Disconnect(client);
+            Disconnect(client, CloseReason.MalformedRequest);
             return;
         }
 
@@ -257,8 +260,8 @@ internal sealed class ClientService : ISessionEvents
         switch ((OpCode)header.Type)
         {
             case OpCode.Auth or OpCode.Sasl:
-                if (!_authentication.OnRequest(client, header, reader.Rest))
-                    Disconnect(client);
+                if (_authentication.OnRequest(client, header, reader.Rest) is { } failure)
+                    Disconnect(client, failure);
                 return;
         }
 
@@ -267,12 +270,12 @@ internal sealed class ClientService : ISessionEvents
         {
             _outbox.Clients.Reply(client, header.Xid, 0, ErrorCode.SessionClosedRequireSaslAuth);
             _authentication.OnRefused(client);
-            Disconnect(client);
+            Disconnect(client, CloseReason.LoginFailed);
         }
         else if (IsRefused((OpCode)header.Type))
         {
             _outbox.Clients.Reply(client, header.Xid, -1, ErrorCode.Unimplemented);
-            Disconnect(client);
+            Disconnect(client, CloseReason.UnknownOperation, header.Type);
         }
         else if (client.HasSessionMoved && Operations.IsChange((OpCode)header.Type))
         {
@@ -280,7 +283,7 @@ internal sealed class ClientService : ISessionEvents
         }
         else if (rejection == Rejection.Overdue)
         {
-            Disconnect(client);
+            Disconnect(client, CloseReason.SessionOverdue);
         }
         else if (rejection == Rejection.None)
         {
@@ -303,10 +306,7 @@ internal sealed class ClientService : ISessionEvents
             return;
         var limit = _outbox.Memory.LimitOf(MemoryPart.Watches);
         while (Pipeline.Watches.Size > limit && Pipeline.Watches.Largest is { } client)
-        {
-            _outbox.Notices.Add(new Notice(NoticeKind.TooManyWatches, client.SessionId, limit, client.Address));
-            Disconnect(client);
-        }
+            Disconnect(client, CloseReason.TooManyWatches, limit);
     }
 
     void ISessionEvents.OnSessionCreated(long id)
@@ -344,12 +344,12 @@ internal sealed class ClientService : ISessionEvents
             Sessions.Remove(session);
             session.Closing = true;
             if (session.Client is { } client)
-                Disconnect(client);
+                Disconnect(client, CloseReason.SessionEnded);
         }
 
         Replaced.CloseOf(id);
         if (askedFor is { State: not ClientState.Closed })
-            Disconnect(askedFor);
+            Disconnect(askedFor, CloseReason.SessionEnded);
         _outbox.Notices.Add(new Notice(NoticeKind.SessionClosed, id, 0));
     }
 }

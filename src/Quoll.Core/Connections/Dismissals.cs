@@ -10,7 +10,7 @@ namespace Quoll.Core.Connections;
 /// </summary>
 internal sealed class Dismissals(ClientService service, Database database, ClientContext context)
 {
-    private readonly List<Client> _waiting = [];
+    private readonly List<(Client Client, CloseReason Reason)> _waiting = [];
 
     /// <summary>The connections that <see cref="Shed"/> can close. A local session cannot move.</summary>
     public IEnumerable<Client> Candidates => context.Clients.All
@@ -22,8 +22,8 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     /// </summary>
     /// <param name="count">The number of connections to close.</param>
     /// <param name="spared">The client that asks for it, if any.</param>
-    /// <param name="why">The reason, for the log.</param>
-    public int Shed(int count, Client? spared, string why = "as an operator has asked")
+    /// <param name="reason">The reason.</param>
+    public int Shed(int count, Client? spared, CloseReason reason = CloseReason.Shed)
     {
         var chosen = Candidates.Where(client => client != spared)
             .OrderBy(client => database.Tree.Owned.FirstEphemeral(client.SessionId) != 0)
@@ -31,7 +31,7 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
             .ThenBy(client => client.Stats.LastResponse)
             .Take(count)
             .ToList();
-        return Dismiss(chosen, why);
+        return Dismiss(chosen, reason);
     }
 
     /// <summary>
@@ -42,17 +42,23 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     {
         var (all, local) = (Candidates.Sum(sizeOf), Candidates.Where(client => client.IsOnLoopback).Sum(sizeOf));
         if (all - Math.Min(local, MemoryAccount.ForOperators) > limit + (MemoryAccount.ForOperators / 4))
-            Shed((int)Math.Ceiling(Candidates.Count() * (all - limit) / (double)all), null, "because memory is short");
+            Shed((int)Math.Ceiling(Candidates.Count() * (all - limit) / (double)all), null, CloseReason.ShedForMemory);
     }
 
     /// <summary>Dismisses the clients whose changes a full disk has refused, so that they try another server.</summary>
     public void ShedRefusedWriters() => Dismiss(
-        [.. Candidates.Where(client => client.HasMetFullDisk)], "because only other servers have disk space");
+        [.. Candidates.Where(client => client.HasMetFullDisk)], CloseReason.DiskFull);
 
-    private int Dismiss(List<Client> chosen, string why)
+    private int Dismiss(List<Client> chosen, CloseReason reason)
     {
+        var why = reason switch
+        {
+            CloseReason.ShedForMemory => "because memory is short",
+            CloseReason.DiskFull => "because only other servers have disk space",
+            _ => "as an operator has asked",
+        };
         chosen.ForEach(client => client.IsDismissed = true);
-        _waiting.AddRange(chosen);
+        _waiting.AddRange(chosen.Select(client => (client, reason)));
         if (chosen.Count > 0)
             context.Outbox.Notices.Add(new Notice(NoticeKind.ConnectionsShed, 0, chosen.Count, why));
         return chosen.Count;
@@ -62,36 +68,36 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     public void CloseAnswered()
     {
         if (_waiting.Count > 0 && !service.State.IsHolding)
-            _waiting.RemoveAll(TryClose);
+            _waiting.RemoveAll(waiting => TryClose(waiting.Client, waiting.Reason));
     }
 
-    /// <summary>Closes all connections now.</summary>
+    /// <summary>The server stops: closes all connections now.</summary>
     public void CloseAll()
     {
         if (service.State.IsHolding)
-            service.Hold.Abandon(context.Clients.All);
+            service.Hold.Abandon(context.Clients.All, CloseReason.Stopping);
         foreach (var client in context.Clients.All)
-            Close(client);
+            Close(client, CloseReason.Stopping);
     }
 
     // Clients send a ping when they have had nothing to ask for a third of their timeout.
     private static bool IsIdle(Client client) =>
         client.Outstanding == 0 && client.Stats.LastOperation == Clients.Operations.NameOf(OpCode.Ping);
 
-    private bool TryClose(Client client)
+    private bool TryClose(Client client, CloseReason reason)
     {
         if (client.State != ClientState.Closed && client.Outstanding > 0)
             return false;
-        Close(client);
+        Close(client, reason);
         return true;
     }
 
     // Other clients take the farewell for the answer to a ping, so it must renew the session.
     // During a login, clients expect no other frame: kazoo would end for good.
-    private void Close(Client client)
+    private void Close(Client client, CloseReason reason)
     {
         if (client.HasRequested && client.Outstanding == 0 && service.Expiry.TryRenew(client))
             context.Outbox.Clients.Reply(client, ReservedXid.Ping, Farewell.Zxid, ErrorCode.Ok);
-        service.Disconnect(client);
+        service.Disconnect(client, reason);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
         if (_state.Mode == ServingMode.Holding)
             return;
         if (_state.Mode == ServingMode.Closed)
-            Abandon(context.Clients.All);
+            Abandon(context.Clients.All, CloseReason.NotServing);
         else if (_state.Mode == ServingMode.CatchingUp)
             _state.Enter(ServingMode.Holding);
         else if (!keepsConnections)
@@ -60,7 +60,7 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
     /// <summary>Closes connections without what was kept back for them.</summary>
     public void Close(IEnumerable<Client> clients, Fallback why)
     {
-        var count = Abandon(clients);
+        var count = Abandon(clients, _state.Submits ? CloseReason.NoLease : CloseReason.Election);
         if (count == 0 || _state.Submits)
             return;
         _lane.Stats.Fallbacks[(int)why] += count;
@@ -75,7 +75,7 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
         if (why is { } fallback)
             Close(context.Clients.All, fallback);
         else
-            Abandon(context.Clients.All);
+            Abandon(context.Clients.All, CloseReason.Election);
         throttle.DropClosed();
         if (wasHolding)
             _lane.Release();
@@ -86,8 +86,9 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
         _state.Enter(ServingMode.Holding);
 
         // As the next leader, this server would take a replaced connection's timeout for that of the session.
-        Abandon(context.Clients.All.Where(
-            client => client.State == ClientState.CreatingSession || client.HasSessionMoved));
+        Abandon(
+            context.Clients.All.Where(client => client.State == ClientState.CreatingSession || client.HasSessionMoved),
+            CloseReason.Election);
         _lane.Withhold();
 
         // The next leader starts no timeout before this server's lease has ended.
@@ -110,15 +111,15 @@ internal sealed class ElectionHold(ClientService service, RequestThrottle thrott
             context.Outbox.Notices.Add(new Notice(NoticeKind.ConnectionsKept, 0, kept.Length));
     }
 
-    /// <summary>As <see cref="Close"/>, without a log entry. Returns the number of those that were open.</summary>
-    public int Abandon(IEnumerable<Client> clients)
+    /// <summary>As <see cref="Close"/>, without a summary in the log. Returns how many were open.</summary>
+    public int Abandon(IEnumerable<Client> clients, CloseReason reason)
     {
         var count = 0;
         foreach (var client in clients)
         {
             count += client.State == ClientState.Open ? 1 : 0;
             _lane.Discard(client);
-            service.Disconnect(client);
+            service.Disconnect(client, reason);
         }
 
         return count;

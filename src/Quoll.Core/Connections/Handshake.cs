@@ -47,18 +47,18 @@ internal sealed class Handshake
         // A request by HTTP brings identities that were checked earlier, perhaps before a reload.
         if (reader.Malformed || _service.Pipeline.Watches.Access.AreRevoked(client.Identities))
         {
-            _service.Disconnect(client);
+            _service.Disconnect(client, reader.Malformed ? CloseReason.MalformedRequest : CloseReason.UserRevoked);
             return;
         }
 
         _outbox.Clients.Stats.ConnectRequests++;
-        client.HandshakeAt = Now;
+        (client.HandshakeAt, client.RequestedSession) = (Now, request.SessionId);
 
         // A client that does not accept a read-only server must try another one, or this one later.
         client.SentReadOnlyFlag = !reader.AtEnd;
         if (IsReadOnly && !(client.SentReadOnlyFlag && reader.ReadBool()))
         {
-            _service.Disconnect(client);
+            _service.Disconnect(client, CloseReason.ReadOnly);
             return;
         }
 
@@ -66,16 +66,13 @@ internal sealed class Handshake
         var epochStart = Zxid.OfEpoch(_service.State.Term.Epoch);
         if (request.LastZxidSeen > Math.Max(_database.LastProcessed.Value, epochStart.Value))
         {
-            _outbox.Notices.Add(new Notice(NoticeKind.ClientAheadOfServer, request.SessionId, request.LastZxidSeen, client.Address));
-            _service.Disconnect(client);
+            _service.Disconnect(client, CloseReason.ClientAhead, request.LastZxidSeen);
             return;
         }
 
-        if (FullPartFor(client, isNew: request.SessionId == 0) is { } part)
+        if (FullPartFor(client, isNew: request.SessionId == 0) is { } full)
         {
-            var notice = new Notice(NoticeKind.SessionRefused, request.SessionId, 1, client.Address);
-            _outbox.Notices.Add(notice with { FullPart = part });
-            _service.Disconnect(client);
+            _service.Disconnect(client, full);
             return;
         }
 
@@ -84,9 +81,7 @@ internal sealed class Handshake
             _admission = new SessionAdmission(options.Admission);
         if (!_admission.Admits(Now, request.SessionId == 0, IsReadOnly || options.LocalSessions))
         {
-            var refused = new Notice(NoticeKind.SessionRefused, request.SessionId, 1, client.Address);
-            _outbox.Notices.Add(refused with { IsThrottled = true });
-            _service.Disconnect(client);
+            _service.Disconnect(client, CloseReason.Throttled);
             return;
         }
 
@@ -107,7 +102,7 @@ internal sealed class Handshake
         session.ActiveAt = client.HandshakeAt;
         if (_service.Gate.IsOverdue(session, Now))
         {
-            _service.Disconnect(client);
+            _service.Disconnect(client, CloseReason.SessionOverdue);
             return;
         }
 
@@ -140,12 +135,12 @@ internal sealed class Handshake
 
     // A shell on the server's own machine may use half of the operators' reserve. The rest is for four-letter words,
     // and for a few clients that would otherwise lose their sessions.
-    private MemoryPart? FullPartFor(Client client, bool isNew)
+    private CloseReason? FullPartFor(Client client, bool isNew)
     {
         var reserve = client.IsOnLoopback ? MemoryAccount.ForOperators / 2 : 0;
         if (_outbox.Memory.ExcessOf(MemoryPart.Connections) > reserve + (isNew ? 0 : MemoryAccount.ForOperators / 4))
-            return MemoryPart.Connections;
-        return isNew && _outbox.Memory.ExcessOf(MemoryPart.Sessions) >= reserve ? MemoryPart.Sessions : null;
+            return CloseReason.ConnectionsFull;
+        return isNew && _outbox.Memory.ExcessOf(MemoryPart.Sessions) >= reserve ? CloseReason.SessionsFull : null;
     }
 
     // Clears Closing: the leader may have refused a close from here because the session had moved to another server.
@@ -172,7 +167,7 @@ internal sealed class Handshake
 
         if (!_service.State.DiskHasFreeSpace)
         {
-            _service.Disconnect(client);
+            _service.Disconnect(client, CloseReason.DiskFull);
             return;
         }
 
@@ -207,13 +202,13 @@ internal sealed class Handshake
             if (isKnown)
                 _service.DisconnectReplaced(old);
             else if (!_passwords.AreSecret)
-                _service.Disconnect(old);
+                _service.Disconnect(old, CloseReason.WrongPassword);
         }
 
         if (!isKnown)
-            Refuse(client, sessionId);
+            Refuse(client);
         else if (IsReadOnly && _database.Sessions.ContainsKey(sessionId))
-            _service.Disconnect(client);   // it may be alive, but there is no leader to ask
+            _service.Disconnect(client, CloseReason.ReadOnly);   // it may be alive, but there is no leader to ask
         else if (session is not { IsLocal: true } && Route?.TryRevalidate(client, sessionId, timeout) == true)
             AwaitRevalidated(client, _service.Track(sessionId, timeout));
         else
@@ -227,18 +222,17 @@ internal sealed class Handshake
         session?.Owner = Session.Here;
     }
 
-    private void Refuse(Client client, long sessionId)
+    private void Refuse(Client client)
     {
-        _outbox.Notices.Add(new Notice(NoticeKind.SessionRefused, sessionId, 0, client.Address));
         Respond(client, 0, 0);
-        _service.Disconnect(client);
+        _service.Disconnect(client, CloseReason.UnknownSession);
     }
 
     private void Attach(Client client, Session? session, long sessionId, int timeout)
     {
         if (session is null || session.Closing)
         {
-            Refuse(client, sessionId);
+            Refuse(client);
             return;
         }
 

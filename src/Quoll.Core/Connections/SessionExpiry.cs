@@ -160,14 +160,14 @@ internal sealed class SessionExpiry(ClientService service, Database database, Cl
         while (_sessions.Shared.TakeExpired(_clock.Session) is { } session)
         {
             if (session.Client is { } client && !TryRenewUnread(session))
-                service.Disconnect(client);
+                service.Disconnect(client, CloseReason.SessionOverdue);
         }
     }
 
     private bool TryTouch(Client client, Session session)
     {
         if (service.Gate.IsOverdue(session, _clock.Real))
-            service.Disconnect(client);
+            service.Disconnect(client, CloseReason.SessionOverdue);
         else
             _sessions.Touch(session);
         return client.State != ClientState.Closed;

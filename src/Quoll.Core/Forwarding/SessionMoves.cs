@@ -27,7 +27,7 @@ internal sealed class SessionMoves(ClientService service, LeaderRoute route, IPr
         route.Syncs!.AddAfterCommit(Awaited(session), () =>
         {
             if (session.MovedAt != move || session.Owner != Session.Here)
-                service.Disconnect(client);
+                service.Disconnect(client, CloseReason.SessionMoved);
             else
                 service.OnRevalidated(client, id, timeout, session.Closing ? null : move);
         });

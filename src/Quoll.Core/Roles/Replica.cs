@@ -136,7 +136,7 @@ internal sealed class Replica
         foreach (var client in revoked)
         {
             Outbox.Clients.Discard(client);
-            Service.Disconnect(client);
+            Service.Disconnect(client, CloseReason.UserRevoked);
         }
 
         return revoked.Count;
@@ -253,7 +253,7 @@ internal sealed class Replica
         if (client.State != ClientState.Closed)
         {
             Outbox.Clients.Stats.Dropped += client.Session is { Closing: false } ? 1 : 0;
-            Service.Detach(client);
+            Service.Detach(client, CloseReason.ClientLeft);
         }
 
         Service.Replaced.Remove(client);

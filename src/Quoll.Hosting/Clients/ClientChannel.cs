@@ -63,6 +63,9 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
 
     public ChannelState State { get; private set; }
 
+    /// <summary>Why the host has ended the connection. The peer reports it once the transport has closed.</summary>
+    public (CloseReason Reason, long Bytes)? Aborted { get; protected set; }
+
     public Awaiting Awaits { get; set; }
 
     /// <summary>True from <see cref="ResumeReceiving"/> until the transport's next report.</summary>
@@ -138,8 +141,12 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     {
         var bytes = effect.Shared?.Memory ?? lane.Slice(effect.Offset, effect.Length);
         var part = new ReplyPart(bytes, effect.Shared, effect.Selection);
-        if (!IsClosed && (Replies.Copied > MaxWaiting || !Replies.TryAdd(part, batch)))
-            AbortAsTooSlow();
+        if (IsClosed)
+            return;
+        if (Replies.Copied > MaxWaiting)
+            Abort(CloseReason.TooManyUnread);
+        else if (!Replies.TryAdd(part, batch))
+            Abort(CloseReason.NoMemoryForReplies);
     }
 
     /// <summary>Nothing more is added in this turn.</summary>
@@ -163,20 +170,16 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     }
 
     /// <summary>Ends the connection at once.</summary>
-    public void Abort()
+    /// <param name="reason">The reason. If the connection is closing already, it keeps its first one.</param>
+    /// <param name="bytes">The size that the reason's message names; by default, that of the unsent replies.</param>
+    public void Abort(CloseReason reason, long? bytes = null)
     {
         if (State >= ChannelState.Ended)
             return;
+        Aborted ??= (reason, bytes ?? Replies.Waiting);
         Enter(ChannelState.Closed);
         scheduler.Wake(this);
         OnAborted();
-    }
-
-    public void AbortAsTooSlow()
-    {
-        if (!IsClosed)
-            scheduler.Options.OnTooSlow(this);
-        Abort();
     }
 
     /// <summary>A host with several threads overrides this, and passes the event on in a turn.</summary>

@@ -53,13 +53,12 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         {
             if (holder.Awaits == Awaiting.Reader && now - holder.StalledSince > Patience)
             {
-                holder.AbortAsTooSlow();
+                holder.Abort(CloseReason.StalledRequest);
             }
             else if (holder is { Awaits: Awaiting.Bytes, IsClosed: false }
                 && (now - holder.ReceivedAt > Patience || now - holder.FrameBeganAt > MaxUpload))
             {
-                options.OnUnfinished(holder);
-                holder.Abort();
+                holder.Abort(CloseReason.UnfinishedRequest);
             }
         }
 
@@ -67,9 +66,9 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         foreach (var channel in _watched.ToArray())
         {
             if (channel.IsClosing && now - channel.StalledSince > options.Timeout)
-                channel.Abort();
+                channel.Abort(CloseReason.ClientLeft);   // unless the peer has closed it, and has given a reason
             else if (peer.AwaitsBudget && channel.Replies.Waiting > 0 && now - channel.StalledSince > Patience)
-                channel.AbortAsTooSlow();
+                channel.Abort(CloseReason.StalledReader);
             else if (now > channel.LoginDeadline && EndLogin(channel))
                 channel.LoginDeadline = null;
         }
@@ -83,7 +82,7 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         var slowest = _watched.Where(channel => channel is { StalledSince: not null, Replies.Waiting: > 0 })
             .OrderBy(channel => channel.StalledSince?.Milliseconds);
         foreach (var channel in slowest.TakeWhile(_ => memory.IsOverHardLimit))
-            channel.AbortAsTooSlow();
+            channel.Abort(CloseReason.RepliesOverLimit);
     }
 
     // False if it is too early to tell whether the client has logged in.
@@ -91,8 +90,7 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
     {
         if (channel.Client!.SessionId != 0)
             return peer.RequireIdentity(channel.Client);
-        channel.Abort();
-        options.OnSessionless();
+        channel.Abort(CloseReason.NoSession);
         return true;
     }
 }

@@ -100,6 +100,8 @@ internal sealed class ClientScheduler
             case ChannelEvent.Closed:
                 _removedWatches += channel.Client!.WatchCount;
                 Deadlines.OnClosed(channel);
+                if (channel.Aborted is var (reason, bytes))
+                    _peer.Outbox.OnClosing(channel.Client!, reason, bytes);
                 _peer.OnClosed(channel.Client!);
                 Discard(channel);
                 channel.Enter(ChannelState.Ended);
@@ -117,10 +119,10 @@ internal sealed class ClientScheduler
                 channel.HasSentAll = true;
                 break;
             case ChannelEvent.Overflowed:
-                channel.AbortAsTooSlow();
+                channel.Abort(CloseReason.NoMemoryForReplies);
                 break;
             case ChannelEvent.Failed:
-                channel.Abort();
+                channel.Abort(CloseReason.ClientLeft);
                 break;
         }
 
@@ -241,12 +243,10 @@ internal sealed class ClientScheduler
         Wake(channel);
     }
 
-    private void CrowdOut(ClientChannel channel)
+    private static void CrowdOut(ClientChannel channel)
     {
-        if (channel is not { IsClosed: false, Requests: { IsReserved: false, Size: > RequestMemory.Tiny } })
-            return;
-        Options.OnCrowdedOut(channel);
-        channel.Abort();
+        if (channel is { IsClosed: false, Requests: { IsReserved: false, Size: > RequestMemory.Tiny } })
+            channel.Abort(CloseReason.NoMemoryForRequest);
     }
 
     private void Discard(ClientChannel channel)
@@ -265,11 +265,7 @@ internal sealed class ClientScheduler
     private bool HasRequest(ClientChannel channel)
     {
         if (channel.State == ChannelState.Open && channel.Requests.Announced > Options.MaxFrame)
-        {
-            Options.OnTooLong(channel, unchecked((int)channel.Requests.Announced));
-            channel.Abort();
-        }
-
+            channel.Abort(CloseReason.RequestTooLong, channel.Requests.Announced);
         return channel.State == ChannelState.Open && channel.Requests.HasFrame;
     }
 

@@ -1,6 +1,6 @@
 namespace Quoll.Hosting.Clients;
 
-/// <summary>The limits of each client's connection, and the host's reactions when they close one.</summary>
+/// <summary>The limits of each client's connection.</summary>
 internal sealed record SchedulerOptions
 {
     /// <summary>The longest request (<c>jute.maxbuffer</c>).</summary>
@@ -14,17 +14,4 @@ internal sealed record SchedulerOptions
 
     /// <summary>The time (ms) to log in, and to read the last replies (<c>nio.sessionlessCnxnTimeout</c>).</summary>
     public long Timeout { get; init; } = 10_000;
-
-    public Action OnSessionless { get; init; } = () => { };
-
-    /// <summary>Called with a client whose request is too long, or that speaks another protocol.</summary>
-    public Action<ClientChannel, int> OnTooLong { get; init; } = (_, _) => { };
-
-    public Action<ClientChannel> OnTooSlow { get; init; } = _ => { };
-
-    /// <summary>Called with a client whose request finds no buffer, because connections exceed their share.</summary>
-    public Action<ClientChannel> OnCrowdedOut { get; init; } = _ => { };
-
-    /// <summary>Called with a client that has stopped within a large request, while others wait for room.</summary>
-    public Action<ClientChannel> OnUnfinished { get; init; } = _ => { };
 }

@@ -18,11 +18,9 @@ namespace Quoll.Server.Clients;
 /// Accepts connections on the ports for clients, within the limits, secures them, and distinguishes clients from four-letter words.
 /// </summary>
 internal sealed class ClientListener(
-    Func<ServerConfig> configuration, PeerLoop loop, FourLetterWords words, RefusalLog refusals,
+    Func<ServerConfig> configuration, PeerLoop loop, FourLetterWords words, ClosedConnections closed,
     ConnectionSecurity? security)
 {
-    public const string NoMemory = "the memory for connections is used up; see docs/operate/memory.md";
-
     /// <summary>The number of connections of each address, and of each owner of a certificate.</summary>
     private readonly ConcurrentDictionary<string, int> _bySource = new();
     private int _open;
@@ -52,7 +50,7 @@ internal sealed class ClientListener(
 
             // A plain client begins with the length of a short frame, and a poller serves it without pipes.
             var socket = connection as PolledSocket;
-            int? first = socket is null ? null : await FirstByteAsync(socket);
+            int? first = socket is null ? null : await FirstByteAsync(socket, address);
             if (first == 0 && protection != Protection.Demanded && !_isStopping)
             {
                 memory.CountAsPlain();
@@ -91,11 +89,9 @@ internal sealed class ClientListener(
 
     private bool TryAdmit(ConnectionContext connection, string address, int fromHere, MemoryReservation memory)
     {
-        var reason = _isStopping ? null : LimitReached(fromHere, memory);
-        if (reason is not null)
-            Refuse(address, reason);
-        if (reason is not null || _isStopping)
+        if (ObjectionTo(fromHere, memory) is var (reason, detail))
         {
+            closed.Add(reason, address, detail);
             connection.Abort();
             return false;
         }
@@ -105,29 +101,24 @@ internal sealed class ClientListener(
         return true;
     }
 
-    private string? LimitReached(int fromHere, MemoryReservation memory)
+    private (CloseReason Reason, string Detail)? ObjectionTo(int fromHere, MemoryReservation memory)
     {
-        var limits = Config.Limits;
-        if (limits.ConnectionsPerAddress > 0 && fromHere > limits.ConnectionsPerAddress)
-            return $"it has {limits.ConnectionsPerAddress} connections already (maxClientCnxns)";
+        var (max, maxFromHere) = (Config.Limits.Connections, Config.Limits.ConnectionsPerAddress);
+        if (_isStopping)
+            return (CloseReason.Stopping, "");
+        if (maxFromHere > 0 && fromHere > maxFromHere)
+            return (CloseReason.TooManyConnections, $"it has {maxFromHere} connections already (maxClientCnxns)");
         if (!memory.TryAdd(MemoryAccount.OfConnection))
-            return NoMemory;
-        return limits.Connections > 0 && Open > limits.Connections
-            ? $"the server has {limits.Connections} connections already (maxCnxns)"
+            return (CloseReason.NoMemoryForSocket, "");
+        return max > 0 && Open > max
+            ? (CloseReason.TooManyConnections, $"the server has {max} connections already (maxCnxns)")
             : null;
-    }
-
-    /// <summary>Counts and logs a refused connection. The caller ends it, after what it was sent.</summary>
-    private void Refuse(string address, string reason)
-    {
-        words.Counters.ConnectionsRejected++;
-        refusals.OnRefused(address, reason);
     }
 
     private async Task ServePipesAsync(
         ConnectionContext connection, string address, Protection protection, MemoryReservation memory)
     {
-        if (await FirstBytesAsync(connection) is not { } first)
+        if (await FirstBytesAsync(connection, address) is not { } first)
             return;
         var isSecure = ConnectionSecurity.IsTls(first.FirstSpan[0]);
         if (!isSecure)
@@ -137,14 +128,15 @@ internal sealed class ClientListener(
         else if (isSecure || protection != Protection.Demanded)
             await ServeClientOrWordAsync(connection, address, first);
         else
-            Refuse(address, "it speaks without TLS, but this port accepts only TLS (secureClientPort)");
+            closed.Add(CloseReason.TlsRequired, address);
     }
 
-    private async Task<int> FirstByteAsync(PolledSocket socket)
+    private async Task<int> FirstByteAsync(PolledSocket socket, string address)
     {
         using var timeout = new CancellationTokenSource(Config.Listen.SessionlessTimeout);
         var first = await socket.PeekAsync(timeout.Token);
-        words.Counters.SessionlessExpired += timeout.IsCancellationRequested ? 1 : 0;
+        if (first < 0 && timeout.IsCancellationRequested)
+            closed.Add(CloseReason.NoSession, address);
         return first;
     }
 
@@ -154,7 +146,7 @@ internal sealed class ClientListener(
         using var memory = new MemoryReservation(loop.Memory, MemoryPart.Connections);
         if (!memory.TryAdd(MemoryAccount.OfTls, native: MemoryAccount.OfTls))
         {
-            Refuse(address, NoMemory);
+            closed.Add(CloseReason.NoMemoryForSocket, address);
             return;
         }
 
@@ -162,7 +154,7 @@ internal sealed class ClientListener(
         {
             await using var connection = await SecureAsync(plain);
             if (FaultIn(connection, address) is { } fault)
-                Refuse(address, fault);
+                closed.Add(CloseReason.TlsFailed, address, fault);
             else if (connection.Subject is { } owner)
                 await ServeOwnerAsync(connection, address, owner);
             else
@@ -170,7 +162,7 @@ internal sealed class ClientListener(
         }
         catch (Exception e) when (e is AuthenticationException or TimeoutException)
         {
-            Refuse(address, e.Message);
+            closed.Add(CloseReason.TlsFailed, address, e.Message);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or SocketException)
         {
@@ -205,9 +197,13 @@ internal sealed class ClientListener(
         try
         {
             if (max > 0 && count > max)
-                Refuse(address, $"{owner} has {max} connections already (maxClientCnxnsPerCertificate)");
-            else
-                await ServeSecuredAsync(connection, address);
+            {
+                var limit = $"{owner} has {max} connections already (maxClientCnxnsPerCertificate)";
+                closed.Add(CloseReason.TooManyConnections, address, limit);
+                return;
+            }
+
+            await ServeSecuredAsync(connection, address);
         }
         finally
         {
@@ -219,7 +215,7 @@ internal sealed class ClientListener(
 
     private async Task ServeSecuredAsync(SecureConnection connection, string address)
     {
-        if (await FirstBytesAsync(connection) is { } first)
+        if (await FirstBytesAsync(connection, address) is { } first)
             await ServeClientOrWordAsync(connection, address, first);
     }
 
@@ -229,7 +225,7 @@ internal sealed class ClientListener(
             : null;
 
     /// <summary>The first four bytes and those that came with them; null if the client sent fewer in time.</summary>
-    private async Task<ReadOnlySequence<byte>?> FirstBytesAsync(ConnectionContext connection)
+    private async Task<ReadOnlySequence<byte>?> FirstBytesAsync(ConnectionContext connection, string address)
     {
         using var timeout = new CancellationTokenSource(Config.Listen.SessionlessTimeout);
         try
@@ -239,7 +235,8 @@ internal sealed class ClientListener(
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
         {
-            words.Counters.SessionlessExpired += timeout.IsCancellationRequested ? 1 : 0;
+            if (timeout.IsCancellationRequested)
+                closed.Add(CloseReason.NoSession, address);
             return null;
         }
     }
@@ -248,19 +245,21 @@ internal sealed class ClientListener(
     {
         if (FourLetterWords.NameOf(CodeOf(first)) is { } word)
         {
-            await words.AnswerAsync(word, first.Slice(4), loop, connection);
+            if (!await words.AnswerAsync(word, first.Slice(4), loop, connection))
+                closed.Add(CloseReason.UnreadCommand, address);
             return;
         }
 
         if (_isStopping)
+        {
+            closed.Add(CloseReason.Stopping, address);
             return;
+        }
+
         if (connection is SecureConnection { Plain: PolledSocket socket })
         {
             using var buffers = new RecordBuffers(loop.Memory);
-            var polled = new EpollConnection(connection, socket, loop, address) { Buffers = buffers };
-            await polled.RunAsync(first);
-            if (polled.LacksMemory)
-                Refuse(address, $"it sends a large TLS record, and {NoMemory}");
+            await new EpollConnection(connection, socket, loop, address) { Buffers = buffers }.RunAsync(first);
             return;
         }
 

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Text;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
 using Quoll.Core.Requests;
@@ -9,24 +7,32 @@ using Quoll.Server.Ports;
 
 namespace Quoll.Server.Clients;
 
-/// <summary>Logs refused and closed connections with the reason, at most once a minute for each address and reason.</summary>
+/// <summary>Logs refused and closed connections with the reason, and limits the repeats of each address.</summary>
 internal sealed class RefusalLog(ILogger logger)
 {
     private const int Interval = 60_000;
     private const int MaxKept = 1_000;
     private const int MaxFailedLogins = 10;
+    private const int MaxSessions = 10;
     private readonly Dictionary<(string? Address, string Reason), (Instant Since, int Count)> _logged = [];
 
     /// <summary>Null if the server writes no audit log. It receives every refusal.</summary>
     public AuditLog? Audit { get; set; }
 
-    /// <summary>The server does not accept a frame's length: the request is too long, or the client speaks another protocol.</summary>
-    public void OnTooLong(string address, int length, int max)
+    /// <summary>Clients that share an address differ by their sessions, so several of those are logged.</summary>
+    public void OnClosed(string address, long session, CloseReason reason, CloseMessage message)
     {
-        if (ProtocolOf(length) is { } protocol)
-            OnRefused(address, $"it speaks {protocol}, but this port accepts only the ZooKeeper protocol");
-        else if (IsNews(address, "a request is too long"))
-            logger.RequestTooLong(address, (uint)length, max);
+        var (id, level, text) = message;
+        var max = session == 0 ? 1 : MaxSessions;
+        if (message.IsRefusal)
+        {
+            OnRefused(address, text);
+        }
+        else if (logger.IsEnabled(level) && (level == LogLevel.Debug || IsNews(address, $"{reason}", max)))
+        {
+            var client = session == 0 ? address : $"{address}, session 0x{session:x}";
+            new LogLine(id, level, $"closed the connection of {client}: {text}").WriteTo(logger);
+        }
     }
 
     public void OnRefused(string address, string reason)
@@ -34,12 +40,6 @@ internal sealed class RefusalLog(ILogger logger)
         Audit?.OnRefused(address, reason);
         if (IsNews(address, reason))
             logger.ConnectionRefused(address, reason);
-    }
-
-    public void OnCrowdedOut(string address)
-    {
-        if (IsNews(address, nameof(OnCrowdedOut)))
-            logger.ConnectionsCrowdedOut(address, ClientListener.NoMemory);
     }
 
     /// <summary>Passes records to the audit log, and logs the first failed logins of each address and minute.</summary>
@@ -86,15 +86,5 @@ internal sealed class RefusalLog(ILogger logger)
             _logged[(address, reason)] = (last.Since, last.Count + 1);
             return true;
         }
-    }
-
-    // The lengths that HTTP and TLS clients appear to send: their first four bytes, read as a number.
-    private static string? ProtocolOf(int length)
-    {
-        Span<byte> first = stackalloc byte[4];
-        BinaryPrimitives.WriteInt32BigEndian(first, length);
-        if (first is [0x16, 3, ..])
-            return "TLS";
-        return Encoding.Latin1.GetString(first) is "GET " or "POST" or "HEAD" or "PUT " or "PRI " ? "HTTP" : null;
     }
 }

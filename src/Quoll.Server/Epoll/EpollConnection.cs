@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Quoll.Core;
 using Quoll.Hosting.Clients;
 using Quoll.Server.Loop;
 using Quoll.Server.Tls;
@@ -37,9 +38,6 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
 
     /// <summary>Null without TLS.</summary>
     public RecordBuffers? Buffers { get; init; }
-
-    /// <summary>The connection was closed, because there was no memory for a large TLS record.</summary>
-    public bool LacksMemory { get; private set; }
 
     /// <summary>Serves the connection until it ends.</summary>
     /// <param name="first">With TLS: the bytes that were read from its pipe.</param>
@@ -130,7 +128,7 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
     {
         if (_tls is { Pending: >= RecordBuffers.SmallRecord } && !Buffers!.TryReceiveLarge())
         {
-            LacksMemory = true;
+            Aborted ??= (CloseReason.NoMemoryForRecord, 0);
             socket.Abort();
         }
 

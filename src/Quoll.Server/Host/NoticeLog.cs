@@ -22,18 +22,9 @@ internal static class NoticeLog
                 $"session 0x{id:x} expired: its client sent nothing for {value} ms"),
             NoticeKind.SessionReattached => new(23, Debug,
                 $"session 0x{id:x} reconnected, timeout {value} ms, from {text}"),
-            NoticeKind.SessionRefused when notice.FullPart is { } part => new(680, Warning,
-                $"refused {text}: the memory for {(part == MemoryPart.Sessions ? "sessions" : "connections")} is "
-                + $"used up; see docs/operate/memory.md"),
-            NoticeKind.SessionRefused when notice.IsThrottled =>
-                new(91, Warning, $"refused {text}: more sessions begin at once than connection_throttle_tokens allows"),
-            NoticeKind.SessionRefused => new(24, Information,
-                $"refused session 0x{id:x} to {text}: it has ended, is unknown, or the password is wrong"),
-            NoticeKind.ClientAheadOfServer =>
-                new(25, Warning, $"refused {text}: the client has seen 0x{value:x}, which this server does not have yet"),
-            NoticeKind.QuotaExceeded when notice.LargestReply is { } largest => new(720, Warning,
+            NoticeKind.ReplyTooLarge => new(720, Warning,
                 $"refused a read of {text} (session 0x{id:x}): its reply needs {value} bytes, and the limit is "
-                + $"{largest}; see docs/operate/memory.md (logged once a minute)"),
+                + $"{notice.LargestReply}; see docs/operate/memory.md (logged once a minute)"),
             NoticeKind.QuotaExceeded => new(27, Warning, $"quota of {text}"),
             NoticeKind.DigestMismatch => new(28, Error,
                 $"the digest of the tree after 0x{id:x} differs from the transaction's ({value} so far; logged "
@@ -88,9 +79,6 @@ internal static class NoticeLog
                 new(452, Information, $"closed {value} connections of clients: {Explain(notice.Fallback)}"),
             NoticeKind.ConnectionsShed =>
                 new(453, Information, $"closing {value} connections of clients, {text}"),
-            NoticeKind.TooManyWatches => new(460, Warning,
-                $"closed the connection of {text}, session 0x{id:x}: it has most of the watches, which exceed the "
-                + $"{value >> 20} MB that the server's memory leaves for them"),
             NoticeKind.RateLimited => new(490, Warning,
                 $"{text} (session 0x{id:x}) exceeds rateLimit.requestsPerSecond={value}: the server delays its "
                 + $"requests (logged once a minute)"),
@@ -99,6 +87,10 @@ internal static class NoticeLog
                 + $"because rateLimit.mode=log (logged once a minute)"),
             NoticeKind.HandshakeUnsupported => new(530, Warning,
                 $"ClickHouse at {text}, which this server does not support: remove it from the section <zookeeper>"),
+
+            // CloseMessage has the texts of these.
+            NoticeKind.ConnectionClosed or NoticeKind.SessionRefused => null,
+            NoticeKind.ClientAheadOfServer or NoticeKind.TooManyWatches => null,
 
             // A failed login is logged from its audit record. The peer does not send the other kinds.
             NoticeKind.AuthenticationFailed => null,

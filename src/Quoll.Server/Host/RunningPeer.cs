@@ -144,11 +144,6 @@ internal sealed class RunningPeer
             MaxFrame = config.Limits.MaxFrame,
             MaxReceived = Options.Memory.Received,
             Timeout = (long)config.Listen.SessionlessTimeout.TotalMilliseconds,
-            OnSessionless = () => _context.Counters.SessionlessExpired++,
-            OnTooSlow = slow => logger.ClientTooSlow(slow.Client!.SessionId, slow.Client.Address),
-            OnCrowdedOut = sender => refusals.OnCrowdedOut(sender.Client!.Address),
-            OnUnfinished = slow => logger.RequestUnfinished(slow.Client!.SessionId, slow.Client.Address),
-            OnTooLong = (sender, length) => refusals.OnTooLong(sender.Client!.Address, length, config.Limits.MaxFrame),
         };
         if (ProcessMemory.Own.WhyHighIsUnknown is { } why)
             logger.MemoryHighUnknown(why);

@@ -26,6 +26,8 @@ internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
 
     public ServerCounters Counters { get; } = new();
 
+    public ClosedConnections Closed => field ??= new(Counters, Refusals, Config.Limits.MaxFrame);
+
     /// <summary>The configuration with the current members of the ensemble.</summary>
     public ServerConfig Current() =>
         _changedMembers is { } members ? Config with { Quorum = Config.Quorum with { Ensemble = members } } : Config;
@@ -61,6 +63,8 @@ internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
         Counters.Events.Add(notice, Config.Quorum.ServerId, PeerLoop.WallClock);
         if (notice.Quota is { IsHard: true } quota)
             Counters.AddQuotaRefusal(quota.Path);
+        if (notice.Reason is { } reason)
+            Closed.Add(reason, notice);
         NoticeLog.Write(Logger, notice, Config);
     }
 }

@@ -90,7 +90,8 @@ internal sealed class FourLetterWords(
     /// <param name="rest">The bytes after the word.</param>
     /// <param name="loop">Runs the peer.</param>
     /// <param name="connection">The operator's connection, which Apache's server counts among those of clients.</param>
-    public async Task AnswerAsync(
+    /// <returns>False if the caller did not read the answer in time.</returns>
+    public async Task<bool> AnswerAsync(
         string word, ReadOnlySequence<byte> rest, PeerLoop loop, ConnectionContext connection)
     {
         Counters.Words++;
@@ -98,11 +99,11 @@ internal sealed class FourLetterWords(
         var texts = word == ViewQuestion.Word
             ? [await ViewAsync(rest, connection, memory)]
             : await TextAsync(word, rest, loop, connection.RemoteEndPoint, memory);
-        await SendAsync(texts, connection);
+        return await SendAsync(texts, connection);
     }
 
     // A large answer keeps its reservation until the caller has taken it, or has lost the connection for not reading.
-    private async Task SendAsync(IEnumerable<string> texts, ConnectionContext connection)
+    private async Task<bool> SendAsync(IEnumerable<string> texts, ConnectionContext connection)
     {
         using var late = new CancellationTokenSource();
         var unsent = new ArrayBufferWriter<byte>();
@@ -116,10 +117,12 @@ internal sealed class FourLetterWords(
             }
 
             await FlushAsync();
+            return true;
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)
         {
             connection.Abort();
+            return !late.IsCancellationRequested;
         }
 
         async Task FlushAsync()

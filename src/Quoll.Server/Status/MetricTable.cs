@@ -139,7 +139,11 @@ internal static class MetricTable
             s => s.Counters.ConnectionsRejected),
         TurnRow.Counter(
             "sessionless_connections_expired", "", "Connections that began no session in time.",
-            s => s.Counters.SessionlessExpired),
+            s => s.Counters.CountOf(CloseReason.NoSession)),
+        TurnRow.Labelled(
+            "quoll_connections_closed_total", MetricKind.Counter, "",
+            "Connections of clients that were refused or have ended, by the reason.",
+            s => TurnRow.By<CloseReason>(s.Counters.Closed)) with { InMntr = false },
         TurnRow.Gauge(
             "outstanding_tls_handshake", "", "TLS handshakes of clients in progress.",
             s => s.Counters.Handshakes),

@@ -9,13 +9,19 @@ namespace Quoll.Server.Status;
 /// </summary>
 internal sealed class ServerCounters
 {
+    private static readonly CloseReason[] Rejections =
+    [
+        CloseReason.TooManyConnections, CloseReason.NoFileDescriptors, CloseReason.NoMemoryForSocket,
+        CloseReason.NoMemoryForRecord, CloseReason.TlsRequired, CloseReason.TlsFailed,
+    ];
+
     private readonly long[] _notices = new long[Enum.GetValues<NoticeKind>().Length];
     private int _handshakes;
 
-    public long ConnectionsRejected { get; set; }
+    /// <summary>The connections of clients that have ended, by <see cref="CloseReason"/>.</summary>
+    public long[] Closed { get; } = new long[Enum.GetValues<CloseReason>().Length];
 
-    /// <summary>Connections that were closed because their clients began no session in time.</summary>
-    public long SessionlessExpired { get; set; }
+    public long ConnectionsRejected => Rejections.Sum(CountOf);
 
     /// <summary>TLS handshakes with clients that have begun and not ended.</summary>
     public int Handshakes => _handshakes;
@@ -72,7 +78,8 @@ internal sealed class ServerCounters
     public void Reset(Introspection about)
     {
         about.ResetStats();
-        Words = ConnectionsRejected = SessionlessExpired = FailedHandshakes = 0;
+        Words = FailedHandshakes = 0;
+        Array.Clear(Closed);
         Array.Clear(_notices);
         QuotaRefusals.Clear();
         Summary[] all = [SyncTimes, SnapshotTimes, LoadTimes, SnapshotLoadTimes, LogLoadTimes, LoadedTransactions];
@@ -84,6 +91,10 @@ internal sealed class ServerCounters
 
     /// <summary>How often the peer has reported this.</summary>
     public long CountOf(NoticeKind kind) => _notices[(int)kind];
+
+    public void AddClosed(CloseReason reason) => Interlocked.Increment(ref Closed[(int)reason]);
+
+    public long CountOf(CloseReason reason) => Closed[(int)reason];
 
     public void AddSync(TimeSpan took) => SyncTimes.Add((long)took.TotalMilliseconds);
 

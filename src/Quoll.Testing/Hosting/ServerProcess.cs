@@ -232,7 +232,7 @@ internal sealed class ServerProcess
     private void Dispatch(Outbox outbox)
     {
         foreach (var notice in outbox.Notices)
-            _log($"server {Id}: {notice.Kind} 0x{notice.Id:x} {notice.Text}".TrimEnd());
+            _log($"server {Id}: {notice.Kind} 0x{notice.Id:x} {notice.Text} {notice.Reason}".TrimEnd());
         foreach (var effect in outbox.Disk.Effects)
             _serverDisk.Take(effect);
         foreach (var effect in outbox.Peers.Effects)

@@ -134,6 +134,33 @@ public sealed class BadFrameTests
         await witness.CheckAsync();
     }
 
+    [Theory, EachTransport]
+    public async Task The_log_and_a_metric_name_the_reason_for_each_closed_connection(Transport transport)
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await transport.StartAsync(
+            "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
+            $"metricsProvider.httpPort={port}", "metricsProvider.httpHost=127.0.0.1");
+        using var http = new HttpClient();
+        (byte[] Request, string Label, string Message)[] faults =
+        [
+            (new Bytes().Int(1).Int(77).ToFrame(), "unknown_operation",
+                "it sent a request with the unsupported opcode 77"),
+            (Frame([0]), "malformed_request", "it sent a truncated or malformed request"),
+            ([0, 0x20, 0, 0], "request_too_long", "its request has 2097152 bytes"),
+        ];
+        foreach (var (request, label, message) in faults)
+        {
+            using var client = await RawClient.OpenAsync(server.Port);
+            await client.SendInVainAsync(request);
+
+            await server.UntilSaidAsync($"session 0x{client.SessionId:x}: {message}");
+            var metrics = await http.GetStringAsync(
+                new Uri($"http://127.0.0.1:{port}/metrics"), TestContext.Current.CancellationToken);
+            Assert.Matches($"(?m)^quoll_connections_closed_total{{key=\"{label}\",?}} 1(\\.0)?$", metrics);
+        }
+    }
+
     private static byte[] Frame(ReadOnlySpan<byte> payload) => new Bytes().Raw(payload).ToFrame();
 
     // A record of type 22 (handshake), version 3.1, without valid content.

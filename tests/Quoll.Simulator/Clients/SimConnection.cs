@@ -205,7 +205,7 @@ internal sealed class SimConnection(Simulation simulation, SimServer server, ISi
     private void DropPausedRequests()
     {
         if (Client!.Pace is not null)
-            Abort();
+            Abort(CloseReason.ClientLeft);
     }
 
     private void Append(FrameBuffer buffer, byte[] frame, Action<SimServer> onTaken)

@@ -80,7 +80,7 @@ public sealed class MemoryAccountTests
         }
 
         Assert.True(refused.IsClosed);
-        Assert.Contains(server.Notices, notice => notice.FullPart == MemoryPart.Connections);
+        Assert.Contains(server.Notices, notice => notice.Reason == CloseReason.ConnectionsFull);
         server.Connect(address: Remote);
     }
 

@@ -112,6 +112,7 @@ public sealed class ClientSchedulerTests
 
         Assert.Single(next.Read());
         Assert.Equal([stopped[0]], stopped.Where(writer => !writer.IsClosed));
+        Assert.Equal(Enumerable.Repeat(CloseReason.UnfinishedRequest, stopped.Count - 1), _server.Closes);
     }
 
     [Fact]

@@ -24,6 +24,8 @@ internal sealed class ScheduledServer
 
     public List<DiskEffect> Unsynced { get; } = [];
 
+    public List<CloseReason> Closes { get; } = [];
+
     public int MostEffects { get; private set; }
 
     public long MostWork { get; private set; }
@@ -63,6 +65,7 @@ internal sealed class ScheduledServer
             Unsynced.AddRange(Peer.Outbox.Disk.Effects.Where(effect => effect.Kind == DiskEffectKind.Append));
             MostEffects = Math.Max(MostEffects, Peer.Outbox.Clients.Effects.Count);
             MostReceived = Math.Max(MostReceived, Clients.Received.Bytes);
+            Closes.AddRange(Peer.Outbox.Notices.Select(notice => notice.Reason).OfType<CloseReason>());
             var replies = ReplyBatch.Begin();
             Clients.Dispatch(replies);
             replies.Send();

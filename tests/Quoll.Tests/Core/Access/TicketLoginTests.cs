@@ -89,7 +89,8 @@ public sealed class TicketLoginTests
 
         Assert.Empty(client.Replies);
         Assert.True(client.IsClosed);
-        Assert.Contains("not check its ticket in time", driver.Notices[^1].Text, StringComparison.Ordinal);
+        Assert.Equal(CloseReason.LoginFailed, driver.Notices[^1].Reason);
+        Assert.Contains("not check its ticket in time", driver.Notices[^2].Text, StringComparison.Ordinal);
     }
 
     [Fact]

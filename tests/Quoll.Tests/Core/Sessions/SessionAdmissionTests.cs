@@ -49,7 +49,8 @@ public sealed class SessionAdmissionTests
 
         Assert.True(second.IsClosed);
         Assert.Contains(
-            new Notice(NoticeKind.SessionRefused, 0, 1, "127.0.0.1") { IsThrottled = true }, driver.Notices);
+            new Notice(NoticeKind.SessionRefused, 0, 1, "127.0.0.1") { Reason = CloseReason.Throttled },
+            driver.Notices);
         first.Do(Ask.GetData("/"));
     }
 

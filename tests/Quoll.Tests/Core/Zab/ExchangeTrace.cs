@@ -28,7 +28,7 @@ internal sealed class ExchangeTrace
 
     public void Add(long server, Outbox outbox)
     {
-        foreach (var notice in outbox.Notices)
+        foreach (var notice in outbox.Notices.Where(notice => notice.Kind != NoticeKind.ConnectionClosed))
             _lines.Add($"{server}       {notice.Kind} {TextOf(notice)}".TrimEnd());
         foreach (var effect in outbox.Disk.Effects)
             _lines.Add($"{server} disk  {effect.Kind}{(effect.Zxid == default ? "" : $" {effect.Zxid}")}");

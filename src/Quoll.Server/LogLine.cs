@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 
-namespace Quoll.Server.Host;
+namespace Quoll.Server;
 
 /// <summary>A line for the log. <see cref="RepeatLimit"/> counts repetitions by its first value.</summary>
 internal sealed class LogLine(int eventId, LogLevel level, LogLine.Text text)
