@@ -193,7 +193,9 @@ public sealed class ClientLane
     {
         if (_long is not { } frame)
         {
-            Send(client, EndFrame(ref writer));
+            var start = EndFrame(ref writer);
+            Count(client, Bytes.Length - start);
+            Add(client, start, Bytes.Length - start);
             return;
         }
 
@@ -212,10 +214,10 @@ public sealed class ClientLane
         return _frame;
     }
 
-    /// <summary>Sends the frame that ended last.</summary>
+    /// <summary>Sends the frame that ended last, which is an event.</summary>
     internal void Send(Client client, int offset)
     {
-        Count(client, Bytes.Length - offset);
+        Count(client, Bytes.Length - offset, isEvent: true);
         Add(client, offset, Bytes.Length - offset);
     }
 
@@ -226,7 +228,7 @@ public sealed class ClientLane
             _events = (_events.End == offset ? _events.Start : offset, Bytes.Length);
         _eventBytes += Bytes.Length - offset;
         if (TryJoinEvents(client, offset))
-            Count(client, Bytes.Length - offset);
+            Count(client, Bytes.Length - offset, isEvent: true);
         else
             Send(client, offset);
     }
@@ -256,8 +258,9 @@ public sealed class ClientLane
         Add(client, Bytes.Length - StatLength, StatLength);
     }
 
-    private void Count(Client client, int length)
+    private void Count(Client client, int length, bool isEvent = false)
     {
+        client.BytesAfterReply = isEvent ? client.BytesAfterReply + length : 0;
         client.Stats.OnSent();
         Stats.OnSent(length - sizeof(int));
     }

@@ -159,7 +159,7 @@ public sealed class QuorumPeer
     /// <summary>The host has checked a token that was in <see cref="Outbox.Tickets"/>.</summary>
     internal void OnTicketChecked(TicketCheck check, TicketAnswer? answer) => _replica.Service.OnTicketChecked(check, answer);
 
-    /// <summary>Bytes were received from a client, or a slow client has received some of what it was sent.</summary>
+    /// <summary>Bytes were received from a client, or a slow client has come closer to the end of its reply.</summary>
     internal void OnClientMoved(Client client) => _replica.Service.Expiry.TryRenew(client);
 
     /// <summary>A client that was full accepts data again (<see cref="Client.IsFull"/>).</summary>

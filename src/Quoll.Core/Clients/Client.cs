@@ -111,6 +111,9 @@ public sealed class Client
     /// <summary>Set by the host: the length of the request that waits to be admitted.</summary>
     internal int NextLength { get; set; }
 
+    /// <summary>The length of the events that were queued for the client after its last reply.</summary>
+    internal long BytesAfterReply { get; set; }
+
     /// <summary>The index of the last effect in a <see cref="ClientLane"/>, unless that was cleared since.</summary>
     internal int LastEffect { get; set; }
 

@@ -113,7 +113,8 @@ internal sealed class ClientScheduler
             case ChannelEvent.Flushed:
                 channel.Replies.OnFlushed();
                 channel.StalledSince = null;
-                _peer.OnClientMoved(channel.Client!);
+                if (channel.ReadsTowardsReply)
+                    _peer.OnClientMoved(channel.Client!);
                 break;
             case ChannelEvent.HalfClosed:
                 channel.HasSentAll = true;
