@@ -12,7 +12,7 @@ internal enum EndCause
     /// <summary>The epoch cannot be used: a server has promised a newer one, or its zxids have run out.</summary>
     Epoch,
 
-    /// <summary>The leader's disk hangs or is full.</summary>
+    /// <summary>This server's disk hangs, is full, or cannot keep up.</summary>
     Disk,
 
     /// <summary>The leader has stepped down on purpose.</summary>

@@ -82,7 +82,7 @@ internal sealed class Learner
     public bool MemoryIsUnknown => _received.IsInMemory || Phase == LearnerPhase.Truncating;
 
     /// <summary>False while packets must wait for the disk.</summary>
-    public bool Accepts => Ended is null && !IsBehindOnDisk
+    public bool Accepts => Ended is null && (!IsBehindOnDisk || MustReadPings)
         && Phase is not (LearnerPhase.SavingAcceptedEpoch or LearnerPhase.Truncating or LearnerPhase.SavingHistory
             or LearnerPhase.SavingCurrentEpoch);
 
@@ -93,6 +93,9 @@ internal sealed class Learner
 
     // Only committed transactions stop the reading. The COMMIT of others is behind them in the same connection.
     private bool IsBehindOnDisk => Proposals.Bytes > _ensemble.UnappliedLimit && Proposals.Synced < Proposals.Committed;
+
+    // Without a second connection, a learner that stopped reading would no longer report its clients' sessions.
+    private bool MustReadPings => Phase == LearnerPhase.Active && _leaseLink is null;
 
     public bool Owns(Link link) => link == Link || link == _leaseLink?.Link;
 
@@ -383,6 +386,8 @@ internal sealed class Learner
             return false;
         _changes.OnCommitted(Proposals.Committed, leader);
         LeaveIfDue();
+        if (MustReadPings && _received.BytesAwaitingDisk is > 0 and var bytes && bytes > _ensemble.BacklogLimit())
+            End(EndCause.Disk, $"this server's disk cannot keep up: {bytes >> 20} MB of transactions wait for it");
         return true;
     }
 

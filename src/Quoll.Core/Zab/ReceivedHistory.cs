@@ -11,7 +11,8 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
 {
     private Zxid _tree;
     private Zxid _acked;
-    private readonly Queue<(Zxid Zxid, long Created)> _uncommitted = new();
+    private readonly Queue<(Zxid Zxid, long Created, int Length)> _uncommitted = new();
+    private long _uncommittedBytes;
 
     /// <summary>The received transactions that are not applied yet. Each is applied once it is committed and on disk.</summary>
     public Proposals Proposals { get; private set; } = new(ensemble.History.Last);
@@ -21,6 +22,9 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
 
     /// <summary>The leader's tree is not on disk yet.</summary>
     public bool IsInMemory { get; private set; }
+
+    /// <summary>The size of the committed transactions that stay in memory because the disk is behind.</summary>
+    public long BytesAwaitingDisk => Proposals.Synced < Proposals.Committed ? Proposals.Bytes - _uncommittedBytes : 0;
 
     public void BeginReceivedSnapshot(Zxid zxid)
     {
@@ -71,7 +75,8 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
         Last = zxid;
         var created = ProtocolStats.TimeOf(txn);
         ensemble.Peers.Stats.AddAge(ensemble.Peers.Stats.UntilProposed, created);
-        _uncommitted.Enqueue((zxid, created));
+        _uncommitted.Enqueue((zxid, created, txn.Length));
+        _uncommittedBytes += txn.Length;
         var bytes = Proposals.Add(zxid, txn);
         if (!IsInMemory)
             Log(zxid, bytes);
@@ -88,7 +93,11 @@ internal sealed class ReceivedHistory(Ensemble ensemble)
         if (IsInMemory)
             Proposals.OnSynced(zxid);   // the tree that it is applied to is not on disk either
         while (_uncommitted.TryPeek(out var next) && next.Zxid <= zxid)
-            ensemble.Peers.Stats.AddAge(ensemble.Peers.Stats.UntilCommitted, _uncommitted.Dequeue().Created);
+        {
+            _uncommittedBytes -= _uncommitted.Dequeue().Length;
+            ensemble.Peers.Stats.AddAge(ensemble.Peers.Stats.UntilCommitted, next.Created);
+        }
+
         return true;
     }
 

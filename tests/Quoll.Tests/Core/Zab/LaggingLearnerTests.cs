@@ -176,20 +176,101 @@ public sealed class LaggingLearnerTests
     [InlineData(false)]
     public void A_follower_stops_reading_only_while_committed_transactions_wait_for_its_disk(bool areCommitted)
     {
+        using var ensemble = Serves(options => options with { OutstandingBytesLimit = 100_000 });
+        var (writer, wire) = (ensemble.Client(3), ensemble.Learner(1, 3));
+        ensemble.HangDisk(1);
+        if (!areCommitted)
+            ensemble.HangDisk(2);
+
+        for (var i = 0; i < 5; i++)
+        {
+            writer.Send(Ask.Create($"/{i}", Large));
+            ensemble.Run(0);
+        }
+
+        Assert.Equal(areCommitted, wire.Untaken > 0);
+        ensemble[1].RunDisk();
+        Assert.Equal(0, wire.Untaken);
+    }
+
+    [Theory]
+    [InlineData(1, false, 0)]
+    [InlineData(4, false, 0)]
+    [InlineData(4, true, 0)]
+    [InlineData(1, false, ProtocolDefaults.LeaderTimeout)]
+    [InlineData(4, true, ProtocolDefaults.LeaderTimeout)]
+    public void A_stalled_disk_ends_no_living_session_and_keeps_no_dead_one(
+        long server, bool followersServe, int leaderTimeout)
+    {
+        using var ensemble = Serves(options => options with
+        {
+            LeaderTimeout = leaderTimeout,
+            FollowersServeObservers = followersServe,
+            OutstandingBytesLimit = 100_000,
+        });
+        var (living, dead) = (ensemble[server].Client(SessionTimeout), ensemble[server].Client(SessionTimeout));
+        var writer = ensemble.Client(3);
+        ensemble.HangDisk(followersServe ? ensemble[server].Peer.Follows!.Value : server);
+        for (var i = 0; i < 5; i++)
+            Assert.Equal(ErrorCode.Ok, ensemble.Ask(writer, Ask.Create($"/{i}", Large)));
+
+        for (var passed = 0; passed < 8_000; passed += 500)
+        {
+            Assert.True(LeaseTests.TryPing(ensemble[server], living), $"no answer after {passed} ms");
+            ensemble.Run(400);
+        }
+
+        Assert.True(ensemble[3].Peer.HasSession(living.SessionId));
+        Assert.False(ensemble[3].Peer.HasSession(dead.SessionId));
+    }
+
+    [Theory]
+    [InlineData(0, true, 1_000_000, false)]
+    [InlineData(1_800, true, 1_000_000, false)]
+    [InlineData(0, false, 2_000, false)]
+    [InlineData(0, true, 2_000, true)]
+    [InlineData(1_800, true, 2_000, true)]
+    public void With_one_connection_a_follower_reads_on_and_leaves_only_for_too_many_committed_bytes(
+        int lease, bool areCommitted, int share, bool leaves)
+    {
+        var limits = new MemoryLimits { Learners = share };
         using var server = ScriptedLeader.Follower(
-            out var leader, options => options with { OutstandingBytesLimit = 1_000 });
+            out var first, options => options with { OutstandingBytesLimit = 1_000, Memory = limits });
+        first.Vanish();
+        var leader = new ScriptedLeader(server, 3).Elect();
+        leader.Greet();
+        leader.Say(PacketType.Diff, Z.Of(1, 1)).NewLeader()
+            .Say(PacketType.UpToDate, new Zxid(-1), lease == 0 ? null : new Bytes().Int(lease).ToArray());
+        Assert.Equal(lease, server.Peer.Serving.Term.Lease?.Duration ?? 0);
         server.DiskWaits = true;
 
-        for (var zxid = Z.Of(2, 1); zxid <= Z.Of(2, 50); zxid = zxid.Next)
+        for (var zxid = Z.Of(3, 1); zxid <= Z.Of(3, 50); zxid = zxid.Next)
         {
             leader.Propose(zxid);
             if (areCommitted)
                 leader.Commit(zxid);
         }
 
-        Assert.Equal(areCommitted, leader.Wire.Untaken > 0);
-        server.RunDisk();
-        Assert.Equal(0, leader.Wire.Untaken);
+        Assert.Equal((leaves, !leaves), (leader.Wire.Closed, server.Peer.Serves));
+        Assert.True(leaves || leader.Wire.Untaken == 0);
+    }
+
+    [Fact]
+    public void An_observer_with_one_connection_and_a_stalled_disk_leaves_and_catches_up_later()
+    {
+        using var ensemble = Serves(
+            options => options with { LeaderTimeout = 0, Memory = new MemoryLimits { Learners = 1_000_000 } });
+        var (writer, reader) = (ensemble.Client(3), ensemble.Client(4));
+        ensemble.HangDisk(4);
+
+        for (var i = 0; i < 25; i++)
+            Assert.Equal(ErrorCode.Ok, ensemble.Ask(writer, Ask.Create($"/{i}", Large)));
+
+        Assert.True(reader.IsClosed);
+        Assert.InRange(ensemble[4].Peer.Serving.Proposals.Bytes, 1_000_000, 1_100_000);
+        ensemble[4].DiskWaits = false;
+        ensemble.Run();
+        Assert.Equal(25, ensemble.AssertSame().Length);
     }
 
     // The lag grows gradually, as it does on a full line, so that the leader is never silent.
