@@ -103,6 +103,7 @@ public enum DiskEffectKind
     /// <summary>
     /// Read the state from disk again, and call <see cref="QuorumPeer.OnReloaded"/>. First abandon a snapshot that is being written: it is
     /// of the old state in memory, and must not get to disk after this.
+    /// If the effect has a zxid, it names the mark of a lone run: undo that run first, unless it has writes.
     /// </summary>
     Reload,
 

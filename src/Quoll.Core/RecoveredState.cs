@@ -18,6 +18,7 @@ public sealed class RecoveredState
     private (Zxid Last, Zxid Next)? _epochChange;   // no digest has been compared since
     private EpochTable _logged = new();
     private Zxid _writeOfEarlierEpoch;
+    private (Zxid Mark, Zxid WriteBefore)? _loneRunMark;
     private HistoryRecord? _record;
 
     public RecoveredState(PeerOptions options)
@@ -91,7 +92,13 @@ public sealed class RecoveredState
     internal LoneRun? LoneRun { get; set; }
 
     /// <summary>True if the log shows that the <see cref="LoneRun"/> has nothing but sessions.</summary>
-    internal bool RanAloneWithoutWrites => Database.LastWrite <= LoneRun?.After && (Snapshot ?? default) <= LoneRun.After;
+    internal bool RanAloneWithoutWrites => PrecedesLoneRun(Database.LastWrite);
+
+    /// <summary>
+    /// If the log shows that the <see cref="LoneRun"/> has nothing but sessions and its mark: the last write before it.
+    /// </summary>
+    internal Zxid? WriteBeforeOnlyMark =>
+        _loneRunMark is var (mark, write) && mark == Database.LastWrite && PrecedesLoneRun(write) ? write : null;
 
     /// <summary>After <c>quoll rejoin</c>: the server whose history this one is to take.</summary>
     internal long? RejoinsFrom { get; set; }
@@ -160,6 +167,8 @@ public sealed class RecoveredState
             Database.IsNewestDigestRight = null;
             _applier.Apply(txn);
             _logged.OnLogged(txn);
+            if (Moves.IsLoneRunMark(_applier.Header))
+                _loneRunMark = (LastZxid, write);
             if (LastZxid.Epoch != last.Epoch && write <= last)
                 _writeOfEarlierEpoch = write;
             Remember(new Zxid(_applier.Header.Zxid));
@@ -171,6 +180,9 @@ public sealed class RecoveredState
             throw new InvalidTransactionException(e.Message);
         }
     }
+
+    // A snapshot of the run would hide its writes.
+    private bool PrecedesLoneRun(Zxid write) => write <= LoneRun?.After && (Snapshot ?? default) <= LoneRun.After;
 
     // The first transactions of an epoch may have no digest: the next one with a digest decides.
     private void LookForHole(Zxid last, bool? wasRight)

@@ -11,14 +11,23 @@ namespace Quoll.Hosting;
 /// </summary>
 internal static class DirectoryOpener
 {
+    /// <param name="files">The directory.</param>
+    /// <param name="options">The server's options.</param>
+    /// <param name="events">Receives the changes.</param>
+    /// <param name="givesUpMark">A lone run without writes is undone even if it has a mark.</param>
     /// <exception cref="StorageException">The files can't be read, or contradict each other.</exception>
-    public static (RecoveredState State, RecoveryReport Report) Open(ServerFiles files, PeerOptions options, IFileEvents events)
+    public static (RecoveredState State, RecoveryReport Report) Open(
+        ServerFiles files, PeerOptions options, IFileEvents events, bool givesUpMark = false)
     {
         if (options.Ensemble is not null && RejoinRequest.Read(files, MemberNotes.Rejoin) is { } request)
             SetHistoryAside(files, options, request, events);
         var read = DirectoryReader.Read(files, options);
         FinishReplacement(files, options, read.State, events);
-        if (!read.State.RanAloneWithoutWrites || !IsAmongOthers(options, read.State))
+
+        // The commit mark must still protect the writes before the run.
+        if (givesUpMark && read.State.WriteBeforeOnlyMark is { } write)
+            files.Notes.Save(MemberNotes.History, (read.State.Record with { Mark = write }).ToBytes());
+        else if (!read.State.RanAloneWithoutWrites || !IsAmongOthers(options, read.State))
             return read;
         UndoLoneRun(files, options, read.State, events);
         return DirectoryReader.Read(files, options);

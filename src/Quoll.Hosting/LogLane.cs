@@ -151,7 +151,7 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
                 return Read();
             case DiskEffectKind.Reload:
                 _log.End();
-                return Read();
+                return Read(givesUpMark: effect.Zxid != default);
             default:
                 throw new InvalidOperationException($"{effect.Kind} is not for the log");
         }
@@ -164,9 +164,9 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
         events.ReportFolders(aside, () => remove(aside));
     }
 
-    private DiskCompletion Read()
+    private DiskCompletion Read(bool givesUpMark = false)
     {
-        var (state, report) = DirectoryOpener.Open(files, options, events);
+        var (state, report) = DirectoryOpener.Open(files, options, events, givesUpMark);
         events.OnRead(state, report);
         return new DiskCompletion(DiskCompletionKind.Reloaded, report.LastZxid, state);
     }

@@ -22,7 +22,7 @@ internal sealed class EmptyMembers(long self, Membership members)
             _empty.Remove(from);
     }
 
-    // A voter never votes for a shorter history than its own.
-    private static bool IsEmpty(in Notification received) =>
+    /// <summary>True if the sender has no history. A voter never votes for a shorter one than its own.</summary>
+    public static bool IsEmpty(in Notification received) =>
         received is { State: ServerState.Looking, Vote: { Zxid.Value: <= 0, PeerEpoch: 0 or long.MinValue } };
 }

@@ -7,7 +7,8 @@ namespace Quoll.Core.Forwarding;
 /// <summary>
 /// A run without other voters is undone later if it has no write. That must not happen once a client could see that an
 /// ephemeral znode is gone, because the client may then hold its lock. Reads are not logged, so the server first logs a
-/// mark: a transaction that changes nothing, but counts as a write.
+/// mark: a transaction that changes nothing, but counts as a write. Such a run is undone only if the other voters turn
+/// out to have gone on without it.
 /// </summary>
 /// <param name="service">The clients and their data.</param>
 /// <param name="route">Proposes the mark.</param>

@@ -18,25 +18,25 @@ internal sealed class Conflicts(Ensemble ensemble)
 
     private const int RepeatEveryMs = 600_000;
 
+    private readonly HashSet<long> _empty = [];
     private (Instant First, Instant Last)? _refusals;
-    private Instant _staysOutUntil;
     private Instant _nextNotice;
 
-    /// <summary>Null unless refusals have lasted for <c>initLimit</c>.</summary>
+    /// <summary>Null unless refusals have lasted for <c>initLimit</c>, or only an operator can end them.</summary>
     public Conflict? Current { get; private set; }
 
+    private Eligibility Eligibility => ensemble.Eligibility;
+
+    // An operator who chooses this server's history runs quoll rejoin on all the others.
+    private bool AreOtherVotersEmpty => ensemble.Config.Voters.All(id => id == ensemble.Self || _empty.Contains(id));
+
     /// <param name="conflict">The conflict, if the refusals last.</param>
-    /// <param name="staysOut">
-    /// A quorum of this server's own voters follows that leader. This server must not win their next election.
-    /// </param>
     /// <param name="now">The time.</param>
-    public void OnRefused(Conflict conflict, bool staysOut, Instant now)
+    public void OnRefused(Conflict conflict, Instant now)
     {
         var first = _refusals?.First ?? now;
         _refusals = (first, now);
-        if (staysOut)
-            (ensemble.StaysOut, _staysOutUntil) = (true, now + ensemble.InitTime);
-        if (now - first < ensemble.InitTime)
+        if (now - first < ensemble.InitTime && !Eligibility.AwaitsOperator)
             return;
         if (Current?.From != conflict.From || now >= _nextNotice)
         {
@@ -47,17 +47,28 @@ internal sealed class Conflicts(Ensemble ensemble)
         Current = conflict;
     }
 
-    /// <summary>The server serves, or its history was set aside.</summary>
-    public void End() => (_refusals, Current, ensemble.StaysOut) = (null, null, false);
+    public void OnVote(long from, bool showsNoHistory)
+    {
+        if (showsNoHistory && ensemble.Config.Voters.Contains(from))
+            _empty.Add(from);
+        else
+            _empty.Remove(from);
+    }
 
-    /// <summary>Returns true if the server votes again, because the leader that it refused is gone.</summary>
+    /// <summary>The server serves, or one of the two histories was given up.</summary>
+    public void End()
+    {
+        (_refusals, Current) = (null, null);
+        Eligibility.EndAbstention();
+    }
+
+    /// <summary>Returns true if the server votes again.</summary>
     public bool Advance(Instant now)
     {
-        if (now - _refusals?.Last > MaxGap * (long)ensemble.InitTime)
+        var stayedOut = Eligibility.StaysOut;
+        if (Eligibility.AwaitsOperator ? AreOtherVotersEmpty : now - _refusals?.Last > MaxGap * (long)ensemble.InitTime)
             End();
-        if (!ensemble.StaysOut || now < _staysOutUntil)
-            return false;
-        ensemble.StaysOut = false;
-        return true;
+        Eligibility.Advance(now);
+        return stayedOut && !Eligibility.StaysOut;
     }
 }

@@ -1,3 +1,4 @@
+using Quoll.Core.Election;
 using Quoll.Core.Zab;
 using Quoll.Protocol;
 
@@ -7,8 +8,16 @@ namespace Quoll.Core.Roles;
 internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
 {
     private Learner? _reported;
+    private Zxid? _writeBeforeMark;
 
     public Conflicts Conflicts { get; } = new(ensemble);
+
+    /// <summary>The directory must be read again, and a lone run with only a mark be removed from it.</summary>
+    public bool UndoesLoneRun { get; private set; }
+
+    // The basic election does not show that the others have set their histories aside, which ends the abstention.
+    private bool AbstainsUntilResolved =>
+        ensemble.Keeper.LoneRun is not null && replica.Database.Options.ElectionAlg != ElectionAlgorithm.Basic;
 
     /// <summary>The directory was read, at the start or again.</summary>
     /// <param name="state">What was read.</param>
@@ -18,10 +27,12 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
         ensemble.Digests.OnCompared(state.Database.IsNewestDigestRight);
         if (isStart && state.MissingWrite is { } write)
             ensemble.Notices.Add(new Notice(NoticeKind.WritesMissing, ensemble.Self, write.Value, $"{state.LastZxid}"));
-        ensemble.RejoinsFrom = state.RejoinsFrom;
+        (_writeBeforeMark, UndoesLoneRun) = (state.WriteBeforeOnlyMark, false);
+        if (state.LoneRun is null)
+            ensemble.Keeper.OnLoneRunRemoved();
         if (state.RejoinsFrom is not { } sponsor)
             return;
-        ensemble.IsLost = false;
+        ensemble.Eligibility.OnHistorySetAside(sponsor);
         Conflicts.End();
         ensemble.Notice(NoticeKind.Rejoining, sponsor, "");
     }
@@ -57,11 +68,31 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
     }
 
     /// <param name="refusal">Why a learner has left its master.</param>
-    /// <param name="master">That master.</param>
-    /// <param name="informant">The server that named it, if it leads under other voters.</param>
+    /// <param name="learner">That learner.</param>
+    /// <param name="informant">The server that named the master, if that leads under other voters.</param>
     /// <param name="now">The time.</param>
-    public void OnRefused(Refusal refusal, long master, long? informant, Instant now) => Conflicts.OnRefused(
-        new Conflict(informant ?? master, refusal.Why), staysOut: refusal.IsEstablished && informant is null, now);
+    public void OnRefused(Refusal refusal, Learner learner, long? informant, Instant now)
+    {
+        // A quorum of this server's own voters follows that leader, so this server must not win their next election.
+        // With the high epoch of a lone run, it would win any later one, too.
+        if (refusal.IsEstablished && informant is null)
+        {
+            if (LacksOnlyTheMark(learner))
+                UndoesLoneRun = true;
+            else if (AbstainsUntilResolved)
+                ensemble.Eligibility.AbstainUntilResolved();
+            else
+                ensemble.Eligibility.AbstainUntil(now + ensemble.InitTime);
+        }
+
+        if (UndoesLoneRun)
+            Conflicts.End();
+        else
+            Conflicts.OnRefused(new Conflict(informant ?? learner.Master, refusal.Why), now);
+    }
+
+    private bool LacksOnlyTheMark(Learner learner) =>
+        ensemble.Keeper.LoneRun is not null && _writeBeforeMark is { } write && !learner.History!.MasterLacks(write);
 
     // No repair will come, so an operator must choose a tree. The digests of earlier epochs are those of other leaders.
     private void ReportOtherTree(Learner learner)

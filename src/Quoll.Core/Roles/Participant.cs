@@ -17,7 +17,8 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
 
     /// <summary>True if this voter has no data and no leader, and all other members have shown the same.</summary>
     public bool IsEnsembleEmpty =>
-        roles is { State: ServerState.Looking, Ensemble: { IsLost: true, Votes: true } } && _empty.AreAllOthers;
+        roles is { State: ServerState.Looking, Ensemble: { Eligibility.IsLost: true, Votes: true } }
+        && _empty.AreAllOthers;
 
     public void Advance(Instant now)
     {
@@ -37,6 +38,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
             roles.OnConfigReceived(from);
             roles.OnVoteReceived(from);
             _empty.OnNotification(from, notification);
+            roles.Watch.Conflicts.OnVote(from, EmptyMembers.IsEmpty(notification));
             roles.Election.OnNotification(from, notification);
             roles.Learner?.Watch.OnReport(from, notification.Hears(roles.Watched));
             roles.Learner?.Advance(roles.Now);

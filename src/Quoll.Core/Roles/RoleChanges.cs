@@ -54,7 +54,7 @@ internal sealed class RoleChanges : ILearnerHost
             LongestStep = replica.LongestStep,
             SnapshotChoice = new SnapshotChoice(
                 options.LargeLog, zxid => replica.Database.LogSizes.After(zxid), () => replica.Snapshots.EstimatedSize),
-            IsLost = recovered.IsLost,
+            Eligibility = new Eligibility(recovered.IsLost),
             Keeper = new HistoryKeeper(recovered.Record, recovered.LoneRun, outbox.Disk),
         };
         if (options.ElectionAlg != ElectionAlgorithm.Basic)
@@ -310,7 +310,7 @@ internal sealed class RoleChanges : ILearnerHost
         RolePhase.SavingEpoch when !Ensemble.Epochs.Saving => RolePhase.HandingOver,
         RolePhase.HandingOver when !IsHandingOver =>
             Learner is { MemoryIsUnknown: true } ? RolePhase.Reloading : RolePhase.SyncingLog,
-        RolePhase.SyncingLog or RolePhase.Resting when _isRejoinRequested => RolePhase.Reloading,
+        RolePhase.SyncingLog or RolePhase.Resting when _isRejoinRequested || Watch.UndoesLoneRun => RolePhase.Reloading,
         RolePhase.SyncingLog when Proposals.Synced == Proposals.Last => RolePhase.Applying,
         RolePhase.Applying when Proposals.Count == 0 => RolePhase.Resting,
         RolePhase.Resting when _isStopRequested => RolePhase.Retired,
@@ -346,7 +346,7 @@ internal sealed class RoleChanges : ILearnerHost
             case RolePhase.Reloading:
                 _replica.Release();
                 if (Learner?.Phase != LearnerPhase.Truncating)
-                    _outbox.Disk.Add(DiskEffectKind.Reload, default);
+                    _outbox.Disk.Add(DiskEffectKind.Reload, Watch.UndoesLoneRun ? Ensemble.Keeper.Mark : default);
                 break;
             case RolePhase.Resting:
                 (Leader, Learner) = (null, null);
@@ -416,7 +416,7 @@ internal sealed class RoleChanges : ILearnerHost
         _outbox.Notices.Add(new Notice(NoticeKind.RoleEnded, master, 0, end.Text) { Cause = end.Cause });
         Watch.SaveMark();
         if (Learner?.Refusal is { } refusal)
-            Watch.OnRefused(refusal, Learner.Master, Election.JoinedThrough, _now);
+            Watch.OnRefused(refusal, Learner, Election.JoinedThrough, _now);
         if (_replica.Serves)
             _masters?.OnServiceEnded();
         if (_isStopRequested)
@@ -433,7 +433,7 @@ internal sealed class RoleChanges : ILearnerHost
     private bool TryAppoint(long server)
     {
         var vote = new Vote(server, Ensemble.KnownLast, Ensemble.KnownEpoch);
-        var isAllowed = server == Ensemble.Self ? Ensemble.MayLead : Ensemble.RejoinsFrom is null;
+        var isAllowed = server == Ensemble.Self ? Ensemble.MayLead : Ensemble.Eligibility.RejoinsFrom is null;
         if (!isAllowed || !Election.TryAppoint(vote))
             return false;
         TakeRole(vote, isAppointed: true);
@@ -450,11 +450,11 @@ internal sealed class RoleChanges : ILearnerHost
         _outbox.Peers.Stats.OnLooking(_now);
         if (next is NextRole.Appoint(var server) && TryAppoint(server))
             return;
-        Election.Prepare(Ensemble.IsNewcomer, Ensemble.RejoinsFrom);
-        var (last, epoch) = Ensemble.StaysOut
+        Election.Prepare(Ensemble.IsNewcomer, Ensemble.Eligibility.RejoinsFrom);
+        var (last, epoch) = Ensemble.Eligibility.StaysOut
             ? (Zxids.Unknown, Vote.EpochOfOutsider)
             : (Ensemble.KnownLast, Ensemble.KnownEpoch);
-        Election.Look(last, epoch, _now, mayLead: Ensemble.RejoinsFrom is null);
+        Election.Look(last, epoch, _now, mayLead: Ensemble.Eligibility.RejoinsFrom is null);
         var has = $"history up to {Ensemble.KnownLast}, epoch {Ensemble.KnownEpoch}";
         Ensemble.Notice(NoticeKind.Looking, _options.ServerId, has);
     }

@@ -95,14 +95,7 @@ internal sealed record Ensemble(
     /// <summary>The newest epoch that another server is known to have promised. That server follows no leader of an older epoch.</summary>
     public long NewestPromise { get; set; }
 
-    /// <inheritdoc cref="RecoveredState.IsLost"/>
-    public bool IsLost { get; set; }
-
-    /// <summary>True while a quorum follows a leader that lacks this server's confirmed writes: it does not vote.</summary>
-    public bool StaysOut { get; set; }
-
-    /// <inheritdoc cref="RecoveredState.RejoinsFrom"/>
-    public long? RejoinsFrom { get; set; }
+    public Eligibility Eligibility { get; init; } = new(isLost: false);
 
     public required HistoryKeeper Keeper { get; init; }
 
@@ -119,10 +112,10 @@ internal sealed record Ensemble(
     public bool IsNewcomer => Epochs.Current == 0 || (Config.IsFromFile && Keeper.Voters != Config.VotersText);
 
     /// <summary>The last transaction that this server can answer for; -1 if it does not know.</summary>
-    public Zxid KnownLast => IsLost ? Zxids.Unknown : History.Last;
+    public Zxid KnownLast => Eligibility.IsLost ? Zxids.Unknown : History.Last;
 
     /// <summary>The newest epoch whose history this server can answer for.</summary>
-    public long KnownEpoch => IsLost ? 0 : Epochs.Current;
+    public long KnownEpoch => Eligibility.IsLost ? 0 : Epochs.Current;
 
     /// <summary>The current ensemble configuration.</summary>
     public EnsembleConfig Config => Members.Current;
@@ -130,10 +123,10 @@ internal sealed record Ensemble(
     public bool Votes => Members.Votes;
 
     /// <summary>True if this server takes part in elections.</summary>
-    public bool VoteCounts => Votes && !IsLost && !StaysOut;
+    public bool VoteCounts => Votes && Eligibility.MayVote;
 
     /// <summary>True if this server may be elected.</summary>
-    public bool MayLead => VoteCounts && RejoinsFrom is null;
+    public bool MayLead => VoteCounts && Eligibility.RejoinsFrom is null;
 
     /// <summary>Time has passed. The host reports that often, and a long step means that the process stood still.</summary>
     public void Pass(long milliseconds) => Awake += Math.Min(milliseconds, LeaderTimeout / 4);
@@ -173,9 +166,9 @@ internal sealed record Ensemble(
     /// <summary>This server has a leader's history on disk.</summary>
     public void OnHistoryReceived()
     {
-        if (RejoinsFrom is not null)
+        if (Eligibility.RejoinsFrom is not null)
             Disk.Add(DiskEffectKind.EndRejoin, default);
-        (IsLost, RejoinsFrom) = (false, null);
+        Eligibility.OnHistoryReceived();
     }
 
     /// <summary>Compares another server's configuration with this server's; logs a difference.</summary>

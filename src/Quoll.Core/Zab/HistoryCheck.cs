@@ -40,11 +40,14 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
 
     private Zxid Mark => ensemble.Keeper.Mark;
 
+    /// <summary>True if the master's table shows that it lacks this transaction of the learner.</summary>
+    public bool MasterLacks(Zxid zxid) => info?.Table.Contains(Own, zxid) == Containment.Lacks;
+
     /// <summary>Null if the learner may promise the master's epoch.</summary>
     public Refusal? BeforePromise(Instant now)
     {
-        if (info?.Table.Contains(Own, Mark) == Containment.Lacks && !IsMerelyAhead())
-            return Lacks(info.Table.Last);
+        if (MasterLacks(Mark) && !IsMerelyAhead())
+            return Lacks(info!.Table.Last);
         if (epoch < ensemble.Epochs.Current)
             return Refuse($"its epoch {epoch} is older than this server's history, which has epoch {ensemble.Epochs.Current}");
         AsksForSnapshot = _isContradicted || (OffersSnapshot && ensemble.Digests.WantsSnapshot(now));

@@ -77,6 +77,9 @@ internal sealed class HistoryKeeper(HistoryRecord record, LoneRun? loneRun, Disk
         LoneRun ??= run;
     }
 
+    /// <summary>The directory has no <c>quoll.alone</c>, for example because the run was undone.</summary>
+    public void OnLoneRunRemoved() => LoneRun = null;
+
     /// <summary>From now on, this server's log may get transactions that are never committed.</summary>
     public void OnAmongOthers()
     {

@@ -89,7 +89,7 @@ internal sealed class Learner
     /// <inheritdoc cref="MemberChanges.Successor"/>
     public long? Successor => _changes.Successor;
 
-    private bool NeedsSnapshot => _ensemble.IsLost || History!.AsksForSnapshot;
+    private bool NeedsSnapshot => _ensemble.Eligibility.IsLost || History!.AsksForSnapshot;
 
     // Only committed transactions stop the reading. The COMMIT of others is behind them in the same connection.
     private bool IsBehindOnDisk => Proposals.Bytes > _ensemble.UnappliedLimit && Proposals.Synced < Proposals.Committed;

@@ -1,3 +1,4 @@
+using Quoll.Core;
 using Quoll.Protocol;
 
 namespace Quoll.Tests.Core.Zab;
@@ -97,12 +98,130 @@ public sealed class LoneRunTests : IDisposable
         Assert.Equal(1_001, Survivor.Peer.Mark!.Value.Epoch);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_run_with_only_reads_is_undone_if_the_others_have_gone_on(bool isStandalone)
+    {
+        ReadAlone(isStandalone);
+
+        ReturnToTheOthers();
+
+        Assert.Contains("/later", _ensemble.AssertSame());
+        Assert.Contains(".alone/", Assert.Single(Survivor.FilesAside), StringComparison.Ordinal);
+        _ensemble.Crash(1);
+        _ensemble.Start(1);
+        Assert.DoesNotContain(Survivor.Notices, notice => notice.Kind == NoticeKind.WritesMissing);
+    }
+
+    [Fact]
+    public void Under_Apaches_leader_an_undone_run_leaves_the_old_epoch_and_the_old_commit_mark()
+    {
+        var before = Survivor.Reloaded().LastZxid;
+        ReadAlone(isStandalone: true);
+        _ensemble.Restart(1, SteppedServer.Config(3));
+
+        new ScriptedLeader(Survivor, 2).Elect().OfferEpoch();
+        Survivor.Pass(2_000);
+
+        var state = Survivor.Reloaded();
+        Assert.Equal((before, 1, before), (state.LastZxid, state.CurrentEpoch, state.Record.Mark));
+        Assert.Equal(before, Survivor.Peer.Mark);
+    }
+
+    [Fact]
+    public void A_run_with_only_reads_is_kept_if_the_others_have_lost_the_writes_before_it()
+    {
+        ReadAlone(isStandalone: true);
+        _ensemble[2].EmptyDisk();
+        _ensemble[3].EmptyDisk();
+
+        ReturnToTheOthers();
+
+        Assert.False(Survivor.Peer.Serves);
+        Assert.Empty(Survivor.FilesAside);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_run_with_a_write_before_or_after_its_mark_is_kept(bool isBefore)
+    {
+        StartAlone(isStandalone: true);
+        var waiter = Resume();
+        Survivor.DiskWaits = isBefore;
+        if (isBefore)
+            waiter.Send(Ask.Create("/alone"));
+        Survivor.Pass(UntilExpired);
+        Survivor.DiskWaits = false;
+        if (!isBefore)
+            waiter.Send(Ask.Create("/alone"));
+        Survivor.RunDisk();
+
+        ReturnToTheOthers();
+
+        Assert.Equal(["/alone"], Survivor.ZnodesOnDisk());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void After_a_run_with_writes_a_server_wins_no_later_election_and_names_the_remedy(bool isStandalone)
+    {
+        ReadAlone(isStandalone).Do(Ask.Create("/alone"));
+        ReturnToTheOthers();
+        _ensemble[2].Notices.Clear();
+
+        _ensemble.Crash(3);
+        _ensemble.Run(60_000);
+
+        Assert.DoesNotContain(_ensemble[2].Notices, notice => notice is { Kind: NoticeKind.Elected, Id: 1 });
+        Assert.NotNull(Survivor.Peer.Introspection.Conflict);
+        _ensemble.Rejoin(1, from: 2, isRunning: true);
+        _ensemble.Run();
+        Assert.Contains("/later", _ensemble.AssertSame());
+    }
+
+    [Fact]
+    public void The_history_of_the_run_wins_if_the_others_rejoin_from_its_server()
+    {
+        ReadAlone(isStandalone: true).Do(Ask.Create("/alone"));
+        ReturnToTheOthers();
+
+        _ensemble.Crash(2, 3);
+        _ensemble[2].RequestRejoin(from: 1);
+        _ensemble[3].RequestRejoin(from: 1);
+        _ensemble.Start(2, 3);
+        _ensemble.Run(12_000);
+
+        Assert.Equal(["/alone"], _ensemble.AssertSame());
+    }
+
     public void Dispose() => _ensemble.Dispose();
 
     private void StartAlone(bool isStandalone)
     {
         _ensemble.Restart(1, isStandalone ? null : SteppedServer.Config(1));
         _ensemble.Run(500);
+    }
+
+    private TestClient ReadAlone(bool isStandalone)
+    {
+        StartAlone(isStandalone);
+        var reader = Resume();
+        Survivor.Pass(UntilExpired);
+        Assert.False(reader.Sees("/lock"));
+        return reader;
+    }
+
+    private void ReturnToTheOthers()
+    {
+        _ensemble.Crash(1);
+        _ensemble.Start(2, 3);
+        _ensemble.Run(2_000);
+        _ensemble.Write(3, "/later");
+        _ensemble.Restart(1, SteppedServer.Config(3));
+        _ensemble.Run(8_000);
     }
 
     private TestClient Resume()
