@@ -236,6 +236,9 @@ public sealed class QuorumPeer
     /// <summary>The file system of the data directory has, or no longer has, room for new small files.</summary>
     internal void OnRoomForFiles(bool hasRoom) => _member?.Roles.Ensemble.HasRoomForFiles = hasRoom;
 
+    /// <summary>A second attempt to save a small file has found no space. The host keeps trying.</summary>
+    internal void OnFileRefused() => _member?.OnFileRefused();
+
     /// <summary>The host can, or can no longer, take records for the audit log. Until it can, no client with a session is read.</summary>
     internal void OnAuditCapacity(bool hasRoom) => _replica.State.AuditHasCapacity = hasRoom;
 

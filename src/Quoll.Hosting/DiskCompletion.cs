@@ -19,6 +19,9 @@ internal enum DiskCompletionKind
 
     /// <summary>The snapshot of the zxid is on disk.</summary>
     SnapshotSaved,
+
+    /// <summary>There is no space for a small file, although the log has released its reserve.</summary>
+    FileRefused,
 }
 
 /// <summary>An effect that the disk has carried out, for the peer.</summary>
@@ -45,6 +48,9 @@ internal readonly record struct DiskCompletion(DiskCompletionKind Kind, Zxid Zxi
                 break;
             case DiskCompletionKind.SnapshotSaved:
                 peer.OnSnapshotSaved(Zxid);
+                break;
+            case DiskCompletionKind.FileRefused:
+                peer.OnFileRefused();
                 break;
             default:
                 throw new UnreachableException($"a peer does not handle {Kind}");

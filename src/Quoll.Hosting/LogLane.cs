@@ -18,6 +18,7 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
     private readonly MembersFile _members = new(files.Disk, files.Snapshots);
     private readonly HistoryFiles _history = new(files.Disk, files.Snapshots, files.Logs, options.MaxTxn);
     private Zxid? _unsynced;
+    private int _failedAttempts;   // of the current effect
 
     /// <summary>True if transactions were appended but not synced.</summary>
     public bool HasUnsynced => _unsynced is not null;
@@ -56,12 +57,15 @@ internal sealed class LogLane(ServerFiles files, PeerOptions options, IFileEvent
         {
             if (Do(effect) is { } completion)
                 done.Add(completion);
+            _failedAttempts = 0;
             return true;
         }
         catch (IOException e) when (NoSpace.Is(e))
         {
             // The space that the log has reserved may be all that is left.
             _log.End();
+            if (++_failedAttempts > 1)
+                done.Add(new DiskCompletion(DiskCompletionKind.FileRefused));
             return false;
         }
     }

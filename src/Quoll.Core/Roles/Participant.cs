@@ -20,6 +20,9 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         roles is { State: ServerState.Looking, Ensemble: { Eligibility.IsLost: true, Votes: true } }
         && _empty.AreAllOthers;
 
+    private bool MaySoonLead =>
+        roles is { Learner: null, Phase: not RolePhase.Resting } && roles.Leader?.Ended?.Cause != EndCause.Disk;
+
     public void Advance(Instant now)
     {
         roles.Advance(now);
@@ -73,7 +76,7 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         LearnerMaster? master = forObservers ? roles.Observers : roles.Leader is { Ended: null } ? roles.Leader : null;
         if (master is not null)
             master.OnLink(link);
-        else if (roles.Learner is null && roles.Phase != RolePhase.Resting && !forObservers)
+        else if (MaySoonLead && !forObservers)
             roles.AddEarly(link);
         else
             outbox.Peers.Close(link);
@@ -110,6 +113,12 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         roles.Ensemble.Epochs.OnSaved();
         roles.Leader?.OnEpochSaved();
         roles.Learner?.OnEpochSaved();
+        roles.UpdateRole();
+    }
+
+    public void OnFileRefused()
+    {
+        roles.Leader?.OnFileRefused();
         roles.UpdateRole();
     }
 

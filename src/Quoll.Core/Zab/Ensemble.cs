@@ -66,6 +66,9 @@ internal sealed record Ensemble(
     /// <summary>False while a new epoch cannot be saved, although the log may still have preallocated space.</summary>
     public bool HasRoomForFiles { get; set; } = true;
 
+    /// <summary>False while the disk of the log or of the data directory is full.</summary>
+    public bool CanBeginEpoch => DiskHasFreeSpace && HasRoomForFiles;
+
     /// <summary>
     /// The newest term that this process has begun as a leader, or has served in; null before the first.
     /// </summary>

@@ -155,6 +155,16 @@ internal sealed class Leader : LearnerMaster, IProposer
         }
     }
 
+    /// <summary>
+    /// Makes way for another leader if the disk has no space for the epoch. The server votes again once that is saved,
+    /// even if its log is still full: if all disks are, the ensemble needs a leader to serve reads.
+    /// </summary>
+    public void OnFileRefused()
+    {
+        if (Phase is LeaderPhase.SavingAcceptedEpoch or LeaderPhase.SavingCurrentEpoch)
+            End(EndCause.Disk, "its disk is full, so it cannot save its epoch");
+    }
+
     public override void OnSending(Link link)
     {
         base.OnSending(link);

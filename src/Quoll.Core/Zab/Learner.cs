@@ -255,7 +255,7 @@ internal sealed class Learner
     {
         _ensemble.Preference.OnFollowing(Master, _now - _activeSince);
         _unreached?.ReportChange(Link);
-        var hasFreeSpace = _ensemble.DiskHasFreeSpace && _ensemble.HasRoomForFiles;
+        var hasFreeSpace = _ensemble.CanBeginEpoch;
         if (_reportedFreeSpace == !hasFreeSpace)
         {
             _reportedFreeSpace = hasFreeSpace;

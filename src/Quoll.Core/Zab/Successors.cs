@@ -24,11 +24,15 @@ internal sealed class Successors(LearnerSet learners, Ensemble ensemble)
             return $"server {server} does not follow the leader";
         if (!learner.TakesSuccessor)
             return $"server {server} does not run this version of Quoll";
+        if (!learner.DiskHasFreeSpace)
+            return $"the disk of server {server} is full";
         if (!learner.Lease!.IsRunning || learner.LagsSince(now + -ensemble.LeaderTimeout))
             return $"server {server} is not in sync";
         var isQuorum = isLeaving ? learners.HasQuorumOfOthers(Follows) : learners.HasQuorum(Follows);
         if (!isQuorum)
             return "a handover needs a quorum of voters that run Quoll and are in sync";
+        if (!isLeaving && !HasQuorumWithSpace())
+            return "a handover needs a quorum of voters with free disk space";
 
         // A leader that can stay gives up no follower. For one that stops, a quorum is enough.
         if (isLeaving && learners.HasQuorumOfOthers(each => Follows(each) && each.Reaches(learner)))
@@ -65,6 +69,13 @@ internal sealed class Successors(LearnerSet learners, Ensemble ensemble)
 
     private static bool Follows(LearnerHandler learner) =>
         learner is { TakesSuccessor: true, IsObserver: false, Lease.IsRunning: true };
+
+    private bool HasQuorumWithSpace()
+    {
+        return ensemble.CanBeginEpoch ? learners.HasQuorum(HasSpace) : learners.HasQuorumOfOthers(HasSpace);
+
+        static bool HasSpace(LearnerHandler learner) => Follows(learner) && learner.DiskHasFreeSpace;
+    }
 
     private List<LearnerHandler> CutOffFrom(LearnerHandler successor) => learners.All.FindAll(
         each => Follows(each) && ensemble.Config.Voters.Contains(each.Server) && !each.Reaches(successor));

@@ -158,6 +158,7 @@ internal sealed class LogThread : IDisposable
         while (!TryOnDisk(effect))
         {
             Sync();
+            Report();
             NotifyCapacity(false);
             if (_stopping)
                 return false;

@@ -14,6 +14,9 @@ internal sealed class SteppedDisk(MemoryDisk disk, PeerOptions options) : IDispo
 
     public MemoryDisk Files => disk;
 
+    /// <summary>An effect that finds no space stays in the queue, and does not fail the test.</summary>
+    public bool MayBeFull { get; set; }
+
     public FailingFileEvents Events { get; } = new();
 
     public IEnumerable<DiskEffectKind> Queue => _queue is null
@@ -68,7 +71,7 @@ internal sealed class SteppedDisk(MemoryDisk disk, PeerOptions options) : IDispo
         var kind = (fromLog ? _queue.ForLog : _queue.ForSnapshots).First().Kind;
         if (!fromLog)
             _queue.DoSnapshot(done);
-        else if (!_queue.TryDoLog(done))
+        else if (!_queue.TryDoLog(done) && !MayBeFull)
             throw new IOException("the disk is full");
         _queue.Sync(done);
         input = peer => done.ForEach(completion => completion.ReportTo(peer));

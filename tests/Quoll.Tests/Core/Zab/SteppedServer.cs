@@ -123,6 +123,9 @@ internal sealed class SteppedServer : ITestHost, IDisposable
             Disk.Put(path, empty.Get(path));
     }
 
+    /// <summary>Leaves no space on the disk. Each <see cref="StepDisk"/> is then one attempt.</summary>
+    public void FillDisk() => (Disk.Capacity, _disk.MayBeFull) = (0, true);
+
     /// <summary>Writes the file of <c>quoll rejoin</c>.</summary>
     public void RequestRejoin(long from) =>
         Disk.Put($"{LogFiles.Directory}/{Quoll.Storage.MemberNotes.Rejoin}", RejoinRequest.Of(from, Now).ToBytes());
