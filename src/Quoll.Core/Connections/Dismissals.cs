@@ -80,6 +80,22 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
             Close(client, CloseReason.Stopping);
     }
 
+    /// <summary>
+    /// The same after the role has ended. Closing a connection would submit its held changes, so those with open
+    /// requests are closed only after the server has stopped submitting.
+    /// </summary>
+    public void CloseWithoutRole()
+    {
+        if (service.State.Submits)
+        {
+            foreach (var client in context.Clients.All)
+                TryClose(client, CloseReason.Stopping);
+            service.State.Enter(ServingMode.Closed);
+        }
+
+        CloseAll();
+    }
+
     // Clients send a ping when they have had nothing to ask for a third of their timeout.
     private static bool IsIdle(Client client) =>
         client.Outstanding == 0 && client.Stats.LastOperation == Clients.Operations.NameOf(OpCode.Ping);

@@ -420,7 +420,7 @@ internal sealed class RoleChanges : ILearnerHost
         if (_replica.Serves)
             _masters?.OnServiceEnded();
         if (_isStopRequested)
-            _replica.Service.Dismissals.CloseAll();
+            _replica.Service.Dismissals.CloseWithoutRole();
         _replica.Service.Hold.OnRoleEnded(_options.KeepsConnections);
         _outbox.Peers.Stats.OnUnavailable(_now);
         foreach (var learner in IsHandingOver ? [] : Master?.Learners ?? [])

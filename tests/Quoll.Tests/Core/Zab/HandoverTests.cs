@@ -73,6 +73,26 @@ public sealed class HandoverTests
         Assert.NotNull(ensemble[3].Peer.LeadsInEpoch);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_leader_stops_although_a_write_waits_behind_a_sync_and_nothing_commits(bool keepsConnections)
+    {
+        using var ensemble = Serves(options => options with { KeepsConnections = keepsConnections });
+        var (busy, idle) = (ensemble.Client(3), ensemble.Client(3));
+        idle.Do(Ask.Exists("/"));
+        ensemble.HangDisk(1);
+        ensemble.HangDisk(2);
+        Array.ForEach([Ask.Create("/a"), Ask.Sync("/"), Ask.Create("/b")], request => busy.Send(request));
+
+        ensemble[3].Do(peer => peer.BeginStop());
+        ensemble.Run(6_000);
+
+        Assert.True(ensemble[3].Peer.HasLeft && busy.IsClosed && idle.IsClosed);
+        Assert.Empty(busy.Replies);
+        Assert.Equal(FarewellZxid, idle.Replies[^1].Zxid);
+    }
+
     [Fact]
     public void A_leader_refuses_a_server_whose_disk_hangs()
     {
