@@ -1,12 +1,15 @@
 using System.Globalization;
 using System.Text;
 using Quoll.Protocol;
+using Quoll.Protocol.Jute;
+using Quoll.Protocol.Records;
 
 namespace Quoll.Core.Requests;
 
 /// <summary>
-/// A create with a reserved name raises the parent's sequence counter to the number in that name. The request and its
-/// transaction are ordinary creates, so every server can forward and apply them. Other leaders add one, as usual.
+/// A multi that creates and deletes a child with a reserved name raises the parent's sequence counter to the number in
+/// that name. The name alone is not enough, because it may come from a user's input. The request and its transaction
+/// are ordinary, so every server can forward and apply them. Other leaders add one, as usual.
 /// </summary>
 internal static class CounterJump
 {
@@ -17,6 +20,31 @@ internal static class CounterJump
 
     public static string NameFor(long counter) =>
         Encoding.UTF8.GetString(Prefix) + counter.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>
+    /// The positions in a well-formed multi of the creates whose znode a later part deletes. Null if the multi does not
+    /// contain the reserved name.
+    /// </summary>
+    public static HashSet<int>? PartsIn(ReadOnlySpan<byte> multi, int count)
+    {
+        if (multi.IndexOf(Prefix) < 0)
+            return null;
+        var (created, deleted) = (new Dictionary<string, int>(), new HashSet<int>());
+        var reader = new JuteReader(multi);
+        for (var position = 0; position < count; position++)
+        {
+            var op = (OpCode)MultiHeader.Read(ref reader).Type;
+            var part = reader;
+            var path = part.ReadBytes().ToString();
+            MultiRequest.Skip(op, ref reader);
+            if (op is OpCode.Create or OpCode.Create2)
+                created[path] = position;
+            else if (op == OpCode.Delete && created.Remove(path, out var create))
+                deleted.Add(create);
+        }
+
+        return deleted;
+    }
 
     /// <summary>The counter that a path asks for; null for an ordinary path.</summary>
     public static int? TargetOf(ReadOnlySpan<byte> path)

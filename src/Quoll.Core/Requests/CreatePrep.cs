@@ -16,6 +16,9 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
     private readonly List<int> _held = [];
     private byte[] _path = new byte[256];
 
+    /// <summary>The next create is one of <see cref="CounterJump.PartsIn"/>.</summary>
+    public bool IsDeletedLater { get; set; }
+
     public ErrorCode Prepare(OpCode op, ref JuteReader reader, in WriteContext context, LaneBuffer txn)
     {
         var request = Read(op, ref reader);
@@ -55,13 +58,15 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         if (error != ErrorCode.Ok)
             return error;
 
-        var isJump = jump > (uint)parent.Stat.Cversion && MayJump(parentPath, parent, context);
-        var counter = isJump ? jump!.Value : unchecked(parent.Stat.Cversion + 1);
+        var isJump = IsDeletedLater && jump > (uint)parent.Stat.Cversion && MayJump(parentPath, parent, context);
+        var counter = isJump ? jump!.Value : int.CreateSaturating(parent.Stat.Cversion + 1L);
         WriteTxn(op, new JuteBytes(path), request, acl, counter, txn);
         if (txn.Length + DigestLength > _options.MaxTxn)
             return ErrorCode.MarshallingError;
 
-        parent.Stat = parent.Stat with { Cversion = counter, Pzxid = context.Zxid };
+        // At the counter's maximum, every server that applies the transaction leaves both fields as they are.
+        if (counter > parent.Stat.Cversion)
+            parent.Stat = parent.Stat with { Cversion = counter, Pzxid = context.Zxid };
         parent.ChildCount++;
         pending.Put(ZnodePath.Parent(path), context.Zxid, parent);
         pending.Put(path, context.Zxid, NewZnode(mode, path, request, acl, context));

@@ -173,12 +173,15 @@ internal sealed class Prep(Database database, AccessControl access, PendingChang
             return ErrorCode.MarshallingError;
         BeginParts();
         var reader = new JuteReader(body);
+        var jumps = CounterJump.PartsIn(body, count);
         for (var done = 0; done < count; done++)
         {
             var op = (OpCode)MultiHeader.Read(ref reader).Type;
             var part = reader;
             MultiRequest.Skip(op, ref reader);
+            _create.IsDeletedLater = jumps?.Contains(done) == true;
             var error = PreparePart(MultiRequest.EffectiveOp(op, part), ref part);
+            _create.IsDeletedLater = false;
             if (error == ErrorCode.Ok && pending.Size > maxSize)
             {
                 Parts.RemoveLast();

@@ -129,8 +129,21 @@ public sealed class UndoTests(RecipeServers servers)
         await using var ensemble = await EnsembleRun.StartAsync(
             new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Apache) { Leader = 2 });
         var (apache, quoll) = (ensemble.Servers[2], ensemble.Servers[0]);
-        await new QuollShell(apache.Address).ScriptAsync(
-            "create /a", "create /a/quoll-raises-counter-to-5000000", "cp /a /b");
+        await using (var client = await ZooKeeperClient.ConnectAsync(apache.Address))
+        {
+            await client.CreateAsync("/a");
+            await JumpAsync(client, "/a", 5_000_000);
+            await new QuollShell(apache.Address).DoAsync("cp", "/a", "/b");
+
+            await client.CreateAsync("/worn");
+            await JumpAsync(client, "/worn", int.MaxValue);
+            await Task.WhenAll(Enumerable.Range(0, 3).Select(async each => await client.CreateAsync($"/worn/{each}")));
+            await client.CreateAsync("/worn/last");
+        }
+
+        await ensemble.AssertAllTheSameAsync();
+        foreach (var server in ensemble.Servers)
+            Assert.Contains("zk_digest_mismatches_count\t0", await server.AskAsync("mntr"), StringComparison.Ordinal);
 
         await ensemble.MakeLeadAsync(apache);
         var shell = new QuollShell(quoll.Address);
@@ -147,13 +160,13 @@ public sealed class UndoTests(RecipeServers servers)
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         await client.CreateAsync("/own");
         await client.CreateAsync("/other");
-        await client.SetAclAsync("/other", [new(Permissions.Create, "world", "anyone")]);
+        await client.SetAclAsync("/other", [new(Permissions.Create | Permissions.Delete, "world", "anyone")]);
 
         (string Parent, int Asked, int Next)[] jumps =
             [("/own", 50, 50), ("/own", 9, 52), ("/other", 50, 1), ("", 50, 3)];
         foreach (var (parent, asked, next) in jumps)
         {
-            await client.CreateAsync($"{parent}/quoll-raises-counter-to-{asked}");
+            await JumpAsync(client, parent, asked);
             var created = await client.CreateAsync($"{parent}/n", default, CreateMode.PersistentSequential);
             Assert.Equal($"{parent}/n{next:D10}", created.Path);
         }
@@ -198,5 +211,11 @@ public sealed class UndoTests(RecipeServers servers)
         Assert.Contains("The ACL of /key was left unchanged", answer.GetRawText(), StringComparison.Ordinal);
         Assert.Equal(Local.Acl, (await client.GetAclAsync("/key")).Entries);
         Assert.Equal(Local.Acl, (await client.GetAclAsync("/app")).Entries);
+    }
+
+    private static async Task JumpAsync(ZooKeeperClient client, string parent, int counter)
+    {
+        var path = $"{parent}/quoll-raises-counter-to-{counter}";
+        await client.CommitAsync(new Transaction().Create(path).Delete(path));
     }
 }

@@ -12,7 +12,7 @@ public sealed class SequenceEndTests
     private const int Last = int.MaxValue;
 
     [Theory, EachServer]
-    public async Task At_its_end_the_counter_stays_and_names_repeat_or_become_negative(ServerKind kind)
+    public async Task At_its_end_the_counter_stays_and_only_Apache_gives_negative_numbers(ServerKind kind)
     {
         await using var server = await ServerProcess.StartAsync(kind, "digest.enabled=false");
         await RaiseCounterAsync(server, Last - 2);
@@ -26,11 +26,14 @@ public sealed class SequenceEndTests
         Assert.Equal($"error {ErrorCode.NodeExists}", await CreatedAsync(client, "/p/n"));
         Assert.Equal("/p/m2147483647", await CreatedAsync(client, "/p/m"));
 
-        // Within one transaction the counter does continue.
+        // Within one transaction Apache's counter does continue.
         var part = Ask.Create("/p/q", "", CreateMode.PersistentSequential);
         var both = await client.CallAsync(Ask.Multi(part, part));
         Assert.Equal(ErrorCode.Ok, both.Error);
-        Assert.Equal(["/p/q2147483647", "/p/q-2147483648"], PathsOf(both));
+        if (kind == ServerKind.Quoll)
+            Assert.Equal("/p/q2147483647", await CreatedAsync(client, "/p/q"));   // the multi has failed
+        else
+            Assert.Equal(["/p/q2147483647", "/p/q-2147483648"], PathsOf(both));
         Assert.Equal($"error {ErrorCode.NodeExists}", await CreatedAsync(client, "/p/q"));
         var before = await StatAsync(client);
 

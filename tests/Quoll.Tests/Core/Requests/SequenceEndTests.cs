@@ -9,6 +9,7 @@ public sealed class SequenceEndTests
     private static readonly byte[] Open = [0, 0, 0, 31, 0, 0, 0, 5, .. "world"u8, 0, 0, 0, 6, .. "anyone"u8];
     private readonly PeerDriver _driver;
     private readonly TestClient _client;
+    private readonly Quoll.Core.Tree.DataTree _tree;
 
     public SequenceEndTests()
     {
@@ -16,6 +17,7 @@ public sealed class SequenceEndTests
         var state = new RecoveredState(options);
         state.Replay(Create(1, "/p", 1));
         state.Replay(Create(2, "/p/first", int.MaxValue));
+        _tree = state.Database.Tree;
         _driver = new PeerDriver(options, state);
         _client = _driver.Connect();
     }
@@ -29,20 +31,23 @@ public sealed class SequenceEndTests
     }
 
     [Fact]
-    public void Pending_transactions_continue_with_negative_numbers()
+    public void Pending_transactions_stop_at_the_same_number_and_keep_the_digest()
     {
         for (var i = 0; i < 2; i++)
             _client.Send(Ask.Create("/p/a", "", CreateMode.PersistentSequential));
         _driver.SyncAll();
 
-        Assert.Equal(["/p/a2147483647", "/p/a-2147483648"], _client.Replies.Select(reply => reply.Read().String()));
+        Assert.Equal([ErrorCode.Ok, ErrorCode.NodeExists], _client.Replies.Select(reply => reply.Error));
+        _client.Do(Ask.Multi(Ask.Create("/p/b"), Ask.Delete("/p/b"), Ask.Create("/p/c")));
+        _client.Do(Ask.Create("/p/d"));
+        Assert.Equal(0, _driver.Peer.Introspection.DigestMismatches);
     }
 
     [Fact]
     public void Digest_mismatches_are_reported_once_a_minute()
     {
         for (var i = 0; i < 5; i++)
-            Created($"/p/{i}-");
+            CreateWithWrongDigest();
         Assert.Equal(5, _driver.Peer.Introspection.DigestMismatches);
         Assert.Equal(1, Told());
 
@@ -52,12 +57,20 @@ public sealed class SequenceEndTests
             _client.Do(Ask.Ping);
         }
 
-        Created("/p/later");
-        Created("/p/still-later");
+        CreateWithWrongDigest();
+        CreateWithWrongDigest();
         Assert.Equal(2, Told());
     }
 
     private string Created(string path) => _client.Do(Ask.Create(path, "", CreateMode.PersistentSequential)).Read().String();
+
+    // The tree changes between the request's preparation and its commit.
+    private void CreateWithWrongDigest()
+    {
+        _client.Send(Ask.Create("/n", "", CreateMode.PersistentSequential));
+        _tree.SetChildStat(_tree.Find("/p"u8), "/p"u8, _driver.Log.Count, 0);
+        _driver.SyncAll();
+    }
 
     private int Told() => _driver.Notices.Count(notice => notice.Kind == NoticeKind.DigestMismatch);
 
