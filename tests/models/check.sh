@@ -58,6 +58,11 @@ expect NoAnswerAfterExpiry leases CLIENT_AT=FOLLOWER TIMEOUT=3 BUG_ACTIVE_AT_ANS
 expect holds leases CLIENT_AT=OBSERVER LAST_INSTANT=5
 expect TimeoutIsHonoured leases CLIENT_AT=OBSERVER LAST_INSTANT=5 BUG_OBSERVER_LAG_NOT_REPORTED
 
+expect holds reports
+expect holds reports SECOND_CONNECTION
+expect NoExpiryWhileServed reports BUG_STOPS_READING
+expect MemoryIsBounded reports BUG_NEVER_LEAVES
+
 expect holds moves
 expect NoLateChange moves BUG_MOVES_NOT_LOGGED
 expect NoLateChange moves BUG_COMMITTED_MOVE_SHARED
