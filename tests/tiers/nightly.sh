@@ -34,6 +34,7 @@ simulations=(
   "elections"
   "datagrams"
   "slow"
+  "slow --mixed"
   "slow --only Links"
   "memory"
   "program each"

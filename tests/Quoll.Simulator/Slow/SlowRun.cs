@@ -73,7 +73,7 @@ public sealed class SlowRun
             Hardship.Bulk, Hardship.Lag, Hardship.SlowDisks, Hardship.Links, Hardship.StalledDisk,
             Hardship.DiskBacklog, Hardship.FrozenClients, Hardship.LongReply,
         ]
-        : [.. Enum.GetValues<Hardship>().Except([Hardship.FrozenClients])];
+        : Enum.GetValues<Hardship>();
 
     /// <summary>Returns the violations.</summary>
     public IReadOnlyList<string> Run(int rounds = Rounds)
