@@ -35,6 +35,7 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private readonly Dictionary<long, Notification> _receivedEarly = [];
     private readonly Dictionary<long, Notification> _elsewhere = [];
     private readonly Dictionary<long, Vote> _histories = [];
+    private readonly HashSet<long> _outsiders = [];
     private ElectionPhase _phase;
     private Vote _own;
     private Vote _initial;
@@ -258,6 +259,12 @@ internal sealed class FastLeaderElection(long self, Membership members, PeerLane
     private void OnLooking(long from, in Notification received)
     {
         _ballots.OnLooking(from);
+
+        // After quoll rejoin, a server that stayed out needs its sponsor's vote. The next broadcast may be far off.
+        if (received.Vote.PeerEpoch == Vote.EpochOfOutsider)
+            _outsiders.Add(from);
+        else if (_outsiders.Remove(from) && received.Vote.Zxid.IsUnknown)
+            Answer(from);
         if (received.Vote.Zxid.IsUnknown || Abstains)
             return;
         if (Sponsorship.ListensTo(from) && !TryConsider(from, received))

@@ -221,7 +221,7 @@ public sealed class LoneRunTests : IDisposable
         _ensemble.Run(2_000);
         _ensemble.Write(3, "/later");
         _ensemble.Restart(1, SteppedServer.Config(3));
-        _ensemble.Run(8_000);
+        _ensemble.Run(6_000);
     }
 
     private TestClient Resume()
