@@ -9,7 +9,20 @@ internal sealed class ReachedStates
 {
     private readonly HashSet<Enum> _states = [];
 
-    /// <summary>The states that the nightly runs must reach together.</summary>
+    /// <summary>
+    /// The nightly runs need not reach these. They need a client that breaks the protocol, a setting that no run has,
+    /// or a rare shortage of memory. Their counts still show which rules never apply.
+    /// </summary>
+    public static IReadOnlyList<Enum> Optional { get; } =
+    [
+        CloseReason.NoSession, CloseReason.MalformedRequest, CloseReason.UnknownOperation, CloseReason.RequestTooLong,
+        CloseReason.LoginFailed, CloseReason.UserRevoked, CloseReason.Throttled, CloseReason.SessionsFull,
+        CloseReason.ConnectionsFull, CloseReason.ShedForMemory, CloseReason.TooManyWatches, CloseReason.TooManyUnread,
+        CloseReason.RepliesOverLimit, CloseReason.NoMemoryForReplies, CloseReason.StalledRequest,
+        CloseReason.UnfinishedRequest, CloseReason.NoMemoryForRequest,
+    ];
+
+    /// <summary>The states that are counted. The reasons of the real server's sockets cannot occur here.</summary>
     public static IReadOnlyList<Enum> All { get; } =
     [
         .. Enum.GetValues<ServingMode>(),

@@ -33,7 +33,7 @@ internal static class SeedLoop
 
     private static readonly Option<bool> States = new("--states")
     {
-        Description = "print how many runs reached each serving mode, end of a role, wait reason and fallback",
+        Description = "print how many runs reached each serving mode, end of a role, fallback, and reason to wait or close",
     };
 
     /// <summary>Adds the options to a command, and lets it run the seeds. Its exit code is 1 after violations.</summary>
@@ -65,7 +65,11 @@ internal static class SeedLoop
 
             // The nightly tier adds up these lines.
             foreach (var (state, runs) in parsed.GetValue(States) ? reached : [])
-                Console.WriteLine($"{runs,8} runs reached {state.GetType().Name}.{state}");
+            {
+                var remark = ReachedStates.Optional.Contains(state) ? " (optional)" : "";
+                Console.WriteLine($"{runs,8} runs reached {state.GetType().Name}.{state}{remark}");
+            }
+
             Console.WriteLine($"{count} runs from seed {parsed.GetValue(Seed)}, {failed} with violations");
             return failed > 0 ? 1 : 0;
         });

@@ -92,15 +92,16 @@ run_share() {
 check_states() {
   local totals=$results/states.txt missing
   find "$results" -name 'simulator-*.txt' -exec cat {} + |
-    awk '/^ *[0-9]+ runs reached / { runs[$4] += $1 } END { for (state in runs) print state, runs[state] }' |
+    awk '/^ *[0-9]+ runs reached / { runs[$4] += $1; remark[$4] = $5 }
+      END { for (state in runs) print state, runs[state], remark[state] }' |
     sort > "$totals"
-  missing=$(awk '$2 == 0 { print "  " $1 }' "$totals")
+  missing=$(awk '$2 == 0 && $3 != "(optional)" { print "  " $1 }' "$totals")
   if [ ! -s "$totals" ]; then
     leave_out "the check of reached states" "  because no kind of run has finished"
   elif [ -n "$missing" ]; then
     record_failure "no run of the simulator reached these states:" "$missing"
   else
-    covered "states: all $(wc -l < "$totals") were reached; $totals has the numbers of runs"
+    covered "states: all $(grep -vc optional "$totals") required ones were reached; $totals has the numbers of runs"
   fi
 }
 
