@@ -38,7 +38,7 @@ run_part() {
 
   # The runner names the assembly below each test. The lines of passed tests are kept only for the summary.
   sed '/^  from .*\.dll (net/d' "$log.raw" > "$log"
-  sed '/^passed Quoll\./d' "$log"
+  awk '!/^ / { passed = /^passed Quoll\./ } !passed' "$log"
   record_time "  $name" $((SECONDS - start)) "$name"
   report "the part '$name' has ended"
   [ "$status" -ne 0 ] || return 0
