@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 . bench/lib.sh
 seconds=0.5
 parse_arguments "reads delays cache locks" "$@"
-[ ${#named[@]} -gt 0 ] || named=(reads delays cache)
+default_to reads delays cache
 delay=20   # milliseconds, one way
 proxy_port=29189
 
@@ -16,12 +16,12 @@ build_all
 say "building the clients"
 gcc -O2 -DTHREADED -o "$work/zkclient-mt" bench/zkclient.c -l:libzookeeper_mt.so.2 -lpthread
 gcc -O2 -o "$work/zkclient-st" bench/zkclient.c -l:libzookeeper_st.so.2 -lpthread
-build_dotnet_client
+build_dotnet_benchmarks
 start quoll
 load quoll -c 1 -w 1 -t 1 -r 50 -s 1024 -k 10 > /dev/null   # creates the znodes of 1 KB to read
 address=127.0.0.1:${port[quoll]}
 
-quoll_client() { "${dotnet_client[@]}" "$@"; }
+quoll_client() { "${dotnet_benchmarks[@]}" client "$@"; }
 kazoo() { /usr/bin/python3 bench/kazooload.py "$@"; }
 
 rate() { # name client: operations a second, median
@@ -82,9 +82,9 @@ run_locks() {
 
 run_delays() {
   local kinds=(quoll)
-  "${dotnet_client[@]}" "$address" proxy "$proxy_port" "$delay" > /dev/null &
+  "${dotnet_benchmarks[@]}" client "$address" proxy "$proxy_port" "$delay" > /dev/null &
   pid[proxy]=$!
-  until (: < "/dev/tcp/127.0.0.1/$proxy_port") 2> /dev/null; do sleep 0.1; done
+  until (: < "/dev/tcp/127.0.0.1/$proxy_port") 2> /dev/null; do kill -0 "${pid[proxy]}"; sleep 0.1; done
   kazoo "127.0.0.1:$proxy_port" delays /delays/kazoo "$delay" "$rounds" | note delays kazoo
   quoll_client "127.0.0.1:$proxy_port" delays /delays/quoll "$delay" "$rounds" | note delays quoll
   stop proxy

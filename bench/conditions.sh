@@ -1,6 +1,6 @@
 #!/bin/bash
 # Compares three servers of Quoll with three of Apache ZooKeeper 3.9 under bad conditions. Prints Markdown.
-#   bench/conditions.sh [--write] [--logs FOLDER] [--warm-up SECONDS] [row...]
+#   bench/conditions.sh [--write] [--quick] [--logs FOLDER] [--warm-up SECONDS] [row...]
 # Rows: slow-links slow-follower slow-observer sites-100 sites-260 slow-disks slow-readers throttled mass-expiry
 #       reconnects far-leader-stopped leader-killed leader-frozen; all by default.
 # APACHE_39_CLASSPATH is the class path of Apache's 3.9; without it, only Quoll runs. --logs keeps the servers' logs.
@@ -17,6 +17,7 @@ warm_up_limit=0
 while [ $# -gt 0 ]; do
   case $1 in
     --write) write=1 ;;
+    --quick) quick=1; measure=(env QUOLL_QUICK=1 "${measure[@]}") ;;
     --warm-up) parse_arguments "" "${@:1:2}"; shift ;;
     --logs) logs=${2:?--logs needs a folder}; mkdir -p "$logs"; shift ;;
     *) grep -qxFe "$1" <<< "$all_rows" || { echo "no such row: $1" >&2; exit 2; }; rows+=("$1") ;;
@@ -104,6 +105,13 @@ run_row() { # kind row
   for i in "${servers[@]}"; do forget "$1-$i"; done
 }
 
+cell() { # kind row column
+  case $3 in
+    mb_per_s | done_s) optional_field "$(cat "$work/$1.$2.lines")" "$3" ;;
+    *) of "$@" ;;
+  esac
+}
+
 table() {
   local row kind column
   echo "| $title | sessions lost | connections closed | elections | servers that ended | longest read, ms" \
@@ -113,7 +121,7 @@ table() {
     for kind in "${kinds[@]}"; do run_row "$kind" "$row"; done
     printf '| %s ' "$row"
     for column in lost closed elections ended read_ms write_ms mb_per_s done_s; do
-      printf '| %s ' "$(for kind in "${kinds[@]}"; do of "$kind" "$row" "$column"; done | xargs | sed 's, , / ,')"
+      printf '| %s ' "$(for kind in "${kinds[@]}"; do cell "$kind" "$row" "$column"; done | xargs | sed 's, , / ,')"
     done
     echo '|'
   done

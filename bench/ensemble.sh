@@ -10,8 +10,8 @@ cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
 parse_arguments "disturbance large disturbance-tls steady" "$@"
-[ ${#named[@]} -gt 0 ] || named=(disturbance large)
-million=$((quick ? 100000 : 1000000))
+default_to disturbance large
+million=$((quick ? 10000 : 1000000))
 
 # Starts three voters and an observer, with local sessions, and with TLS for clients and between the servers.
 begin_with_tls() { # kind
@@ -80,6 +80,7 @@ side_by_side() { # event field
 disturbance() { # [tls]
   local event kind name cells title="${kinds[*]^}" servers=(1 2 3 ${1:+4})
   local events=("no fault" "leader frozen" "leader killed" "leader stopped" handover)
+  [[ -z $quick || $# = 0 ]] || events=("leader killed")
   make_certificates
   for kind in "${kinds[@]}"; do
     if [ $# = 0 ]; then begin_all "$kind" skipACL=yes; else begin_with_tls "$kind"; fi
@@ -128,7 +129,7 @@ large() {
 
 # Counts elections under full load. In each round, the disk of the next server stalls for 3 s. No election is needed.
 steady() {
-  local minutes=$((quick ? 1 : 60)) i epoch ends round=0 stalls=0 broken=0 operations=0 load stall
+  local minutes=$((quick ? 0 : 60)) i epoch ends round=0 stalls=0 broken=0 operations=0 load stall
   gcc -O2 -shared -fPIC -o "$work/stalldisk.so" bench/stalldisk.c
   configure_all quoll
   for i in "${servers[@]}"; do
@@ -136,23 +137,24 @@ steady() {
     LD_PRELOAD=$work/stalldisk.so QUOLL_STALL=$work/stall-$i launch "quoll-$i"
   done
   await_all quoll
-  load_all quoll -c 50 -w 20 -t 0 -o fill -n 100000 -k 1000 -g 100 -s 100 -p /fill > /dev/null
+  load_all quoll -c 50 -w 20 -t 0 -o fill -n $((million / 10)) -k 1000 -g 100 -s 100 -p /fill > /dev/null
   epoch=$(($(status_of quoll-1 Zxid) >> 32))
   ends=$((SECONDS + 60 * minutes))
-  while [ "$SECONDS" -lt "$ends" ]; do
-    load_all quoll -c 60 -w 20 -t 30 -r 50 -s 1024 -k 1000 > "$work/line" &
+  while ((round == 0 || SECONDS < ends)); do
+    load_all quoll -c 60 -w 20 -t $((quick ? 5 : 30)) -r 50 -s 1024 -k 1000 > "$work/line" &
     load=$!
     stall=$work/stall-$((round++ % 3 + 1))
-    sleep 10
+    sleep $((quick ? 1 : 10))
     touch "$stall"
     sleep 3
     [ ! -s "$stall" ] || stalls=$((stalls + 1))
     rm "$stall"
     wait "$load" || broken=$((broken + 1))
-    operations=$((operations + $(field "$(cat "$work/line")" ops) + 0))
+    operations=$((operations + $(optional_field "$(cat "$work/line")" ops) + 0))
     await_all quoll
     say "round $round: zxid $(status_of quoll-1 Zxid), $stalls stalls; $(cat "$work/line")"
   done
+  ((operations > 0 && stalls > 0)) || give_up_on quoll-1 "had no load, or its disk never stalled"
   echo "| three Quoll servers, $minutes min | operations | disk stalls of 3 s | rounds with an error or a lost connection | elections |"
   echo "|---|---|---|---|---|"
   echo "| half reads, half writes | $operations | $stalls | $broken of $round" \

@@ -8,9 +8,9 @@
 #   --write      puts the tables into their page
 #   --no-apache  leaves out Apache's server, and so the warm-up
 #   --rounds N   the runs of which a table shows the median
-#   --seconds N  the length of a run, in applications.sh and clients.sh
+#   --seconds N  the length of a run, in applications.sh, clients.sh and console.sh
 #   --warm-up N  the seconds for the JVMs' warm-up for one table; see warmup.sh
-#   --quick      checks that a script works: one round, hardly any warm-up, and a tenth of the sizes
+#   --quick      checks that a script works: all its parts, one round, hardly any warm-up, and small sizes
 set -euo pipefail
 shopt -s lastpipe   # so that publish can reset the warm-up at the end of a pipe
 export LC_NUMERIC=C
@@ -43,8 +43,8 @@ refuse() { echo "$*" >&2; exit 2; }
 
 is_among() { [[ " ${*:2} " == *" $1 "* ]]; } # word word...
 
-parse_arguments() { # the names that the script knows, then its arguments: sets the options and ${named[@]}
-  local known=$1
+parse_arguments() { # the names that the script knows, then its arguments: sets the options, $known and ${named[@]}
+  known=$1
   shift
   while [ $# -gt 0 ]; do
     case $1 in
@@ -58,6 +58,11 @@ parse_arguments() { # the names that the script knows, then its arguments: sets 
     esac
     shift
   done
+}
+
+default_to() { # part...: these run unless the arguments name others. A quick run checks all known parts.
+  [ ${#named[@]} = 0 ] || return 0
+  if [ -n "$quick" ]; then read -r -a named <<< "$known"; else named=("$@"); fi
 }
 
 named_or_all() { # name...: prints those that the arguments name, or all if they name none
@@ -83,9 +88,9 @@ build_all() {
   compile floor bench/floor/*.c
 }
 
-build_dotnet_client() { # sets ${dotnet_client[@]}. If QUOLL_BENCHMARKS names a Quoll.Benchmarks.dll, that is used.
+build_dotnet_benchmarks() { # sets ${dotnet_benchmarks[@]}. QUOLL_BENCHMARKS can name a built Quoll.Benchmarks.dll.
   [ -n "${QUOLL_BENCHMARKS:-}" ] || dotnet build -c Release bench/Quoll.Benchmarks --verbosity quiet > /dev/null
-  dotnet_client=(dotnet "${QUOLL_BENCHMARKS:-artifacts/bin/Quoll.Benchmarks/release/Quoll.Benchmarks.dll}" client)
+  dotnet_benchmarks=(dotnet "${QUOLL_BENCHMARKS:-artifacts/bin/Quoll.Benchmarks/release/Quoll.Benchmarks.dll}")
 }
 
 apache_version() {
@@ -181,9 +186,17 @@ scale() { # kind command, then its options
   "$work/bin/zkscale" "$command" "127.0.0.1:${port[$kind]}" -P "${pid[$kind]}" "$@"
 }
 
-field() { tr ' ' '\n' <<< "$1" | sed -n "s/^$2=//p"; }
+# Prints standard input, which must have a figure. The shell ignores a failure in the substitution for a table's cell,
+# so this leaves a file, for which publish fails.
+require_figure() { # description
+  grep '[0-9]' || echo "a figure is missing: $1" >> "$work/missing"
+}
 
-median() { sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }'; }
+optional_field() { tr ' ' '\n' <<< "$1" | sed -n "s/^$2=//p"; }
+
+field() { optional_field "$@" | require_figure "the field $2 in '$1'"; }
+
+median() { sort -n | awk '{ v[NR] = $1 } END { print v[int((NR + 1) / 2)] }' | require_figure "a median"; }
 
 # Keeps the line of one round from standard input, under two names such as a kind and a load.
 note() { tee -a "$work/$1.$2.lines" | sed "s/^/$1 $2 /" >&2; }
@@ -192,7 +205,7 @@ of() { # the two names, then a field: the median of the rounds
   field "$(cat "$work/$1.$2.lines")" "$3" | median
 }
 
-calc() { awk "BEGIN { printf \"${2:-%.1f}\", $1 }"; }
+calc() { awk "BEGIN { printf \"${2:-%.1f}\", $1 }" | require_figure "the value of $1"; }
 
 holds() { awk "BEGIN { exit !($1) }"; }
 
@@ -209,6 +222,7 @@ publish() { # name
   { cat; echo; circumstances; report_warm_up; } > "$file"
   cat "$file"
   echo
+  [ ! -e "$work/missing" ] || { cat "$work/missing" >&2; exit 1; }
   [[ -n $write && $1 != - ]] || return 0
   grep -q "^<!-- $1 -->$" "$page" || { echo "$page has no place for $1" >&2; exit 1; }
   sed -i -e "/^<!-- $1 -->$/,/^<!-- end of $1 -->$/{//!d}" -e "/^<!-- $1 -->$/r $file" "$page"

@@ -5,8 +5,8 @@
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 parse_arguments "empty znodes znodes10 watches idle backups" "$@"
-[ ${#named[@]} -gt 0 ] || named=(empty znodes watches idle backups)
-million=$((quick ? 100000 : 1000000))
+default_to empty znodes watches idle backups
+million=$((quick ? 10000 : 1000000))
 
 # A JVM grows into the heap that it is given. To compare memory, it gets a small one that holds the data.
 heap_mb_for_znodes=700

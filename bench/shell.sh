@@ -70,14 +70,14 @@ run_get() {
 
 run_list() {
   local kind
-  archive 100 1000 > "$work/tree.jsonl"
+  archive 100 "$wide" > "$work/tree.jsonl"
   for kind in "${kinds[@]}"; do
     "$quoll" import --server "$(at "$kind")" /tree -f "$work/tree.jsonl" > /dev/null
     repeat "list-$kind" "$quoll" ls -R --server "$(at "$kind")" /tree
     repeat "zkcli-list-$kind" "$zkcli" -server "$(at "$kind")" ls -R /tree
   done
   {
-    heading "100,101 znodes" "on Quoll" "on Apache"
+    heading "$(wc -l < "$work/tree.jsonl") znodes" "on Quoll" "on Apache"
     row '`quoll ls -R /tree`' "$(result list-quoll)" "$(result list-apache)"
     row '`zkCli.sh ls -R /tree`' "$(result zkcli-list-quoll)" "$(result zkcli-list-apache)"
   } | publish shell-list

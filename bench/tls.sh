@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
 parse_arguments "" "$@"
-clients=$((quick ? 1000 : 10000))
+clients=$((quick ? 100 : 10000))
 
 build_all
 gcc -O2 -o "$work/tlssessions" bench/tlssessions.c -lssl -lcrypto

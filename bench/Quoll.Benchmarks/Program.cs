@@ -21,6 +21,13 @@ var job = new Job("Short")
     .WithWarmupCount(3)
     .WithIterationCount(5)
     .WithIterationTime(TimeInterval.FromMilliseconds(100));
+if (args is ["--quick", .. var others])
+{
+    // Calls each benchmark once, to check that it works.
+    job = Job.Dry.WithToolchain(InProcessEmitToolchain.Instance);
+    args = others;
+}
+
 var config = ManualConfig.CreateEmpty()
     .AddJob(job)
     .AddDiagnoser(MemoryDiagnoser.Default)
@@ -29,5 +36,9 @@ var config = ManualConfig.CreateEmpty()
     .AddLogger(ConsoleLogger.Default)
     .AddExporter(MarkdownExporter.GitHub)
     .WithOptions(ConfigOptions.JoinSummary | ConfigOptions.DisableLogFile);
-BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args.Length == 0 ? ["--filter", "*"] : args, config);
-return 0;
+var summaries = BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly)
+    .Run(args.Length == 0 ? ["--filter", "*"] : args, config)
+    .ToList();
+var reports = summaries.SelectMany(summary => summary.Reports).ToList();
+var isValid = !summaries.Any(summary => summary.HasCriticalValidationErrors);
+return isValid && reports.Count > 0 && reports.All(report => report.Success) ? 0 : 1;

@@ -2,6 +2,7 @@
 #include "system.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -97,6 +98,31 @@ long resident_kilobytes_of(int pid) {
         sscanf(line, "VmRSS: %ld", &kilobytes);
     fclose(file);
     return kilobytes;
+}
+
+static bool is_thread_in_state(const char *status_path, char wanted) {
+    FILE *file = fopen(status_path, "r");
+    if (file == NULL)
+        return false;
+    char state = 0;
+    char line[256];
+    while (state == 0 && fgets(line, sizeof line, file) != NULL)
+        sscanf(line, "State: %c", &state);
+    fclose(file);
+    return state == wanted;
+}
+
+bool are_all_threads_in_state(int pid, char state) {
+    char pattern[64];
+    snprintf(pattern, sizeof pattern, "/proc/%d/task/*/status", pid);
+    glob_t threads;
+    if (glob(pattern, 0, NULL, &threads) != 0)
+        fail("the process %d has ended", pid);
+    bool are_all = true;
+    for (size_t i = 0; are_all && i < threads.gl_pathc; i++)
+        are_all = is_thread_in_state(threads.gl_pathv[i], state);
+    globfree(&threads);
+    return are_all;
 }
 
 int create_poller(void) {

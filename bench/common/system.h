@@ -1,5 +1,6 @@
 /* What the benchmark programs need of the system: errors, memory, arguments, the clock, epoll, and a server's usage. */
 #pragma once
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -21,6 +22,11 @@ void sort_ascending(double *values, size_t count);
 /* Both return 0 for a process that has ended, so that a load still reports its result after a server has died. */
 double cpu_seconds_of(int pid);
 long resident_kilobytes_of(int pid);
+
+enum { THREAD_SLEEPING = 'S', THREAD_STOPPED = 'T' };
+
+/* Exits if the process has ended. */
+bool are_all_threads_in_state(int pid, char state);
 
 struct epoll_event;
 

@@ -18,6 +18,11 @@ BULK_BYTES = 100_000
 PATIENCE_SECONDS = 30
 
 
+def scaled(amount: int) -> int:
+    """Returns a number of seconds or of clients, or about a tenth of it in a quick run."""
+    return max(2, amount // 10) if os.environ.get("QUOLL_QUICK") else amount
+
+
 async def completes(work: Awaitable[object], seconds: float) -> bool:
     try:
         await asyncio.wait_for(work, seconds)
@@ -70,25 +75,25 @@ async def open_sessions(count: int, timeout: int, ephemerals: int) -> list[Clien
 async def slow_links(trial: Trial) -> None:
     await trial.begin()
     await trial.slow_down(ALL_LINKS, megabits=40)
-    await write_in_bulk(trial, seconds=12, window=100)
+    await write_in_bulk(trial, seconds=scaled(12), window=100)
 
 
 async def slow_follower(trial: Trial) -> None:
     await trial.begin(VOTERS)
     await trial.slow_down([pair for pair in ALL_LINKS if trial.followers[0] in pair], megabits=40)
-    await write_in_bulk(trial, seconds=15, window=120, per_second=50)
+    await write_in_bulk(trial, seconds=scaled(15), window=120, per_second=50)
 
 
 async def slow_observer(trial: Trial) -> None:
     await trial.begin()
     await trial.slow_down([(each, 4) for each in VOTERS], megabits=24)
-    await write_in_bulk(trial, seconds=18, window=10, per_second=200)
+    await write_in_bulk(trial, seconds=scaled(18), window=10, per_second=200)
 
 
 async def sites(round_trip_ms: int, trial: Trial) -> None:
     await trial.begin()
     await trial.slow_down(ALL_LINKS, round_trip_ms)
-    await asyncio.sleep(6)
+    await asyncio.sleep(scaled(6))
 
 
 async def slow_disks(trial: Trial) -> None:
@@ -96,7 +101,7 @@ async def slow_disks(trial: Trial) -> None:
     marks = [folder / "stall" for folder in trial.folders]
     for mark in marks:
         mark.touch()
-    await asyncio.sleep(10)
+    await asyncio.sleep(scaled(10))
     for mark in marks:
         if not mark.read_bytes():
             raise RuntimeError(f"no fsync of {mark.parent.name} was delayed")
@@ -104,7 +109,7 @@ async def slow_disks(trial: Trial) -> None:
 
 
 async def slow_readers(trial: Trial) -> None:
-    trial.load_clients = [Client(trial.followers[:1], 40) for _ in range(100)]
+    trial.load_clients = [Client(trial.followers[:1], 40) for _ in range(scaled(100))]
     for path, size in (("/large", 900_000), ("/config", 20_000)):
         await trial.load_clients[0].ask(create(path, size=size))
     await asyncio.gather(*(client.connect() for client in trial.load_clients))
@@ -121,14 +126,14 @@ async def slow_readers(trial: Trial) -> None:
         except DISCONNECTED:
             client.closed += 1
 
-    await completes(asyncio.gather(*map(read_slowly, trial.load_clients)), 20)
+    await completes(asyncio.gather(*map(read_slowly, trial.load_clients)), scaled(20))
     for client in trial.load_clients:
         client.disconnect()
 
 
 async def throttled(trial: Trial) -> None:
     await trial.begin()
-    for _ in range(100):
+    for _ in range(scaled(100)):
         for how, seconds in ((signal.SIGSTOP, 0.09), (signal.SIGCONT, 0.01)):
             for pid in trial.running():
                 os.kill(pid, how)
@@ -136,7 +141,7 @@ async def throttled(trial: Trial) -> None:
 
 
 async def mass_expiry(trial: Trial) -> None:
-    sessions, ephemerals, timeout = 10_000, 10, 15
+    sessions, ephemerals, timeout = scaled(10_000), 10, 15
     persistent = int(await status(trial.leader, "Node count")) + sessions * ephemerals
     clients = await open_sessions(sessions, timeout, ephemerals)
     for client in clients:
@@ -162,7 +167,7 @@ async def mass_expiry(trial: Trial) -> None:
 
 
 async def reconnects(trial: Trial) -> None:
-    trial.load_clients = await open_sessions(5_000, timeout=30, ephemerals=1)
+    trial.load_clients = await open_sessions(scaled(5_000), timeout=30, ephemerals=1)
     trial.unfinished = len(trial.load_clients)
     await trial.begin()
     waiting = iter(trial.load_clients)

@@ -1,0 +1,10 @@
+#!/bin/bash
+# Measures single components of the server with bench/Quoll.Benchmarks, and then the tree's live heap after changes.
+#   bench/components.sh [--quick]
+cd "$(dirname "$0")/.." || exit
+. bench/lib.sh
+[[ $# = 0 || $* = --quick ]] || refuse "the only option of this script is --quick"
+
+build_dotnet_benchmarks
+"${dotnet_benchmarks[@]}" "$@" --filter '*' --artifacts "$work/results"
+"${dotnet_benchmarks[@]}" churn
