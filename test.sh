@@ -17,8 +17,10 @@ Usage:
   ./test.sh platforms [image] [package] [kubernetes]
                       the image in Podman, the package under systemd, and the chart on Kubernetes' control plane;
                       needs Debian 12, root rights and micromamba
+  ./test.sh bench [STEP...]
+                      the work for a request against the last release's, and a brief run of each benchmark
   ./test.sh nightly [--minutes N] [--seed N]
-                      systems, apache39, platforms, the manual's builds, a rolling upgrade and ClickHouse's client;
+                      systems, apache39, platforms, bench, the manual's builds, a rolling upgrade and ClickHouse;
                       then 60 minutes of the simulator and the fuzzers, and the memory search; all mutants run meanwhile
 
 On Debian or Ubuntu, a tier first installs the packages that it needs, without starting or enabling their services.
@@ -38,7 +40,7 @@ tier=${1:-server}
 case $tier in
   quick | full | systems | apache39) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
   lint | server | compatibility | delivery | --no-build) ;;
-  platforms | nightly) ;;
+  platforms | bench | nightly) ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
 command -v dotnet > /dev/null || { echo "test.sh: install the .NET 10 SDK, and put dotnet on the PATH" >&2; exit 2; }
@@ -50,6 +52,7 @@ case $tier in
   systems) . tests/tiers/systems.sh ;;
   apache39) . tests/tiers/apache39.sh ;;
   platforms) . tests/tiers/platforms.sh ;;
+  bench) . tests/tiers/bench.sh ;;
   nightly) . tests/tiers/nightly.sh ;;
   *) . tests/tiers/full.sh "$tier" "$@" ;;
 esac

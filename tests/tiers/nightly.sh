@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The nightly tier: the tiers systems, apache39 and platforms, the manual's commands that build, an upgrade from the
+# The nightly tier: the tiers systems, apache39, platforms and bench, the manual's builds, an upgrade from the
 # last release, the protocol's models, ClickHouse, and all mutants. The searches have no natural end, so they get a
 # budget of time: new seeds of the simulator, the fuzzers, and the memory search.
 minutes=60
@@ -192,11 +192,7 @@ run_part manual test_manual
 run_upgrade
 run_models
 run_clickhouse_undo
-if command -v npm > /dev/null; then
-  run_part clickhouse bench/clickhouse.sh --quick
-else
-  leave_out "ClickHouse's client" "  because this machine lacks npm"
-fi
+. tests/tiers/bench.sh
 
 began=$SECONDS
 for simulation in "${simulations[@]}"; do
