@@ -25,11 +25,6 @@ internal static class MemorySearch
         Description = $"from {MemoryForReaders} MB, require that no reading client is closed",
     };
 
-    private static readonly Option<bool> Stopped = new("--stopped")
-    {
-        Description = "require that a client that stops loses its session",
-    };
-
     private static readonly Option<LoadKind[]> Only = new("--only")
     {
         Description = "the loads of all rounds",
@@ -47,7 +42,7 @@ internal static class MemorySearch
     {
         var command = new Command(Verb, "Combines loads that need memory, on three real servers.")
         {
-            Program, Memory, Seed, Seconds, All, Readers, Stopped, Only, Logs,
+            Program, Memory, Seed, Seconds, All, Readers, Only, Logs,
         };
         command.SetAction(SearchAsync);
 
@@ -71,7 +66,7 @@ internal static class MemorySearch
             [
                 .. LoadPlan.Draw(seed),
                 .. checksReaders ? LoadPlan.DrawReaders(seed) : [],
-                .. parsed.GetValue(Stopped) ? LoadPlan.DrawStopped(seed) : [],
+                .. LoadPlan.DrawStopped(seed),
             ];
             var plan = new LoadPlan(seed, scale, parsed.GetValue(Only) is [_, ..] only ? only : drawn);
             await using var ensemble = await site.StartAsync(plan);
