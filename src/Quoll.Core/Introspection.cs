@@ -68,7 +68,7 @@ public sealed class Introspection
     internal long? LeaseLeft => Serves ? _replica.State.Term.Lease?.TimeLeft(_replica.Clock.Real) : null;
 
     /// <summary>The log has no room, or a member could not save a new epoch. Only the former stops writes.</summary>
-    internal bool IsDiskFull => !_replica.State.DiskHasFreeSpace || _peer.HasRoomForFiles == false;
+    internal bool IsDiskFull => !(_peer.CanBeginEpoch ?? _replica.State.DiskHasFreeSpace);
 
     /// <summary>On the leader: the pairs of active followers that have no connection for elections.</summary>
     internal IEnumerable<(long Lower, long Higher)> BrokenLinks =>

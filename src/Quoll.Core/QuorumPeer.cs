@@ -63,7 +63,7 @@ public sealed class QuorumPeer
     internal LeaderReport? LeaderReport => _member?.Report;
 
     /// <summary>Null for a standalone server.</summary>
-    internal bool? HasRoomForFiles => _member?.Roles.Ensemble.HasRoomForFiles;
+    internal bool? CanBeginEpoch => _member?.Roles.Ensemble.CanBeginEpoch;
 
     internal long? Follows => _member?.Roles.Learner is { Phase: LearnerPhase.Active } learner ? learner.Master : null;
 
