@@ -14,6 +14,7 @@ internal enum CloseReason
     UnknownSession,
     WrongPassword,
     NoSession,
+    HalfClosed,
     ClientAhead,
 
     // Invalid requests and logins

@@ -7,14 +7,15 @@ namespace Quoll.Server;
 /// <summary>A line for the log. <see cref="RepeatLimit"/> counts repetitions by its first value.</summary>
 internal sealed class LogLine(int eventId, LogLevel level, LogLine.Text text)
 {
-    private readonly object? _subject = text.Subject;
     private readonly string _text = text.End();
+
+    public object? Subject { get; init; } = text.Subject;
 
     public void WriteTo(ILogger logger)
     {
         if (!logger.IsEnabled(level))
             return;
-        KeyValuePair<string, object?>[] values = [new("Subject", _subject)];
+        KeyValuePair<string, object?>[] values = [new("Subject", Subject)];
         logger.Log(level, eventId, values, null, (_, _) => _text);
     }
 

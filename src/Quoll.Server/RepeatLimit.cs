@@ -14,7 +14,7 @@ internal sealed partial class RepeatLimit(ILogger inner, Func<Instant> clock) : 
     private const int Max = 10;
     private const int Interval = 60_000;
     private const int MaxKept = 1_000;
-    private readonly Dictionary<(string About, string Text), (Instant Since, int Count)> _written = [];
+    private readonly Dictionary<Group, (Instant Since, int Count)> _written = [];
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => inner.BeginScope(state);
@@ -33,7 +33,7 @@ internal sealed partial class RepeatLimit(ILogger inner, Func<Instant> clock) : 
             inner.Log(logLevel, eventId, state, exception, (same, e) => $"{formatter(same, e)} ({leftOut} lines like this were left out)");
     }
 
-    private bool MayWrite((string About, string Text) what, out int leftOut)
+    private bool MayWrite(Group what, out int leftOut)
     {
         lock (_written)
         {
@@ -53,12 +53,13 @@ internal sealed partial class RepeatLimit(ILogger inner, Func<Instant> clock) : 
     }
 
     // The first argument of a message is its subject. Its port differs for each connection.
-    private static (string About, string Text) Kind<TState>(TState state, string line)
+    private static Group Kind<TState>(TState state, string line)
     {
-        var about = state is IReadOnlyList<KeyValuePair<string, object?>> { Count: > 0 } values
-            ? Convert.ToString(values[0].Value, CultureInfo.InvariantCulture) ?? ""
-            : "";
-        return (Port().Replace(about, ""), Number().Replace(line, ""));
+        var subject = state is IReadOnlyList<KeyValuePair<string, object?>> and [var first, ..] ? first.Value : null;
+        if (subject is Group named)
+            return named;
+        var about = Convert.ToString(subject, CultureInfo.InvariantCulture) ?? "";
+        return new Group(Port().Replace(about, ""), Number().Replace(line, ""));
     }
 
     [GeneratedRegex(@":\d+\b")]
@@ -66,4 +67,7 @@ internal sealed partial class RepeatLimit(ILogger inner, Func<Instant> clock) : 
 
     [GeneratedRegex(@"\d+")]
     private static partial Regex Number();
+
+    /// <summary>Lines that count as repeats of each other. A message can name its group as its subject.</summary>
+    internal readonly record struct Group(string About, string Text);
 }

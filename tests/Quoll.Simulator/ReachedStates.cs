@@ -19,7 +19,7 @@ internal sealed class ReachedStates
         CloseReason.LoginFailed, CloseReason.UserRevoked, CloseReason.Throttled, CloseReason.SessionsFull,
         CloseReason.ConnectionsFull, CloseReason.ShedForMemory, CloseReason.TooManyWatches, CloseReason.TooManyUnread,
         CloseReason.RepliesOverLimit, CloseReason.NoMemoryForReplies, CloseReason.StalledRequest,
-        CloseReason.UnfinishedRequest, CloseReason.NoMemoryForRequest,
+        CloseReason.UnfinishedRequest, CloseReason.NoMemoryForRequest, CloseReason.HalfClosed,
     ];
 
     /// <summary>The states that are counted. The reasons of the real server's sockets cannot occur here.</summary>

@@ -66,7 +66,7 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         foreach (var channel in _watched.ToArray())
         {
             if (channel.IsClosing && now - channel.StalledSince > options.Timeout)
-                channel.Abort(CloseReason.ClientLeft);   // unless the peer has closed it, and has given a reason
+                channel.Abort(CloseReason.HalfClosed);   // unless the peer has closed it, and has given a reason
             else if (peer.AwaitsBudget && channel.Replies.Waiting > 0 && now - channel.StalledSince > Patience)
                 channel.Abort(CloseReason.StalledReader);
             else if (now > channel.LoginDeadline && EndLogin(channel))

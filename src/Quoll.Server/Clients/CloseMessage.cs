@@ -34,6 +34,8 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.WrongPassword => new(764, Warning,
             "another connection tried to resume the session with a wrong password"),
         CloseReason.NoSession => new(765, Information, "it began no session within nio.sessionlessCnxnTimeout"),
+        CloseReason.HalfClosed => new(780, Information,
+            "it has finished sending, and did not read its last replies within nio.sessionlessCnxnTimeout"),
         CloseReason.ClientAhead => new(25, Warning,
             $"the client has seen 0x{value:x}, which this server does not have yet"),
 

@@ -7,32 +7,21 @@ using Quoll.Server.Ports;
 
 namespace Quoll.Server.Clients;
 
-/// <summary>Logs refused and closed connections with the reason, and limits the repeats of each address.</summary>
+/// <summary>Logs refused and closed connections with the reason, at most once a minute for each address and reason.</summary>
 internal sealed class RefusalLog(ILogger logger)
 {
     private const int Interval = 60_000;
     private const int MaxKept = 1_000;
     private const int MaxFailedLogins = 10;
-    private const int MaxSessions = 10;
     private readonly Dictionary<(string? Address, string Reason), (Instant Since, int Count)> _logged = [];
 
     /// <summary>Null if the server writes no audit log. It receives every refusal.</summary>
     public AuditLog? Audit { get; set; }
 
-    /// <summary>Clients that share an address differ by their sessions, so several of those are logged.</summary>
-    public void OnClosed(string address, long session, CloseReason reason, CloseMessage message)
+    public void OnRequestRefused(string address, CloseReason reason, LogLine line)
     {
-        var (id, level, text) = message;
-        var max = session == 0 ? 1 : MaxSessions;
-        if (message.IsRefusal)
-        {
-            OnRefused(address, text);
-        }
-        else if (logger.IsEnabled(level) && (level == LogLevel.Debug || IsNews(address, $"{reason}", max)))
-        {
-            var client = session == 0 ? address : $"{address}, session 0x{session:x}";
-            new LogLine(id, level, $"closed the connection of {client}: {text}").WriteTo(logger);
-        }
+        if (IsNews(address, $"{reason}"))
+            line.WriteTo(logger);
     }
 
     public void OnRefused(string address, string reason)

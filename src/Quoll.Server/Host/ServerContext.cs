@@ -26,7 +26,7 @@ internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
 
     public ServerCounters Counters { get; } = new();
 
-    public ClosedConnections Closed => field ??= new(Counters, Refusals, Config.Limits.MaxFrame);
+    public ClosedConnections Closed => field ??= new(Counters, Logger, Refusals, Config.Limits.MaxFrame);
 
     /// <summary>The configuration with the current members of the ensemble.</summary>
     public ServerConfig Current() =>

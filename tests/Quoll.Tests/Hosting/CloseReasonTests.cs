@@ -70,6 +70,18 @@ public sealed class CloseReasonTests
         Assert.Equal([CloseReason.ClientLeft, CloseReason.ClientLeft], _server.Closes);
     }
 
+    [Fact]
+    public void A_client_that_ends_its_sending_and_reads_nothing_is_closed_by_the_server()
+    {
+        var client = _server.Connect();
+        client.Send(Ask.Exists("/"));
+        client.Report(ChannelEvent.HalfClosed);
+
+        _server.Pass(10_500);
+
+        Assert.Equal([CloseReason.HalfClosed], _server.Closes);
+    }
+
     private Socket Open()
     {
         var socket = new Socket(_server);

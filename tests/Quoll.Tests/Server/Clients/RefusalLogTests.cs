@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
+using Quoll.Server;
 using Quoll.Server.Clients;
 using Quoll.Server.Status;
 
@@ -10,8 +11,10 @@ public sealed class RefusalLogTests : ILogger
 {
     private readonly List<string> _lines = [];
     private readonly ServerCounters _counters = new();
+    private Instant _now;
 
-    private ClosedConnections Closed => field ??= new(_counters, new RefusalLog(this), 1_048_575);
+    private ClosedConnections Closed =>
+        field ??= new(_counters, new RepeatLimit(this, () => _now), new RefusalLog(this), 1_048_575);
 
     [Theory]
     [InlineData(0x16030100, "it speaks TLS")]
@@ -37,6 +40,18 @@ public sealed class RefusalLogTests : ILogger
 
         Assert.Equal((11, 500), (_lines.Count, _counters.CountOf(CloseReason.UnknownOperation)));
         Assert.StartsWith("closed the connection of 10.0.0.1, session 0xab: ", _lines[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_outage_with_thousands_of_clients_writes_ten_lines_a_minute_and_says_how_many_it_left_out()
+    {
+        for (var each = 0; each < 3_000; each++)
+            Closed.Add(CloseReason.ReadOnly, new Notice(NoticeKind.ConnectionClosed, each % 16, 0, $"fd00::{each:x}"));
+        _now += 60_000;
+        Closed.Add(CloseReason.ReadOnly, "fd00::1");
+
+        Assert.Equal(11, _lines.Count);
+        Assert.EndsWith("(2990 lines like this were left out)", _lines[^1], StringComparison.Ordinal);
     }
 
     [Fact]
