@@ -29,11 +29,16 @@ internal static class EnsembleCheck
         : server.HasOthers ? null
         : $"{server.Server} runs alone ({server.Mode}): its configuration has no lines server.N";
 
-    /// <summary>Returns a fault of a server that must work while another restarts; null if there is none.</summary>
-    public static string? FaultOfOthers(IEnumerable<AskedServer> servers, string restarting) => servers
-        .Where(server => server.Server != restarting && server.Role != ServerRole.Observer)
-        .Select(server => ServerFault.Of(server.Health) is { } fault ? $"{server.Server} {fault.Summary}" : null)
-        .FirstOrDefault(problem => problem is not null);
+    /// <summary>Returns a fault that leaves no healthy majority while a voter restarts; null if there is none.</summary>
+    public static string? FaultOfOthers(IEnumerable<AskedServer> servers, string restarting)
+    {
+        var voters = servers.Where(server => server.Role != ServerRole.Observer).ToList();
+        var others = voters.FindAll(server => server.Server != restarting);
+        var faulty = others.FindAll(server => ServerFault.Of(server.Health) is not null);
+        return faulty is [var first, ..] && others.Count - faulty.Count <= voters.Count / 2
+            ? $"{first.Server} {ServerFault.Of(first.Health)!.Summary}"
+            : null;
+    }
 
     private static string? IfAhead(AskedServer server, AskedServer leader) =>
         server.Zxid is { } zxid && leader.Zxid is { } last && new Zxid(zxid).Epoch > new Zxid(last).Epoch

@@ -48,7 +48,8 @@ internal sealed record StopCheck(bool CanStop, IReadOnlyList<long> InSync, IRead
             .. others.Except(left).Select(voter => $"server {voter}: {ProblemOf(voter)}"),
             .. links.BrokenAmong(left).Select(link => link.ToString()),
         ];
-        return new StopCheck(links.CanServe(config, left), left, problems);
+        var handsOver = id == links.Leader && links.CanTakeOver(config, left);
+        return new StopCheck(handsOver || links.CanServe(config, left), left, problems);
 
         string? ProblemOf(long voter) => members.GetValueOrDefault(voter) switch
         {

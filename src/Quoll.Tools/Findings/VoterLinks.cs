@@ -29,6 +29,10 @@ internal sealed record VoterLinks(long? Leader, IReadOnlyList<BrokenLink> Broken
         return able.Length > 0 && voters.Except(able).All(voter => ReachedBy(voter, able).Length == 0);
     }
 
+    /// <summary>True if these voters are a quorum, and all reach one to which the leader can hand over.</summary>
+    public bool CanTakeOver(EnsembleConfig ensemble, long[] voters) => ensemble.Verifier.IsQuorum(voters)
+        && voters.Any(next => ensemble.Verifier.WeightOf(next) > 0 && ReachedBy(next, voters).Length == voters.Length);
+
     private long[] ReachedBy(long voter, long[] others) => Array.FindAll(
         others, other => !Broken.Contains(new BrokenLink(Math.Min(voter, other), Math.Max(voter, other))));
 }

@@ -49,6 +49,18 @@ public sealed class EnsembleCheckTests
     }
 
     [Theory]
+    [InlineData(3, "b has a full disk")]
+    [InlineData(4, "b has a full disk")]
+    [InlineData(5, null)]
+    public void A_full_voter_prevents_no_restart_if_a_healthy_majority_remains(int voters, string? problem)
+    {
+        var healthy = Enumerable.Range(3, voters - 2).Select(id => Server($"{id}", "follower", 0x200000005));
+        AskedServer[] servers = [Leader, Server("b", "follower\nDisk: full", 0x200000005), .. healthy];
+
+        Assert.Equal(problem, EnsembleCheck.FaultOfOthers(servers, "a"));
+    }
+
+    [Theory]
     [InlineData("zk1:2888:3888;2181", "zk1:2181")]
     [InlineData("zk1:2888:3888;0.0.0.0:2181", "zk1:2181")]
     [InlineData("[fd00::1]:2888:3888;2181", "[fd00::1]:2181")]

@@ -18,7 +18,7 @@ public sealed class StopCheckTests
     [InlineData(5, "1-full", "1 2 3 4 5", "zk1 has a full disk")]
     [InlineData(5, "1-2", "1 2 3 4 5", "can lose one more")]
     [InlineData(5, "1-4 2-4 3-4", "1 2 3 4 5", "can lose one more")]
-    [InlineData(5, "1-4 2-4", "1 2 3 4", "If one more voter fails")]
+    [InlineData(5, "1-4 2-4", "1 2 3 4 5", "If one more voter fails")]
     [InlineData(5, "1-3 1-4 2-3 2-4", "1 2 3 4", "If one more voter fails")]
     [InlineData(5, "1-full 2-3 2-4", "1 2 3 4", "zk1 has a full disk")]
     public void A_server_can_stop_if_the_others_keep_a_leader_or_can_elect_one(
