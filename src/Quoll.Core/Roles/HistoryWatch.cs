@@ -91,8 +91,9 @@ internal sealed class HistoryWatch(Ensemble ensemble, Replica replica)
             Conflicts.OnRefused(new Conflict(informant ?? learner.Master, refusal.Why), now);
     }
 
-    private bool LacksOnlyTheMark(Learner learner) =>
-        ensemble.Keeper.LoneRun is not null && _writeBeforeMark is { } write && !learner.History!.MasterLacks(write);
+    // Apache's leader sends no table, so only its epoch can show that it lacks the writes before the run.
+    private bool LacksOnlyTheMark(Learner learner) => ensemble.Keeper.LoneRun is not null
+        && _writeBeforeMark is { } write && learner.Epoch >= write.Epoch && !learner.History!.MasterLacks(write);
 
     // No repair will come, so an operator must choose a tree. The digests of earlier epochs are those of other leaders.
     private void ReportOtherTree(Learner learner)

@@ -59,7 +59,7 @@ internal sealed class LearnerSet(long self, Membership members)
     public long MostUpToDate(EnsembleConfig next) => _learners
         .Where(learner => learner is { State: HandlerState.Active, IsObserver: false } && next.Voters.Contains(learner.Server)
             && next.Verifier.WeightOf(learner.Server) != 0)
-        .MaxBy(learner => (learner.Acked.Value, learner.Server))?.Server ?? self;
+        .MaxBy(learner => (learner.Acked.Value, learner.DiskHasFreeSpace, learner.Server))?.Server ?? self;
 
     /// <summary>True if this server and its voters that are in sync are a quorum of another list.</summary>
     public bool HasQuorumOf(EnsembleConfig next) =>

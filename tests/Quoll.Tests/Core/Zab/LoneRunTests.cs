@@ -130,6 +130,22 @@ public sealed class LoneRunTests : IDisposable
     }
 
     [Fact]
+    public void A_run_with_only_reads_is_kept_under_Apaches_leader_of_an_epoch_before_the_last_write()
+    {
+        _ensemble.Start(1, 2, 3);
+        _ensemble.Run(1_000);
+        _ensemble.Write(3, "/second-epoch");
+        _ensemble.Crash(1, 2, 3);
+        ReadAlone(isStandalone: true);
+        _ensemble.Restart(1, SteppedServer.Config(3));
+
+        new ScriptedLeader(Survivor, 1).Elect().OfferEpoch();
+
+        Assert.NotNull(Survivor.Peer.Introspection.Conflict);
+        Assert.Empty(Survivor.FilesAside);
+    }
+
+    [Fact]
     public void A_run_with_only_reads_is_kept_if_the_others_have_lost_the_writes_before_it()
     {
         ReadAlone(isStandalone: true);
