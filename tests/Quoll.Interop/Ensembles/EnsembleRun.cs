@@ -12,16 +12,13 @@ internal sealed partial class EnsembleRun : ServerGroup
     private static readonly TimeSpan AgreesWithin = TimeSpan.FromSeconds(60);
     private readonly List<ServerProcess> _servers;
     private readonly EnsemblePlan _plan;
-    private readonly List<(IPEndPoint Quorum, IPEndPoint Election)> _peerPorts;
     private readonly int _observerPort = LoopbackPorts.Free();
 
     private EnsembleRun(EnsemblePlan plan)
     {
         _plan = plan;
         var numbers = Enumerable.Range(1, plan.Voters.Length + plan.Observers.Length);
-        _servers = [.. numbers.Select(number => Own(number, plan.Create(number)))];
-        _peerPorts = _servers.ConvertAll(server => (
-            new IPEndPoint(server.Place.Address, LoopbackPorts.Free()), new IPEndPoint(server.Place.Address, LoopbackPorts.Free())));
+        _servers = [.. numbers.Select(number => Add(number, plan.Create(number)).Server)];
     }
 
     /// <summary>All servers, in the order of their numbers, which start at 1.</summary>
@@ -32,16 +29,15 @@ internal sealed partial class EnsembleRun : ServerGroup
     public string Addresses => string.Join(',', _servers.Select(server => server.Address));
 
     /// <summary>The port on which a server accepts learners.</summary>
-    public IPEndPoint QuorumPort(ServerProcess of) => _peerPorts[_servers.IndexOf(of)].Quorum;
+    public IPEndPoint QuorumPort(ServerProcess of) => new(of.Place.Address, LineOf(NumberOf(of)).QuorumPort);
 
-    public IPEndPoint ElectionPort(ServerProcess of) => _peerPorts[_servers.IndexOf(of)].Election;
+    public IPEndPoint ElectionPort(ServerProcess of) => new(of.Place.Address, LineOf(NumberOf(of)).ElectionPort);
 
     /// <summary>The port on which a follower accepts observers.</summary>
     public IPEndPoint ObserverPort(ServerProcess of) => new(of.Place.Address, _observerPort);
 
     /// <summary>A server's line in the ensemble configuration, as a voter.</summary>
-    public string LineOf(ServerProcess server) => $"server.{NumberOf(server)}={QuorumPort(server)}:{ElectionPort(server).Port}:participant;"
-        + server.EndPoint;
+    public string LineOf(ServerProcess server) => LineOf(NumberOf(server)).ToString();
 
     public int NumberOf(ServerProcess server) => _servers.IndexOf(server) + 1;
 
@@ -53,7 +49,7 @@ internal sealed partial class EnsembleRun : ServerGroup
         var server = _plan.Create(number);
         var settings = SettingsOf(number - 1);
         var own = settings.FindIndex(line => line.StartsWith($"server.{number}=", StringComparison.Ordinal));
-        settings[own] = $"server.{number}={server.Place.Address}:{LoopbackPorts.Free()}:{LoopbackPorts.Free()}:participant";
+        settings[own] = (ServerLine.WithFreePorts(number, server) with { Clients = null }).ToString();
         server.Configure(settings);
         File.WriteAllText(Path.Combine(server.DataDirectory, "myid"), $"{number}");
         return server;
@@ -196,12 +192,14 @@ internal sealed partial class EnsembleRun : ServerGroup
             lines.Add($"observerMasterPort={_observerPort}");
         for (var i = 0; i < _servers.Count; i++)
         {
-            var role = i < _plan.Voters.Length ? "participant" : "observer";
-            var (quorum, election) = i == own || _plan.Relays is null
-                ? (_peerPorts[i].Quorum.Port, _peerPorts[i].Election.Port)
-                : (_plan.Relays.To(_peerPorts[i].Quorum), _plan.Relays.To(_peerPorts[i].Election));
-            var clients = _plan.NamesClientPorts ? $";{_servers[i].EndPoint}" : "";
-            lines.Add($"server.{i + 1}={_servers[i].Place.Address}:{quorum}:{election}:{role}{clients}");
+            var line = LineOf(i + 1) with { Votes = i < _plan.Voters.Length };
+            if (i != own && _plan.Relays is { } relays)
+            {
+                var (quorum, election) = (relays.To(QuorumPort(_servers[i])), relays.To(ElectionPort(_servers[i])));
+                line = line with { QuorumPort = quorum, ElectionPort = election };
+            }
+
+            lines.Add((_plan.NamesClientPorts ? line : line with { Clients = null }).ToString());
         }
 
         return own < _plan.Voters.Length ? lines : [.. lines, "peerType=observer"];

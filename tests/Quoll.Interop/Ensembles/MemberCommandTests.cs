@@ -1,13 +1,13 @@
 using System.Net.Sockets;
 using Quoll.Interop.Servers;
-using static Quoll.Interop.Ensembles.MachineSet;
+using static Quoll.Interop.Servers.ServerGroup;
 
 namespace Quoll.Interop.Ensembles;
 
 /// <summary><c>reconfig</c> and <c>replace</c> check what the operator gives them.</summary>
 public sealed class MemberCommandTests : IAsyncDisposable
 {
-    private readonly MachineSet _machines = new(_ => ["reconfigEnabled=true"]);
+    private readonly ServerGroup _machines = new(_ => ["reconfigEnabled=true"]);
 
     public ValueTask DisposeAsync() => _machines.DisposeAsync();
 

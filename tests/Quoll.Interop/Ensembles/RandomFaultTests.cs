@@ -70,7 +70,7 @@ public sealed class RandomFaultTests
 
     // A server that has just returned may not be in sync yet, and is refused.
     private static async Task HandOverAsync(EnsembleRun ensemble, string next) =>
-        await new QuollShell(ensemble.Addresses).RunAsync(["leader", next, .. MachineSet.Super]);
+        await new QuollShell(ensemble.Addresses).RunAsync(["leader", next, .. Servers.ServerGroup.Super]);
 
     private static void KillAll(EnsembleRun ensemble)
     {

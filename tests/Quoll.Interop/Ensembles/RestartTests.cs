@@ -4,7 +4,7 @@ using Quoll.Client;
 using Quoll.Interop.Servers;
 using Quoll.Interop.Shell;
 using Quoll.Recipes;
-using static Quoll.Interop.Ensembles.MachineSet;
+using static Quoll.Interop.Servers.ServerGroup;
 
 namespace Quoll.Interop.Ensembles;
 

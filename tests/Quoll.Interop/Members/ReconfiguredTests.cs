@@ -1,5 +1,5 @@
 using System.Globalization;
-using Quoll.Interop.Ensembles;
+using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Members;
 
@@ -21,13 +21,13 @@ public sealed class ReconfiguredTests
         await AddAsync(site, Five, 4);
         await scribes.UntilConfirmedAsync();
 
-        await site.QuollAsync(["reconfig", "-remove", "2", .. MachineSet.Super]);
+        await site.QuollAsync(["reconfig", "-remove", "2", .. ServerGroup.Super]);
         await site.StopAsync(2);
         await scribes.UntilConfirmedAsync();
 
         site.Kill(3);
         await site.StartAsync(Five with { Voters = [1, 3, 4, 5] }, 5);
-        await site.QuollAsync(["reconfig", "-remove", "3", "-add", site.LineOf(Five, 5), .. MachineSet.Super]);
+        await site.QuollAsync(["reconfig", "-remove", "3", "-add", site.LineOf(Five, 5), .. ServerGroup.Super]);
         await scribes.UntilConfirmedAsync();
 
         var last = Five with { Voters = [1, 4], Observers = [5] };
@@ -140,7 +140,7 @@ public sealed class ReconfiguredTests
         File.ReadLines(site[number].ConfigFile).Last()["dynamicConfigFile=".Length..];
 
     private static Task<string[]> AddAsync(Site site, ServerList list, int number) =>
-        site.QuollAsync(["reconfig", "-add", site.LineOf(list, number), .. MachineSet.Super]);
+        site.QuollAsync(["reconfig", "-add", site.LineOf(list, number), .. ServerGroup.Super]);
 
     private static async Task AssertListAsync(Site site, ServerList list) =>
         Assert.Equal(list.All.Select(number => site.LineOf(list, number)), (await site.QuollAsync(["config"]))[..^1]);

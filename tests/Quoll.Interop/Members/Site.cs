@@ -28,21 +28,25 @@ internal sealed record ServerList(params int[] Voters)
 internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
-    private readonly Dictionary<int, ServerProcess> _servers = [];
-    private readonly Dictionary<int, string> _ports = [];
 
     /// <summary>The numbers of the servers that are Apache's in any case.</summary>
     public int[] Apaches { get; init; } = [];
 
-    public ServerProcess this[int number] => _servers.GetValueOrDefault(number)
-        ?? (_servers[number] = Own(number, ServerProcess.Create(Apaches.Contains(number) ? ServerKind.Apache : kind)));
+    public override ServerProcess this[int number] => MachineOf(number).Server;
 
-    public string LineOf(ServerList list, int number) =>
-        $"server.{number}={list.Host}:{PortsOf(number)}:{(list.Voters.Contains(number) ? "participant" : "observer")}"
-        + (list.MayChange ? $";{this[number].Address}" : "");
+    public string LineOf(ServerList list, int number) => (MachineOf(number).Entry with
+    {
+        Host = list.Host,
+        Votes = list.Voters.Contains(number),
+        Clients = list.MayChange ? this[number].Address : null,
+    }).ToString();
 
     /// <summary>From now on, the lines of these servers have other ports.</summary>
-    public void ChangePorts(params int[] numbers) => Array.ForEach(numbers, number => _ports.Remove(number));
+    public void ChangePorts(params int[] numbers)
+    {
+        foreach (var number in numbers)
+            Machines[number] = new Machine(this[number], ServerLine.WithFreePorts(number, this[number]));
+    }
 
     /// <summary>Starts these servers with the list, and does not wait.</summary>
     public void Begin(ServerList list, params int[] numbers)
@@ -84,11 +88,11 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
     public void Discard(int number)
     {
         this[number].Kill();
-        _servers.Remove(number);
-        _ports.Remove(number);
+        Machines.Remove(number);
     }
 
-    public Task UntilServingAsync(params int[] numbers) => Deadline.UntilAsync(
+    /// <summary>Asks only for the modes, because a server that runs alone takes a handshake for a client.</summary>
+    public override Task UntilServingAsync(params int[] numbers) => Deadline.UntilAsync(
         WaitTimeout, $"servers {string.Join(", ", numbers)} serve",
         async () => !(await Task.WhenAll(numbers.Select(ModeAsync).ToList())).Contains(""));
 
@@ -163,8 +167,8 @@ internal sealed class Site(ServerKind kind = ServerKind.Quoll) : ServerGroup
 
     private Task<string> ModeAsync(int number) => this[number].ModeAsync();
 
-    private string PortsOf(int number) =>
-        _ports.GetValueOrDefault(number) ?? (_ports[number] = $"{LoopbackPorts.Free()}:{LoopbackPorts.Free()}");
+    private Machine MachineOf(int number) => Machines.GetValueOrDefault(number)
+        ?? Add(number, ServerProcess.Create(Apaches.Contains(number) ? ServerKind.Apache : kind));
 
     // A server closes its connections at each election.
     private Task<T> InSessionAsync<T>(int number, Func<RawSession, Task<T>> work)

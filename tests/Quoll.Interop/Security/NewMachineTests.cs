@@ -1,5 +1,5 @@
-using Quoll.Interop.Ensembles;
-using static Quoll.Interop.Ensembles.MachineSet;
+using Quoll.Interop.Servers;
+using static Quoll.Interop.Servers.ServerGroup;
 
 namespace Quoll.Interop.Security;
 
@@ -17,7 +17,7 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
     [InlineData(true)]
     public async Task An_ensemble_grows_from_one_server_to_three(bool byKerberos)
     {
-        await using var machines = new MachineSet(
+        await using var machines = new ServerGroup(
             host => [.. Changing, .. byKerberos ? Kerberos(host) : Tls(host)], byKerberos ? realm.Environment : null);
         await machines.ExplainAsync(async () =>
         {
@@ -42,7 +42,7 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
     [InlineData(4)]
     public async Task A_machine_that_is_gone_is_replaced(int number)
     {
-        await using var machines = new MachineSet(host => [.. Changing, .. Tls(host)]);
+        await using var machines = new ServerGroup(host => [.. Changing, .. Tls(host)]);
         await machines.ExplainAsync(async () =>
         {
             var old = await machines.StartAsync(3);
@@ -62,7 +62,7 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
     public async Task A_server_with_the_certificate_of_another_host_stays_out_of_the_list(int servers)
     {
         var newHost = $"127.0.8.{servers + 1}";
-        await using var machines = new MachineSet(host => [.. Changing, .. Tls(host == newHost ? "other" : host)]);
+        await using var machines = new ServerGroup(host => [.. Changing, .. Tls(host == newHost ? "other" : host)]);
         await machines.ExplainAsync(async () =>
         {
             var list = await machines.StartAsync(servers);
@@ -81,7 +81,7 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
     [Fact]
     public async Task Without_reconfig_the_guide_says_that_the_others_need_the_new_line_first()
     {
-        await using var machines = new MachineSet(Tls);
+        await using var machines = new ServerGroup(Tls);
         await machines.ExplainAsync(async () =>
         {
             var old = await machines.StartAsync(3);
@@ -107,7 +107,7 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
     [Fact]
     public async Task Without_reconfig_an_ensemble_of_one_grows_to_three()
     {
-        await using var machines = new MachineSet(host => ["standaloneEnabled=false", .. Tls(host)]);
+        await using var machines = new ServerGroup(host => ["standaloneEnabled=false", .. Tls(host)]);
         await machines.ExplainAsync(async () =>
         {
             var old = (await machines.StartAsync(1))[0];

@@ -1,4 +1,3 @@
-using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Shell;
@@ -15,7 +14,7 @@ public sealed class AgreementTests
         using var files = new TempDirectory();
         var secret = files.File("secret");
         await File.WriteAllTextAsync(secret, new string('a', 32), Stop);
-        await using var machines = new MachineSet(_ => [$"sessionSecretFile={secret}", "4lw.commands.whitelist=srvr"]);
+        await using var machines = new ServerGroup(_ => [$"sessionSecretFile={secret}", "4lw.commands.whitelist=srvr"]);
         var list = await machines.StartAsync(3);
         await File.WriteAllTextAsync(secret, new string('b', 32), Stop);
         Assert.DoesNotContain("secret", await DoctorAsync(list[1]), StringComparison.Ordinal);
@@ -31,9 +30,9 @@ public sealed class AgreementTests
     [Fact]
     public async Task Doctor_names_a_participant_of_the_file_that_has_no_vote()
     {
-        await using var machines = new MachineSet(_ => []);
+        await using var machines = new ServerGroup();
         Machine[] list = [machines.Add(1), machines.Add(2), machines.Add(3)];
-        list[2] = list[2] with { Line = list[2].Line.Replace("participant", "observer", StringComparison.Ordinal) };
+        list[2] = list[2] with { Entry = list[2].Entry with { Votes = false } };
         Array.ForEach(list, machine => machines.Begin(machine, list));
         await Task.WhenAll(list.Select(machine => machine.Server.UntilAnswersAsync()));
         var file = list[0].Server.ConfigFile;
