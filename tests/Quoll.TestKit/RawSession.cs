@@ -43,6 +43,9 @@ internal sealed class RawSession : IDisposable
     /// <summary>If true, the session stays alive without requests. Otherwise it expires after its timeout.</summary>
     public bool PingsWhenIdle { get; set; }
 
+    /// <summary>A reply with this error counts as the end of the connection, and no later reply is read.</summary>
+    public ErrorCode? BreaksAt { get; set; }
+
     /// <summary>Checks the order of all that the session receives, over all its connections.</summary>
     public SessionOrder Order { get; }
 
@@ -230,6 +233,8 @@ internal sealed class RawSession : IDisposable
             Assert.Equal(_client.LastXid - _pending.Count + 1, reply.Xid);
             _heard = Stopwatch.GetTimestamp();
             Order.OnReply(reply);
+            if (reply.Error == BreaksAt)
+                throw new IOException($"the server refused a request with {reply.Error}");
             _pending.Peek().Note?.Invoke(reply);
             _pending.Dequeue().Reply.SetResult(reply);
         }

@@ -27,6 +27,12 @@ internal sealed class Ledger
 
     public int Acknowledged { get; private set; }
 
+    /// <summary>
+    /// An error with which servers may refuse writes at present. The client then leaves its connection, because its
+    /// later writes depend on the refused one.
+    /// </summary>
+    public ErrorCode? Refusal { get; set; }
+
     public long HighestZxid { get; private set; }
 
     /// <summary>Whether many more writes are acknowledged than a test waits for.</summary>
@@ -61,6 +67,7 @@ internal sealed class Ledger
         RawSession session, Ask request, Operation[] effects, ErrorCode allowed = ErrorCode.Ok)
     {
         var before = HighestZxid;
+        session.BreaksAt = Refusal;
         Array.ForEach(effects, effect => History.Begin(effect));
         var reply = await session.AskAsync(request);
         RawSession.ThrowIfGone(reply);

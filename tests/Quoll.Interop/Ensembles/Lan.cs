@@ -1,9 +1,13 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using Quoll.Interop.Servers;
 
 namespace Quoll.Interop.Ensembles;
+
+/// <summary>A rule of the packet filter of a place.</summary>
+internal sealed record PacketRule(int Place, string Table);
 
 /// <summary>
 /// A private network on this machine. Each place is a network namespace; a bridge connects all of them and the test's clients. To cut one
@@ -22,6 +26,7 @@ internal sealed partial class Lan : IDisposable
     private readonly string _subnet;
     private readonly int _places;
     private int? _slot;
+    private int _rules;
 
     private Lan(int places)
     {
@@ -69,7 +74,7 @@ internal sealed partial class Lan : IDisposable
     public void GiveAddress(int number) => Ip("-n", NamespaceOf(number), "address", "add", $"{AddressOf(number)}/24", "dev", "eth0");
 
     /// <summary>Drops all packets to a port of a place, as a firewall does.</summary>
-    public void ClosePort(int number, int port) => Drop(number, $"tcp dport {port}");
+    public void ClosePort(int number, int port) => AddRule(number, $"tcp dport {port}");
 
     /// <summary>Drops all packets of the current connections from or to these ports, as a firewall does that has lost its state.</summary>
     public void ForgetConnections(int number, params int[] ports)
@@ -79,9 +84,33 @@ internal sealed partial class Lan : IDisposable
         {
             var (near, far) = (ends.Groups["near"].Value, ends.Groups["far"].Value);
             if (ports.Any(port => near == $"{port}" || far == $"{port}"))
-                Drop(number, $"tcp sport {far} tcp dport {near}");
+                AddRule(number, $"tcp sport {far} tcp dport {near}");
         }
     }
+
+    /// <summary>Filters the packets that arrive at a place. The match and the verdict have nftables' syntax.</summary>
+    public PacketRule AddRule(int number, string match, string verdict = "drop")
+    {
+        Prerequisites.Require("nft");
+        var table = $"ip quoll{++_rules}";
+        RunAt(number, "nft", $"add table {table}; add chain {table} in {{ type filter hook input priority 0; }}; "
+            + $"add rule {table} in {match} counter {verdict}");
+        return new PacketRule(number, table);
+    }
+
+    public bool HasMatched(PacketRule rule) => Counted().IsMatch(RunAt(rule.Place, "nft", $"list table {rule.Table}"));
+
+    public void Remove(PacketRule rule) => RunAt(rule.Place, "nft", $"delete table {rule.Table}");
+
+    /// <summary>The local ports of a place's connections to a port. The first has received most bytes.</summary>
+    public int[] PortsTo(int number, int far) =>
+    [
+        .. from line in RunAt(number, "ss", "-HOtni", "state", "established", "dport", "=", $":{far}").Split('\n')
+           let found = Received().Match(line)
+           where found.Success
+           orderby long.Parse(found.Groups["bytes"].Value, CultureInfo.InvariantCulture) descending
+           select int.Parse(found.Groups["near"].Value, CultureInfo.InvariantCulture),
+    ];
 
     /// <summary>Disconnects a place from the network, so that clients can't reach it either.</summary>
     public void Unplug(int number) => Ip("link", "set", PortOf(number), "down");
@@ -99,13 +128,7 @@ internal sealed partial class Lan : IDisposable
         _slot = null;
     }
 
-    private void Drop(int number, string what)
-    {
-        Prerequisites.Require("nft");
-        foreach (var rule in (string[])
-            ["add table ip quoll", "add chain ip quoll in { type filter hook input priority 0; }", $"add rule ip quoll in {what} drop"])
-            Ip("netns", "exec", NamespaceOf(number), "nft", rule);
-    }
+    private string RunAt(int number, params string[] command) => Ip(["netns", "exec", NamespaceOf(number), .. command]);
 
     private string AddressOf(int number) => $"{_subnet}.{number}";
 
@@ -158,11 +181,10 @@ internal sealed partial class Lan : IDisposable
         }
     }
 
-    private static void Ip(params string[] arguments)
+    private static string Ip(params string[] arguments)
     {
         var (code, said) = Run(arguments);
-        if (code != 0)
-            throw new NoNetworkException($"ip {string.Join(' ', arguments)}: {said}");
+        return code == 0 ? said : throw new NoNetworkException($"ip {string.Join(' ', arguments)}: {said}");
     }
 
     private static string TryIp(params string[] arguments) => Run(arguments).Said;
@@ -185,6 +207,12 @@ internal sealed partial class Lan : IDisposable
 
     [GeneratedRegex(@":(?<near>\d+)\s+\S+:(?<far>\d+)\s*$", RegexOptions.Multiline)]
     private static partial Regex Connection();
+
+    [GeneratedRegex(@":(?<near>\d+)\s.*\bbytes_received:(?<bytes>\d+)")]
+    private static partial Regex Received();
+
+    [GeneratedRegex("counter packets [1-9]")]
+    private static partial Regex Counted();
 
     private sealed class NoNetworkException(string message) : Exception(message);
 }

@@ -46,6 +46,9 @@ internal sealed class RoamingLoad : IAsyncDisposable
             await ended;
     }
 
+    /// <summary>Lets the clients stop writing, and does not wait.</summary>
+    public void Stop() => _stop.Cancel();
+
     /// <summary>Stops the load, and checks that each server has everything that the clients have received.</summary>
     public async Task FinishAsync()
     {

@@ -73,6 +73,15 @@ static void forget(int fd, int restore)
         close(file);
 }
 
+/* Creates the file that QUOLL_DISK_HANGS names, from which a test learns that a sync hangs. */
+static void report_hang(void)
+{
+    const char *path = getenv("QUOLL_DISK_HANGS");
+    FILE *file = path ? fopen(path, "w") : NULL;
+    if (file)
+        fclose(file);
+}
+
 static int sync_of(int fd, long call)
 {
     int known = fd >= 0 && fd < FILES;
@@ -84,8 +93,10 @@ static int sync_of(int fd, long call)
     }
     if (fails("sync-slow"))
         usleep(SLOW_US);
-    while (fails("sync-hangs"))
+    while (fails("sync-hangs")) {
+        report_hang();
         usleep(SLOW_US);
+    }
     int result = (int)syscall(call, fd);
     if (known && result == 0)
         forget(fd, 0);

@@ -1,0 +1,154 @@
+using System.Diagnostics;
+using Quoll.Interop.Exchange;
+using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
+
+namespace Quoll.Interop.Ensembles.RandomFaults;
+
+/// <summary>Causes faults in an ensemble that has one observer.</summary>
+internal sealed class FaultInjector(EnsembleRun ensemble, Lan lan, FaultyDisk[] disks, Action<string> note)
+{
+    /// <summary>The times are those of the packaged configuration.</summary>
+    public static readonly string[] Settings =
+        ["tickTime=2000", "initLimit=10", "syncLimit=5", "snapCount=3000", "reconfigEnabled=true"];
+
+    public static readonly TimeSpan SyncLimit = TimeSpan.FromSeconds(10);
+
+    private const string Drop = "drop";
+    private const string Reset = "reject with tcp reset";
+    private const int JavaAfterSigterm = 143;
+
+    private IEnumerable<int> Numbers => Enumerable.Range(1, ensemble.Servers.Count);
+
+    /// <summary>Apache's server has no lease link, takes no part in handovers, and exits on a full disk.</summary>
+    public bool IsPossible(Fault fault, int observer) => fault.Kind switch
+    {
+        FaultKind.LossOnLeaseLink or FaultKind.ResetOfLeaseLink => IsQuoll(fault.Leader) && IsQuoll(fault.Learner),
+        FaultKind.FullDisk => IsQuoll(fault.Victim),
+        FaultKind.Handover when fault.Victim == fault.Leader || fault.Victim == observer => false,
+        FaultKind.Handover => IsQuoll(fault.Leader) && IsQuoll(fault.Victim) && HasQuorumOfQuoll(observer),
+        FaultKind.Reconfig => fault.Victim != observer,
+        _ => true,
+    };
+
+    public async Task<ActiveFault> BeginAsync(Fault fault)
+    {
+        var (number, victim) = (fault.Victim, ensemble[fault.Victim]);
+        var others = Numbers.Where(other => other != number).ToList();
+        var input = others.ConvertAll(other => Way(other, number));
+        var output = others.ConvertAll(other => Way(number, other));
+        AssertRuns(victim);
+        return fault.Kind switch
+        {
+            FaultKind.Kill => Kill([victim]),
+            FaultKind.KillOfAll => Kill([.. ensemble.Servers]),
+            FaultKind.Stop => await StopAsync(victim),
+            FaultKind.Pause => Pause(victim),
+            FaultKind.Isolation => Filter(Drop, [.. input, .. output]),
+            FaultKind.PulledCable => Unplug(number),
+            FaultKind.LossOfInput => Filter(Drop, input),
+            FaultKind.LossOfOutput => Filter(Drop, output),
+            FaultKind.LossInPair => Filter(Drop, [Way(number, fault.Partner)]),
+            FaultKind.PartialLoss =>
+                Filter(Drop, others.ConvertAll(other => Way(number, other, "numgen random mod 100 lt 30"))),
+            FaultKind.LossOnMainLink => FilterLink(Drop, fault, link: 0),
+            FaultKind.LossOnLeaseLink => FilterLink(Drop, fault, link: 1),
+            FaultKind.ResetOfMainLink => FilterLink(Reset, fault, link: 0),
+            FaultKind.ResetOfLeaseLink => FilterLink(Reset, fault, link: 1),
+            FaultKind.StalledDisk => disks[number - 1].Stall(),
+            FaultKind.FullDisk => disks[number - 1].Fill(victim),
+            FaultKind.Handover => await HandOverAsync(number),
+            FaultKind.Reconfig => await MakeObserverAsync(number),
+            FaultKind.FrozenClient => new ActiveFault(await FrozenClient.TryAsync(ensemble, victim, note)),
+            _ => throw new UnreachableException(),
+        };
+    }
+
+    public void AssertRuns(ServerProcess server) =>
+        Assert.True(server.Runs, $"server {ensemble.NumberOf(server)} has exited by itself");
+
+    private bool IsQuoll(int number) => ensemble[number].Kind == ServerKind.Quoll;
+
+    private bool HasQuorumOfQuoll(int observer) =>
+        2 * Numbers.Except([observer]).Count(IsQuoll) > ensemble.Servers.Count - 1;
+
+    // Kill returns when the process has ended.
+    private ActiveFault Kill(List<ServerProcess> servers)
+    {
+        servers.ForEach(AssertRuns);
+        servers.ForEach(server => server.Kill());
+        return new ActiveFault(hasEffect: true, () => servers.ForEach(server => server.Begin()));
+    }
+
+    private static async Task<ActiveFault> StopAsync(ServerProcess server)
+    {
+        var code = await server.StopAsync();
+        Assert.True(code == (server.Kind == ServerKind.Quoll ? 0 : JavaAfterSigterm), $"a stop ended with {code}");
+        return new ActiveFault(hasEffect: true, server.Begin);
+    }
+
+    // Suspend returns when the kernel shows all threads as stopped.
+    private static ActiveFault Pause(ServerProcess server)
+    {
+        server.Suspend();
+        return new ActiveFault(hasEffect: true, server.Resume);
+    }
+
+    private ActiveFault Unplug(int number)
+    {
+        lan.Unplug(number);
+        return new ActiveFault(() => HasModeAsync(number, ""), () => lan.Plug(number));
+    }
+
+    private (int At, string Match) Way(int from, int to, string more = "") =>
+        (to, $"ip saddr {lan.PlaceOf(from).Address} {more}");
+
+    private ActiveFault Filter(string verdict, List<(int At, string Match)> ways)
+    {
+        var rules = ways.ConvertAll(way => lan.AddRule(way.At, way.Match, verdict));
+        return new ActiveFault(() => Task.FromResult(rules.Exists(lan.HasMatched)), () => rules.ForEach(lan.Remove));
+    }
+
+    // Filters what the victim sends on one connection, so only the victim learns of a reset. The main link carries the
+    // transactions, and has therefore received more than the lease link.
+    private ActiveFault FilterLink(string verdict, Fault fault, int link)
+    {
+        var ports = lan.PortsTo(fault.Learner, ensemble.LineOf(fault.Leader).QuorumPort);
+        var end = fault.Victim == fault.Leader ? "dport" : "sport";
+        return link < ports.Length
+            ? Filter(verdict, [Way(fault.Victim, fault.Partner, $"tcp {end} {ports[link]}")])
+            : new ActiveFault(hasEffect: false);
+    }
+
+    // The leader refuses a successor that is not in sync.
+    private async Task<ActiveFault> HandOverAsync(int number)
+    {
+        var ledBefore = await HasModeAsync(number, "leader");
+        var shell = new QuollShell(ensemble[number].Address);
+        var (code, printed) = await shell.RunAsync(["leader", $"{number}", .. ServerGroup.Super]);
+        note($"quoll leader: {string.Join(' ', printed)}");
+        return code != 0 || ledBefore
+            ? new ActiveFault(hasEffect: false)
+            : new ActiveFault(() => HasModeAsync(number, "leader"));
+    }
+
+    // The present observer becomes a voter, so the size of a quorum stays the same.
+    private async Task<ActiveFault> MakeObserverAsync(int number)
+    {
+        var lines = Numbers.Select(each => ensemble.LineOf(each) with { Votes = each != number });
+        try
+        {
+            using var session = await RawSession.OpenAsync(ensemble[number].EndPoint, new(SyncLimit, SyncLimit));
+            await TreeDump.LogInAsSuperAsync(session);
+            note($"reconfig: {(await session.AskAsync(Ask.Reconfig(members: string.Join(',', lines)))).Error}");
+        }
+        catch (IOException e)
+        {
+            note($"reconfig: {e.Message}");
+        }
+
+        return new ActiveFault(() => HasModeAsync(number, "observer"));
+    }
+
+    private async Task<bool> HasModeAsync(int number, string mode) => await ensemble[number].ModeAsync() == mode;
+}
