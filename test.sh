@@ -14,13 +14,16 @@ Usage:
                       some of those four; with --no-build, they test what the previous run has built
   ./test.sh systems   the program for Windows, arm64 and old processors, in emulators; needs Debian 12 on x64
   ./test.sh apache39  mixed ensembles, data directories and replies beside Apache 3.9.4; also needs micromamba
+  ./test.sh faults [--minutes N] [--seed N]
+                      random faults on real servers, for 10 minutes each among Quoll's, beside the last release, and
+                      beside Apache 3.9.4; needs root rights and micromamba
   ./test.sh platforms [image] [package] [kubernetes]
                       the image in Podman, the package under systemd, and the chart on Kubernetes' control plane;
                       needs Debian 12, root rights and micromamba
   ./test.sh bench [STEP...]
                       the work for a request against the last release's, and a brief run of each benchmark
   ./test.sh nightly [--minutes N] [--seed N]
-                      systems, apache39, platforms, bench, the manual's builds, a rolling upgrade and ClickHouse;
+                      systems, apache39, faults, platforms, bench, the manual's builds, an upgrade and ClickHouse;
                       then 60 minutes of the simulator and the fuzzers, and the memory search; all mutants run meanwhile
 
 On Debian or Ubuntu, a tier first installs the packages that it needs, without starting or enabling their services.
@@ -40,7 +43,7 @@ tier=${1:-server}
 case $tier in
   quick | full | systems | apache39) [ $# -eq 0 ] || refuse "the $tier tier takes no arguments" ;;
   lint | server | compatibility | delivery | --no-build) ;;
-  platforms | bench | nightly) ;;
+  faults | platforms | bench | nightly) ;;
   *) refuse "there is no tier '$tier'" ;;
 esac
 command -v dotnet > /dev/null || { echo "test.sh: install the .NET 10 SDK, and put dotnet on the PATH" >&2; exit 2; }
@@ -51,6 +54,10 @@ case $tier in
   full) . tests/tiers/full.sh lint server compatibility delivery ;;
   systems) . tests/tiers/systems.sh ;;
   apache39) . tests/tiers/apache39.sh ;;
+  faults)
+    read_budget 10 "$@"
+    . tests/tiers/faults.sh "$seed" $((minutes * 60)) artifacts/faults
+    ;;
   platforms) . tests/tiers/platforms.sh ;;
   bench) . tests/tiers/bench.sh ;;
   nightly) . tests/tiers/nightly.sh ;;

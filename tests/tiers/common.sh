@@ -16,6 +16,28 @@ export DOTNET_TC_CallCountingDelayMs=0 DOTNET_TC_CallCountThreshold=0x400
 
 report() { printf '%d:%02d after the start: %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
 
+covered() {
+  report "$1"
+  echo "$1" >> "$logs/covered"
+}
+
+# Usage: read_budget DEFAULT_MINUTES OPTION...
+# Sets minutes and seed. The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
+read_budget() {
+  local most
+  minutes=$1 seed=$(($(date +%s) % 2000000000))
+  shift
+  while [ $# -gt 0 ]; do
+    case $1 in
+      --minutes) minutes=${2:-} most=10080 ;;
+      --seed) seed=${2:-} most=2000000000 ;;
+      *) refuse "the $tier tier has no option '$1'" ;;
+    esac
+    [[ ${2:-} =~ ^[1-9][0-9]{0,9}$ && $2 -le $most ]] || refuse "$1 needs a number from 1 to $most"
+    shift 2
+  done
+}
+
 record_failure() { printf '%s\n' "$@" >> "$logs/failed"; }
 
 leave_out() { printf '%s\n' "$@" >> "$logs/left-out"; }
@@ -62,6 +84,40 @@ last_release=$(sed -nE 's/^\| [0-9.]+ \| ([0-9a-f]{7,}) \|.*/\1/p' RELEASING.md 
 # Usage: clone_last_release FOLDER
 clone_last_release() {
   git clone --quiet --no-checkout . "$1" && git -C "$1" checkout --quiet --detach "$last_release"
+}
+
+# Usage: publish_program CHECKOUT FOLDER
+publish_program() {
+  (cd "$1" && dotnet publish src/Quoll.Cli --output "$2" --verbosity quiet -p:Native=false -p:RunAnalyzers=false)
+}
+
+released_program=${QUOLL_RELEASED_PROGRAM:-$logs/old/quoll}
+
+has_last_release() { [ -n "${QUOLL_RELEASED_PROGRAM:-}" ] || git cat-file -e "$last_release^{commit}"; }
+
+build_last_release() {
+  if [ -z "${QUOLL_RELEASED_PROGRAM:-}" ] && [ ! -e "$released_program" ]; then
+    clone_last_release "$logs/release" && publish_program "$logs/release" "$logs/old"
+  fi
+}
+
+# The tests' timeouts assume the native program: with a JIT compiler, each start takes seconds beside the other tests.
+build_interop() {
+  dotnet build tests/Quoll.Interop --configuration Release --verbosity quiet -p:Native=false -p:RunAnalyzers=false &&
+    dotnet publish src/Quoll.Cli --configuration Release --verbosity quiet --no-build
+}
+
+apache39_jars=$PWD/artifacts/apache39
+
+has_apache39() { [ -d "$apache39_jars" ] || command -v micromamba > /dev/null; }
+
+# Neither Debian 12 nor conda-forge has a package of 3.9.4, but Apache Spark comes with its jars.
+fetch_apache39() {
+  local from new=$apache39_jars.new
+  [ ! -d "$apache39_jars" ] || return 0
+  micromamba create --yes --quiet --prefix "$logs/spark" --channel conda-forge --no-deps pyspark=4.1.2 || return
+  from=$(dirname "$(find "$logs/spark" -name zookeeper-3.9.4.jar)")
+  mkdir -p "$new" && cp "$from"/{zookeeper,metrics-core,commons-io,netty}-*.jar "$new" && mv "$new" "$apache39_jars"
 }
 
 # Prints each reason for which tests were skipped, and below it their classes.

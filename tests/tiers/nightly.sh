@@ -1,20 +1,9 @@
 # shellcheck shell=bash
 # The nightly tier: the tiers systems, apache39, platforms and bench, the manual's builds, an upgrade from the
 # last release, the protocol's models, ClickHouse, and all mutants. The searches have no natural end, so they get a
-# budget of time: new seeds of the simulator, the fuzzers, and the memory search.
-minutes=60
-
-# The runs of a night use fewer seeds than a day has seconds, so each night has new ones.
-seed=$(($(date +%s) % 2000000000))
-while [ $# -gt 0 ]; do
-  case $1 in
-    --minutes) minutes=${2:-} most=10080 ;;
-    --seed) seed=${2:-} most=2000000000 ;;
-    *) refuse "the nightly tier has no option '$1'" ;;
-  esac
-  [[ ${2:-} =~ ^[1-9][0-9]{0,9}$ && $2 -le $most ]] || refuse "$1 needs a number from 1 to $most"
-  shift 2
-done
+# budget of time: new seeds of the simulator, the fuzzers, the tier faults, and the memory search.
+read_budget 60 "$@"
+shift $#
 
 simulator=artifacts/bin/Quoll.Simulator/release/Quoll.Simulator
 fuzzer=artifacts/bin/Quoll.Fuzz/release/Quoll.Fuzz
@@ -44,11 +33,6 @@ readers=(frames records snapshot log config)
 parts_left=$((${#simulations[@]} + ${#readers[@]}))
 
 seconds_left() { echo $((minutes * 60 + began - SECONDS)); }
-
-covered() {
-  report "$1"
-  echo "$1" >> "$logs/covered"
-}
 
 # The mutants run beside all other parts. Those have real timeouts, so the mutants get only idle processor time. They
 # need a compiler and build processes of their own, because the other builds would inherit that priority with them.
@@ -110,27 +94,18 @@ test_manual() {
     QUOLL_MANUAL_SCENE=nightly test_project Quoll.Interop --filter-class '*.ManualTests'
 }
 
-# Usage: publish_program CHECKOUT FOLDER
-publish_program() {
-  (cd "$1" && dotnet publish src/Quoll.Cli --output "$2" --verbosity quiet -p:Native=false -p:RunAnalyzers=false)
-}
-
-build_last_release() {
-  clone_last_release "$logs/release" && publish_program "$logs/release" "$logs/old"
-}
-
 test_upgrade() {
-  { [ -n "${QUOLL_RELEASED_PROGRAM:-}" ] || build_last_release; } &&
+  build_last_release &&
     publish_program . "$logs/new" &&
     unshare --net tests/released/rolling.py --seed "$seed" --logs "$logs/upgrade-servers" \
-      "${QUOLL_RELEASED_PROGRAM:-$logs/old/quoll}" "$logs/new/quoll"
+      "$released_program" "$logs/new/quoll"
 }
 
 run_upgrade() {
   local name="the upgrade from the last release"
   if ! unshare --net /usr/bin/python3 -c 'import kazoo' 2> /dev/null; then
     leave_out "$name" "  because it needs root and python3-kazoo"
-  elif [ -z "${QUOLL_RELEASED_PROGRAM:-}" ] && ! git cat-file -e "$last_release^{commit}"; then
+  elif ! has_last_release; then
     leave_out "$name" "  because this checkout lacks the commit $last_release"
   else
     run_part upgrade test_upgrade
@@ -187,6 +162,7 @@ start_mutants
 
 . tests/tiers/systems.sh
 . tests/tiers/apache39.sh
+. tests/tiers/faults.sh "$seed" $((minutes * 10)) "$results/faults"
 . tests/tiers/platforms.sh
 run_part manual test_manual
 run_upgrade
