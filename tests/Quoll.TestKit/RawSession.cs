@@ -15,6 +15,9 @@ internal sealed record SessionWaitTimeout(TimeSpan Connects, TimeSpan? Replies)
 /// <summary>The session has expired or never existed.</summary>
 internal sealed class UnknownSessionException(string message) : IOException(message);
 
+/// <summary>A server answered a request, although an earlier one had no reply.</summary>
+internal sealed class SkippedReplyException(string message) : Exception(message);
+
 /// <summary>The parts of a znode that a crash could corrupt.</summary>
 internal sealed record ZnodeState(long CreatedAt, long ModifiedAt, int Version, string Data);
 
@@ -230,7 +233,10 @@ internal sealed class RawSession : IDisposable
 
         lock (_gate)
         {
-            Assert.Equal(_client.LastXid - _pending.Count + 1, reply.Xid);
+            var next = _client.LastXid - _pending.Count + 1;
+            if (reply.Xid > next && reply.Xid <= _client.LastXid)
+                throw new SkippedReplyException($"{At} answered request {reply.Xid} of 0x{Id:x}, but not {next}");
+            Assert.Equal(next, reply.Xid);
             _heard = Stopwatch.GetTimestamp();
             Order.OnReply(reply);
             if (reply.Error == BreaksAt)

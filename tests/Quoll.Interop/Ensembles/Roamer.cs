@@ -24,6 +24,9 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
 
     public int Expired { get; private set; }
 
+    /// <summary>Decides whether a server may skip a reply. The client then moves to another server.</summary>
+    public Func<ServerProcess, bool>? ExcusesSkip { get; init; }
+
     /// <summary>The watch events of all sessions that have ended.</summary>
     public int Events { get; private set; }
 
@@ -41,6 +44,11 @@ internal sealed class Roamer(IReadOnlyList<ServerProcess> servers, Ledger ledger
             {
                 // Try another server.
                 await Task.Delay(Pause, CancellationToken.None);
+            }
+            catch (SkippedReplyException) when (ExcusesSkip is not null)
+            {
+                if (!ExcusesSkip(servers.Single(server => server.EndPoint.Equals(_session!.At))))
+                    throw;
             }
         }
     }

@@ -13,12 +13,14 @@ internal sealed class RoamingLoad : IAsyncDisposable
     private readonly List<Task> _tasks;
     private readonly CancellationTokenSource _stop = new();
 
-    private RoamingLoad(EnsembleRun ensemble, Ledger ledger, int clients, int seed)
+    private RoamingLoad(
+        EnsembleRun ensemble, Ledger ledger, int clients, int seed, Func<ServerProcess, bool>? excusesSkip)
     {
         _ensemble = ensemble;
         Ledger = ledger;
         var numbers = Enumerable.Range(0, clients);
-        _roamers = [.. numbers.Select(number => new Roamer(ensemble.Servers, ledger, number, new Random(seed + number)))];
+        _roamers = [.. numbers.Select(number =>
+            new Roamer(ensemble.Servers, ledger, number, new Random(seed + number)) { ExcusesSkip = excusesSkip })];
         _tasks = _roamers.ConvertAll(roamer => Task.Run(() => roamer.RunAsync(_stop.Token)));
     }
 
@@ -28,11 +30,12 @@ internal sealed class RoamingLoad : IAsyncDisposable
         $"{Ledger.Acknowledged} writes acknowledged, {_roamers.Sum(roamer => roamer.Moves)} sessions moved to another server, "
         + $"{_roamers.Sum(roamer => roamer.Expired)} sessions expired, {_roamers.Sum(roamer => roamer.Events)} events";
 
-    public static async Task<RoamingLoad> BeginAsync(EnsembleRun ensemble, int clients, int seed = 1)
+    public static async Task<RoamingLoad> BeginAsync(
+        EnsembleRun ensemble, int clients, int seed = 1, Func<ServerProcess, bool>? excusesSkip = null)
     {
         var ledger = new Ledger();
         await CrashLoad.PrepareAsync(await ensemble.LeaderAsync(), ledger, clients);
-        return new RoamingLoad(ensemble, ledger, clients, seed);
+        return new RoamingLoad(ensemble, ledger, clients, seed, excusesSkip);
     }
 
     /// <summary>Waits for <paramref name="count"/> more acknowledged writes. Throws the error that a client has found.</summary>

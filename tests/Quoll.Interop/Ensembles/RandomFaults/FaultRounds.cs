@@ -36,7 +36,7 @@ internal sealed class FaultRounds
     public async Task<string> RunAsync(int seed, int rounds, TimeSpan time)
     {
         using var stop = new CancellationTokenSource();
-        await using var load = await RoamingLoad.BeginAsync(_ensemble, Writers, seed);
+        await using var load = await RoamingLoad.BeginAsync(_ensemble, Writers, seed, _excuses.CoversSkip);
         var locks = new LockLoad(_ensemble, _sessions).RunAsync(seed, stop.Token);
         var watching = _excuses.WatchAsync(stop.Token);
         try
@@ -67,6 +67,7 @@ internal sealed class FaultRounds
             + $"({string.Join(", ", _counts.Select(each => $"{each.Key} {each.Value}"))}), "
             + $"and {_withoutEffect} without effect; {load.Ledger.Acknowledged} writes; "
             + $"{_sessions.Ended} expiries, {excused.Count} of them early and excused; "
+            + $"{_excuses.Skips} skipped replies excused; "
             + $"longest recovery {_longestRecovery.TotalSeconds:0.0} s";
     }
 
