@@ -38,7 +38,8 @@ internal static class TreeDump
 
     private static async Task<string[]> ReadAsync(ServerProcess server, string[] leftOut)
     {
-        using var session = await RawSession.OpenAsync(server.EndPoint);
+        // On a busy machine, the work on several large trees can keep this client silent for many seconds.
+        using var session = await RawSession.OpenAsync(server.EndPoint, timeoutMs: 40_000);
         await LogInAsSuperAsync(session);
         var paths = (await PathsAsync(session)).Except(leftOut).ToList();
         var data = await ReadManyAsync(session, OpCode.GetData, paths);
