@@ -41,4 +41,5 @@ var summaries = BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly)
     .ToList();
 var reports = summaries.SelectMany(summary => summary.Reports).ToList();
 var isValid = !summaries.Any(summary => summary.HasCriticalValidationErrors);
-return isValid && reports.Count > 0 && reports.All(report => report.Success) ? 0 : 1;
+var onlyAsks = args.Intersect(["--list", "--help", "--info", "--version"]).Any();
+return isValid && (onlyAsks || reports.Count > 0) && reports.All(report => report.Success) ? 0 : 1;
