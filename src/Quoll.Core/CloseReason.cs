@@ -54,5 +54,6 @@ internal enum CloseReason
     NoMemoryForRecord,
     TlsRequired,
     TlsFailed,
+    InvalidRecord,
     UnreadCommand,
 }

@@ -30,7 +30,7 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.SessionMoved => new(762, Debug, "the session was resumed on another connection"),
         CloseReason.SessionOverdue => new(763, Information, "the session was not renewed within its timeout"),
         CloseReason.UnknownSession => new(24, Information,
-            "the session was refused: it has ended, is unknown, or the password is wrong"),
+            "the session has ended or is unknown, or the password is wrong"),
         CloseReason.WrongPassword => new(764, Warning,
             "another connection tried to resume the session with a wrong password"),
         CloseReason.NoSession => new(765, Information, "it began no session within nio.sessionlessCnxnTimeout"),
@@ -76,6 +76,7 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.NoMemoryForSocket => Refusal(NoMemory),
         CloseReason.NoMemoryForRecord => Refusal($"it sends a large TLS record, and {NoMemory}"),
         CloseReason.TlsRequired => Refusal("it speaks without TLS, but this port accepts only TLS (secureClientPort)"),
+        CloseReason.InvalidRecord => new(781, Warning, "it sent a corrupt TLS record, or a fatal TLS alert"),
         CloseReason.UnreadCommand => new(779, Information,
             "it did not read the reply to its four-letter word within nio.sessionlessCnxnTimeout"),
     };

@@ -164,6 +164,9 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
         else if (!hasMore && _tls is { Pending: 0 })
             Buffers!.OnDrained();
 
+        if (_tls is { HasFailed: true })
+            Aborted ??= (CloseReason.InvalidRecord, 0);
+
         // The poller then reports the socket again, and the connection ends after these requests.
         if (_tls is { HasEnded: true })
             socket.Shutdown(SocketShutdown.Receive);

@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 using System.Threading.Tasks.Sources;
 using Microsoft.AspNetCore.Connections;
+using Quoll.Core;
 using Quoll.Hosting.Clients;
 
 namespace Quoll.Server.Loop;
@@ -61,6 +63,10 @@ internal sealed class PipeConnection(ConnectionContext context, PeerLoop loop, s
                 Post(ChannelEvent.HalfClosed);
                 await _closed.Task;
             }
+        }
+        catch (IOException e) when (e.GetBaseException() is CryptographicException)
+        {
+            Aborted ??= (CloseReason.InvalidRecord, 0);
         }
         catch (Exception e) when (e is OperationCanceledException or IOException or SocketException)
         {

@@ -33,6 +33,9 @@ internal sealed class MemoryTls(TlsStream stream, byte[] unread) : IValueTaskSou
     /// <summary>The other side has sent close_notify, or a corrupt record.</summary>
     public bool HasEnded { get; private set; }
 
+    /// <summary>The end was not a close_notify.</summary>
+    public bool HasFailed { get; private set; }
+
     /// <summary>The bytes that were received since the last record was complete.</summary>
     public int Pending { get; private set; }
 
@@ -52,7 +55,7 @@ internal sealed class MemoryTls(TlsStream stream, byte[] unread) : IValueTaskSou
         }
         catch (Exception e) when (IsFailure(e))
         {
-            HasEnded = true;
+            (HasEnded, HasFailed) = (true, true);
         }
 
         _records = default;

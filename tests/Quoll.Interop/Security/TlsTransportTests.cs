@@ -50,7 +50,9 @@ public sealed class TlsTransportTests : IDisposable
         await corrupt.Plain.ReadToEndAsync();
         await leaving.Plain.ReadToEndAsync();
         Assert.Equal(Reply.EventXid, (await other.ReceiveAsync()).Xid);
+        await server.UntilSaidAsync($"0x{corrupt.Client.SessionId:x}: it sent a corrupt TLS record");
         Assert.Equal(0, await server.StopAsync());
+        Assert.DoesNotContain($"0x{leaving.Client.SessionId:x}: it sent", server.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("exception", server.Output, StringComparison.OrdinalIgnoreCase);
     }
 
