@@ -33,7 +33,7 @@ internal static class SeedLoop
 
     private static readonly Option<bool> States = new("--states")
     {
-        Description = "print how many runs reached each serving mode, end of a role, fallback, and reason to wait or close",
+        Description = "print how many runs reached each mode, end of a role, fallback, and reason to wait or close",
     };
 
     /// <summary>Adds the options to a command, and lets it run the seeds. Its exit code is 1 after violations.</summary>

@@ -29,7 +29,7 @@ internal static class EnsembleCheck
         : server.HasOthers ? null
         : $"{server.Server} runs alone ({server.Mode}): its configuration has no lines server.N";
 
-    /// <summary>Returns a fault that leaves no healthy majority while a voter restarts; null if there is none.</summary>
+    /// <summary>Returns a fault that leaves no healthy majority during a restart; null if there is none.</summary>
     public static string? FaultOfOthers(IEnumerable<AskedServer> servers, string restarting)
     {
         var voters = servers.Where(server => server.Role != ServerRole.Observer).ToList();

@@ -3,7 +3,6 @@ using Quoll.Core.Clients;
 using Quoll.Core.Election;
 using Quoll.Core.Requests;
 using Quoll.Simulator;
-using Quoll.Simulator.Memory;
 using Quoll.Simulator.Operators;
 using Quoll.Simulator.Slow;
 
@@ -25,10 +24,6 @@ public sealed class SimulationTests
     {
         { 1, 3, 0 }, { 2, 3, 1 }, { 3, 5, 1 }, { 4, 3, 0 },
     };
-
-    public static TheoryData<Hardship> Hardships => [.. SlowRun.HardshipsOf(isMixed: false)];
-
-    public static TheoryData<Hardship> MixedHardships => [.. SlowRun.HardshipsOf(isMixed: true)];
 
     [Theory]
     [MemberData(nameof(Ensembles))]
@@ -147,45 +142,6 @@ public sealed class SimulationTests
 
         Assert.InRange(kept, 100, int.MaxValue);
         Assert.Contains(Fallback.ConfigChanged, reached);
-    }
-
-    // Seed 1 has a leader like Apache's.
-    [Theory]
-    [MemberData(nameof(MixedHardships))]
-    public void A_slow_mixed_ensemble_ends_only_the_sessions_of_stopped_clients(Hardship hardship) =>
-        Assert.Empty(new SlowRun(1, hardship, isMixed: true).Run(rounds: 2));
-
-    [Theory]
-    [InlineData(10)]   // leaderTimeout=0
-    [InlineData(16)]   // an observer behind the stalled follower
-    [InlineData(18)]   // a leader with leases, but without the second connection
-    public void A_stalled_disk_costs_no_session_without_the_second_connection(int seed) =>
-        Assert.Empty(new SlowRun(seed, Hardship.StalledDisk, isMixed: true).Run(rounds: 1));
-
-    // Seed 4 has observers of followers, and seed 10 has a small limit for outstanding bytes.
-    [Theory]
-    [MemberData(nameof(Hardships))]
-    public void A_slow_ensemble_keeps_its_leader_its_sessions_and_its_locks(Hardship hardship) =>
-        Assert.All([4, 10], seed => Assert.Empty(new SlowRun(seed, hardship).Run(rounds: 2)));
-
-    [Fact]
-    public void Servers_with_little_memory_keep_their_bounds_and_recover_from_each_kind_of_load()
-    {
-        int[] seeds = [1, 5, 7, 26];
-        var simulated = Enum.GetValues<LoadKind>().Where(kind => kind < LoadKind.Admin);
-
-        Assert.Empty(simulated.Except(seeds.SelectMany(LoadPlan.Draw)));
-        Assert.All(seeds, seed => Assert.Empty(new MemoryRun(seed).Run()));
-    }
-
-    [Fact]
-    public void Servers_close_no_client_that_keeps_reading_or_pauses_briefly()
-    {
-        int[] seeds = [2, 4, 6, 8];
-        var loads = Enum.GetValues<LoadKind>().Where(kind => kind is > LoadKind.Tls and not LoadKind.StoppedWatcher);
-
-        Assert.Empty(loads.Except(seeds.SelectMany(LoadPlan.DrawReaders)));
-        Assert.All(seeds, seed => Assert.Empty(new MemoryRun(seed, heap: 512, checksReaders: true).Run()));
     }
 
     // Selects seeds by their traits, because any change of the servers gives a fixed seed another run.

@@ -1,0 +1,27 @@
+using Quoll.Simulator.Memory;
+
+namespace Quoll.Tests.Simulator;
+
+/// <summary>Simulated ensembles under loads that need memory.</summary>
+public sealed class MemoryRunTests
+{
+    [Fact]
+    public void Servers_with_little_memory_keep_their_bounds_and_recover_from_each_kind_of_load()
+    {
+        int[] seeds = [1, 5, 7, 26];
+        var simulated = Enum.GetValues<LoadKind>().Where(kind => kind < LoadKind.Admin);
+
+        Assert.Empty(simulated.Except(seeds.SelectMany(LoadPlan.Draw)));
+        Assert.All(seeds, seed => Assert.Empty(new MemoryRun(seed).Run()));
+    }
+
+    [Fact]
+    public void Servers_close_no_client_that_keeps_reading_or_pauses_briefly()
+    {
+        int[] seeds = [2, 4, 6, 8];
+        var loads = Enum.GetValues<LoadKind>().Where(kind => kind is > LoadKind.Tls and not LoadKind.StoppedWatcher);
+
+        Assert.Empty(loads.Except(seeds.SelectMany(LoadPlan.DrawReaders)));
+        Assert.All(seeds, seed => Assert.Empty(new MemoryRun(seed, heap: 512, checksReaders: true).Run()));
+    }
+}

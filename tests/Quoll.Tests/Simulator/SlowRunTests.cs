@@ -1,0 +1,30 @@
+using Quoll.Simulator.Slow;
+
+namespace Quoll.Tests.Simulator;
+
+/// <summary>Simulated ensembles with slow links, disks and clients.</summary>
+public sealed class SlowRunTests
+{
+    public static TheoryData<Hardship> Hardships => [.. SlowRun.HardshipsOf(isMixed: false)];
+
+    public static TheoryData<Hardship> MixedHardships => [.. SlowRun.HardshipsOf(isMixed: true)];
+
+    // Seed 1 has a leader like Apache's.
+    [Theory]
+    [MemberData(nameof(MixedHardships))]
+    public void A_slow_mixed_ensemble_ends_only_the_sessions_of_stopped_clients(Hardship hardship) =>
+        Assert.Empty(new SlowRun(1, hardship, isMixed: true).Run(rounds: 2));
+
+    [Theory]
+    [InlineData(10)]   // leaderTimeout=0
+    [InlineData(16)]   // an observer behind the stalled follower
+    [InlineData(18)]   // a leader with leases, but without the second connection
+    public void A_stalled_disk_costs_no_session_without_the_second_connection(int seed) =>
+        Assert.Empty(new SlowRun(seed, Hardship.StalledDisk, isMixed: true).Run(rounds: 1));
+
+    // Seed 4 has observers of followers, and seed 10 has a small limit for outstanding bytes.
+    [Theory]
+    [MemberData(nameof(Hardships))]
+    public void A_slow_ensemble_keeps_its_leader_its_sessions_and_its_locks(Hardship hardship) =>
+        Assert.All([4, 10], seed => Assert.Empty(new SlowRun(seed, hardship).Run(rounds: 2)));
+}
