@@ -27,8 +27,8 @@ internal sealed class Conflicts(Ensemble ensemble)
 
     private Eligibility Eligibility => ensemble.Eligibility;
 
-    // An operator who chooses this server's history runs quoll rejoin on all the others.
-    private bool AreOtherVotersEmpty => ensemble.Config.Voters.All(id => id == ensemble.Self || _empty.Contains(id));
+    // An operator who chooses this server's history runs quoll rejoin on the others.
+    private bool IsQuorumWithEmpty => ensemble.Members.IsQuorum([ensemble.Self, .. _empty]);
 
     /// <param name="conflict">The conflict, if the refusals last.</param>
     /// <param name="now">The time.</param>
@@ -66,7 +66,7 @@ internal sealed class Conflicts(Ensemble ensemble)
     public bool Advance(Instant now)
     {
         var stayedOut = Eligibility.StaysOut;
-        if (Eligibility.AwaitsOperator ? AreOtherVotersEmpty : now - _refusals?.Last > MaxGap * (long)ensemble.InitTime)
+        if (Eligibility.AwaitsOperator ? IsQuorumWithEmpty : now - _refusals?.Last > MaxGap * (long)ensemble.InitTime)
             End();
         Eligibility.Advance(now);
         return stayedOut && !Eligibility.StaysOut;

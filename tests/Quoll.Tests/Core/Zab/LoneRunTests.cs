@@ -198,8 +198,10 @@ public sealed class LoneRunTests : IDisposable
         Assert.Contains("/later", _ensemble.AssertSame());
     }
 
-    [Fact]
-    public void The_history_of_the_run_wins_if_the_others_rejoin_from_its_server()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_history_of_the_run_wins_if_the_others_rejoin_from_its_server(bool oneStaysDown)
     {
         ReadAlone(isStandalone: true).Do(Ask.Create("/alone"));
         ReturnToTheOthers();
@@ -207,7 +209,7 @@ public sealed class LoneRunTests : IDisposable
         _ensemble.Crash(2, 3);
         _ensemble[2].RequestRejoin(from: 1);
         _ensemble[3].RequestRejoin(from: 1);
-        _ensemble.Start(2, 3);
+        _ensemble.Start(oneStaysDown ? [2] : [2, 3]);
         _ensemble.Run(12_000);
 
         Assert.Equal(["/alone"], _ensemble.AssertSame());
