@@ -151,7 +151,8 @@ public sealed class OperatorRun
     }
 
     // A session expires on a member that runs alone, and a client sees its lock deleted, without any write. That
-    // server must never serve the session again, unless the operator gives its history up by a command (I14).
+    // server must never serve the session again, unless the operator gives its history up by a command, or the others
+    // have formed a quorum without it, in which the session never ended (I14).
     private void LoseLockAlone()
     {
         var survivor = Some()[0];
@@ -176,12 +177,19 @@ public sealed class OperatorRun
 
         void Watch()
         {
-            if (isSettled || Commands > commands)
+            if (isSettled || Commands > commands || _site.Members.Any(LeadsWithoutSurvivor))
                 return;
             if (survivor.ServesChanges && survivor.Peer!.HasSession(holder.Session))
                 _simulation.Report($"session 0x{holder.Session:x} returns after a client has seen its lock deleted");
             _simulation.After(10_000, Watch);
         }
+
+        // A survivor that joins a quorum first removes quoll.alone, and raises the epoch above that of its run.
+        bool LeadsWithoutSurvivor(SimServer server) => server is { ServesChanges: true, Peer.LeadsInEpoch: { } epoch }
+            && server != survivor && (epoch < Core.Zab.Epochs.SkippedForOtherVoters || IsStillAlone());
+
+        bool IsStillAlone() =>
+            survivor.Disk.Paths.Any(path => path.EndsWith(Storage.MemberNotes.Alone, StringComparison.Ordinal));
     }
 
     private void RejoinNeedlessly()
