@@ -39,9 +39,12 @@ public sealed class LargeTests
     [InlineData(true)]
     public async Task All_ephemerals_of_a_session_are_deleted_at_once_however_many_there_are(bool expires)
     {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "tickTime=500", "minSessionTimeout=1000");
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, "tickTime=500", "minSessionTimeout=1000", "maxSessionTimeout=300000");
         using var witness = await Witness.OpenAsync(server);
-        using var watcher = await RawClient.OpenAsync(server.Port);
+
+        // The watcher sends no pings while the znodes are created.
+        using var watcher = await RawClient.OpenAsync(server.Port, timeout: 300_000);
         var owner = await RawClient.OpenAsync(server.Port, timeout: expires ? 2000 : 10_000);
         Assert.Equal(ErrorCode.Ok, (await watcher.CreateAsync("/crowd", [])).Error);
         await CreateManyAsync(owner, "/crowd", Ephemerals, flags: 1);

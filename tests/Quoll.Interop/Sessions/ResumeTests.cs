@@ -16,6 +16,9 @@ public sealed class ResumeTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // A skipped test has started nothing.
+        if (_server is null)
+            return;
         await _reader.DisposeAsync();
         await _writer.DisposeAsync();
         await _server.DisposeAsync();
