@@ -20,6 +20,7 @@ internal sealed class ReachedStates
         CloseReason.ConnectionsFull, CloseReason.ShedForMemory, CloseReason.TooManyWatches, CloseReason.TooManyUnread,
         CloseReason.RepliesOverLimit, CloseReason.NoMemoryForReplies, CloseReason.StalledRequest,
         CloseReason.UnfinishedRequest, CloseReason.NoMemoryForRequest, CloseReason.HalfClosed,
+        CloseReason.StalledReader,
     ];
 
     /// <summary>The states that are counted. The reasons of the real server's sockets cannot occur here.</summary>

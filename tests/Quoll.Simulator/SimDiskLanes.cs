@@ -187,6 +187,8 @@ internal sealed class SimDiskLanes(Simulation simulation, SimServer server) : IF
 
     private void WaitForRoom()
     {
+        if (_logBusy)
+            return;   // a report to the peer has scheduled the next attempt
         _logBusy = true;
         After(LookAgain, () => RunLog(int.MaxValue));
     }
