@@ -113,13 +113,14 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
         : Replies.Waiting > scheduler.Options.MaxWaitingWhenRead;
 
     /// <summary>
-    /// The client cannot have its reply until it has read more. The C client sends no pings meanwhile, so its reading
+    /// A reply to the client is unsent, or waits for room. The C client sends no pings meanwhile, so its reading
     /// counts as a sign of life. Otherwise it does not, because the kernel also accepts events for a frozen process.
     /// </summary>
     public bool ReadsTowardsReply =>
         Awaits == Awaiting.Reader || Replies.Waiting > Client!.BytesAfterReply || HoldsBackReads;
 
-    private bool HoldsBackReads => Client is { IsFull: true, Session.Requests: { HasQueued: true, SentAhead: 0 } };
+    private bool HoldsBackReads => Client is { Session.Requests.AwaitsBudget: true }
+        or { IsFull: true, Session.Requests: { HasQueued: true, SentAhead: 0 } };
 
     public bool IsClosing => State is ChannelState.Closing or ChannelState.Lingering;
 
