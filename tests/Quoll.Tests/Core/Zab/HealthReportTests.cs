@@ -2,7 +2,7 @@ using Quoll.Protocol;
 
 namespace Quoll.Tests.Core.Zab;
 
-/// <summary>What a member reports about faults that matter only at the next election.</summary>
+/// <summary>A member reports the faults that matter only at the next election.</summary>
 public sealed class HealthReportTests
 {
     [Fact]
