@@ -3,11 +3,10 @@
 # meanwhile. Prints the medians of all rounds as Markdown.
 #   bench/clickhouse.sh [--quick] [--write]
 # Installs chdb (600 MB) with npm, unless CHDB names a directory with it in node_modules. --write updates the tables in
-# docs/reference/clickhouse.md.
+# docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
 . bench/servers.sh
-page=docs/reference/clickhouse.md
 kinds=(quoll)
 rounds=5
 for option in "$@"; do

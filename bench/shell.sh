@@ -1,10 +1,9 @@
 #!/bin/bash
 # Measures the shell's commands, and zkCli.sh where it has the same ones, on one server of each kind. Prints the medians as Markdown.
 #   bench/shell.sh [options of lib.sh] [part...]
-# Parts: get list archive; all by default. --write updates the tables in docs/reference/shell.md.
+# Parts: get list archive; all by default. --write updates the tables in docs/internals/benchmarks.md.
 cd "$(dirname "$0")/.."
 . bench/lib.sh
-page=docs/reference/shell.md
 rounds=5
 parse_arguments "get list archive" "$@"
 is_among apache "${kinds[@]}" || refuse "these tables need Apache's server"
