@@ -151,7 +151,7 @@ public sealed class ClientLane
     }
 
     /// <summary>True if another reply with these bytes takes no more memory.</summary>
-    internal bool Shares(SharedBytes bytes) => Withheld is null && (bytes.Holders > 0 || _unheld.Contains(bytes));
+    internal bool Shares(SharedBytes bytes) => Withheld is null && (bytes.IsHeld || _unheld.Contains(bytes));
 
     /// <summary>Counts bytes that this step has encoded outside the lane, so that it does not take too long.</summary>
     internal void OnEncoded(int length) => _encoded += length;
@@ -316,7 +316,7 @@ public sealed class ClientLane
         else if (SharesBytes)
         {
             _shared += bytes.Length;
-            if (bytes.Holders == 0 && _unheld.Add(bytes))
+            if (!bytes.IsHeld && _unheld.Add(bytes))
                 _unheldLength += bytes.Length;
             Add(new ClientEffect(ClientEffectKind.Send, client, 0, 0) { Shared = bytes });
         }

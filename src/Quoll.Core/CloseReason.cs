@@ -39,7 +39,6 @@ internal enum CloseReason
     ConnectionsFull,
     ShedForMemory,
     TooManyWatches,
-    TooManyUnread,
     RepliesOverLimit,
     NoMemoryForReplies,
     StalledReader,

@@ -1,15 +1,15 @@
 namespace Quoll.Core;
 
 /// <summary>
-/// The use and the limit of each part of a server's memory, in bytes. A part always gets its guaranteed share, and may
-/// borrow what the others neither use nor are guaranteed. The tree lends all that it does not use, and takes it back by
-/// growing. So a limit can fall below the use, and the part's own back pressure then reduces the use.
+/// The use and the limit of each part of a server's memory, in bytes. The lasting parts (tree, watches, sessions and
+/// connections) share about three quarters. Each kind of traffic gets a fixed fraction of what they leave, so a burst
+/// of one kind never lowers the limit of another.
 /// </summary>
 /// <remarks>
 /// The peer reports its parts at the start of each step, and the host reports the others. Each part has one writer at a
 /// time, so a reader on another thread at worst sees a use that is slightly out of date.
 /// </remarks>
-internal sealed class MemoryAccount
+internal sealed class MemoryAccount(MemoryLimits limits)
 {
     /// <summary>A connection with its buffers for small requests, and with its socket in the kernel.</summary>
     public const int OfConnection = 12 * 1024;
@@ -31,31 +31,14 @@ internal sealed class MemoryAccount
     /// <summary>Connections take seconds to close, so they leave the tree this much to grow meanwhile.</summary>
     private const long Growth = 16 * 1024 * 1024;
 
-    private const int Parts = (int)MemoryPart.Admin + 1;
+    private readonly long[] _used = new long[(int)MemoryPart.Admin + 1];
 
-    private readonly long[] _used = new long[Parts];
-    private readonly long[] _guaranteed = new long[Parts];
-
-    public MemoryAccount(MemoryLimits limits) => Limits = limits;
-
-    public MemoryLimits Limits
-    {
-        get;
-        set
-        {
-            if (ReferenceEquals(field, value))
-                return;
-            field = value;
-            for (var part = 0; part < Parts; part++)
-                _guaranteed[part] = value.GuaranteeOf((MemoryPart)part);
-            Report(MemoryPart.RecentChanges, value.RecentChanges);
-        }
-    }
+    public MemoryLimits Limits { get; set; } = limits;
 
     /// <summary>The bytes of requests that this server may have in progress, without their copies.</summary>
     public long RequestLimit { get; private set; } = long.MaxValue;
 
-    /// <summary>The bytes of connections that were accepted although even the reserve was in use.</summary>
+    /// <summary>The bytes of connections that were accepted above their limit.</summary>
     public long Overdraft { get; set; }
 
     /// <summary>The bytes of connections that belong to OpenSSL, and that the garbage collector cannot see.</summary>
@@ -71,9 +54,24 @@ internal sealed class MemoryAccount
     public bool IsCrowded => PlainConnections * OfConnection > ForOperators
         && UseOf(MemoryPart.Connections) > ShareOfConnections + ForOperators;
 
+    /// <summary>
+    /// Above this, clients are asked to move. Admitted clients need the margin: for example, a TLS connection grows
+    /// when its client restores its watches.
+    /// </summary>
+    public long SheddingLimit =>
+        Math.Max(ShareOfConnections + (Limits.Usable / 8), LimitOf(MemoryPart.Connections) + ForOperators);
+
     private long ShareOfConnections => WithOutside(RoomFor(MemoryPart.Connections));
 
-    public long UseOf(MemoryPart part) => _used[(int)part];
+    /// <summary>The heap that the lasting parts leave for traffic.</summary>
+    private long Free => Math.Max(
+        Limits.Usable - Limits.Received - Limits.RecentChanges - UseOf(MemoryPart.Tree) - UseOf(MemoryPart.Watches)
+            - UseOf(MemoryPart.Sessions) - HeapOfConnections(idle: 0),
+        Limits.LeastFree);
+
+    private long Traffic => UseOf(MemoryPart.Replies) + UseOf(MemoryPart.Learners) + UseOf(MemoryPart.Requests);
+
+    public long UseOf(MemoryPart part) => part == MemoryPart.RecentChanges ? Limits.RecentChanges : _used[(int)part];
 
     /// <summary>The bytes by which a part is above its limit; negative if it has room.</summary>
     public long ExcessOf(MemoryPart part) => UseOf(part) - LimitOf(part);
@@ -88,13 +86,11 @@ internal sealed class MemoryAccount
         MemoryPart.RecentChanges => Limits.RecentChanges,
         MemoryPart.Received => Limits.Received,
 
-        // Replies come and go in large arrays, for which the garbage collector needs free space.
-        MemoryPart.Replies => Math.Min(RoomFor(part, spare: Limits.Usable / 8), ReplyBudget.PeakOf(Limits.Replies)),
-        MemoryPart.Learners => Math.Min(RoomFor(part), Limits.Learners),
-
-        // Every server must hold the proposals that the others admit, even if its own watches take far more memory.
-        MemoryPart.Requests => Math.Min(RoomFor(part), Limits.Usable / 8),
-        _ => RoomFor(part),
+        // These three leave 3/16 of the free memory to the garbage collector.
+        MemoryPart.Replies => ReplyBudget.PeakOf(Math.Min(Free / 4, Limits.Replies)),
+        MemoryPart.Learners => Math.Min(Free / 4, Limits.Learners),
+        MemoryPart.Requests => Free / 8,
+        _ => Math.Max(Free - Math.Max(Traffic, Limits.LeastFree), Limits.GuaranteeOf(MemoryPart.Admin)),
     };
 
     public void Report(MemoryPart part, long bytes) => _used[(int)part] = bytes;
@@ -103,34 +99,30 @@ internal sealed class MemoryAccount
     public void DivideRequests(int servers) =>
         RequestLimit = LimitOf(MemoryPart.Requests) / (CopiesOfRequest * servers);
 
-    private static bool IsLasting(MemoryPart part) => part <= MemoryPart.Connections;
-
-    private long RoomFor(MemoryPart part, long spare = 0)
+    // Lasting parts can shrink only by closing connections. An oversized tree must not cause that, so it counts only
+    // with its regular share.
+    private long RoomFor(MemoryPart lasting)
     {
-        // Lasting parts can shrink only by closing connections. A burst of traffic or an oversized tree must not cause
-        // that, so they count these only with their regular shares.
-        var tree = UseOf(MemoryPart.Tree) + (part == MemoryPart.Connections ? Math.Min(Growth, Limits.Usable / 4) : 0);
-        var room = Limits.Usable - spare - (IsLasting(part) ? Math.Min(tree, Limits.Usable / 2) : tree);
-        return Math.Max(room - ClaimedBeside(part), _guaranteed[(int)part]);
+        var growth = lasting == MemoryPart.Connections ? Math.Min(Growth, Limits.Usable / 4) : 0;
+        var tree = Math.Min(UseOf(MemoryPart.Tree) + growth, Limits.Usable / 2);
+        return Math.Max(Limits.Usable - tree - ClaimedBeside(lasting), Limits.GuaranteeOf(lasting));
     }
 
-    private long ClaimedBeside(MemoryPart part)
+    private long ClaimedBeside(MemoryPart lasting)
     {
-        var claimed = 0L;
-        for (var other = MemoryPart.Watches; other <= MemoryPart.Admin; other++)
+        var claimed = Limits.Received + Limits.RecentChanges + Limits.LeastFree + Limits.GuaranteeOf(MemoryPart.Admin);
+        for (var other = MemoryPart.Watches; other <= MemoryPart.Connections; other++)
         {
-            var use = other == MemoryPart.Connections ? HeapOfConnections(areIdle: IsLasting(part)) : UseOf(other);
-            if (other != part)
-                claimed += Math.Max(_guaranteed[(int)other], IsLasting(part) && !IsLasting(other) ? 0 : use);
+            var use = other == MemoryPart.Connections ? HeapOfConnections(idle: PlainConnections) : UseOf(other);
+            claimed += other == lasting ? 0 : Math.Max(Limits.GuaranteeOf(other), use);
         }
 
         return claimed;
     }
 
     // About half of a connection's memory belongs to the kernel and to OpenSSL, and so lies outside the heap.
-    private long HeapOfConnections(bool areIdle)
+    private long HeapOfConnections(long idle)
     {
-        var idle = areIdle ? PlainConnections : 0;
         var use = UseOf(MemoryPart.Connections) - (idle * OfConnection);
         return use - Math.Min(use / 2, Limits.Outside) + (idle * OfIdle / 2);
     }

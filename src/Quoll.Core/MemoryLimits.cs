@@ -41,6 +41,9 @@ internal sealed record MemoryLimits
     /// <summary>The events that clients can get after a reconnect.</summary>
     public long RecentChanges { get; init; } = 4 * Megabyte;
 
+    /// <summary>The lasting parts leave at least this much for replies, learners and requests.</summary>
+    public long LeastFree => Usable / 8;
+
     /// <summary>Changes under way. The server has several copies of each.</summary>
     public long Requests => Math.Min(Replies / 8, 64 * Megabyte);
 
@@ -69,19 +72,14 @@ internal sealed record MemoryLimits
     }
 
     /// <summary>
-    /// The heap that a part gets whatever the others use. Apart from the tree and the watches, which share
-    /// <see cref="Tables"/>, these add up to at most a quarter of <see cref="Usable"/>.
+    /// The heap that a part gets whatever the others use. For example, a flood of connections must leave room for the
+    /// watches of a lock, and for an operator's <c>dump</c>.
     /// </summary>
     public long GuaranteeOf(MemoryPart part) => part switch
     {
-        MemoryPart.Tree => TreeSize,
-        MemoryPart.Watches or MemoryPart.Requests => Usable / 32,
+        MemoryPart.Watches => Usable / 32,
         MemoryPart.Sessions => Usable / 128,
         MemoryPart.Connections or MemoryPart.Admin => Usable / 64,
-        MemoryPart.RecentChanges => RecentChanges,
-        MemoryPart.Received => Received,
-        MemoryPart.Replies => ReplyBudget.PeakOf(Math.Min(Usable / 32, Replies)),
-        MemoryPart.Learners => Math.Min(Usable / 64 * 3, Learners),
         _ => throw new ArgumentOutOfRangeException(nameof(part)),
     };
 }

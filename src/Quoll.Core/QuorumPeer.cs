@@ -92,6 +92,9 @@ public sealed class QuorumPeer
     /// <summary>Reads wait for the <see cref="ReplyBudget"/>: the host makes a step when it holds less.</summary>
     internal bool AwaitsBudget => _replica.Service is { Pipeline.Admission.IsAwaited: true, State.IsHolding: false };
 
+    /// <summary>The time since which none of those reads has been admitted; null if none waits.</summary>
+    internal Instant? ReadsStalledSince => AwaitsBudget ? _replica.Service.Pipeline.Admission.MovedAt : null;
+
     /// <summary>
     /// Advances the time to <paramref name="now"/>. Sessions expire only here. The host reads its clock after it has
     /// received the inputs that it passes next: a lease must not cover a request that arrived later.
@@ -352,8 +355,8 @@ public sealed class QuorumPeer
     /// <inheritdoc cref="Connections.Dismissals.ShedForMemory"/>
     internal void ShedForMemory(Func<Client, long> sizeOf)
     {
-        if (Serves && Outbox.Memory.ExcessOf(MemoryPart.Connections) > 0)
-            _replica.Service.Dismissals.ShedForMemory(Outbox.Memory.LimitOf(MemoryPart.Connections), sizeOf);
+        if (Serves && Outbox.Memory.UseOf(MemoryPart.Connections) > Outbox.Memory.SheddingLimit)
+            _replica.Service.Dismissals.ShedForMemory(Outbox.Memory.SheddingLimit, sizeOf);
     }
 
     private void ReportMemory(Instant now)

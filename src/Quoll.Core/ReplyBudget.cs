@@ -6,6 +6,9 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
     /// <summary>The time (ms) within which the host has either sent an answer, or counts it as held.</summary>
     private const int HandOverTime = 1000;
 
+    /// <summary>One step must produce all answers in front of a change, which pauses all other clients.</summary>
+    private const int MaxBeforeChange = 6 * 1024 * 1024;
+
     private long _oversized;   // an answer that is larger than the present limit
     private Instant _oversizedAt;
     private Instant _now;
@@ -16,11 +19,8 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
     /// <summary>A larger answer is refused. 128 MB are far more than clients accept.</summary>
     public long MaxAnswer { get; } = Math.Min(128 * 1024 * 1024, Math.Max(limit, largestAnswer));
 
-    /// <summary>
-    /// A change is held back while the answers to its session's earlier reads are larger than this. Applying the change
-    /// forces the server to answer these reads, whether or not the client and the budget have room.
-    /// </summary>
-    public long MaxBeforeChange { get; } = Math.Min(6 * 1024 * 1024, limit / 64);
+    /// <summary>After so many bytes of waiting answers, the host must first see whether the client reads.</summary>
+    public long Window => Held > LimitOfSlowReaders ? SmallAnswer / 4 : 4 * SmallAnswer;
 
     public long Limit => limit;
 
@@ -43,6 +43,14 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
         if (Held < _oversized && now - _oversizedAt > HandOverTime)
             _oversized = 0;
     }
+
+    /// <summary>
+    /// A change is held back while the answers to its session's earlier reads are larger than this, because applying it
+    /// forces the server to answer them. A client that alternates reads and writes then needs an fsync for each write,
+    /// so this is only a window if the budget could fill up.
+    /// </summary>
+    /// <param name="awaited">The answers to the waiting reads of all sessions.</param>
+    public long BeforeChange(long awaited) => Held + awaited > limit / 2 ? Window : MaxBeforeChange;
 
     /// <summary>False if the answer is too large. A long list of children must fit even a reduced limit.</summary>
     public bool TryAllow(long size)

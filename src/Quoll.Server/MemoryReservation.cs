@@ -18,13 +18,12 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
     /// <param name="native">The part of it that is OpenSSL's.</param>
     public bool TryAdd(long bytes, long native = 0)
     {
-        var allowedExcess = part == MemoryPart.Connections ? MemoryAccount.ForOperators : 0;
         lock (Gate)
         {
-            if (bytes > 0 && account.ExcessOf(part) + bytes > allowedExcess)
+            if (bytes > 0 && account.ExcessOf(part) + bytes > 0)
             {
-                // The limit can fall far below the use. A few probes must get in until connections have been closed.
-                if (account.Overdraft + bytes > allowedExcess / 2)
+                // The limit can fall far below the use, so only those accepted above it count against the reserve.
+                if (part != MemoryPart.Connections || account.Overdraft + bytes > MemoryAccount.ForOperators / 2 * 3)
                     return false;
                 account.Overdraft += bytes;
                 _overdraft += bytes;

@@ -94,15 +94,14 @@ SeedLoop.Define(slow, (parsed, seed) =>
 });
 
 var heap = new Option<int>("--heap") { Description = "in megabytes", DefaultValueFactory = _ => MemoryRun.UsualHeap };
-var readers = new Option<bool>("--readers") { Description = "require that no reading client is closed" };
 var loads = new Option<LoadKind[]>("--only") { Description = "the loads", AllowMultipleArgumentsPerToken = true };
 var memory = new Command("memory", "Combines loads that need memory, on servers with small limits.")
 {
-    seconds, heap, readers, loads,
+    seconds, heap, loads,
 };
 SeedLoop.Define(memory, (parsed, seed) =>
 {
-    var run = new MemoryRun(seed, parsed.GetValue(heap), parsed.GetValue(readers), parsed.GetValue(loads) ?? []);
+    var run = new MemoryRun(seed, parsed.GetValue(heap), parsed.GetValue(loads) ?? []);
     var violations = run.Run();
     return new SeedResult(run.Summary, violations, run.Trace, run.Reached);
 });

@@ -13,6 +13,9 @@ internal sealed class Backlog
 
     public long Bytes { get; private set; }
 
+    /// <inheritdoc cref="SessionRequests.AnswerBytes"/>
+    public long AnswerBytes { get; private set; }
+
     /// <summary>Queues a request in its session, with a copy of its body.</summary>
     public void Add(SessionRequests requests, in WaitingRequest request, ReadOnlySpan<byte> body)
     {
@@ -20,6 +23,7 @@ internal sealed class Backlog
         body.CopyTo(copy);
         requests.Add(request with { Body = copy, BodyLength = body.Length });
         Count++;
+        AnswerBytes += request.AnswerBytes;
         Bytes += copy.Length + Overhead;
     }
 
@@ -27,6 +31,7 @@ internal sealed class Backlog
     public void Release(in WaitingRequest request)
     {
         Count--;
+        AnswerBytes -= request.AnswerBytes;
         Bytes -= request.Body.Length + Overhead;
         ArrayPool<byte>.Shared.Return(request.Body);
     }

@@ -102,7 +102,10 @@ public sealed class Client
 
     internal bool IsOnLoopback => Address is "127.0.0.1" or "::1";
 
-    /// <summary>Set by the host while the client does not accept data: its waiting reads are not answered.</summary>
+    /// <summary>
+    /// The client's waiting reads are not answered. The host sets this while the client does not accept data, and the
+    /// peer after each <see cref="ReplyBudget.Window"/>. Only the host resets it.
+    /// </summary>
     internal bool IsFull { get; set; }
 
     /// <summary>Set by the host: replies wait for the client, or have recently waited for long.</summary>

@@ -25,11 +25,6 @@ internal enum RequestState
 /// </summary>
 internal sealed class SessionRequests
 {
-    /// <summary>
-    /// Limit on the answers of one step, in bytes. Only after the step does the server know whether the client accepts them.
-    /// </summary>
-    public const int MaxBytesAtOnce = 1024 * 1024;
-
     private readonly List<WaitingRequest> _entries = [];
     private int _first;
     private int _held;
@@ -63,8 +58,8 @@ internal sealed class SessionRequests
     /// True if a request must be held back. A change sent after a sync may commit before the leader has confirmed that it leads, but a
     /// client expects replies in the order of its requests.
     /// </summary>
-    public bool MustHold(OpCode op, ReplyBudget budget) => Operations.IsChange(op)
-        ? _held + Syncs > 0 || AnswerBytes > (AwaitsBudget ? 0 : budget.MaxBeforeChange)
+    public bool MustHold(OpCode op, ReplyBudget budget, Backlog backlog) => Operations.IsChange(op)
+        ? _held + Syncs > 0 || AnswerBytes > (AwaitsBudget ? 0 : budget.BeforeChange(backlog.AnswerBytes))
         : op == OpCode.Sync && _held > 0;
 
     public void Add(in WaitingRequest request)

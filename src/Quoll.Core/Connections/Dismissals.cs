@@ -40,8 +40,7 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
     /// </summary>
     public void ShedForMemory(long limit, Func<Client, long> sizeOf)
     {
-        var (all, local) = (Candidates.Sum(sizeOf), Candidates.Where(client => client.IsOnLoopback).Sum(sizeOf));
-        if (all - Math.Min(local, MemoryAccount.ForOperators) > limit + (MemoryAccount.ForOperators / 4))
+        if (Candidates.Sum(sizeOf) is var all && all > limit)
             Shed((int)Math.Ceiling(Candidates.Count() * (all - limit) / (double)all), null, CloseReason.ShedForMemory);
     }
 

@@ -138,7 +138,8 @@ internal sealed class Handshake
     private CloseReason? FullPartFor(Client client, bool isNew)
     {
         var reserve = client.IsOnLoopback ? MemoryAccount.ForOperators / 2 : 0;
-        if (_outbox.Memory.ExcessOf(MemoryPart.Connections) > reserve + (isNew ? 0 : MemoryAccount.ForOperators / 4))
+        var excess = Math.Min(_outbox.Memory.ExcessOf(MemoryPart.Connections), _outbox.Memory.Overdraft);
+        if (excess > reserve + (isNew ? 0 : MemoryAccount.ForOperators / 4))
             return CloseReason.ConnectionsFull;
         return isNew && _outbox.Memory.ExcessOf(MemoryPart.Sessions) >= reserve ? CloseReason.SessionsFull : null;
     }

@@ -22,6 +22,9 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
 
     public bool IsAwaited => _queue.Count > 0;
 
+    /// <summary>The time at which the queue has formed, or has last called a session.</summary>
+    public Instant MovedAt { get; private set; }
+
     /// <summary>True if the server may answer the request now. Otherwise its session is in the queue.</summary>
     public bool TryAdmit(in ClientRequest read, SessionRequests requests)
     {
@@ -29,6 +32,8 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
         _called = null;
         if (isCalled ? Fits(read, RoomFor(read.Client, lane)) : Admits(read, lane))
             return true;
+        if (!IsAwaited)
+            MovedAt = clock.Real;
         if (!requests.AwaitsBudget)
             _queue.Enqueue(requests, (clock.Real.Milliseconds + (IsSlow(read.Client) ? Handicap : 0), _queued++));
         requests.AwaitsBudget = true;
@@ -51,7 +56,7 @@ internal sealed class ReadAdmission(Database database, AnswerSizes sizes, Client
             return null;
         if (first.TryPeek(out var read) && !FitsNow(read))
             return null;
-        first.AwaitsBudget = false;
+        (first.AwaitsBudget, MovedAt) = (false, clock.Real);
         return _called = _queue.Dequeue();
     }
 

@@ -118,7 +118,7 @@ internal sealed class RequestPipeline
     {
         var (client, op) = (request.Client, request.Op);
         var requests = client.Session!.Requests;
-        if (requests.MustHold(op, _outbox.Clients.Budget))
+        if (requests.MustHold(op, _outbox.Clients.Budget, _backlog))
             Wait(request, RequestState.Held);
         else if (TrySubmitChange(request))
             requests.AddSent();
@@ -357,10 +357,12 @@ internal sealed class RequestPipeline
 
     private void AnswerWaiting(SessionRequests requests, bool isForced = false)
     {
-        var max = _outbox.Clients.Size + SessionRequests.MaxBytesAtOnce;
+        if (!requests.HasQueued)
+            return;
+        var (lane, before) = (_outbox.Clients, _outbox.Clients.Size);
         while (requests.TryPeek(out var next) && IsDue(next, requests))
         {
-            if (!isForced && (_outbox.Clients.IsFull || _outbox.Clients.Size > max))
+            if (!isForced && lane.IsFull)
             {
                 if (!requests.IsReady)
                     _ready.Enqueue(requests);
@@ -375,6 +377,9 @@ internal sealed class RequestPipeline
                 SendOn(next);
             else
                 Answer(next, isForced);
+
+            // A host without flow control would never reset the flag.
+            next.Client.IsFull |= lane.SharesBytes && lane.Size - before > lane.Budget.Window;
             _backlog.Release(next);
         }
     }

@@ -30,8 +30,8 @@ internal sealed class SharedReads(ClientLane ofPeer)
         is OpCode.GetData or OpCode.Exists or OpCode.GetChildren or OpCode.GetChildren2 or OpCode.GetAcl or OpCode.Ping;
 
     /// <summary>True if there is room for what another read may leave behind.</summary>
-    public bool HasCapacity => !Lane.IsFull && Lane.Size <= SessionRequests.MaxBytesAtOnce
-        && Math.Max(_watches.Count, _active.Count) < MaxKept && _pathBytes < MaxPathBytes;
+    public bool HasCapacity =>
+        !Lane.IsFull && Math.Max(_watches.Count, _active.Count) < MaxKept && _pathBytes < MaxPathBytes;
 
     /// <summary>False if the answer is a long list that is not kept: only the peer's own steps keep lists.</summary>
     public bool TryAnswer(in ClientRequest read, Database database, WatchManager watches, Instant now)

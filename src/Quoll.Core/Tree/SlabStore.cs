@@ -91,13 +91,15 @@ internal sealed class SlabStore
         length == 0 ? default : At(reference.Page).Bytes.AsSpan(reference.Offset, length);
 
     /// <summary>
-    /// Returns the end of a string that has an array of its own, without a copy; null for a shorter one. Two readers
-    /// may get different objects, which only makes the bytes count twice.
+    /// Returns the end of a string that has an array of its own, without a copy; null for a shorter one. Several
+    /// threads may call this at once.
     /// </summary>
     public SharedBytes? Share(SlabRef reference, int from)
     {
         ref var page = ref At(reference.Page);
-        return page.Class == None ? page.Shared ??= new SharedBytes(page.Bytes.AsMemory(from)) : null;
+        if (page is { Class: None, Shared: null })
+            Interlocked.CompareExchange(ref page.Shared, SharedBytes.InTree(page.Bytes.AsMemory(from)), null);
+        return page.Shared;
     }
 
     /// <summary>True if replies may still refer to the string, so that it must not be overwritten.</summary>
@@ -172,6 +174,7 @@ internal sealed class SlabStore
         Reserved -= page.Bytes.Length;
         if (page.Bytes.Length == PageSize && page.Shared is null && _spare.Count < SpareLimit)
             _spare.Push(page.Bytes);
+        page.Shared?.LeaveTree();
         page = default;
         _freeIds.Push(id);
     }

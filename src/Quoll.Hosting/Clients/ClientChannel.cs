@@ -51,9 +51,6 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     /// <summary>Frames taken from one connection before others have their turn.</summary>
     public const int FramesAtOnce = 100;
 
-    /// <summary>If more bytes of replies and events wait for the client, the server closes the connection.</summary>
-    private const int MaxWaiting = 16 * 1024 * 1024;
-
     private const int MaxWindow = 64 * 1024;
 
     private int _tightWindow = RequestMemory.Small;
@@ -122,6 +119,9 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     private bool HoldsBackReads => Client is { Session.Requests.AwaitsBudget: true }
         or { IsFull: true, Session.Requests: { HasQueued: true, SentAhead: 0 } };
 
+    /// <summary>The bytes of the unsent events that follow the client's last reply.</summary>
+    public long UnsentEvents => Math.Min(Replies.Waiting, Client!.BytesAfterReply);
+
     public bool IsClosing => State is ChannelState.Closing or ChannelState.Lingering;
 
     public bool IsClosed => State >= ChannelState.Closed;
@@ -151,11 +151,7 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     {
         var bytes = effect.Shared?.Memory ?? lane.Slice(effect.Offset, effect.Length);
         var part = new ReplyPart(bytes, effect.Shared, effect.Selection);
-        if (IsClosed)
-            return;
-        if (Replies.Copied > MaxWaiting)
-            Abort(CloseReason.TooManyUnread);
-        else if (!Replies.TryAdd(part, batch))
+        if (!IsClosed && !Replies.TryAdd(part, batch))
             Abort(CloseReason.NoMemoryForReplies);
     }
 
@@ -175,6 +171,7 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
         State = next > State ? next : State;
         if (!IsClosed || !Replies.TryDrop() || State != ChannelState.Ended)
             return;
+        Invariant.Holds(Replies.Waiting == 0 && Requests.HoldsNothing && Arrived.HoldsNothing);
         State = ChannelState.Released;
         OnReleased();
     }

@@ -67,23 +67,29 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         {
             if (channel.IsClosing && now - channel.StalledSince > options.Timeout)
                 channel.Abort(CloseReason.HalfClosed);   // unless the peer has closed it, and has given a reason
-            else if (peer.AwaitsBudget && channel.Replies.Waiting > 0 && now - channel.StalledSince > Patience)
+            else if (now - peer.ReadsStalledSince > Patience && BlocksReads(channel, now))
                 channel.Abort(CloseReason.StalledReader);
             else if (now > channel.LoginDeadline && EndLogin(channel))
                 channel.LoginDeadline = null;
         }
     }
 
-    /// <summary>Events cannot wait for room, so this closes the connections that have stalled longest.</summary>
+    /// <summary>Events cannot wait for room, so this closes the connections that have most of them.</summary>
     public void KeepHardLimit()
     {
         if (!memory.IsOverHardLimit)
             return;
         var slowest = _watched.Where(channel => channel is { StalledSince: not null, Replies.Waiting: > 0 })
-            .OrderBy(channel => channel.StalledSince?.Milliseconds);
+            .OrderByDescending(channel => channel.UnsentEvents)
+            .ThenBy(channel => channel.StalledSince?.Milliseconds);
         foreach (var channel in slowest.TakeWhile(_ => memory.IsOverHardLimit))
             channel.Abort(CloseReason.RepliesOverLimit);
     }
+
+    // A watcher that reads more slowly than its events arrive never stalls, but frees no memory either.
+    private bool BlocksReads(ClientChannel channel, Instant now) =>
+        (channel.Replies.Waiting > 0 && now - channel.StalledSince > Patience)
+        || channel.UnsentEvents > peer.Outbox.Clients.Budget.Limit / 2;
 
     // False if it is too early to tell whether the client has logged in.
     private bool EndLogin(ClientChannel channel)

@@ -104,6 +104,7 @@ internal sealed class ClientScheduler
                     _peer.Outbox.OnClosing(channel.Client!, reason, bytes);
                 _peer.OnClosed(channel.Client!);
                 Discard(channel);
+                channel.Arrived.Clear();
                 channel.Enter(ChannelState.Ended);
                 Wake(channel);
                 return;
@@ -160,6 +161,7 @@ internal sealed class ClientScheduler
     {
         _peerHasMore |= _peer.HasMore || _lane.IsFull;
         _resumesBelow = _peer.AwaitsBudget ? _lane.BudgetUsed : 0;
+        Deadlines.KeepHardLimit();   // values that replies hold may have left the tree
         var bytes = replies.Take(_lane);
         foreach (var effect in _lane.Effects)
         {
@@ -193,8 +195,13 @@ internal sealed class ClientScheduler
         var requests = channel.Arrived;
         if (channel is not { State: ChannelState.Open, IsFull: false, Requests.Bytes.IsEmpty: true } || Memory.IsTight)
             return false;
-        for (; requests.HasFrame && _peer.TryRead(reads, channel.Client!, requests.Frame, now); requests.RemoveFrame())
+        while (requests.HasFrame && reads.Lane.Size <= Options.MaxWaitingWhenRead
+            && _peer.TryRead(reads, channel.Client!, requests.Frame, now))
+        {
             channel.OnRequest(requests.Frame);
+            requests.RemoveFrame();
+        }
+
         var bytes = replies.Take(reads.Lane);
         foreach (var effect in reads.Lane.Effects)
             channel.Send(effect, bytes, replies);
@@ -206,7 +213,7 @@ internal sealed class ClientScheduler
     private void Feed(ClientChannel channel)
     {
         // Replies of this step count as waiting, too, but reach the connection only at the end of the step.
-        var share = Memory.IsTight ? _lane.Budget.SmallAnswer / 4 : Options.MaxWaitingWhenRead;
+        var share = Memory.IsTight ? _lane.Budget.Window : Options.MaxWaitingWhenRead;
         var (requests, max) = (channel.Requests, _lane.Size + share);
         for (var frames = 0; HasRequest(channel); frames++)
         {

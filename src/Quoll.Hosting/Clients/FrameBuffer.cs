@@ -28,6 +28,8 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
     /// <summary>The size of the array that the whole first frame needs.</summary>
     public long Needed => (long)System.Numerics.BitOperations.RoundUpToPowerOf2(sizeof(int) + (ulong)Announced);
 
+    public bool HoldsNothing => _start == _end && Size <= RequestMemory.Tiny;
+
     public bool IsReserved => _reserved > 0;
 
     /// <summary>The bytes of the first frame that have their room, but have not arrived.</summary>

@@ -59,12 +59,12 @@ internal sealed class ReplyBatch
         if (_isFannedOut && _copied > _bytes.Length / 8 && _bytes.Written.Overlaps(part.Bytes.Span, out var offset))
         {
             var all = _sharedCopy ??= new SharedBytes(LargeArray.Copy(_bytes.Written));
-            return part with { Bytes = all.Memory.Slice(offset, part.Bytes.Length), Owner = all, IsCopy = true };
+            return part with { Bytes = all.Memory.Slice(offset, part.Bytes.Length), Owner = all };
         }
 
         var copy = LargeArray.Uninitialized(part.Length);
         part.CopyTo(copy);
-        return new ReplyPart(copy, new SharedBytes(copy), IsCopy: true);
+        return new ReplyPart(copy, new SharedBytes(copy));
     }
 
     /// <summary>After the turn: sends everything.</summary>

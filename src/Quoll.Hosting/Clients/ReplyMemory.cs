@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quoll.Core;
 
 namespace Quoll.Hosting.Clients;
@@ -5,12 +6,9 @@ namespace Quoll.Hosting.Clients;
 /// <summary>Counts the bytes that wait for all clients, on any thread. Shared bytes count once.</summary>
 internal sealed class ReplyMemory(ReplyBudget budget)
 {
-    /// <summary>The objects around some bytes, and also a place in a queue, whose array doubles.</summary>
-    private const int Overhead = 80;
+    private readonly StrongBox<long> _bytes = new();
 
-    private long _bytes;
-
-    public long Bytes => Volatile.Read(ref _bytes);
+    public long Bytes => Volatile.Read(ref _bytes.Value);
 
     /// <summary>The rest of the budget is reserved for the clients that read promptly.</summary>
     public bool IsTight => Bytes > budget.LimitOfSlowReaders;
@@ -22,16 +20,19 @@ internal sealed class ReplyMemory(ReplyBudget budget)
 
     public void Hold(in ReplyPart part)
     {
-        if (part.Owner is { } owner)
-            Interlocked.Add(ref _bytes, SizeOf(part, isOnlyHolder: Interlocked.Increment(ref owner.Holders) == 1));
+        if (part.Owner is not { } owner)
+            return;
+        owner.Hold(_bytes);
+        Interlocked.Add(ref _bytes.Value, OverheadOf(part));
     }
 
     public void Release(in ReplyPart part)
     {
-        if (part.Owner is { } owner)
-            Interlocked.Add(ref _bytes, -SizeOf(part, isOnlyHolder: Interlocked.Decrement(ref owner.Holders) == 0));
+        if (part.Owner is not { } owner)
+            return;
+        owner.Release();
+        Interlocked.Add(ref _bytes.Value, -OverheadOf(part));
     }
 
-    private static long SizeOf(in ReplyPart part, bool isOnlyHolder) =>
-        Overhead + (part.Selection?.Size ?? 0) + (isOnlyHolder ? Overhead + part.Owner!.Length : 0);
+    private static long OverheadOf(in ReplyPart part) => SharedBytes.Overhead + (part.Selection?.Size ?? 0);
 }

@@ -4,7 +4,7 @@ namespace Quoll.Hosting.Clients;
 
 /// <summary>Bytes for a client. Without an owner they are a batch's, and valid only until that is sent.</summary>
 internal readonly record struct ReplyPart(
-    ReadOnlyMemory<byte> Bytes, SharedBytes? Owner = null, EventSelection? Selection = null, bool IsCopy = false)
+    ReadOnlyMemory<byte> Bytes, SharedBytes? Owner = null, EventSelection? Selection = null)
 {
     public int Length => Bytes.Length - (Selection?.Omitted ?? 0);
 

@@ -18,9 +18,6 @@ internal sealed class ReplyQueue(ReplyMemory memory)
 
     public long Length { get; private set; }
 
-    /// <summary>The bytes that were kept from batches, unlike shared lists and long answers.</summary>
-    public long Copied { get; private set; }
-
     private ReadOnlySpan<ReplyPart> Parts => _parts.AsSpan(_start.._end);
 
     /// <summary>Returns the first bytes in one piece. They are valid until this thread's next call.</summary>
@@ -62,7 +59,6 @@ internal sealed class ReplyQueue(ReplyMemory memory)
 
         _parts[_end++] = part;
         Length += part.Length;
-        Copied += part.IsCopy ? part.Length : 0;
         memory.Hold(part);
     }
 
@@ -77,7 +73,6 @@ internal sealed class ReplyQueue(ReplyMemory memory)
                 return false;
             part = batch.Keep(part);
             memory.Hold(part);
-            Copied += part.Length;
         }
 
         return true;
@@ -90,7 +85,6 @@ internal sealed class ReplyQueue(ReplyMemory memory)
         for (; count > 0; _parts[_start++] = default)
         {
             ref var first = ref _parts[_start];
-            Copied -= first.IsCopy ? Math.Min(count, first.Length) : 0;
             if (count < first.Length)
             {
                 first = first.Remove((int)count);

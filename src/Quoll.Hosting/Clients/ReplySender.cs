@@ -41,7 +41,6 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     private bool _isInBatch;   // the thread of this turn sends
     private int _batched;   // parts of its batch
     private long _refused;   // bytes that the last write has left
-    private long _refusedCopies;
     private volatile int _state;   // .NET 8 has no atomic operations on enums
 
     private enum State
@@ -63,9 +62,6 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
 
     /// <summary>Bytes that wait here.</summary>
     public long Waiting => Volatile.Read(ref _refused) + (_waiting?.Length ?? 0);
-
-    /// <summary>Those of them that were copied.</summary>
-    public long Copied => Volatile.Read(ref _refusedCopies) + (_waiting?.Copied ?? 0);
 
     /// <summary>True if the bytes wait for the client, and not for another thread.</summary>
     public bool IsBlocked => Current == State.Blocked;
@@ -118,7 +114,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
         if (Await())
             return false;
         _sending.Clear();
-        (_refused, _refusedCopies, Current) = (0, 0, State.Broken);
+        (_refused, Current) = (0, State.Broken);
         return true;
     }
 
@@ -139,7 +135,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
             WriteResult.Blocked => (State.Broken, ChannelEvent.Overflowed),
             _ => (State.Broken, ChannelEvent.Failed),
         };
-        (_refused, _refusedCopies) = (_sending.Length, _sending.Copied);
+        _refused = _sending.Length;
         if ((State)Interlocked.Exchange(ref _state, (int)next) == State.Awaited || next != State.Idle)
             output.Report(progress);
         if (next == State.Blocked)

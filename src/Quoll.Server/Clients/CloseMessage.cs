@@ -62,7 +62,6 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.ShedForMemory => new(777, Debug, NoMemory),
         CloseReason.TooManyWatches => new(460, Warning,
             $"it has most of the watches, which exceed the {value >> 20} MB that the server's memory leaves for them"),
-        CloseReason.TooManyUnread => Unread(value, "which exceeds the limit for one connection"),
         CloseReason.RepliesOverLimit => Unread(value, "and the replies of all clients exceed their limit"),
         CloseReason.NoMemoryForReplies => Unread(value, "and there is no memory to keep them"),
         CloseReason.StalledReader => Unread(value, "and other reads wait for that memory"),

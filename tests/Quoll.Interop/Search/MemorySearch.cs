@@ -20,11 +20,6 @@ internal static class MemorySearch
     private static readonly Option<int> Seconds = Positive("--seconds", 1, "start no round after this time");
     private static readonly Option<bool> All = new("--all") { Description = "continue after a failed round" };
 
-    private static readonly Option<bool> Readers = new("--readers")
-    {
-        Description = $"from {MemoryForReaders} MB, require that no reading client is closed",
-    };
-
     private static readonly Option<LoadKind[]> Only = new("--only")
     {
         Description = "the loads of all rounds",
@@ -42,7 +37,7 @@ internal static class MemorySearch
     {
         var command = new Command(Verb, "Combines loads that need memory, on three real servers.")
         {
-            Program, Memory, Seed, Seconds, All, Readers, Only, Logs,
+            Program, Memory, Seed, Seconds, All, Only, Logs,
         };
         command.SetAction(SearchAsync);
 
@@ -54,7 +49,7 @@ internal static class MemorySearch
     private static async Task<int> SearchAsync(ParseResult parsed, CancellationToken stop)
     {
         var (megabytes, first) = (parsed.GetValue(Memory), parsed.GetValue(Seed));
-        var checksReaders = parsed.GetValue(Readers) && megabytes >= MemoryForReaders;
+        var checksReaders = megabytes >= MemoryForReaders;
         var scale = new LoadScale((long)megabytes << 20, Clients: 1_000, MaxValue: 1_000_000);
         await using var site = new SearchSite(parsed.GetRequiredValue(Program).FullName, scale.Memory);
         Console.WriteLine($"Each server has {megabytes} MB, {site.HowLimited}.");

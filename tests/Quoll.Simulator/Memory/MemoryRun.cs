@@ -25,21 +25,18 @@ public sealed class MemoryRun
     private readonly Simulation _simulation;
     private readonly SlowWorld _world;
     private readonly LoadPlan _plan;
-    private readonly bool _checksReaders;
 
     /// <param name="seed">The source of all randomness.</param>
     /// <param name="heap">The megabytes of each server's heap. The loads do not depend on it.</param>
-    /// <param name="checksReaders">Also draws loads of readers, and requires that no reader is closed.</param>
-    public MemoryRun(int seed, int heap = UsualHeap, bool checksReaders = false)
-        : this(seed, heap, checksReaders, only: [])
+    public MemoryRun(int seed, int heap = UsualHeap)
+        : this(seed, heap, only: [])
     {
     }
 
-    internal MemoryRun(int seed, int heap, bool checksReaders, LoadKind[] only)
+    internal MemoryRun(int seed, int heap, LoadKind[] only)
     {
         var limits = MemoryLimits.Of((long)heap << 20);
-        var kinds = only is [] ? [.. LoadPlan.Draw(seed), .. checksReaders ? LoadPlan.DrawReaders(seed) : []] : only;
-        _checksReaders = checksReaders;
+        var kinds = only is [] ? [.. LoadPlan.Draw(seed), .. LoadPlan.DrawReaders(seed)] : only;
         _simulation = new Simulation(seed, LoadPlan.Servers, world: World.Slow);
         _plan = new LoadPlan(seed, Scale, kinds.Except([LoadKind.Admin, LoadKind.Tls, LoadKind.StoppedWatcher]));
         Summary = _plan.ToString();
@@ -122,8 +119,7 @@ public sealed class MemoryRun
         // A follower that the leader drops closes all its connections.
         var closed = _plan.Clients.Where((script, index) =>
             clients[index].IsDropped && _simulation.Servers[script.Server].Tenure == tenures[script.Server]);
-        if (_checksReaders)
-            LoadPlan.JudgeClosed(closed).ToList().ForEach(_simulation.Report);
+        LoadPlan.JudgeClosed(closed).ToList().ForEach(_simulation.Report);
         _simulation.Say("the clients leave");
         clients.ForEach(client => client.Close());
     }

@@ -15,7 +15,6 @@ public sealed class MemoryAccountTests
         for (var container = 128 * Megabyte; container <= 1L << 40; container *= 2)
         {
             var limits = In(container);
-            Assert.InRange(parts.Sum(limits.GuaranteeOf), 0, limits.Usable);
             for (var round = 0; round < 100; round++)
             {
                 // Each part takes all it may, and then gives back what later ones have claimed.
@@ -26,10 +25,24 @@ public sealed class MemoryAccountTests
                 foreach (var part in parts)
                     account.Report(part, Math.Min(account.UseOf(part), account.LimitOf(part)));
 
-                Assert.All(parts, part => Assert.True(account.UseOf(part) >= limits.GuaranteeOf(part)));
+                Assert.All(parts, part => Assert.True(account.UseOf(part) >= LeastOf(part, limits), $"{part}"));
                 Assert.InRange(parts.Sum(account.UseOf), 0, (container / 10 * 9) - (32 * Megabyte));
             }
         }
+    }
+
+    [Fact]
+    public void No_kind_of_traffic_lowers_the_limit_of_another()
+    {
+        var account = new MemoryAccount(In(512 * Megabyte));
+        account.Report(MemoryPart.Tree, 166 * Megabyte);
+
+        for (var part = MemoryPart.Admin; part >= MemoryPart.Received; part--)
+            account.Report(part, account.LimitOf(part));
+
+        Assert.Equal(70 * Megabyte, account.LimitOf(MemoryPart.Replies));
+        Assert.Equal(40 * Megabyte, account.LimitOf(MemoryPart.Learners));
+        Assert.Equal(20 * Megabyte, account.LimitOf(MemoryPart.Requests));
     }
 
     [Fact]
@@ -74,7 +87,7 @@ public sealed class MemoryAccountTests
         var (account, refused) = (server.Peer.Introspection.Memory, server.Open(Remote));
         using (var others = new MemoryReservation(account, MemoryPart.Connections))
         {
-            Assert.True(others.TryAdd(account.LimitOf(MemoryPart.Connections) + 1));
+            Assert.True(others.TryAdd(account.LimitOf(MemoryPart.Connections)) && others.TryAdd(1));
             refused.SendConnect(10_000);
             server.Connect();
         }
@@ -98,24 +111,30 @@ public sealed class MemoryAccountTests
         Assert.True(refused.IsClosed);
     }
 
-    [Fact]
-    public void A_growing_tree_takes_back_what_connections_have_borrowed()
+    [Theory]
+    [InlineData(6, false)]
+    [InlineData(12, true)]
+    public void A_growing_tree_first_refuses_clients_and_then_sheds_them(int megabytes, bool isShed)
     {
         var server = new PeerDriver(new PeerOptions { Memory = In(128 * Megabyte) });
-        var (account, client) = (server.Peer.Introspection.Memory, server.Connect());
+        var (account, client, refused) = (server.Peer.Introspection.Memory, server.Connect(), server.Open(Remote));
         using var others = new MemoryReservation(account, MemoryPart.Connections);
         Assert.True(others.TryAdd(account.LimitOf(MemoryPart.Connections)));
-        server.Peer.ShedForMemory(_ => account.UseOf(MemoryPart.Connections));
-        for (var znode = 0; znode < 6; znode++)
+        for (var znode = 0; znode < megabytes; znode++)
             client.Do(Ask.Create($"/{znode}", new string('x', 1_000_000)));
         server.Jump(1);
 
         server.Peer.ShedForMemory(_ => account.UseOf(MemoryPart.Connections));
         server.Jump(1);
 
-        Assert.True(client.IsClosed);
+        Assert.Equal(isShed, client.IsClosed);
         using var probe = new MemoryReservation(account, MemoryPart.Connections);
-        Assert.Equal((true, false), (probe.TryAdd(MemoryAccount.OfConnection), probe.TryAdd(Megabyte)));
+        Assert.Equal((true, false), (probe.TryAdd(MemoryAccount.OfConnection), probe.TryAdd(3 * Megabyte)));
+        refused.SendConnect(10_000);
+        Assert.True(refused.IsClosed);
+
+        // An operator's shell can still delete the znodes.
+        server.Connect().Do(Ask.Delete("/0"));
     }
 
     [Fact]
@@ -133,6 +152,16 @@ public sealed class MemoryAccountTests
             Assert.Equal(hardLimit, budget.HardLimit);
         }
     }
+
+    private static long LeastOf(MemoryPart part, MemoryLimits limits) => part switch
+    {
+        MemoryPart.Tree => limits.TreeSize,
+        MemoryPart.RecentChanges => limits.RecentChanges,
+        MemoryPart.Received => limits.Received,
+        MemoryPart.Replies or MemoryPart.Learners => Math.Min(limits.Usable / 32, 1024 * Megabyte),
+        MemoryPart.Requests => limits.Usable / 64,
+        _ => limits.GuaranteeOf(part),
+    };
 
     private static MemoryLimits In(long container) =>
         new ProcessMemory(container / 4 * 3, container / 10 * 9, High: null).Divide();

@@ -36,7 +36,7 @@ public sealed class ReplySenderTests
         }
 
         Assert.Equal(expected, output.Received);
-        Assert.Equal((true, 0, 0), (sender.IsIdle, sender.Copied, memory.Bytes));
+        Assert.Equal((true, 0, 0), (sender.IsIdle, sender.Waiting, memory.Bytes));
 
         (ReplyBatch, byte[]) RunTurn(int replies)
         {

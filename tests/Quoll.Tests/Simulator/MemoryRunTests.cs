@@ -22,6 +22,6 @@ public sealed class MemoryRunTests
         var loads = Enum.GetValues<LoadKind>().Where(kind => kind is > LoadKind.Tls and not LoadKind.StoppedWatcher);
 
         Assert.Empty(loads.Except(seeds.SelectMany(LoadPlan.DrawReaders)));
-        Assert.All(seeds, seed => Assert.Empty(new MemoryRun(seed, heap: 512, checksReaders: true).Run()));
+        Assert.All(seeds, seed => Assert.Empty(new MemoryRun(seed).Run()));
     }
 }

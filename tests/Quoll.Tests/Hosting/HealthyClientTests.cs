@@ -1,0 +1,193 @@
+using Quoll.Core;
+using Quoll.Protocol;
+using static Quoll.Tests.Hosting.ScheduledServer;
+
+namespace Quoll.Tests.Hosting;
+
+/// <summary>Traffic makes clients wait, and closes one only if waiting cannot help.</summary>
+public sealed class HealthyClientTests
+{
+    private const int Budget = 16 << 20, Large = 900_000, Recursive = 1;
+    private static readonly string LongPath = "/" + new string('n', 100_000);
+    private ScheduledServer _server = new(new MemoryLimits { Replies = Budget });
+
+    [Fact]
+    public void A_client_may_pause_while_the_queue_of_reads_moves()
+    {
+        var (reads, readers) = (Store(100, 30_000), _server.Connect(40));
+        readers.ForEach(reader => reader.Send(reads));
+
+        var replies = ReadFor(6, readers[2..], 200_000);
+        Assert.True(_server.Peer.AwaitsBudget);
+        replies.AddRange(ReadFor(30, readers, 500_000));
+
+        Assert.Empty(_server.Closes);
+        Assert.Equal(readers.Count * reads.Length, replies.Count);
+    }
+
+    [Fact]
+    public void Stalled_clients_are_closed_once_the_queue_has_stood_still_for_two_seconds()
+    {
+        var read = Ask.MultiRead(Store(1, Large));
+        var (stalled, healthy) = (_server.Connect(Budget / Large), _server.Connect());
+        stalled.ForEach(reader => reader.Send(read));
+        _server.Pass(3_000);
+        healthy.Send(read);
+
+        _server.Pass(1_900);
+        Assert.Empty(_server.Closes);
+        _server.Pass(300);
+
+        Assert.Equal(Enumerable.Repeat(CloseReason.StalledReader, stalled.Count), _server.Closes);
+        Assert.Single(healthy.Read());
+    }
+
+    [Theory]
+    [InlineData(40, 200, false)]
+    [InlineData(200, 40, false)]
+    [InlineData(200, 40, true)]
+    public void Reads_behind_a_write_wait_for_their_clients(int clients, int znodes, bool writesAgain)
+    {
+        var (write, readers) = (Ask.SetData("/", ""), _server.Connect(clients));
+        Ask[] asks = [write, .. Store(znodes, 5_000), writesAgain ? write : Ask.Exists("/")];
+        _server.DiskHangs = true;
+        readers.ForEach(reader => reader.Send(asks));
+        _server.DiskHangs = false;
+        _server.Run();
+
+        var replies = ReadFor(8, readers, 200_000);
+
+        Assert.Empty(_server.Closes);
+        Assert.Equal(clients * asks.Length, replies.Count(reply => reply.Error == ErrorCode.Ok));
+    }
+
+    [Fact]
+    public void Writes_between_pipelined_reads_share_one_fsync()
+    {
+        var (reads, client) = (Store(200, 1_000), _server.Connect());
+        _server.DiskHangs = true;
+
+        client.Send(reads.SelectMany(read => new[] { Ask.SetData("/", ""), read }));
+
+        Assert.Equal(reads.Length, _server.Unsynced.Count);
+    }
+
+    [Fact]
+    public void Slow_readers_of_values_in_the_tree_do_not_delay_a_large_read()
+    {
+        var (reads, healthy) = (Store(61, Large), _server.Connect());
+        var slow = StartEach(reads[1..]);
+
+        healthy.Do(reads[0]);
+
+        Assert.Equal(slow.Count, ReadFor(31, slow, 30_000).Count);
+        Assert.Equal(0, _server.Clients.Memory.Bytes);
+    }
+
+    [Fact]
+    public void Readers_of_a_value_that_keeps_changing_wait_for_room_for_its_old_versions()
+    {
+        var (read, writer, slow) = (Store(1, Large), _server.Connect(), _server.Connect(60));
+        foreach (var reader in slow)
+        {
+            reader.Send(read);
+            writer.Do(Ask.SetData("/0", new byte[Large]));
+        }
+
+        Assert.InRange(_server.Clients.Memory.Bytes, Budget / 2, Budget);
+        Assert.Equal(slow.Count, ReadFor(8, slow, 300_000).Count);
+        Assert.Equal(0, _server.Clients.Memory.Bytes);
+    }
+
+    [Theory]
+    [InlineData(20, 0)]
+    [InlineData(60, 33)]
+    public void Values_that_leave_the_tree_count_against_the_hard_limit(int count, int closed)
+    {
+        var slow = StartEach(Store(count, Large));
+
+        _server.Connect().Do(Ask.Multi([.. Enumerable.Range(0, count).Select(i => Ask.SetData($"/{i}", ""))]));
+
+        Assert.InRange(_server.Clients.Memory.Bytes, Budget, Budget / 2 * 3);
+        Assert.Equal(count - closed, slow.Sum(reader => reader.Read().Count));
+        Assert.Equal(0, _server.Clients.Memory.Bytes);
+    }
+
+    [Fact]
+    public void A_watcher_may_fall_as_far_behind_as_the_budget_allows()
+    {
+        _server = new ScheduledServer(new MemoryLimits());
+        var watcher = WatcherBehind(events: 400);
+
+        _server.Pass(5_000);
+
+        Assert.Equal(400, watcher.Read().Count);
+    }
+
+    [Fact]
+    public void Events_above_the_hard_limit_close_the_watcher_and_not_a_reader_that_has_paused_for_longer()
+    {
+        var paused = StartEach([Ask.MultiRead(Store(16, Large))]);
+        _server.Pass(1_000);
+
+        var watcher = WatcherBehind(events: 130);
+
+        Assert.True(watcher.IsClosed);
+        Assert.Single(paused[0].Read());
+    }
+
+    [Fact]
+    public void A_watcher_whose_events_fill_the_budget_cannot_block_large_reads_by_reading_slowly()
+    {
+        var (read, healthy, watcher) = (Store(1, Large), _server.Connect(), WatcherBehind(events: 200));
+        ReadFor(3, [watcher], 10_000);
+        Assert.False(watcher.IsClosed);
+
+        healthy.Send(read);
+        ReadFor(3, [watcher], 10_000);
+
+        Assert.Single(healthy.Read());
+    }
+
+    // Returns a read for each new znode.
+    private Ask[] Store(int count, int size)
+    {
+        var (writer, paths) = (_server.Connect(), Enumerable.Range(0, count).Select(i => $"/{i}").ToList());
+        paths.ForEach(path => writer.Do(Ask.Create(path, new byte[size])));
+        writer.Do(Ask.Close);
+        _server.Closes.Clear();
+        return [.. paths.Select(path => Ask.GetData(path))];
+    }
+
+    private List<Socket> StartEach(Ask[] reads)
+    {
+        var readers = _server.Connect(reads.Length);
+        foreach (var (reader, read) in readers.Zip(reads))
+            reader.Send(read);
+        return readers;
+    }
+
+    private Socket WatcherBehind(int events)
+    {
+        var (writer, watcher) = (_server.Connect(), _server.Connect());
+        writer.Do(Ask.Create(LongPath));
+        watcher.Do(Ask.AddWatch(LongPath, Recursive));
+        for (var i = 0; i < events; i++)
+            writer.Do(Ask.SetData(LongPath, ""));
+        return watcher;
+    }
+
+    // The clients also send pings, whose replies are left out.
+    private List<Reply> ReadFor(int seconds, List<Socket> readers, int bytesPerSecond)
+    {
+        List<Reply> replies = [];
+        for (var second = 0; second < seconds; second++)
+        {
+            readers.ForEach(reader => reader.Send(Ask.Ping.WithXid(Reply.PingXid).ToFrame()));
+            replies.AddRange(readers.SelectMany(reader => reader.Read(bytesPerSecond)));
+            _server.Pass(1_000);
+        }
+
+        return replies.FindAll(reply => reply.Xid != Reply.PingXid);
+    }
+}
