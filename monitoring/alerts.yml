@@ -46,7 +46,7 @@ groups:
         expr: quoll_lease_remaining == 0
         for: 1m
         annotations:
-          summary: "{{ $labels.instance }} answers no requests, because no quorum confirms it. Check the network between the servers."
+          summary: "{{ $labels.instance }} has lost contact with the quorum, and answers no requests. Check the network between the servers."
       - alert: LearnerLags
         expr: quoll_learner_lag > 10000
         for: 1m

@@ -6,7 +6,7 @@ usage() {
   cat >&2 <<END
 Usage: $0 [-d] <log>          list the transactions
        $0 -c -z <zxid> <log>  copy those up to a zxid to <log>.chopped<zxid>
-       $0 -r <log>            copy those before the first damage to <log>.fixed
+       $0 -r <log>            copy those before the first corrupt record to <log>.fixed
 END
   exit "$1"
 }

@@ -25,7 +25,7 @@ internal sealed class AdminServer(
         {
             return HttpAnswer.Of(
                 StatusCodes.Status421MisdirectedRequest,
-                $"This server is not known as {request.Host.Host}. If it is, add the name to admin.hosts.\n");
+                $"Unknown host name {request.Host.Host}. If it is a name of this server, add it to admin.hosts.\n");
         }
 
         if (path.TrimEnd('/') == _settings.Commands)
@@ -46,7 +46,8 @@ internal sealed class AdminServer(
                 ? HttpAnswer.Of(StatusCodes.Status503ServiceUnavailable, $"This server serves no clients: {why}.\n")
                 : HttpAnswer.Of(StatusCodes.Status200OK, "ok\n"),
             MetricsPath => await MeasureAsync(),
-            _ => HttpAnswer.Of(StatusCodes.Status404NotFound, $"There is nothing here. The commands are at {_settings.Commands}.\n"),
+            _ => HttpAnswer.Of(StatusCodes.Status404NotFound,
+                $"Not found. The commands are at {_settings.Commands}.\n"),
         };
     }
 
@@ -63,13 +64,13 @@ internal sealed class AdminServer(
     /// <summary>Answers a request at the port that <c>metricsProvider.httpPort</c> names.</summary>
     public async Task<HttpAnswer> AnswerMetricsAsync(HttpRequest request) => request.Path == MetricsPath
         ? await MeasureAsync()
-        : HttpAnswer.Of(StatusCodes.Status404NotFound, $"There is only {MetricsPath} here.\n");
+        : HttpAnswer.Of(StatusCodes.Status404NotFound, $"Not found. This port serves only {MetricsPath}.\n");
 
     private static string? WhyNotReady(QuorumPeer peer) => peer switch
     {
-        { IsStopping: true } => "it stops",
+        { IsStopping: true } => "it is stopping",
         { Serves: false } => "it has no quorum",
-        { Introspection.LacksLease: true } => "its lease has ended, because no quorum confirms it",
+        { Introspection.LacksLease: true } => "its lease has ended, because it has lost contact with the quorum",
         _ => null,
     };
 

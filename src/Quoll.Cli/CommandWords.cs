@@ -77,7 +77,8 @@ internal static class CommandWords
         if (unknown is null)
             return null;
         var nearest = Nearest(unknown.Value, command.Options.Where(option => !option.Hidden));
-        return $"{command.Name} has no option {unknown.Value}{(nearest is null ? "" : $"; use {nearest}")}. After --, it is data.";
+        return $"{command.Name} has no option {unknown.Value}{(nearest is null ? "" : $"; use {nearest}")}. "
+            + "To pass it as data, put -- before it.";
     }
 
     private static bool IsWithValue(string word) =>

@@ -45,8 +45,8 @@ internal static class CompletionCommand
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
         var command = new Command(
             "completion",
-            "Print a script with which a shell completes commands, options and paths.\n"
-            + "source <(quoll completion bash)        in ~/.bashrc or ~/.zshrc, there with zsh\n"
+            "Print a script for shell completion of commands, options and paths.\n"
+            + "source <(quoll completion bash)        in ~/.bashrc (or with zsh, in ~/.zshrc)\n"
             + "quoll completion fish | source         in ~/.config/fish/config.fish")
         {
             shell,

@@ -18,7 +18,7 @@ internal static class UnknownCommand
 
         var lower = word.ToLowerInvariant();
         var meant = names.Find(name => name == SynonymOf(lower)) ?? Nearest(lower, names);
-        return meant is null ? $"There is no command {word}." : $"There is no {word}; use {meant}.";
+        return meant is null ? $"Unknown command '{word}'." : $"Unknown command '{word}'. Did you mean '{meant}'?";
     }
 
     // The names that other shells have for the same job.

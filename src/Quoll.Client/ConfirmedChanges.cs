@@ -18,7 +18,11 @@ public static class ConfirmedChanges
     {
         ArgumentNullException.ThrowIfNull(client);
         if (options.IsSequential)
-            throw new ArgumentException("The client can't find a sequential znode after a lost answer. Use another mode.", nameof(options));
+        {
+            throw new ArgumentException(
+                "The client can't find a sequential znode after a lost reply. Use another mode.", nameof(options));
+        }
+
         while (true)
         {
             try

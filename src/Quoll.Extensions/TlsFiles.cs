@@ -40,7 +40,8 @@ internal static class TlsFiles
         {
             var found = new X509Certificate2Collection();
             found.ImportFromPemFile(file);
-            return found.Count > 0 ? use(found) : throw new CryptographicException("It has no certificate as PEM.");
+            return found.Count > 0 ? use(found) : throw new CryptographicException(
+                "It has no certificate in PEM format.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
@@ -71,7 +72,7 @@ internal static class TlsFiles
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
             throw new ArgumentException(
-                $"{key ?? certificate} has no key for the certificate, or TlsKeyPassword does not fit: {e.Message}", e);
+                $"{key ?? certificate} has no key for the certificate, or TlsKeyPassword is wrong: {e.Message}", e);
         }
     }
 }

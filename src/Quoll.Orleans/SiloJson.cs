@@ -42,7 +42,8 @@ internal sealed record SiloJson(
         }
         catch (Exception e) when (e is JsonException or FormatException)
         {
-            throw new InvalidDataException($"{path} is not a valid row of Orleans: {e.Message} Stop that silo, and delete the znode.", e);
+            throw new InvalidDataException(
+                $"{path} is not a valid Orleans membership row: {e.Message} Stop that silo, and delete the znode.", e);
         }
     }
 }

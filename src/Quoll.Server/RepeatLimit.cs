@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
+using Quoll.Protocol;
 
 namespace Quoll.Server;
 
@@ -30,7 +31,8 @@ internal sealed partial class RepeatLimit(ILogger inner, Func<Instant> clock) : 
         if (leftOut == 0)
             inner.Log(logLevel, eventId, state, exception, formatter);
         else
-            inner.Log(logLevel, eventId, state, exception, (same, e) => $"{formatter(same, e)} ({leftOut} lines like this were left out)");
+            inner.Log(logLevel, eventId, state, exception, (same, e) =>
+                $"{formatter(same, e)} ({Plural.Of(leftOut, "similar message")} suppressed)");
     }
 
     private bool MayWrite(Group what, out int leftOut)

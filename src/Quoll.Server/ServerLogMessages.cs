@@ -39,13 +39,14 @@ internal static partial class ServerLogMessages
     [LoggerMessage(212, LogLevel.Information, "listening for {Purpose} on {Address}")]
     public static partial void HttpPortOpen(this ILogger logger, string purpose, string address);
 
-    [LoggerMessage(213, LogLevel.Warning, "the port for {Purpose} is not open: {Reason}. The server goes on, and tries again every minute")]
+    [LoggerMessage(213, LogLevel.Warning,
+        "the port for {Purpose} is not open: {Reason}. The server keeps running, and tries again every minute")]
     public static partial void HttpPortClosed(this ILogger logger, string purpose, string reason);
 
     [LoggerMessage(220, LogLevel.Warning, "metrics are not sent: {Reason}")]
     public static partial void MetricsOff(this ILogger logger, string reason);
 
-    [LoggerMessage(441, LogLevel.Warning, "these variables of OpenTelemetry have no effect: {Names}")]
+    [LoggerMessage(441, LogLevel.Warning, "these OpenTelemetry variables have no effect: {Names}")]
     public static partial void VariablesIgnored(this ILogger logger, string names);
 
     [LoggerMessage(221, LogLevel.Warning, "metrics could not be sent to {Address}: {Reason}. The server tries again")]
@@ -75,7 +76,9 @@ internal static partial class ServerLogMessages
     [LoggerMessage(14, LogLevel.Error, "could not remove old snapshots and logs: {Reason}")]
     public static partial void PurgeFailed(this ILogger logger, string reason);
 
-    [LoggerMessage(15, LogLevel.Warning, "the digests of {Count} replayed transactions differ from those in the log")]
+    [LoggerMessage(
+        15,
+        LogLevel.Warning, "the digests of replayed transactions differ from those in the log (mismatches: {Count})")]
     public static partial void ReplayDigestMismatches(this ILogger logger, long count);
 
     [LoggerMessage(16, LogLevel.Warning, "refused a connection from {Address}: {Reason}")]
@@ -105,8 +108,8 @@ internal static partial class ServerLogMessages
     public static partial void AddressMissing(this ILogger logger, string why);
 
     [LoggerMessage(206, LogLevel.Error,
-        "the new ensemble configuration has {Line} for this one, but a port can't be opened: {Why}. "
-        + "The old ports stay open until it can")]
+        "the new ensemble configuration has {Line} for this server, but a port can't be opened: {Why}. "
+        + "The old ports stay open until the new ones can be opened")]
     public static partial void PortsNotMoved(this ILogger logger, string line, string why);
 
     [LoggerMessage(207, LogLevel.Warning,
@@ -118,11 +121,13 @@ internal static partial class ServerLogMessages
         this ILogger logger, string mode, string about, int files, long maxFiles, int threads, long memory);
 
     [LoggerMessage(78, LogLevel.Error,
-        "the disk of {Directory} hangs: it has not written the transaction log for {Seconds} s. No change is confirmed meanwhile")]
+        "the disk of {Directory} hangs: it has not written the transaction log for {Seconds} s. "
+        + "No write is acknowledged meanwhile")]
     public static partial void DiskHangs(this ILogger logger, string directory, long seconds);
 
     [LoggerMessage(79, LogLevel.Critical,
-        "the files in {Directory} were deleted while the server ran. All confirmed changes are in {Snapshot}: restart the server")]
+        "the files in {Directory} were deleted while the server ran. All acknowledged writes are in {Snapshot}: "
+        + "restart the server")]
     public static partial void TreeRescued(this ILogger logger, string directory, string snapshot);
 
     [LoggerMessage(80, LogLevel.Critical,

@@ -28,8 +28,9 @@ public sealed class EpochFiles(IDisk disk, string directory)
         if (accepted < current && accepted >= last.Epoch)
         {
             throw new StorageException(
-                $"{Path.Combine(directory, AcceptedName)} has {accepted}, but {CurrentName} has {current}, and can't be ahead. "
-                + "One of the files is outdated: restore the directory from a copy, or empty it");
+                $"{Path.Combine(directory, AcceptedName)} has {accepted}, but {CurrentName} has {current}, "
+                + "which must not be higher. One of the files is outdated: restore the directory from a copy, "
+                + "or empty it");
         }
 
         return (Math.Max(accepted ?? 0, current), current);

@@ -30,7 +30,11 @@ public sealed class FileDisk : IDisk
     public void CreateDirectory(string directory)
     {
         if (!Directory.Exists(directory) && new FileInfo(directory).LinkTarget is { } target)
-            throw new IOException($"{directory} is a link to {target}, where no directory is. Is its disk mounted?");
+        {
+            throw new IOException(
+                $"{directory} is a link to {target}, which is missing or not a directory. Is its disk mounted?");
+        }
+
         Directory.CreateDirectory(directory);
     }
 

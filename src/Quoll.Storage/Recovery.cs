@@ -165,7 +165,12 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
     {
         var path = Path.Combine(snapshotDirectory, DataFiles.SnapshotName(snapshot.Zxid, DataFiles.CompressionOf(snapshot.Path)));
         if (disk.List(snapshotDirectory).Contains(Path.GetFileName(path)))
-            throw new StorageException($"{snapshot.Path} ends at {snapshot.Zxid}, but {path} exists and can't be used: move that away");
+        {
+            throw new StorageException(
+                $"{snapshot.Path} ends at {snapshot.Zxid}, but {path} exists and can't be used: "
+                + "move the unusable file to another directory");
+        }
+
         _renamed = snapshot.Path;
         _repairs.Add(() => disk.Rename(snapshot.Path, path));
         _repairs.Add(() => disk.SyncDirectory(snapshotDirectory));
@@ -289,13 +294,13 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         if (reader.IsFollowed && lastHere < snapshot)
         {
             throw new StorageException(
-                $"{path}: offset {reader.Position}: an incomplete record, of a transaction that the snapshot of {snapshot} has. "
-                + "The file is damaged, and may contain confirmed changes: restore it from a copy");
+                $"{path}: offset {reader.Position}: an incomplete record, although the snapshot of {snapshot} includes "
+                + "its transaction. The file is corrupt, and may contain acknowledged writes: restore it from a copy");
         }
 
         _remarks.Add(
             $"{path}: offset {reader.Position}: discarded the last write, which a crash left incomplete"
-            + (reader.IsFollowed ? ", with complete records after this place" : "") + "; nothing of it was confirmed");
+            + (reader.IsFollowed ? ", with complete records after this place" : "") + "; none of it was acknowledged");
     }
 
     // Apache's server does not start on a log without a header.
@@ -303,7 +308,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
     {
         _repairs.Add(() => disk.Delete(path));
         _repairs.Add(() => disk.SyncDirectory(logDirectory));
-        _remarks.Add($"{path}: deleted, because it has no header: a crash came before anything was logged there");
+        _remarks.Add($"{path}: deleted, because it has no header: the server crashed before it wrote to this file");
     }
 
     // An incomplete record is truncated: a later start, of this server or Apache's, would find it in the middle of the

@@ -133,10 +133,14 @@ public sealed class SnapshotReader : IDisposable
             }
 
             if (_atEnd)
-                throw Bad("the file ends in the middle of a part");
+                throw Bad("the file ends in the middle of a record");
             if (_end - _start >= _maxPart)
+            {
                 throw Bad(
-                    $"a part of more than {_maxPart} bytes. If jute.maxbuffer was larger when this was written, set it to that value");
+                    $"a record of more than {_maxPart} bytes. If jute.maxbuffer was larger when this was written, "
+                    + "set it to that value");
+            }
+
             Fill(_end - _start + 1);
         }
     }

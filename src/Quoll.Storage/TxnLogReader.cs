@@ -138,12 +138,12 @@ public sealed class TxnLogReader : IDisposable
 
     // The record was written while a longer one was allowed.
     private StorageException TooLong(int length) => new(
-        $"{_path}: offset {Position}: a transaction of {length} bytes, but at most {_maxLength} are allowed. The file is whole: "
-        + $"set jute.maxbuffer to {length} or more, as it was when this was written");
+        $"{_path}: offset {Position}: a transaction of {length} bytes, but at most {_maxLength} are allowed. "
+        + $"The file is intact: set jute.maxbuffer to {length} or more, as it was when this was written");
 
     private StorageException Damaged(string what) => new(
-        $"{_path}: offset {Position}: {what}. The file is damaged, and may contain confirmed changes. "
-        + "While a quorum serves, a member of an ensemble can get all data from it (docs/operate/recovery.md). "
+        $"{_path}: offset {Position}: {what}. The file is corrupt, and may contain acknowledged writes. "
+        + "If the other servers have a quorum, this server can copy all data from them (docs/operate/recovery.md). "
         + "If you need this file, restore it from a copy")
     {
         LastResort = "To start without this transaction and all later ones, make sure that no server uses the file, "
@@ -168,7 +168,11 @@ public sealed class TxnLogReader : IDisposable
             return End(torn: false);
         var max = Math.Max(TxnLogFormat.MaxGroup, TxnLogFormat.RecordLength(_maxLength));
         if (end - Position > max)
-            throw Damaged($"an invalid record, and {end - Position} bytes from there on, which is more than one write");
+        {
+            throw Damaged(
+                $"an invalid record, and {end - Position} bytes from there on, which is too much for a torn write");
+        }
+
         var tear = new TxnLogTear(Peek(Position, end - Position), Position, endsFile: end == _length, _maxLength, _last);
         var damage = tear.FindDamage(out var isFollowed);
         IsFollowed = isFollowed;

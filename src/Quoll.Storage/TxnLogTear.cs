@@ -40,7 +40,7 @@ internal readonly ref struct TxnLogTear(ReadOnlySpan<byte> written, long positio
         if (checksum != 0 && IsWholeWithAnotherLength((uint)checksum))
             return "a wrong length";
         if (isFollowed && _written.Length > TxnLogFormat.MaxGroup)
-            return $"an invalid record, and {_written.Length} bytes from there on, which is more than one write";
+            return $"an invalid record, and {_written.Length} bytes from there on, which is too much for a torn write";
         if (recordEnd > _written.Length)
             return isFollowed ? "a record whose length goes beyond the written bytes" : null;
         if (endsFile && WasEnded(isRecordEnd: Math.Max(recordEnd, laterEnd) == _written.Length))

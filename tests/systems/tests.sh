@@ -119,7 +119,7 @@ a_program_ends_when_its_lock_is_lost() {
   eventually ports_are_used $((port + 2)) $((port + 2))
   crash server
   await_end holder 1
-  prints 'is lost' cat holder.log
+  prints 'Lost the lock' cat holder.log
   ends_with 1 '' ports_are_used $((port + 2)) $((port + 2))
 }
 

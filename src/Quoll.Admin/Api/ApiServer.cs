@@ -190,8 +190,9 @@ internal sealed class ApiServer : IDisposable
 
     private ApiRoute RouteOf(string method, string topic) =>
         Array.Find(_routes, route => route.Method == method && route.Topic == topic) ?? throw (method == HttpMethods.Get
-            ? new ApiException(StatusCodes.Status404NotFound, "no-topic", $"There is no {Root}{topic}.")
-            : new ApiException(StatusCodes.Status405MethodNotAllowed, "no-topic", $"There is no {method} for {Root}{topic}."));
+            ? new ApiException(StatusCodes.Status404NotFound, "no-topic", $"Unknown endpoint {Root}{topic}.")
+            : new ApiException(StatusCodes.Status405MethodNotAllowed, "no-topic",
+                $"The method {method} is not supported for {Root}{topic}."));
 
     private RoutesAnswer ListRoutes() => new([.. _routes.Select(route => new RouteAnswer(route.Method, Root + route.Topic))]);
 

@@ -38,7 +38,7 @@ internal sealed class ChangeFeed(
         using var memory = new MemoryReservation(subject.Loop.Memory, MemoryPart.Admin);
         memory.Demand(BufferBytes);
         if (!await Places.WaitAsync(TimeSpan.Zero, CancellationToken.None))
-            throw Unavailable("busy", $"This server has {MaxFeeds} feeds already.");
+            throw Unavailable("busy", $"Too many change feeds: this server allows {MaxFeeds}.");
         try
         {
             var (reader, newest) = await StartAsync(bytes => memory.Resize(BufferBytes + bytes), left);
@@ -122,7 +122,8 @@ internal sealed class ChangeFeed(
                 continue;
             throw committed is null
                 ? Unavailable("no-quorum", "This server has no quorum.")
-                : new(StatusCodes.Status409Conflict, "ahead", $"This server is at {committed}, before {least}.");
+                : new(StatusCodes.Status409Conflict, "ahead",
+                    $"This server has not reached zxid {least} yet: it is at {committed}.");
         }
     }
 
@@ -130,7 +131,10 @@ internal sealed class ChangeFeed(
     {
         var present = await identify();
         if (_identities.Any(old => !present.Any(each => (each.Scheme, each.Name) == (old.Scheme, old.Name))))
-            throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out", "A login of this feed has ended.");
+        {
+            throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out",
+                "A login that this feed uses is no longer valid. Log in again.");
+        }
     }
 
     private async Task SendAsync(ReadOnlyMemory<byte> bytes)

@@ -41,7 +41,8 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
             ApiServer.Answer(await change(asked.Caller, asked.Path, asked.Request), answer));
 
     private static SignIn SignInOf(Caller caller) =>
-        caller.SignIn ?? throw ApiException.BadRequest("Expected the header Authorization: token …, from sign-in.");
+        caller.SignIn ?? throw ApiException.BadRequest(
+            "Expected the header Authorization: token TOKEN, with the token that sign-in returned.");
 
     // Without a user, the caller signs in as the owner of its certificate. That identity stays with the connection.
     private async Task<SignInAnswer> SignInAsync(ApiRequest asked)
@@ -49,7 +50,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         var (body, caller) = (await ReadAsync(asked.Request, ApiJson.Default.SignInBody), asked.Caller);
         var isByCertificate = body.User is null && caller.HasCertificate;
         if (!isByCertificate && (string.IsNullOrEmpty(body.User) || body.User.Contains(':', StringComparison.Ordinal)))
-            throw ApiException.BadRequest("user: expected a name without a colon, or a certificate that clients can use.");
+            throw ApiException.BadRequest("user: expected a name without a colon, or a valid client certificate.");
         var identities = isByCertificate ? [] : await gate.IdentitiesOfAsync(caller, body.User!, body.Password ?? "", IsKnownAsync);
         gate.Admit(caller with { Identities = [.. identities, .. caller.Identities] });
         var isProved = isByCertificate || identities.Any(identity => identity.Scheme == "sasl");
@@ -77,7 +78,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
     private async Task<DeletedAnswer> DeleteAsync(Caller caller, string path, HttpRequest request) =>
         Parameters.ReadHex("zxid", request.Query["zxid"]) is { } planned
             ? await writer.DeleteAsync(caller, path, planned, request.HttpContext.RequestAborted)
-            : throw ApiException.BadRequest($"zxid: expected the one of {ApiServer.Root}delete-plan{path}.");
+            : throw ApiException.BadRequest($"zxid: expected the zxid returned by {ApiServer.Root}delete-plan{path}.");
 
     private async Task<EndedAnswer> EndAsync(Caller caller, string path)
     {
@@ -120,11 +121,11 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         try
         {
             return await JsonSerializer.DeserializeAsync(request.Body, type, request.HttpContext.RequestAborted)
-                ?? throw ApiException.BadRequest("Expected an object of JSON.");
+                ?? throw ApiException.BadRequest("Expected a JSON object.");
         }
         catch (JsonException e)
         {
-            throw ApiException.BadRequest($"The body is not what this request needs: {e.Message}");
+            throw ApiException.BadRequest($"Invalid request body: {e.Message}");
         }
     }
 }

@@ -92,7 +92,7 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         var node = about.Tree.Find(Encoding.UTF8.GetBytes(changed.Path));
         var kind = node == 0 ? "deleted" : changed.Existed ? "changed" : "created";
         var isLarge = then?.Data?.Length > MaxData || (node != 0 && about.Tree[node].DataLength > MaxData);
-        if ((Explain(about, changed, then, identities) ?? (isLarge ? "It has more than 256 kB." : null)) is { } hidden)
+        if ((Explain(about, changed, then, identities) ?? (isLarge ? "It is larger than 256 kB." : null)) is { } hidden)
             return new ZnodeDifference(changed.Path, kind, null, null, hidden);
         return new ZnodeDifference(changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null);
     }
@@ -106,7 +106,7 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
             _ when node != 0 && !about.MayUse(node, Permissions.Read, identities) => "You may not read it.",
             { Existed: true, ShowsData: false, HasNewAcl: true } => "Its ACL has changed.",
             { Existed: true } when then is not { Data: not null, Acl: not null } => "This server's files do not have its earlier data.",
-            { Existed: true, ShowsData: false } => "You could not read it then.",
+            { Existed: true, ShowsData: false } => "Its earlier ACL did not allow you to read it.",
             _ => null,
         };
     }

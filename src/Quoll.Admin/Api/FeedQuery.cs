@@ -30,7 +30,11 @@ internal sealed record FeedQuery(Zxid? After, string Below, bool Follows, FeedDe
         if (below is not "" && !ZnodePath.IsValid(Encoding.UTF8.GetBytes(below)))
             throw ApiException.BadRequest("below: expected a path such as /app.");
         if (query.ContainsKey("before") || query.ContainsKey("limit"))
-            throw ApiException.BadRequest("after does not go with before or limit. follow=false ends the feed.");
+        {
+            throw ApiException.BadRequest("after cannot be combined with before or limit. "
+                + "To end the feed at the newest change, use follow=false.");
+        }
+
         if (!bool.TryParse((string?)query["follow"] ?? "true", out var follows))
             throw ApiException.BadRequest("follow: expected true or false.");
         var detail = (string?)query["show"] switch

@@ -69,7 +69,7 @@ internal sealed class FeedReader(
 
     private static ApiException TooOld(Zxid zxid) => new(
         StatusCodes.Status410Gone, "too-old",
-        $"This server's files do not have all changes after {zxid}. Another server's may; else read the znodes again.");
+        $"This server's files do not have all changes after {zxid}. Try another server, or read the znodes again.");
 
     private static ApiException Unknown(Zxid zxid) => new(
         StatusCodes.Status409Conflict, "unknown-zxid", $"The history of this ensemble has no transaction {zxid}.");
@@ -124,7 +124,10 @@ internal sealed class FeedReader(
     private void CheckMemory()
     {
         if (acls.Rights.Bytes > MaxBytesOfRights)
-            throw ApiException.NoAuth("Too many znodes there are closed to you. Log in, or name a smaller subtree.");
+        {
+            throw ApiException.NoAuth(
+                "This subtree has too many znodes that you may not read. Log in, or name a smaller subtree.");
+        }
     }
 
     private void LookAhead(ReadOnlySpan<byte> txn)
@@ -152,7 +155,7 @@ internal sealed class FeedReader(
         {
             throw new ApiException(
                 StatusCodes.Status410Gone, "incomplete",
-                $"This server cannot tell which ephemeral znodes {Last} deleted. Read the znodes again, "
+                $"This server cannot tell which ephemeral znodes were deleted at {Last}. Read the znodes again, "
                     + "and keep closeSessionTxn.enabled=true.");
         }
 

@@ -97,12 +97,12 @@ internal sealed class Overview(AdminSubject subject, ServerQuestions questions)
     {
         const int MaxNamed = 5;
         var (counters, guard) = (about.Tree.Counters, identities is null ? null : new NameGuard(about, identities));
-        var more = counters.Count > MaxNamed ? $" In all, {counters.Count} counters are near their end." : "";
+        var more = counters.Count > MaxNamed ? $" In all, {counters.Count} counters are nearly exhausted." : "";
         return
         [
             .. counters.Worst(MaxNamed).Select(counter => Finding.Warn(
                 $"{guard?.Cut(counter.Path) ?? "A znode"} has {counter.Left} {counter.Name} left. "
-                + $"Without any, {counter.Consequence}.",
+                + $"When they run out, {counter.Consequence}.",
                 $"While no client uses the znode, delete it and create it again.{more}")),
         ];
     }

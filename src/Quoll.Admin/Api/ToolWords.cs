@@ -79,7 +79,11 @@ internal sealed class ToolWords(AdminSubject subject, ViewGuard guard, ServerVie
 
             // A feed without the identities would skip changes that its reader may see.
             if (query.ContainsKey("pass") && !hasPass)
-                throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out", "The session has left.");
+            {
+                throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out",
+                    "The session that opened this feed has disconnected.");
+            }
+
             return await guard.WhyRefusedAsync(question, caller) is { } why
                 ? throw ApiException.NoAuth(why)
                 : caller.Identities;

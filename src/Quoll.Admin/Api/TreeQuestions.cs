@@ -96,7 +96,7 @@ internal sealed class TreeQuestions(ZnodeReader znodes) : IDisposable
         if (about.Tree != walk.Tree)
         {
             throw new ApiException(
-                StatusCodes.Status503ServiceUnavailable, "no-quorum", "The server has reloaded its tree. Ask again.");
+                StatusCodes.Status503ServiceUnavailable, "no-quorum", "The server has reloaded its tree. Try again.");
         }
 
         var guard = new NameGuard(about, asked.Identities);

@@ -183,12 +183,13 @@ internal sealed class ZnodeReader(PeerLoop loop)
     private static string WhoMay(Introspection about, int node, ProvedIdentity[] identities)
     {
         if (!about.MayUse(node, Permissions.Admin, identities))
-            return "Sign in as a user who may.";
+            return "Sign in as a user who has that permission.";
         var who = AccessControl.Redact(about.Tree.Acls[about.Tree[node].Acl].Entries)
             .Where(entry => entry.Permissions.HasFlag(Permissions.Read))
             .Select(entry => $"{entry.Scheme}:{entry.Name?.Split(':')[0]}")
             .ToList();
-        return who.Count == 0 ? "Only the superuser may." : $"These may: {string.Join(", ", who)}.";
+        return who.Count == 0 ? "Only the superuser "
+            + "has that permission." : $"Permitted identities: {string.Join(", ", who)}.";
     }
 
     private static ChildAnswer Describe(string name, Introspection about, int child, ProvedIdentity[] identities) =>

@@ -17,7 +17,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
     public Task<HttpAnswer> SetAsync(Caller caller, string path, SetBody body) => ChangeAsync(caller, path, async client =>
     {
         if (body.Data is null)
-            throw ApiException.BadRequest("data: expected a text in base64.");
+            throw ApiException.BadRequest("data: expected a base64 string.");
         await client.SetAsync(path, body.Data, body.Version ?? -1);
         return path;
     });
@@ -29,7 +29,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
             (null or "persistent", false) => CreateMode.Persistent,
             (null or "persistent", true) => CreateMode.PersistentSequential,
             ("container", false) => CreateMode.Container,
-            ("container", true) => throw ApiException.BadRequest("sequential: a container has no number."),
+            ("container", true) => throw ApiException.BadRequest("sequential: a container cannot be sequential."),
             _ => throw ApiException.BadRequest("kind: expected persistent or container."),
         };
         var options = new CreateOptions { Mode = mode, Acl = body.Acl is null ? null : Read(body.Acl), IsDataNull = body.Data is null };
@@ -74,7 +74,8 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
             peer.Introspection.OwnsRoot(caller.Identities)
                 ? peer.Introspection.PasswordOf(session)
                 : throw ApiException.NoAuth(
-                    "Only the superuser may end sessions, and users to whom the ACL of / grants everything by name."));
+                    "Permission denied. Only the superuser may end sessions, "
+                    + "or a user to whom the ACL of / explicitly grants all permissions."));
         if (password is null)
             throw new ApiException(StatusCodes.Status404NotFound, "no-session", $"There is no session 0x{session:x}.");
         try
@@ -156,7 +157,8 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         catch (ZooKeeperException e) when (e is BadVersionException or NodeExistsException)
         {
             var (now, _) = await TryReadAsync(path, caller);
-            throw ApiException.Changed(e is BadVersionException ? $"Somebody has changed {path}." : $"There is a {path} already.", now);
+            throw ApiException.Changed(e is BadVersionException ? $"Somebody has changed {path}." : $"{path} "
+                + "already exists.", now);
         }
         catch (ZooKeeperException e)
         {
@@ -185,13 +187,15 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
     {
         ErrorCode.NoAuth => ApiException.NoAuth($"You may not change {path}.{done}"),
         ErrorCode.NoNode => new ApiException(
-            StatusCodes.Status404NotFound, "no-node", $"There is no {path}, or it has no parent.{done}"),
+            StatusCodes.Status404NotFound, "no-node", $"{path} or its parent does not exist.{done}"),
         ErrorCode.BadVersion or ErrorCode.NotEmpty or ErrorCode.NodeExists => ApiException.Changed($"{path} has changed meanwhile.{done}"),
-        ErrorCode.InvalidAcl => ApiException.BadRequest($"acl: the server does not accept it.{done}"),
-        ErrorCode.NoChildrenForEphemerals => ApiException.BadRequest($"An ephemeral znode has no children: {path}.{done}"),
+        ErrorCode.InvalidAcl => ApiException.BadRequest($"acl: the server rejected this ACL as invalid.{done}"),
+        ErrorCode.NoChildrenForEphemerals => ApiException.BadRequest(
+            $"An ephemeral znode cannot have children: {path}.{done}"),
         ErrorCode.QuotaExceeded => ApiException.NoAuth($"A quota does not allow this change of {path}.{done}"),
         _ when e.Outcome == RequestOutcome.Unknown => new ApiException(
-            StatusCodes.Status503ServiceUnavailable, "unknown", $"The change of {path} may or may not have been made. Look first.{done}"),
+            StatusCodes.Status503ServiceUnavailable, "unknown",
+                $"The change of {path} may or may not have been made. Read the znode before you try again.{done}"),
         _ => new ApiException(StatusCodes.Status503ServiceUnavailable, "not-done", $"{path} was not changed: {e.Message}{done}"),
     };
 

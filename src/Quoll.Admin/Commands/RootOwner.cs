@@ -34,6 +34,6 @@ internal static class RootOwner
         if (scheme == "digest")
             gate.OnFailed(caller, scheme, caller.User, $"it may not {action}");
         throw ApiException.NoAuth(
-            $"{refusal}, and users or addresses to which the ACL of / grants everything by name.");
+            $"{refusal}, or a user or address to which the ACL of / explicitly grants all permissions.");
     }
 }

@@ -36,8 +36,8 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
         {
             throw new ApiException(
                 StatusCodes.Status409Conflict, "in-ensemble",
-                "Nothing was restored: this server is one of an ensemble. Use quoll restore FILE, with --subtree while the ensemble runs, "
-                + "or with --to for all its servers.");
+                "Nothing was restored: this server is a member of an ensemble. "
+                + "Use quoll restore FILE, with --subtree while the ensemble runs, or with --to for all its servers.");
         }
 
         // After a success, the server starts again: nobody else gets a turn.
@@ -79,7 +79,8 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
             _lastAt = Stopwatch.GetTimestamp();
             return await FindAsync(request.HttpContext.RequestAborted) is var (last, path)
                 ? Answer(last, new FileInfo(path), isSent: request.Query["streaming"] != "false")
-                : Refuse(StatusCodes.Status500InternalServerError, $"There was no snapshot within {Timeout.TotalSeconds} s: see the log.");
+                : Refuse(StatusCodes.Status500InternalServerError,
+                    $"No snapshot was written within {Timeout.TotalSeconds} s: see the log.");
         }
         finally
         {
@@ -90,7 +91,7 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
     public void Dispose() => _one.Dispose();
 
     private Task CheckAsync(HttpRequest request) => RootOwner.CheckAsync(
-        subject, request, "have a snapshot",
+        subject, request, "read or restore a snapshot",
         "A snapshot has the data of all znodes: only the superuser may read or restore it");
 
     private async Task<(string Last, string Path)?> FindAsync(CancellationToken stop)

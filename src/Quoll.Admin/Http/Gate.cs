@@ -40,7 +40,8 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
             case [] or ["ip"] or ["ip", _]:
                 return caller;
             case ["x509"] or ["x509", _]:
-                return caller.HasCertificate ? caller : throw Failed(caller, "x509", null, "No certificate for clients was shown.");
+                return caller.HasCertificate ? caller : throw Failed(caller, "x509", null,
+                    "No valid client certificate was presented.");
             case [var scheme, var secret]:
                 CheckPrivate(caller);
                 CheckTls(caller);
@@ -84,8 +85,8 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
                 OnFailed(caller, "digest", caller.User, "only the superuser may use this address");
             throw ApiException.NoAuth(
                 $"This server shows no znodes at {ClientListener.AddressOf(caller.To)}, because it does not listen for "
-                + "clients there (clientPortAddress). Use the address for clients or an SSH tunnel, "
-                + "or log in as the superuser.");
+                + "clients there (clientPortAddress). "
+                + "Use its client address or an SSH tunnel, or log in as the superuser.");
         }
 
         CheckCredentials(caller);
@@ -99,7 +100,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
             return;
         var schemes = string.Join(" or ", options.EnforcedAuthSchemes);
         if (caller.HasUser)
-            OnFailed(caller, schemes, caller.User, "it has proved no such identity");
+            OnFailed(caller, schemes, caller.User, "it has not authenticated with this scheme");
         throw ApiException.NoAuth($"This server shows znodes only to users who have logged in by {schemes}, as it does for clients.");
     }
 
@@ -110,7 +111,8 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         {
             throw new ApiException(
                 StatusCodes.Status403Forbidden, "no-tls",
-                "From other machines, the server takes passwords and changes only by HTTPS (admin.forceHttps). Or use an SSH tunnel: "
+                "From other machines, the server accepts passwords and changes only over HTTPS (admin.forceHttps). "
+                + "Or use an SSH tunnel: "
                 + $"ssh -L 8080:localhost:{caller.To.Port} {ClientListener.AddressOf(caller.To)}");
         }
     }
@@ -184,7 +186,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
             return null;
         if (config.Tls.Clients.Demand != CertificateDemand.Need)
             return caller.IsPrivate ? null : "by HTTPS (admin.forceHttps)";
-        return caller.HasCertificate ? null : "to the owner of a certificate (admin.needClientAuth)";
+        return caller.HasCertificate ? null : "to callers with a client certificate (admin.needClientAuth)";
     }
 
     private bool HasClientPortFor(Caller caller)

@@ -36,7 +36,7 @@ internal sealed class Guards(AdminSettings settings, Gate gate, PeerLoop loop)
         if (needs is Clearance.KnownUser or Clearance.Writer)
             await CheckKnownAsync(caller);
         if (needs == Clearance.Writer && caller.SignIn?.WritesUntil < DateTimeOffset.UtcNow)
-            throw Refuse("writing-ended", "The time for changes is over. Turn them on again.");
+            throw Refuse("writing-ended", "Write access has expired. Turn changes on again.");
         return caller;
     }
 
@@ -66,13 +66,17 @@ internal sealed class Guards(AdminSettings settings, Gate gate, PeerLoop loop)
     private async Task CheckReaderOfRootAsync(Caller caller)
     {
         if (!await loop.AskAsync(peer => peer.Introspection.MayUse(DataTree.Root, Permissions.Read, caller.Identities)))
-            throw ApiException.NoAuth("Only those who may read the znode / see this.");
+            throw ApiException.NoAuth("This requires read permission on the znode /.");
     }
 
     private async Task CheckKnownAsync(Caller caller)
     {
         if (!settings.TakesChanges)
-            throw Refuse("writing-off", "This server takes no changes by HTTP. Its configuration allows them with admin.console=write.");
+        {
+            throw Refuse("writing-off",
+                "This server's HTTP API is read-only. To allow changes, set admin.console=write.");
+        }
+
         if (!caller.HasUser)
             throw Refuse("unknown-user", "Sign in to change something, as a user in an ACL or as the superuser.");
         if (await IsKnownAsync(loop, caller.Identities))
@@ -81,7 +85,7 @@ internal sealed class Guards(AdminSettings settings, Gate gate, PeerLoop loop)
         throw Refuse("unknown-user", $"No ACL names {caller.User} with this password. Sign in as a user in an ACL, or as the superuser.");
     }
 
-    private static ApiException Foreign() => Refuse("foreign-page", "A page from another address may not use this server.");
+    private static ApiException Foreign() => Refuse("foreign-page", "Cross-origin requests are not allowed.");
 
     private static ApiException Refuse(string code, string text) => new(StatusCodes.Status403Forbidden, code, text);
 }

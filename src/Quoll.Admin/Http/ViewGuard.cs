@@ -13,7 +13,7 @@ namespace Quoll.Admin.Http;
 /// </summary>
 internal sealed class ViewGuard(AdminSubject subject)
 {
-    private const string Owners = "the superuser and owners of / (--auth)";
+    private const string Owners = "the superuser and users with all permissions on / (--auth)";
 
     /// <summary>The sender, with the identities of its session's connection if it shows that one's pass.</summary>
     public async Task<(Caller Caller, bool HasPass)> IdentifyAsync(ViewQuestion question, long? session, long? pass)

@@ -82,7 +82,8 @@ internal sealed class OtlpSettings
     private static Dictionary<string, string> HeadersOf(OtlpVariables variables)
     {
         var name = variables.NameOf("HEADERS");
-        var headers = variables.Pairs(name) ?? throw new OtlpException($"{name} is not like key=value,key=value");
+        var headers = variables.Pairs(name) ?? throw new OtlpException(
+            $"{name} must have the form key=value,key=value");
         using var trial = new HttpRequestMessage();
         foreach (var (key, value) in headers)
         {
@@ -108,7 +109,7 @@ internal sealed class OtlpSettings
         if (!Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
             throw new OtlpException($"{name} is not an address like http://collector:{port}");
         if (address.UserInfo.Length > 0)
-            variables.Ignore($"the user in {name}", "a header Authorization");
+            variables.Ignore($"the user in {name}", "an Authorization header");
         if (Protocol == Grpc)
             return new Uri(address, GrpcMethod);
         return name.Contains("_METRICS_", StringComparison.Ordinal)

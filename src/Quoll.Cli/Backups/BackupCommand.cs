@@ -23,8 +23,11 @@ internal static class BackupCommand
             Required = true,
         };
         var stopped = new Option<bool>("--stopped") { Description = "The server is stopped: back up everything that is on disk." };
-        var keep = ShellCommands.Time("--keep", "Then delete what no moment within this time needs, such as 30d.", isSeconds: false);
-        var help = "Save what a running server has changed since the last backup, up to its last confirmed change.\n"
+        var keep = ShellCommands.Time(
+            "--keep",
+            "Afterwards, delete the files that are not needed to restore to any time in this period, such as 30d.",
+            isSeconds: false);
+        var help = "Make an incremental backup of a running server, up to its last committed transaction.\n"
             + "quoll backup /backups --data /etc/zookeeper/conf/zoo.cfg --keep 30d";
         var command = shell.Define("backup", help, async invocation =>
         {
@@ -40,7 +43,7 @@ internal static class BackupCommand
                 return;
             var old = await BackupRetention.DeleteBeforeAsync(store, run, run.Time - time, invocation.Console.Note, invocation.Stop);
             if (old > 0)
-                invocation.Console.Note($"{old} old files were deleted");
+                invocation.Console.Note($"{Plural.Of(old, "old file was", "old files were")} deleted");
         }, target, data, logs, stopped, keep);
         command.Subcommands.Add(List(shell));
         command.Subcommands.Add(Verify(shell));
@@ -48,7 +51,7 @@ internal static class BackupCommand
     }
 
     public static Option<string?> DataLog() =>
-        ShellCommands.Value<string?>("--data-log", "Directory of the transaction logs, if it is another.", "directory");
+        ShellCommands.Value<string?>("--data-log", "The server's dataLogDir, if it differs from dataDir.", "directory");
 
     private static Argument<string> Target() => new("target") { Description = "Folder of the backups, or s3://bucket/prefix." };
 
@@ -77,7 +80,7 @@ internal static class BackupCommand
 
     private static Command Verify(ShellContext shell)
     {
-        var (target, at) = (Target(), MomentText.Option("Load the state of this moment; by default the newest."));
+        var (target, at) = (Target(), MomentText.Option("Load the state at this time or zxid; by default the newest."));
         var help = "Check every file, and load the newest state, or that of --at.\nquoll backup verify /backups";
         return shell.Define("verify", help, async invocation =>
         {
@@ -92,8 +95,8 @@ internal static class BackupCommand
             if (faults.Count > 0)
                 throw new InvalidDataException($"The state of {Sources.MomentOf(restored)} can still be restored.");
             invocation.Show(
-                () => $"Everything is whole. The state up to {state.LastZxid} has {state.ZnodeCount} znodes.\n"
-                    + $"It is of {BackupPoint.TextOf(restored.Time)}.",
+                () => $"Backup verified: {Plural.Of(state.ZnodeCount, "znode")} at "
+                    + $"zxid {state.LastZxid} ({BackupPoint.TextOf(restored.Time)}).",
                 () => new JsonObject { ["zxid"] = $"{state.LastZxid}", ["znodes"] = state.ZnodeCount, ["time"] = Utc(restored.Time) });
         }, target, at);
     }
@@ -103,7 +106,9 @@ internal static class BackupCommand
         var isRunning = DataDirectory.IsLocked(source.DataDir) || DataDirectory.ForeignWriter(source.Logs) is not null
             || (source.Server is { } server && (await AskedServer.AskAsync(server, invocation.Tls, invocation.Stop)).Answers);
         return isRunning
-            ? throw new ShellException($"The server of {source.DataDir} runs, and may withdraw its newest changes. Omit --stopped.")
+            ? throw new ShellException(
+                $"A server is running on {source.DataDir}, so its newest transactions may be uncommitted. "
+                + "Omit --stopped.")
             : source with { Server = null };
     }
 
@@ -112,7 +117,8 @@ internal static class BackupCommand
         var named = StatusCommands.Servers(invocation).ToList();
         var isNamed = invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && named.Count == 1;
         var server = (isNamed ? null : source.Server) ?? (named is [var one] ? one : throw new UsageException(
-            "A backup needs the one server that uses this directory. Name only that in --server, or its configuration file in --data."));
+            "--server must name only the server that uses this data directory. "
+            + "Alternatively, pass its configuration file in --data."));
         return source with { Server = server, Ask = () => AskAsync(invocation, server, source) };
     }
 
@@ -123,15 +129,20 @@ internal static class BackupCommand
         if (answer is not { Serves: true, IsReadOnly: false, Zxid: { } last })
         {
             throw new ShellException(
-                $"{server} does not serve clients ({(answer.Answers ? answer.Mode : answer.Why)}), and only it knows which changes are "
-                + "confirmed. Name the server of this data directory in --server, and for a TLS port add "
-                + "--client-configuration; if it is stopped, use --stopped.");
+                $"{server} does not serve clients ({(answer.Answers ? answer.Mode : answer.Why)}), and only it knows "
+                + "which changes are committed. Name the server of this data directory in --server, "
+                + "and for a TLS port add --client-configuration; if it is stopped, use --stopped.");
         }
 
         // The start of an epoch is in no log, so only this file shows that the directory has all changes before it.
         var zxid = new Zxid(last);
         if (answer.HasOthers && zxid.Counter == 0 && new EpochFiles(source.Disk, source.Snapshots).Read(default).Current < zxid.Epoch)
-            throw new ShellException($"{server} is in epoch {zxid.Epoch}, and {source.Snapshots} is not: another server uses it.");
+        {
+            throw new ShellException(
+                $"{source.Snapshots} belongs to another server: it has not reached epoch {zxid.Epoch}, "
+                + $"which {server} is in.");
+        }
+
         return zxid;
     }
 

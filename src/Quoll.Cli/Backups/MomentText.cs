@@ -44,7 +44,11 @@ internal sealed partial class MomentText(DateTimeOffset now, TimeZoneInfo zone)
         if (long.TryParse(text, NumberStyles.None, Invariant, out var number))
             return new BackupPoint(null, ZxidOf(number));
         if (text is ['@', .. var digits] && long.TryParse(digits, NumberStyles.None, Invariant, out var count))
-            return new BackupPoint(UnixTime(count) ?? throw new FormatException("this is no Unix time in the past"), null);
+        {
+            return new BackupPoint(
+                UnixTime(count) ?? throw new FormatException("expected a Unix time in the past"), null);
+        }
+
         var age = Age().Match(text) is { Success: true } match ? Duration.Read(match.Groups["age"].Value, isSeconds: false) : null;
         return new BackupPoint(now - age ?? TimeOf(text), null);
     }
@@ -104,13 +108,19 @@ internal sealed partial class MomentText(DateTimeOffset now, TimeZoneInfo zone)
                 return offset;
         }
 
-        throw new FormatException($"{letters} is not this machine's zone, and such names are not unique. Write an offset, such as +01:00");
+        throw new FormatException(
+            $"{letters} is not this machine's time zone, and zone abbreviations are ambiguous. "
+            + "Write an offset, such as +01:00");
     }
 
     private TimeSpan LocalOffsetOf(DateTime time)
     {
         if (zone.IsAmbiguousTime(time) || zone.IsInvalidTime(time))
-            throw new FormatException("this machine's zone has changed its clocks around that time. Add an offset, such as +01:00");
+        {
+            throw new FormatException(
+                "this machine's time zone has a clock change around that time. Add an offset, such as +01:00");
+        }
+
         return zone.GetUtcOffset(time);
     }
 

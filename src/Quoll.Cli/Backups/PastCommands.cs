@@ -17,8 +17,8 @@ internal sealed class PastCommands
 
     public Option<string?> Data { get; } = ShellCommands.Value<string?>(
         "--data",
-        "The server's configuration file or data directory, or backups. By default ./quoll-data if the server runs "
-            + $"on it, or else, without --server, {LocalConfigFile.Packaged}.",
+        "The server's configuration file or data directory, or backups. The default is ./quoll-data if the server uses "
+            + $"it. Otherwise, without --server, it is {LocalConfigFile.Packaged}.",
         "path");
 
     public Option<string?> Logs { get; } = BackupCommand.DataLog();
@@ -29,7 +29,8 @@ internal sealed class PastCommands
         var path = ShellCommands.Path(shell);
         path.Arity = listCommands is null ? ArgumentArity.ExactlyOne : ArgumentArity.ZeroOrOne;
         var help = listCommands is null
-            ? "List the changes of a znode that logs or backups have.\nquoll history /app/config --data /etc/quoll/zoo.cfg"
+            ? "List the changes of a znode from transaction logs or backups.\n"
+                + "quoll history /app/config --data /etc/quoll/zoo.cfg"
             : "List the last commands, with their numbers; with a path, the changes of that znode.";
         return shell.Define("history", help, async invocation =>
         {
@@ -90,10 +91,14 @@ internal sealed class PastCommands
         if (spans.Count == 0)
             throw new UsageException("A snapshot has no history. Name the data directory, or backups.");
         if (unknown is not null)
-            invocation.Console.Note($"Up to {unknown}, deletes at the end of a session may be missing.");
-        var known = string.Join(", and ", spans.Select(span => $"after {span.After} up to {span.Last}"));
-        var rest = end == LogEnd.MissingFile ? " A log after that is missing." : "";
-        invocation.Console.Note($"{count} changes. The logs have only those {known}.{rest} get --at with a zxid shows a whole version.");
+        {
+            invocation.Console.Note(
+                $"Up to zxid {unknown}, this list may omit ephemeral znodes deleted at the end of their session.");
+        }
+
+        var known = string.Join(", and ", spans.Select(span => $"between zxids {span.After} and {span.Last}"));
+        var rest = end == LogEnd.MissingFile ? " A later log file is missing." : "";
+        invocation.Console.Note($"{Plural.Of(count, "change")} {known}.{rest} To see a full value, run get --at ZXID.");
     }
 
     private static int Show(Invocation invocation, List<LoggedChange> changes)

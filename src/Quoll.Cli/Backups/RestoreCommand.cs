@@ -6,6 +6,7 @@ using Quoll.Cli.Shell;
 using Quoll.Cli.Trial;
 using Quoll.Core.Quorum;
 using Quoll.Core.Tree;
+using Quoll.Protocol;
 using Quoll.Tools.Backups;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
@@ -22,18 +23,22 @@ internal static class RestoreCommand
             Arity = ArgumentArity.ZeroOrOne,
             Description = "Backups (a folder, or s3://bucket/prefix); a server's zoo.cfg or data directory; or a file with a snapshot.",
         };
-        var at = MomentText.Option("The last state at this time, or up to this zxid; by default the newest.");
+        var at = MomentText.Option("The time or zxid to restore to; by default the newest state.");
         var logs = BackupCommand.DataLog();
         var to = ShellCommands.Value<string?>("--to", "Write a new data directory.", "directory");
         var exact = new Option<bool>("--exact")
         {
-            Description = "With sessions and the old zxids: for a copy beside the ensemble, not instead of it.",
+            Description = "Keep the original sessions and zxids. Use this only for a test copy.",
         };
-        var subtree = ShellCommands.Value<string?>("--subtree", "Bring this znode and all below it back into a running ensemble.", "path");
+        var subtree = ShellCommands.Value<string?>("--subtree",
+            "Restore this znode and its subtree into a running ensemble.", "path");
         var into = ShellCommands.Value<string?>("--into", "Restore the subtree to another path.", "path");
         var overwrite = new Option<bool>("--overwrite") { Description = "Also restore znodes that have changed since." };
-        var delete = new Option<bool>("--delete") { Description = "Also delete znodes that are newer." };
-        var ignore = new Option<bool>("--ignore-digests") { Description = "Accept a state whose digest says that changes are missing." };
+        var delete = new Option<bool>("--delete") { Description = "Also delete znodes that were created since." };
+        var ignore = new Option<bool>("--ignore-digests")
+        {
+            Description = "Restore despite a digest mismatch, which means that changes may be missing.",
+        };
         var help = "Restore the state of an earlier moment, from backups or from a server's own files.\n"
             + "quoll restore /etc/quoll/zoo.cfg --at 5m --subtree /app\nquoll restore /backups --to /var/lib/quoll";
         return shell.Define("restore", help, async invocation =>
@@ -70,10 +75,16 @@ internal static class RestoreCommand
     private static (string From, string Into) PathsOf(Invocation invocation, string from, string? into)
     {
         if (into is null && ChrootOf(invocation) is { } chroot)
-            throw new UsageException($"--subtree is a whole path, but --server is below {chroot}. Remove that, or name a path in --into.");
+        {
+            throw new UsageException(
+                $"--subtree ignores the chroot {chroot} of --server. "
+                + "Remove the chroot, or give the target path in --into.");
+        }
+
         var paths = (From: Check(from), Into: Check(into ?? from));
         return Subtree.IsOfServer(paths.From)
-            ? throw new UsageException($"{from} belongs to the servers. For a quota, read it with get --at, and use setquota.")
+            ? throw new UsageException(
+                $"{from} is reserved for the servers. For a quota, read it with get --at, and use setquota.")
             : paths;
 
         static string Check(string path) => path.StartsWith('/')
@@ -94,10 +105,11 @@ internal static class RestoreCommand
         while (!isExact && DateTimeOffset.UtcNow.ToUnixTimeSeconds() == now.ToUnixTimeSeconds())
             await Task.Delay(TimeSpan.FromMilliseconds(20), invocation.Stop);
         invocation.Show(
-            () => $"{file} has {state.ZnodeCount} znodes.\nIt is the state of {moment}.\n" + (isExact
-                ? "Start a server on it alone, with a configuration that names no other server."
-                : $"{sessions} sessions were ended, with their ephemeral znodes. Stop all servers. On each, replace version-2 by a "
-                    + "copy of this one that belongs to the server's user, and move old logs out of a dataLogDir. Then start them."),
+            () => $"{file} has {Plural.Of(state.ZnodeCount, "znode")}.\nIt is the state of {moment}.\n" + (isExact
+                ? "Start a standalone server on it, with a configuration that names no other server."
+                : $"All sessions ({sessions}) were ended, with their ephemeral znodes. "
+                    + "Stop all servers. On each, replace version-2 by a copy of this one that belongs to the server's "
+                    + "user, and move old logs out of a dataLogDir. Then start them."),
             () => new JsonObject
             {
                 ["file"] = file,
@@ -122,8 +134,9 @@ internal static class RestoreCommand
         if (Array.Find(answers, server => server.Serves || server.Health == ServerHealth.NeedsTls) is { } living)
         {
             invocation.Confirm(
-                $"{living.Server} {(living.Serves ? "serves" : "runs, and may serve")} clients. If a server with the restored data can "
-                + "reach its ensemble, all servers may take over that data. For a copy beside it, use --exact. Restore nevertheless?");
+                $"{living.Server} {(living.Serves ? "serves" : "runs, and may serve")} clients. If a server with the "
+                + "restored data can reach its ensemble, all servers may replace their data with it. For a test copy, "
+                + "use --exact. Restore anyway?");
         }
     }
 }

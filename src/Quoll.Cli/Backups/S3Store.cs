@@ -47,10 +47,11 @@ internal sealed class S3Store : IBackupStore
         {
             var page = await WithinAsync(limit => client.ListObjectsV2Async(request, limit), stop);
             files.AddRange((page.S3Objects ?? []).Select(FileOf));
-            isPartial = page.IsTruncated ?? throw new IOException($"{_target}: the answer is not a list of S3. Check the endpoint.");
+            isPartial = page.IsTruncated ?? throw new IOException(
+                $"{_target}: the response is not an S3 object listing. Check the endpoint.");
             request.ContinuationToken = page.NextContinuationToken;
             if (isPartial && request.ContinuationToken is null)
-                throw new IOException($"{_target}: the store has sent a part of its list, and no way to the rest.");
+                throw new IOException($"{_target}: the object listing is truncated, and has no continuation token.");
         }
 
         return files;
@@ -248,7 +249,7 @@ internal sealed class S3Store : IBackupStore
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new IOException($"{_target} was silent for {_timeout.TotalSeconds} s (--timeout).");
+            throw new IOException($"{_target} did not respond for {_timeout.TotalSeconds} s (--timeout).");
         }
     }
 

@@ -28,7 +28,11 @@ internal static partial class Sources
         if (target.StartsWith(S3Store.Scheme, StringComparison.Ordinal))
             return OpenBucket(invocation, target);
         if (Address().IsMatch(target))
-            throw new UsageException($"{target}: backups go to a folder of this machine, or to s3://bucket/prefix, in small letters.");
+        {
+            throw new UsageException(
+                $"{target}: expected a local folder, or s3://bucket/prefix with s3 in lower case.");
+        }
+
         return new FolderStore(Path.GetFullPath(target));
     }
 
@@ -65,7 +69,11 @@ internal static partial class Sources
         Invocation invocation, string source, string? logs, BackupPoint point, bool ignoresDigests)
     {
         if (point.Time > DateTimeOffset.UtcNow)
-            throw new UsageException($"{point} is in the future. A time without a zone is one of this machine.");
+        {
+            throw new UsageException(
+                $"{point} is in the future. A time without a zone is read as this machine's local time.");
+        }
+
         invocation.Console.Progress($"loading {source}");
         var isSnapshot = IsSnapshot(source);
         if (isSnapshot && point != default)
@@ -78,7 +86,7 @@ internal static partial class Sources
         if (restored.DigestMismatch is { } mismatch && !ignoresDigests && !isSnapshot)
             throw new InvalidDataException($"{source}: {mismatch}. Choose an earlier moment, or accept this state with --ignore-digests.");
         if (restored.DigestMismatch is not null)
-            invocation.Console.Error($"No server may have had exactly this state: {restored.DigestMismatch}.");
+            invocation.Console.Error($"This state may be inconsistent: {restored.DigestMismatch}.");
         return restored;
     }
 
@@ -126,7 +134,7 @@ internal static partial class Sources
     private static S3Store OpenBucket(Invocation invocation, string target)
     {
         if (invocation.Shell.IsInteractive)
-            throw new UsageException("The prompt can't read a bucket. Run this as a single command.");
+            throw new UsageException("S3 is not available at the prompt. Run this as a separate quoll command.");
         SocketSettings.AllowBlocking();
         return new S3Store(target, invocation.Shell.Settings.GivenTimeout(invocation.Parsed) ?? Timeout);
     }

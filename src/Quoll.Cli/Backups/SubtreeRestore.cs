@@ -1,5 +1,6 @@
 using Quoll.Cli.Shell;
 using Quoll.Client;
+using Quoll.Protocol;
 using Quoll.Tools.Backups;
 using Quoll.Tools.Subtrees;
 
@@ -66,7 +67,8 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
             invocation.Console.Note($"The later changes cannot be read: {e.Message}");
         }
 
-        invocation.Console.Note($"Sequence counters are known up to {known}. Numbers given out after that may repeat.");
+        invocation.Console.Note(
+            $"Sequence counters are known only up to {known}. Numbers assigned after that may repeat.");
     }
 
     // A missing parent comes from the source as far as the names agree: /old/app from /app, but /old from nowhere.
@@ -120,19 +122,23 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
     private bool Confirm(RestorePlan plan, ZooKeeperClient client)
     {
         invocation.Console.Note(
-            $"{plan.Missing} znodes are missing, {plan.Changed} have changed{Hint("--overwrite", Overwrites)}, "
-            + $"{plan.Newer} are newer{Hint("--delete", Deletes)}"
-            + (plan.Held > 0 ? $"; {plan.Held} newer ones stay, because ephemeral znodes are below them" : ""));
+            $"{Plural.Of(plan.Missing, "znode is", "znodes are")} missing, "
+            + $"{Plural.Of(plan.Changed, "has", "have")} changed{Hint("--overwrite", Overwrites)}, "
+            + $"{Plural.Of(plan.Newer, "is", "are")} newer{Hint("--delete", Deletes)}"
+            + (plan.Held > 0
+                ? $"; {Plural.Of(plan.Held, "newer znode is", "newer znodes are")} kept because of ephemerals below"
+                : ""));
         var (servers, counters) = (client.Options.ConnectionString, plan.Counters.Raises.Count);
         if (plan.Writes + counters == 0)
             return false;
         var canConfirm = invocation.Console.IsTerminal || invocation.Shell.Settings.Yes(invocation.Parsed);
         if (plan.Writes > 0)
-            invocation.Confirm($"Create, change or delete {plan.Writes} znodes at {servers}?");
+            invocation.Confirm($"Create, change or delete {Plural.Of(plan.Writes, "znode")} at {servers}?");
         else if (canConfirm)
-            invocation.Confirm($"Raise {counters} sequence counters at {servers}?");
+            invocation.Confirm($"Raise {Plural.Of(counters, "sequence counter")} at {servers}?");
         else
-            invocation.Console.Error($"{counters} sequence counters are too low. Use --yes to raise them.");
+            invocation.Console.Error($"{Plural.Of(counters, "sequence counter is", "sequence counters are")} too low. "
+                + "Use --yes to correct that.");
         return canConfirm;
     }
 

@@ -14,14 +14,15 @@ internal static class UndeleteCommand
     {
         var (path, logs) = (ShellCommands.Path(shell), BackupCommand.DataLog());
         var data = ShellCommands.Value<string?>(
-            "--data", "The server's configuration file or data directory, unless it runs on ./quoll-data.", "path");
+            "--data", "The server's configuration file or data directory. "
+                + "Not needed if the server uses ./quoll-data.", "path");
         const string Help = "Restore a deleted znode and its subtree, from a server's files.\n"
             + "quoll undelete /app --data /etc/quoll/zoo.cfg";
         return shell.Define("undelete", Help, async invocation =>
         {
             var real = PastCommands.RealPath(invocation, invocation.Get(path));
             if (Subtree.IsOfServer(real))
-                throw new UsageException($"{real} belongs to the servers. To restore a quota, use setquota.");
+                throw new UsageException($"{real} is reserved for the servers. To restore a quota, use setquota.");
             var source = invocation.Get(data) ?? await TrialData.RequireAsync(invocation, "in --data");
             var point = BeforeDelete(Sources.OpenWholeServer(source, invocation.Get(logs)), real, invocation);
             var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Numerics;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
+using Quoll.Protocol;
 
 namespace Quoll.Cli.Bench;
 
@@ -29,7 +30,7 @@ internal static class BenchCommand
         var rate = ShellCommands.Value<double?>(
             "--rate", "Requests per second when latency is measured; by default half of the measured throughput.", "requests");
         var path = new Option<string>("--path") { Description = "Parent of the temporary znodes.", DefaultValueFactory = _ => "/" };
-        var help = "Measure how many requests the servers answer, and the latency at a fixed rate of requests.\n"
+        var help = "Measure the maximum throughput, and the latency at a fixed request rate.\n"
             + "quoll bench get set --server zk1:2181,zk2:2181 --seconds 30 -o json";
         return shell.Define("bench", help, async invocation =>
         {
@@ -86,7 +87,7 @@ internal static class BenchCommand
             culture,
             $"       at {latency.Rate:N0} requests/s{behind}:{gap}{string.Join(", ", percentiles)}, "
             + $"max {histogram.Max.TotalMilliseconds:0.000} ms")
-            + (failed > 0 ? $"\n       {failed} requests failed" : "");
+            + (failed > 0 ? $"\n       {Plural.Of(failed, "request")} failed" : "");
     }
 
     private static JsonObject ToJson(string name, BenchPlan plan, Throughput? throughput, Latency latency)

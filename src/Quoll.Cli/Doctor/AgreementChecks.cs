@@ -18,7 +18,7 @@ internal static class AgreementChecks
             yield return Finding.Warn(
                 $"The servers differ in their session secrets: {string.Join("; ", parts)}.",
                 "A client that moves between them loses its session. Give all servers the same sessionSecretFile and "
-                + "sessionSecretUse, and restart those that have read others.");
+                + "sessionSecretUse, and restart those that were started with other values.");
         }
 
         if (known.TrueForAll(secret => secret == SecretReport.None))
@@ -42,7 +42,8 @@ internal static class AgreementChecks
             {
                 yield return Finding.Warn(
                     $"{server.Answer.Name} has no vote, although a configuration lists server {id} as a participant.",
-                    "The leader's member list decides. Add the vote with reconfig, or correct the configuration.");
+                    "The leader's member list is the one in effect. "
+                    + "Add the vote with reconfig, or correct the configuration.");
             }
         }
 

@@ -27,7 +27,7 @@ internal static class DoctorCommands
         };
         var all = new Option<bool>("--all")
         {
-            Description = "Also fail for a fault of a member that --server does not name.",
+            Description = "Also fail if a member that is not in --server has a fault.",
         };
         var help = "Say what is wrong with a server or an ensemble, and what to do; the exit code is 1 for a fault.\n"
             + "quoll doctor /etc/quoll/zoo.cfg\nquoll doctor --server zk1:2181";
@@ -104,7 +104,10 @@ internal static class DoctorCommands
 
     private static Command Health(ShellContext shell)
     {
-        var ready = new Option<bool>("--ready") { Description = "Only if the server serves clients, which needs a quorum." };
+        var ready = new Option<bool>("--ready")
+        {
+            Description = "Succeed only if the server serves clients, which needs a quorum.",
+        };
         var help = "Exit with 0 if a server works, and with 1 if not: for probes.\nquoll health --ready";
         return shell.Define("health", help, async invocation =>
         {
@@ -115,7 +118,7 @@ internal static class DoctorCommands
             if (speaksTls)
                 server = server with { Mode = "answers by TLS; reading its role needs --client-configuration" };
             if (server.Health == ServerHealth.NoLease && invocation.Get(ready))
-                server = server with { Mode = $"{server.Mode} without a lease: no quorum confirms it" };
+                server = server with { Mode = $"{server.Mode} without a lease: it has lost contact with the quorum" };
             invocation.Show(
                 () => server.Answers ? server.Conflict ?? server.Mode : $"{server.Server} does not answer: {server.Why}",
                 () => StatusCommands.ToJson(server));

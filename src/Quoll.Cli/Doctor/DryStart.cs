@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
@@ -105,7 +106,10 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
         foreach (var port in (string[])["client", "quorum", "admin", "metrics"])
         {
             if (certificates.DaysLeftOf(port) is >= 0 and var days)
-                _findings.Add(Finding.Ok($"The certificates of the {port} port load, and expire in {days} days"));
+            {
+                _findings.Add(Finding.Ok(
+                    $"The certificates of the {port} port load, and expire in {Plural.Of(days, "day")}"));
+            }
         }
     }
 
@@ -122,7 +126,8 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
         catch (SocketException e) when (e.SocketErrorCode == SocketError.AddressNotAvailable
             && config.Quorum is { HasOthers: true, BindRetries: 0 })
         {
-            _findings.Add(Finding.Warn(StartChecks.WhyNoPort(config, e), "The server would wait for the address."));
+            _findings.Add(Finding.Warn(StartChecks.WhyNoPort(config, e),
+                "The server would wait until this machine has that address."));
         }
     }
 }

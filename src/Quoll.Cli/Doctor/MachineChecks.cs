@@ -26,7 +26,7 @@ internal static class MachineChecks
         if (report.Config is not { } config)
             yield break;
         if (report is { Errors.Count: 0, Warnings.Count: 0 })
-            yield return Finding.Ok($"{config.File} is right");
+            yield return Finding.Ok($"{config.File} is valid");
         if (config.Storage.PurgeInterval == TimeSpan.Zero)
         {
             yield return Finding.Warn(
@@ -41,7 +41,8 @@ internal static class MachineChecks
         {
             if (!Directory.Exists(directory))
             {
-                yield return Finding.Warn($"{directory} does not exist.", "The server creates it at its first start, if it may.");
+                yield return Finding.Warn($"{directory} does not exist.",
+                    "The server creates it at its first start, if it has the permission.");
                 continue;
             }
 
@@ -95,7 +96,8 @@ internal static class MachineChecks
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return Finding.Fault($"This user cannot write to {directory}: {e.Message}", "The server's user must be able to.");
+            return Finding.Fault($"This user cannot write to {directory}: {e.Message}",
+                "Make sure that the server's user can write to it.");
         }
 
         times.Sort();
@@ -103,7 +105,7 @@ internal static class MachineChecks
         var what = string.Create(
             CultureInfo.InvariantCulture, $"A write to {directory} takes {median:0.0} ms to reach the disk, at most {worst:0.0} ms");
         return isLog && median > SlowWrite
-            ? Finding.Warn(what + ".", "Each change waits for this. Put dataLogDir on a faster disk that nothing else uses.")
+            ? Finding.Warn(what + ".", "Every write waits this long. Move dataLogDir to a faster, dedicated disk.")
             : Finding.Ok(what);
     }
 
@@ -131,7 +133,8 @@ internal static class MachineChecks
             var why = e is SocketException ? e.Message : $"no answer within {Timeout.TotalSeconds} s";
             return Finding.Fault(
                 $"server.{member.Id}: cannot connect to {address.ForElections}: {why}.",
-                "That server does not run, or a firewall is between. Its election and quorum port must be open for all members.");
+                "That server is down, or a firewall blocks it. "
+                + "Its election and quorum ports must be open to all members.");
         }
     }
 }

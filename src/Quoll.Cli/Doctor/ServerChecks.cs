@@ -38,7 +38,7 @@ internal static class ServerChecks
             .Where(server => server is { Serves: true, IsAsked: true }).ToList();
         string[] names = [.. serving.Select(server => server.Name)];
         if (serving.DistinctBy(server => server.Program).Count() > 1)
-            findings.Add(Finding.Warn("The servers have different versions.", "This is right during an upgrade."));
+            findings.Add(Finding.Warn("The servers have different versions.", "This is expected during an upgrade."));
         if (names.Length > 0 && await CheckClockAsync(invocation, names) is { } clock)
             findings.Add(clock);
         if (!findings.Exists(finding => finding.Weight != Weight.Good))
@@ -67,12 +67,14 @@ internal static class ServerChecks
 
     private static Finding? WhyUnchecked(SurveyedServer server) => server switch
     {
-        { Answer.IsAsked: false } => Finding.Warn(EnsembleState.SilenceOf(server.Answer)!, "Name it in --server."),
+        { Answer.IsAsked: false } => Finding.Warn(EnsembleState.SilenceOf(server.Answer)!,
+            "Add its client address to --server."),
         { Answer.Serves: true, Numbers: null } => Finding.Warn(
             $"{server.Answer.Name} does not report its metrics: {server.Refusal}.",
-            "With mntr in its 4lw.commands.whitelist, it reports them to everybody."),
+            "Add mntr to its 4lw.commands.whitelist. Anybody who can connect can then read them."),
         { Report: null } when server.Numbers?["zk_znode_counters_left"] < ZnodeCounters.Margin => Finding.Warn(
-            $"{server.Answer.Name}: the sequence numbers or versions of a znode run out.", "Its log names the znode."),
+            $"{server.Answer.Name}: the sequence numbers or versions of a znode are running out.",
+            "Its log names the znode."),
         _ => null,
     };
 
@@ -90,12 +92,13 @@ internal static class ServerChecks
             var off = leaders < before ? before - leaders : leaders > after ? leaders - after : TimeSpan.Zero;
             return off < ClockTolerance ? null : Finding.Warn(
                 $"The clocks of the leader and of this machine differ by {off.TotalSeconds:0} s.",
-                "Let all machines take the time from the network (NTP): the times of znodes and backups come from the leader.");
+                "Synchronize all clocks with NTP: the timestamps of znodes and backups come from the leader.");
         }
         catch (ZooKeeperException e) when (e.Error == Protocol.ErrorCode.SystemError)
         {
             return new Finding(
-                Weight.Fault, "The servers refuse to create a znode.", "Their logs say if disk or memory is full.");
+                Weight.Fault, "The servers refuse to create a znode.",
+                    "Check their logs for a full disk or a lack of memory.");
         }
         catch (ZooKeeperException e)
         {

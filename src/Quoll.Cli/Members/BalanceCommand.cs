@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Quoll.Cli.Shell;
+using Quoll.Protocol;
 using Quoll.Protocol.Records;
 using Quoll.Tools.StatusClient;
 
@@ -24,7 +25,7 @@ internal static class BalanceCommand
 
     public static Command Create(ShellContext shell)
     {
-        var rate = ShellCommands.Number("--rate", "Connections to close in a second.", 5);
+        var rate = ShellCommands.Number("--rate", "Number of connections to close per second.", 5);
         const string Help = "Even out the clients of these servers, by closing idle connections first.\n"
             + "quoll balance --server zk1:2181,zk2:2181,zk3:2181";
         return shell.Define("balance", Help, invocation => RunAsync(invocation, invocation.Get(rate)), rate);
@@ -45,7 +46,11 @@ internal static class BalanceCommand
             var before = requests.Closed;
             await requests.RequestAsync(fullest, MaintenanceAction.Shed, count);
             if (requests.Closed == before)
-                throw requests.Failure($"no session of {fullest.Server} can move. Local sessions cannot");
+            {
+                throw requests.Failure(
+                    $"no session on {fullest.Server} can move to another server (local sessions never can)");
+            }
+
             servers = await UntilBackAsync(invocation, requests, servers);
             inVain = Lack(servers) < least ? 0 : inVain + count;
             least = Math.Min(least, Lack(servers));
@@ -53,7 +58,8 @@ internal static class BalanceCommand
 
         var closed = requests.Closed;
         invocation.Console.Progress(null);
-        invocation.Show(() => $"Closed {closed} connections. {Numbers(servers)}.", () => ToJson(closed, servers));
+        invocation.Show(() =>
+            $"Closed {Plural.Of(closed, "connection")}. {Numbers(servers)}.", () => ToJson(closed, servers));
         if (!AreEven(servers))
             throw new ShellException("The clients do not spread evenly. Their connection strings may lack a server.");
     }
@@ -83,7 +89,7 @@ internal static class BalanceCommand
             if (round == MaxRoundsAway)
             {
                 throw requests.Failure(
-                    $"these servers have {missing} clients fewer than before ({Numbers(servers)}). "
+                    $"these servers have {Plural.Of(missing, "client")} fewer than before ({Numbers(servers)}). "
                     + "If those have ended or use other servers, run the command again");
             }
         }

@@ -16,7 +16,7 @@ internal static class LeaderCommand
 
     public static Command Create(ShellContext shell)
     {
-        var wanted = ShellCommands.Last<long?>("id", "The server that is to lead.");
+        var wanted = ShellCommands.Last<long?>("id", "Id of the server that should become the leader.");
         const string Help = "Show the leader, or hand the leadership over to another server.\n"
             + "quoll leader 2 --server zk1:2181,zk2:2181,zk3:2181";
         return shell.Define("leader", Help, async invocation =>
@@ -29,9 +29,13 @@ internal static class LeaderCommand
             if (invocation.Get(wanted) is { } next && next != leader)
             {
                 var target = members.GetValueOrDefault(next)
-                    ?? throw requests.Failure($"server {next} does not serve at any address of --server");
+                    ?? throw requests.Failure($"server {next} is not serving at any address in --server");
                 if (target is { Serves: true, IsQuoll: false })
-                    throw requests.Failure($"server {next} runs Apache's server, which only an election makes leader");
+                {
+                    throw requests.Failure(
+                        $"server {next} runs Apache's server, which can become the leader only by an election");
+                }
+
                 await requests.RequestAsync(members[leader], MaintenanceAction.HandOver, next);
                 await UntilLeadsAsync(invocation, requests.States, next, target);
                 leader = next;
@@ -49,7 +53,7 @@ internal static class LeaderCommand
         {
             [var one] => one,
             [] when members.Count < config.Members.Count =>
-                throw new ShellException("None of the servers that this program can ask leads. Name all in --server."),
+                throw new ShellException("No reachable server is the leader. List all servers in --server."),
             [] => throw new ShellException("No server leads."),
             var several => throw new ShellException($"Servers {string.Join(" and ", several)} both claim to lead."),
         };
@@ -62,7 +66,7 @@ internal static class LeaderCommand
             if (Stopwatch.GetElapsedTime(start) > Timeout)
             {
                 throw new ShellException(
-                    $"The handover began, but server {id} does not lead. The servers' logs say why.");
+                    $"The handover began, but server {id} has not become the leader. The servers' logs say why.");
             }
 
             await Task.Delay(Pause, invocation.Stop);

@@ -16,7 +16,8 @@ namespace Quoll.Cli.Members;
 internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient client, RestartGuide guide)
 {
     private const string IfRefused =
-        ". With TLS or Kerberos between the servers, give the others its line now, and restart them one by one";
+        ". With TLS or Kerberos between the servers, add its server.N entry to the other servers now, "
+        + "and restart them one by one";
 
     private readonly MemberChange _changes = new(invocation, client, guide.Timeout);
 
@@ -26,7 +27,11 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
         var before = await _changes.ReadAsync();
         var number = MemberExchange.NumberOf(line);
         if (!before.Members.TryGetValue(number, out var old))
-            throw new UsageException($"-add {line}: without reconfigEnabled=true, a new server takes the number of the old one.");
+        {
+            throw new UsageException(
+                $"-add {line}: without reconfigEnabled=true, a new server must keep the id of the old one.");
+        }
+
         var member = MemberExchange.MemberOf(line);
         var after = new EnsembleConfig([.. before.Members.Values.Where(other => other != old), member]);
         string[] servers = [.. after.Members.Keys.Select(id => guide.States.AddressOf(id, after))];
@@ -77,9 +82,10 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
             if (await HasAsync(own, member, invocation.Stop) == true)
                 continue;
             await guide.RequireOthersHealthyAsync(next.Server, servers);
-            guide.Say($"Write the new line of server {member.Id} into the configuration of {next.Server} ({next.Mode}), and restart it.");
+            guide.Say($"Write the new entry of server {member.Id} into the configuration of {next.Server} "
+                + $"({next.Mode}), and restart it.");
             await guide.AwaitRestartAsync(next.Server, servers, _ => HasAsync(own, member, invocation.Stop));
-            guide.Say($"{next.Server} has the new line, and all servers are in sync.");
+            guide.Say($"{next.Server} has the new entry, and all servers are in sync.");
         }
     }
 

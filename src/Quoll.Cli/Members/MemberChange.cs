@@ -35,7 +35,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     /// <inheritdoc cref="ReadAsync()"/>
     public static async Task<EnsembleConfig> ReadAsync(ZooKeeperClient client, CancellationToken stop) =>
         Parse(await client.GetConfigAsync(stop))
-        ?? throw new ShellException("This server runs alone: it has no ensemble configuration.");
+        ?? throw new ShellException("This server is standalone: it has no ensemble configuration.");
 
     /// <summary>Returns true if the servers have <c>reconfigEnabled=true</c>.</summary>
     public async Task<bool> IsEnabledAsync()
@@ -126,9 +126,13 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         if (Wanted(current, change) is { Voters.Count: 1 })
             return "An ensemble with a single voter needs standaloneEnabled=false on all servers.";
         if (change.Members.Count == 0 && !current.IsPlain)
-            return "The list has groups or weights: give the whole new list, with -members or -file.";
-        return "Check the lines: an added one is server.N=host:2888:3888;2181, with ports that no other server has. "
-            + "With only TLS for clients, it ends in ;;2281. A voter must be left.";
+        {
+            return "The configuration has groups or weights: "
+                + "give the complete new configuration with -members or -file.";
+        }
+
+        return "Check the entries. A new one has the form server.N=host:2888:3888;2181, with ports that no other "
+            + "server uses. If its only client port uses TLS, it ends in ;;2281. At least one voter must remain.";
     }
 
     private async Task<Znode> SendIfSafeAsync(Reconfiguration change, MemberPlan plan) =>
@@ -183,8 +187,9 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         return problem is null
             ? waiting
             : throw new ShellException(
-                $"Nothing was changed: {problem}.\nStart the new server with its own line and those of the others, "
-                + "and run this command again. If it runs, quoll status and its log say why it stays out.\n"
+                $"Nothing was changed: {problem}.\nStart the new server with its own server.N entry and those of the "
+                + "others, and run this command again. "
+                + "If it runs, quoll status and its log say why it has not joined.\n"
                 + "quoll reconfig --force adds it without data.");
     }
 
@@ -239,11 +244,16 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         var now = await client.GetConfigAsync(invocation.Stop);
         var (old, current) = (Parse(before), Parse(now));
         if (old is null || current is null)
-            throw new ShellException("The connection was lost, and the new list can't be read. quoll config shows it.");
+        {
+            throw new ShellException(
+                "The connection was lost, and the new member list can't be read. quoll config shows it.");
+        }
+
         if (current.Version == old.Version)
             throw new ShellException("The connection was lost, and nothing was changed. Run the command again.");
         return Wanted(old, change) is { } wanted && MemberPlan.IsSame(wanted, current)
             ? now
-            : throw new ShellException("The connection was lost, and another client has changed the list. quoll config shows it.");
+            : throw new ShellException(
+                "The connection was lost, and another client has changed the member list. quoll config shows it.");
     }
 }

@@ -40,14 +40,14 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
 
     public IEnumerable<string> Lines()
     {
-        yield return $"now: {Of(before)} vote; {Text(MayFailBefore)}";
+        yield return $"now: {Voting(before)}; {Text(MayFailBefore)}";
         if (!before.Voters.SetEquals(after.Voters))
         {
             var mayFail = Math.Min(MayFailBefore, MayFailAfter);
-            yield return $"while the list changes: a quorum of both lists is needed; {Text(mayFail)}";
+            yield return $"during the change: both the old and the new voters need a quorum; {Text(mayFail)}";
         }
 
-        yield return $"then: {Of(after)} vote; {Text(MayFailAfter)}";
+        yield return $"then: {Voting(after)}; {Text(MayFailAfter)}";
         foreach (var fault in Faults([.. before.Voters.Union(after.Voters)]))
             yield return fault;
         if (after.Voters.Count == 1 && before.Voters.Count > 1)
@@ -95,13 +95,15 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
 
     private static string Of(EnsembleConfig list) => Of(list.Voters);
 
+    private static string Voting(EnsembleConfig list) => $"{Of(list)} {(list.Voters.Count == 1 ? "votes" : "vote")}";
+
     private static string Silent(IEnumerable<long> servers) =>
         $"{Of(servers)} {(servers.Count() == 1 ? "does not serve" : "do not serve")}";
 
     private static string Text(int mayFail) => mayFail switch
     {
         NoQuorum => "no quorum",
-        0 => "none of those that serve may fail",
+        0 => "no running voter may fail",
         _ => $"{mayFail} may fail",
     };
 

@@ -58,7 +58,8 @@ internal sealed class MemberRequests(Invocation invocation)
 
     /// <summary>Returns an error that also says what the earlier requests have done.</summary>
     public ShellException Failure(string why) =>
-        new(Closed == 0 ? $"Nothing was done: {why}." : $"Stopped after closing {Closed} connections: {why}.");
+        new(Closed == 0 ? $"Nothing was done: {why}." : $"Stopped after closing {Plural.Of(Closed, "connection")}: "
+            + $"{why}.");
 
     /// <summary>Returns the lowest byte of a server's id, which is the highest of its sessions' ids.</summary>
     public async Task<long> ShortIdOfAsync(AskedServer server)

@@ -31,7 +31,8 @@ internal sealed class MemberStates(Invocation invocation)
     public string AddressOf(long id, EnsembleConfig list) =>
         Stated(list.Members[id], list.Members.Values)
         ?? throw new UsageException(
-            $"The address for clients of server {id} is unknown. Name it in --server, or write its port at the end of its line, as ;2181.");
+            $"The client address of server {id} is unknown. "
+            + "Name it in --server, or append the port to its server.N entry, as in ;2181.");
 
     /// <summary>
     /// Returns the addresses at which this program reaches all members: those in their lines, or else those of <c>--server</c>.
@@ -136,7 +137,8 @@ internal sealed class MemberStates(Invocation invocation)
         }
 
         throw new ShellException(
-            "The servers cannot be checked: this program's server does not confirm a transaction and report its zxid.");
+            "The servers cannot be checked: "
+            + "the connected server did not commit a test transaction and report its zxid.");
     }
 
     private async Task<bool> TryTransactAsync(ZooKeeperClient client)

@@ -21,7 +21,7 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
             var program = next.IsQuoll ? "Quoll" : next.Version;
             guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Server} "
                 + $"({next.Mode}, {program}). "
-                + (next.IsQuoll ? "Use SIGTERM, so that it answers its clients and hands over. " : "")
+                + (next.IsQuoll ? "Use SIGTERM, so that it answers its clients and hands over any leadership. " : "")
                 + $"Then start {Name} on the same files, as the same user:\n"
                 + (toQuoll ? "  quoll serve /etc/zookeeper/conf/zoo.cfg" : "  zkServer.sh start /etc/zookeeper/conf/zoo.cfg"));
             await guide.AwaitRestartAsync(

@@ -45,7 +45,8 @@ internal static class ReconfigCommand
             if (invocation.Get(dryRun))
             {
                 var steps = plan?.Lines().ToArray()
-                    ?? throw new ShellException("The servers would refuse this change: check the lines, the numbers and the version.");
+                    ?? throw new ShellException(
+                        "The servers would refuse this change: check the server.N entries, the ids and the version.");
                 invocation.Show(() => string.Join('\n', steps), () => JsonAnswer.Array(steps));
                 return;
             }

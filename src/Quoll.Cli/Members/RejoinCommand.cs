@@ -18,7 +18,7 @@ internal static class RejoinCommand
         var file = new Argument<string>("file") { Description = "The configuration file of the server on this machine." };
         var from = new Option<long>("--from")
         {
-            Description = "The id of the server whose history wins.",
+            Description = "The id of the server whose data to adopt.",
             HelpName = "id",
             Required = true,
         };
@@ -28,18 +28,24 @@ internal static class RejoinCommand
             HelpName = "time",
             CustomParser = result => Duration.Parse(result, isSeconds: true),
         };
-        var help = "Set this server's history aside, with its confirmed writes, and take that of another server.\n"
+        var help = "Replace this server's data with another server's. "
+            + "Clients lose the writes that only this server has; its old files are kept.\n"
             + "quoll rejoin /etc/quoll/zoo.cfg --from 2";
         return shell.Define("rejoin", help, async invocation =>
         {
             var rejoining = Open(invocation.Get(file), invocation.Get(from));
             if (rejoining.Progress == RejoinProgress.Emptied)
-                invocation.Console.Line($"The server is empty since an earlier rejoin. That history stays in {rejoining.Directory}.");
+            {
+                invocation.Console.Line("An earlier rejoin has already emptied this server. "
+                    + $"Its old history is kept in {rejoining.Directory}.");
+            }
+
             var folder = rejoining.Request(invocation.Get(from));
             if (rejoining.IsServerRunning)
                 await FollowAsync(invocation, rejoining, folder, invocation.Get(wait) ?? TimeSpan.FromMinutes(1));
             else
-                invocation.Console.Line($"The server does not run. At its next start, it moves its history to {folder}.");
+                invocation.Console.Line(
+                    $"The server is not running. At its next start, it moves its history to {folder}.");
         }, file, from, wait);
     }
 
@@ -51,7 +57,7 @@ internal static class RejoinCommand
         if (read.Config is not { } config)
             throw new UsageException(string.Join('\n', read.Errors));
         if (config.Quorum.Ensemble is not { } list)
-            throw new UsageException($"{file} has no lines server.N: a standalone server has nobody to rejoin.");
+            throw new UsageException($"{file} has no server.N entries: a standalone server has no ensemble to rejoin.");
         long[] others = [.. list.Members.Keys.Where(server => server != config.Quorum.ServerId).Order()];
         if (!others.Contains(from))
             throw new UsageException($"--from {from}: expected another server in {file}, which has: {string.Join(", ", others)}.");
@@ -60,14 +66,15 @@ internal static class RejoinCommand
             RefuseApache(config);
         return Directory.Exists(rejoining.Directory)
             ? rejoining
-            : throw new ShellException($"{rejoining.Directory} does not exist, so this server has no history to give up.");
+            : throw new ShellException(
+                $"{rejoining.Directory} does not exist, so this server has no history to replace.");
     }
 
     // Apache's server ignores the request. It would stay, and set the history aside at some later start of Quoll.
     private static void RefuseApache(ServerConfig config)
     {
         var sign = DataDirectory.ForeignWriter(Path.Combine(config.Storage.LogDir, DataFiles.Version))
-            ?? (DryStart.IsClientPortTaken(config) ? "another server has the client port" : null);
+            ?? (DryStart.IsClientPortTaken(config) ? "another server is using the client port" : null);
         if (sign is not null)
             throw new ShellException($"Nothing was changed: {sign}. Only Quoll can rejoin, so stop that server first.");
     }
@@ -76,7 +83,12 @@ internal static class RejoinCommand
     {
         var forRequest = TimeSpan.FromSeconds(Math.Max(wait.TotalSeconds, 30));
         if (!await ReachesAsync(rejoining, RejoinProgress.Emptied, forRequest, invocation.Stop))
-            throw new ShellException("The server has not taken the request yet, which stays in its directory. Read its log.");
+        {
+            throw new ShellException(
+                "The server has not processed the rejoin request yet. The request remains in its data directory. "
+                + "Read the server's log.");
+        }
+
         invocation.Console.Line($"The old history is in {folder}.");
         invocation.Console.Flush();
         if (await ReachesAsync(rejoining, RejoinProgress.Done, wait, invocation.Stop))
@@ -88,8 +100,8 @@ internal static class RejoinCommand
     }
 
     private static ShellException StillWaits() => new(
-        "The server still waits for the new history. That needs a leader, and so a quorum.\n"
-        + "With TLS or Kerberos between the servers, the leader also needs this server's line: add it.");
+        "The server still waits for the new history. That needs a leader, and so a quorum.\nWith TLS or Kerberos "
+        + "between the servers, the leader also needs this server's entry in its configuration: add it.");
 
     private static async Task<bool> ReachesAsync(Rejoining rejoining, RejoinProgress step, TimeSpan wait, CancellationToken stop)
     {

@@ -13,7 +13,8 @@ internal static class ReplaceCommand
     public static Command Create(ShellContext shell)
     {
         var (add, remove) = (ReconfigCommand.AddOption(), ReconfigCommand.RemoveOption());
-        var to = new Option<string>("--to") { Description = "The program that the servers are to run.", DefaultValueFactory = _ => Quoll };
+        var to = new Option<string>("--to") { Description =
+            "The server program to switch to.", DefaultValueFactory = _ => Quoll };
         to.AcceptOnlyFromAmong(Quoll, Apache);
         to.HelpName = $"{Quoll}|{Apache}";
         var wait = ShellCommands.Time("--wait", "How long a server may need to start and to be in sync; by default 10m.");
@@ -24,7 +25,11 @@ internal static class ReplaceCommand
         {
             var (lines, numbers) = (ReconfigCommand.Items(invocation.Get(add)), ReconfigCommand.Numbers(invocation.Get(remove)));
             if (numbers.Length > 0 && numbers.Length != lines.Length)
-                throw new UsageException("-remove and -add need as many servers each: every new server replaces an old one.");
+            {
+                throw new UsageException(
+                    "-remove and -add must name the same number of servers: every new server replaces an old one.");
+            }
+
             var client = await invocation.ConnectAsync();
             var guide = new RestartGuide(invocation, invocation.Get(wait) ?? Timeout);
             var changes = new MemberChange(invocation, client, guide.Timeout);
@@ -39,7 +44,8 @@ internal static class ReplaceCommand
                 throw new UsageException("Name the old servers, too: -remove 1 -add 'server.4=...'.");
             if (!isEnabled && numbers.Length > 0)
             {
-                throw new UsageException("The servers have reconfigEnabled=false. A new server then takes the number of the old one: "
+                throw new UsageException(
+                    "The servers have reconfigEnabled=false. A new server must then keep the id of the old one: "
                     + $"use -add 'server.{numbers[0]}=...' without -remove.");
             }
 

@@ -30,7 +30,7 @@ internal sealed class RestartWatch(string server)
             {
                 IsDone = answer.Serves && isNew == true;
                 if (HasStopped && answer.Serves && isNew == false)
-                    return $"{server} runs again, but as before";
+                    return $"{server} has restarted without the requested change";
                 HasStopped |= !answer.Answers;
                 continue;
             }

@@ -53,8 +53,8 @@ internal sealed record StopCheck(bool CanStop, IReadOnlyList<long> InSync, IRead
 
         string? ProblemOf(long voter) => members.GetValueOrDefault(voter) switch
         {
-            null => "it does not serve at any address of --server",
-            { Asked.Role: ServerRole.Observer } => "it still observes",
+            null => "it is not serving at any address in --server",
+            { Asked.Role: ServerRole.Observer } => "it is still an observer",
 
             // A follower applies transactions for a while after its disk has stopped taking them.
             { Answer.Fault: { } fault } => $"it {fault.Summary}",

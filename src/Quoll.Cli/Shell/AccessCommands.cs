@@ -57,7 +57,11 @@ internal static class AccessCommands
         return shell.Define("addauth", "Add an identity to this session.\naddauth digest user:password", async invocation =>
         {
             if (invocation.Get(scheme) == "sasl")
-                throw new UsageException("A login by SASL comes before all commands: use the option --auth sasl:user:password.");
+            {
+                throw new UsageException(
+                    "A SASL login is possible only when connecting: use the option --auth sasl:user:password.");
+            }
+
             await (await invocation.ConnectAsync()).AddAuthAsync(
                 new Credential(invocation.Get(scheme), Encoding.UTF8.GetBytes(invocation.Get(secret))), invocation.Stop);
         }, scheme, secret);

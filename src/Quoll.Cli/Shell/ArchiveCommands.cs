@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
 using Quoll.Client;
+using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Tools.Subtrees;
 
@@ -15,7 +16,10 @@ internal static class ArchiveCommands
     {
         var path = ShellCommands.Path(shell);
         var file = new Option<FileInfo?>("--file", "-f") { Description = "Output file; by default standard output." };
-        var ephemerals = new Option<bool>("--ephemerals") { Description = "Also ephemeral znodes; import makes them persistent." };
+        var ephemerals = new Option<bool>("--ephemerals")
+        {
+            Description = "Include ephemeral znodes; import makes them persistent.",
+        };
         var help = "Export a znode and all below it as lines of JSON.\nquoll export /app -f app.jsonl";
         return shell.Define("export", help, async invocation =>
         {
@@ -24,7 +28,11 @@ internal static class ArchiveCommands
                 ? await WriteFileAsync(target, lines => WriteAsync(client, root, lines, invocation.Get(ephemerals), invocation))
                 : await WriteAsync(client, root, null, invocation.Get(ephemerals), invocation);
             if (left > 0)
-                invocation.Console.Error($"{left} ephemeral znodes were not exported; --ephemerals includes them.");
+            {
+                invocation.Console.Error($"{Plural.Of(left, "ephemeral znode was", "ephemeral znodes were")} not "
+                    + "exported; --ephemerals includes them.");
+            }
+
             if (invocation.Get(file) is { } written)
                 invocation.Show(() => $"{count} znodes were written to {written}", () => count);
         }, path, file, ephemerals);
@@ -87,8 +95,8 @@ internal static class ArchiveCommands
         if (hidden > 0)
         {
             invocation.Console.Error(
-                $"The server has hidden the hashes of passwords in {hidden} ACLs, so import will refuse this export. For a whole one, "
-                + "use an identity that may change these ACLs.");
+                $"The server has hidden the password hashes in {Plural.Of(hidden, "ACL")}, so import will refuse this "
+                + "export. For a complete export, use an identity that may change these ACLs.");
         }
 
         return (count, left);
@@ -97,7 +105,8 @@ internal static class ArchiveCommands
     private static Command Diff(ShellContext shell)
     {
         var (left, right) = (ShellCommands.Path(shell, "left"), ShellCommands.Path(shell, "right"));
-        var other = ShellCommands.Value<string?>("--other", "Servers of the right subtree, if it is in another cluster.", "list");
+        var other = ShellCommands.Value<string?>("--other",
+            "Servers of the second subtree, if it is in another ensemble.", "list");
         var help = "Compare two subtrees; the exit code is 1 if they differ.\nquoll diff /app /app --other zk2:2181";
         return shell.Define("diff", help, async invocation =>
         {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Quoll.Admin.Shapes;
 using Quoll.Client.Requests;
+using Quoll.Protocol;
 
 namespace Quoll.Cli.Shell;
 
@@ -14,7 +15,8 @@ internal static partial class ChangesCommand
         var path = ShellCommands.PathOrRoot(shell);
         var follow = new Option<bool>("--follow", "-f") { Description = "Wait for further changes." };
         var after = ShellCommands.Value<string?>(
-            "--after", "Begin after this zxid, or at now or oldest. By default oldest; with --follow, now.", "zxid");
+            "--after", "Where to begin: a zxid (exclusive), 'now' or 'oldest'. "
+                + "The default is 'oldest', or 'now' with --follow.", "zxid");
         var help = "Show the changes of a znode and those below it, without a gap.\n"
             + "quoll changes /app --follow\nquoll changes /app --after 0x100000007 -o json";
         return shell.Define("changes", help, async invocation =>
@@ -49,7 +51,11 @@ internal static partial class ChangesCommand
             () => string.Join('\n', (line.Changes ?? []).Select(change => Text(line, change))),
             () => JsonSerializer.SerializeToNode(line, FeedJson.Default.FeedLine));
         if (line.Withheld > 0 && invocation.Format == OutputFormat.Text)
-            invocation.Console.Note($"Not shown: {line.Withheld} changes of znodes that you may not list.");
+        {
+            invocation.Console.Note(
+                $"Not shown: {Plural.Of(line.Withheld, "change")} of znodes that you may not list.");
+        }
+
         invocation.Console.Flush();
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Quoll.Client;
 using Quoll.Client.Requests;
+using Quoll.Protocol;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Shell;
@@ -27,12 +28,16 @@ internal static class DeleteCommands
         {
             var (client, at) = (await invocation.ConnectAsync(), invocation.Get(path));
             if (RecursiveDelete.HoldsQuotas(client, at))
-                throw new ShellException($"{at} belongs to the server, and stays. delquota removes a quota.");
+            {
+                throw new ShellException(
+                    $"{at} is reserved for the server, and cannot be deleted. delquota removes a quota.");
+            }
+
             var below = await CountAsync(client, at, invocation.Stop);
 
             // Apache's shell does not ask. It fails for the root, which a script names if a variable is empty.
             if (below > 0 && (!shell.IsZkCli || at == "/"))
-                invocation.Confirm($"Delete {at} and the {below} znodes below it?");
+                invocation.Confirm($"Delete {at} and the {Plural.Of(below, "znode")} below it?");
             var size = Math.Max(1, invocation.Get(batch));
             var fits = below < size || invocation.Parsed.GetResult(batch) is not { Implicit: false };
 

@@ -47,7 +47,7 @@ internal static class EditCommand
             finally
             {
                 if (isWritten)
-                    invocation.Console.Error($"What you wrote is in {file}.");
+                    invocation.Console.Error($"Your edited data is saved in {file}.");
                 else
                     directory.Delete(recursive: true);
             }
@@ -97,7 +97,7 @@ internal static class EditCommand
             using var process = Process.Start(new ProcessStartInfo(words[0], [.. words.Skip(1), file]))!;
             await process.WaitForExitAsync(stop);
             if (process.ExitCode != 0)
-                throw new ShellException($"{words[0]} ended with {process.ExitCode}: nothing was changed.");
+                throw new ShellException($"{words[0]} exited with code {process.ExitCode}: nothing was changed.");
         }
         catch (Win32Exception e)
         {

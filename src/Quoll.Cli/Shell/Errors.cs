@@ -19,7 +19,8 @@ internal static class Errors
         var todo = e.Error switch
         {
             ErrorCode.NoNode when e is not TransactionFailedException => null,
-            ErrorCode.NoAuth => "whoami shows your identities, and getAcl who has access. Add an identity with addauth or --auth.",
+            ErrorCode.NoAuth => "whoami shows your identities, and getAcl shows who has access. "
+                + "Add an identity with addauth or --auth.",
             ErrorCode.NotEmpty => "deleteall removes a znode with all below it.",
             ErrorCode.BadVersion => "Another client has changed it: read it again, or omit the version.",
             ErrorCode.QuotaExceeded => "listquota shows the limits.",

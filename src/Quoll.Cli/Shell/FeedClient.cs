@@ -67,7 +67,7 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
         if (!asked.Serves)
             return new("silent", asked.Answers ? asked.Mode : asked.Why);
         if (!asked.IsQuoll)
-            return new("apache", "it runs Apache's server, which has no feed. Try addWatch.");
+            return new("apache", "it runs Apache's server, which has no change feed. Try addWatch.");
         await using var survey = new ShellSurvey(invocation);
         var pass = await survey.Questions.PassFor(server);
         if (survey.Failures.TryGetValue(server, out var failure))
@@ -86,7 +86,7 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
 
     private async Task<Fault?> TryMoveAsync(IAsyncEnumerator<FeedLine> lines)
     {
-        const string Closed = "it has closed the connection: it stops, or runs an older version of Quoll";
+        const string Closed = "it has closed the connection: it is stopping, or runs an older version of Quoll";
         try
         {
             return await lines.MoveNextAsync() ? null : new("silent", Closed);

@@ -19,7 +19,7 @@ internal static class FileCommands
     private static Command Log(ShellContext shell)
     {
         var file = File("file");
-        var verify = new Option<bool>("--verify") { Description = "Only say whether it is whole." };
+        var verify = new Option<bool>("--verify") { Description = "Only check the file for corruption." };
         var other = new Option<FileInfo>("--compare")
         {
             Description = "Show the differences from another log, where both overlap; the exit code is 1 if they differ.",
@@ -78,7 +78,7 @@ internal static class FileCommands
     private static Command Snapshot(ShellContext shell)
     {
         var file = File("file");
-        var verify = new Option<bool>("--verify") { Description = "Only say whether it is whole." };
+        var verify = new Option<bool>("--verify") { Description = "Only check the file for corruption." };
         var other = new Option<FileInfo>("--compare")
         {
             Description = "Show the differences from another snapshot; the exit code is 1 if they differ.",

@@ -12,14 +12,17 @@ internal static class ImportCommand
         var file = new Option<FileInfo?>("--file", "-f") { Description = "Input file; by default standard input." };
         var overwrite = new Option<bool>("--overwrite")
         {
-            Description = "Set the data of existing znodes, and those ACLs that grant nothing new.",
+            Description =
+                "Overwrite the data of existing znodes. Also replace their ACLs, unless that would grant more access.",
         };
         var acls = ShellCommands.Value<string?>(
-            "--acls", "With --overwrite: keep all ACLs, or replace them even by wider ones.", "keep|replace");
+            "--acls",
+                "With --overwrite: keep all ACLs, or replace them even if that grants more access.", "keep|replace");
         acls.AcceptOnlyFromAmong("keep", "replace");
         var skip = new Option<bool>("--skip") { Description = "Leave znodes unchanged that exist already." };
         var maxGap = ShellCommands.Value<int?>(
-            "--max-gap", "The largest gap in sequence numbers to fill, so that they continue.", "number");
+            "--max-gap", "The largest gap to fill with temporary znodes, "
+                + "so that sequence numbers continue after the imported ones.", "number");
         return shell.Define("import", "Create the znodes of an exported file.\nquoll import /copy -f app.jsonl", async invocation =>
         {
             var existing = (invocation.Get(overwrite), invocation.Get(acls)) switch

@@ -43,6 +43,6 @@ internal static class LineWords
                 return end;
         }
 
-        throw new UsageException($"A {line[start]} is not closed.");
+        throw new UsageException($"Missing closing quote ({line[start]}).");
     }
 }

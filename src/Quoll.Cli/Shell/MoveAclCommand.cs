@@ -15,7 +15,10 @@ internal static class MoveAclCommand
         var from = new Argument<string>("from") { Description = "Identity that has the permissions, as scheme:id." };
         var to = ShellCommands.Last<string?>("to", "Identity that gets the permissions, as scheme:id.");
         var add = new Option<bool>("--add") { Description = "Keep the permissions of the first identity, too." };
-        var remove = new Option<bool>("--remove") { Description = "Remove the entries of an identity, without a second one." };
+        var remove = new Option<bool>("--remove")
+        {
+            Description = "Remove the first identity's entries; takes no second identity.",
+        };
         var apply = new Option<bool>("--apply") { Description = "Change the ACLs. Without this option, they are only listed." };
         var help =
             "Give the permissions of one identity to another, in all ACLs of a subtree.\nquoll moveacl --add /app x509:CN=old x509:CN=new";
@@ -24,13 +27,15 @@ internal static class MoveAclCommand
             var move = Read(invocation.Get(from), invocation.Get(to), invocation.Get(add), invocation.Get(remove));
             var at = invocation.Get(path);
             if (Subtree.IsOfServer(at))
-                throw new UsageException($"{at} belongs to the servers: moveacl does not change its ACLs.");
+                throw new UsageException($"{at} is reserved for the servers: moveacl does not change its ACLs.");
             var run = new Run(invocation, await invocation.ConnectAsync(), move);
             await run.ListAsync(at);
             if (invocation.Get(apply))
                 await run.ApplyAsync();
             else
-                invocation.Console.Note($"{run.Found} ACLs would change.{(run.Found > 0 ? " To change them, add --apply." : "")}");
+                invocation.Console.Note(
+                    $"{Plural.Of(run.Found, "ACL")} would change."
+                    + (run.Found > 0 ? " To change them, add --apply." : ""));
         }, path, from, to, add, remove, apply);
     }
 
@@ -81,7 +86,7 @@ internal static class MoveAclCommand
         public async Task ApplyAsync()
         {
             if (Found > 0)
-                invocation.Confirm($"Change {Found} ACLs?");
+                invocation.Confirm($"Change {Plural.Of(Found, "ACL")}?");
             foreach (var level in _found.GroupBy(each => each.Depth).OrderByDescending(level => level.Key))
             {
                 var writes = new OrderedWrites();
@@ -94,7 +99,7 @@ internal static class MoveAclCommand
                 await writes.FinishAsync();
             }
 
-            invocation.Console.Note($"{_changed} ACLs were changed.");
+            invocation.Console.Note($"{Plural.Of(_changed, "ACL was", "ACLs were")} changed.");
         }
 
         // Reads the ACL again, because the user may have taken long to confirm.
@@ -135,7 +140,7 @@ internal static class MoveAclCommand
         private IReadOnlyList<AclEntry>? Next(string path, IReadOnlyList<AclEntry> before)
         {
             if (move.MayBeHidden(before))
-                Fail($"{path}: you may not change its ACL, so the server hides whose entries it has.");
+                Fail($"{path}: you may not change its ACL, so the server hides the password hashes in it.");
             if (move.Apply(before) is not { } after)
                 return null;
             if (!AclMove.LocksOut(before, after))

@@ -17,7 +17,8 @@ internal static class RunCommands
     private static Argument<string[]> Program() => new("command")
     {
         Arity = ArgumentArity.OneOrMore,
-        Description = "After --, the program and its arguments. It finds the fencing token in QUOLL_FENCING_TOKEN.",
+        Description =
+            "After --, the program and its arguments. The program receives the fencing token in QUOLL_FENCING_TOKEN.",
     };
 
     private static Command Lock(ShellContext shell)
@@ -32,7 +33,7 @@ internal static class RunCommands
                 ? await theLock.TryAcquireAsync(timeout, invocation.Stop)
                 : await theLock.AcquireAsync(invocation.Stop);
             if (held is null)
-                throw new ShellException($"The lock {theLock.Path} was not free in time.");
+                throw new ShellException($"Timed out waiting for the lock {theLock.Path}.");
             await using (held)
             {
                 invocation.ExitCode = await RunAsync(held, invocation.Get(program), invocation.Stop)
@@ -63,7 +64,8 @@ internal static class RunCommands
         }, path, program);
     }
 
-    private static string Ended(LockHandle lost, string[] command) => $"{lost.Path} is lost: {command[0]} was ended.";
+    private static string Ended(LockHandle lost, string[] command) =>
+        $"Lost the lock or leadership at {lost.Path}, so {command[0]} was stopped.";
 
     /// <returns>The program's exit code; null if the lock was lost, and the program was ended.</returns>
     private static async Task<int?> RunAsync(LockHandle held, string[] command, CancellationToken stop)

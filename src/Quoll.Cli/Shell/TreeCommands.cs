@@ -29,11 +29,15 @@ internal static class TreeCommands
     private static Command Find(ShellContext shell)
     {
         var path = ShellCommands.PathOrRoot(shell);
-        var name = new Option<string?>("--name") { Description = "Pattern of the name: * matches any text, ? one letter." };
+        var name = new Option<string?>("--name")
+        {
+            Description = "Pattern of the name: * matches any text, ? one character.",
+        };
         var larger = SizeOption.Create("--larger", "Only znodes with more data than this, such as 100 or 1k.");
         var older = ShellCommands.Time(
-            "--older", "Only znodes that were not set for this time, such as 30s, 5m, 2h or 7d.", isSeconds: false);
-        var newer = ShellCommands.Time("--newer", "Only znodes that were set within this time.", isSeconds: false);
+            "--older",
+                "Only znodes that were not modified for this long, such as 30s, 5m, 2h or 7d.", isSeconds: false);
+        var newer = ShellCommands.Time("--newer", "Only znodes that were modified within this time.", isSeconds: false);
         var owner = ShellCommands.Value<string?>(
             "--owner", "Only ephemerals of this session, 0x…; 'any' for those of all sessions.", "session");
         var help = "List the znodes of a subtree that match all conditions.\nquoll find /app --name '*lock*' --older 1d";

@@ -10,7 +10,7 @@ internal readonly record struct ViewLine(string Text, bool IsResult = false)
 {
     /// <summary>The option with which a script gets all members.</summary>
     public static Option<bool> All() =>
-        new("--all") { Description = "In a pipe or as JSON: also the members that are not in --server." };
+        new("--all") { Description = "Include members that are not in --server, even if the output is piped or JSON." };
 
     public static ViewLine Remark(string text) => new(text);
 

@@ -21,7 +21,8 @@ internal static class WriteCommands
         var ephemeral = new Option<bool>("-e") { Description = "Ephemeral: deleted when this session ends." };
         var sequential = new Option<bool>("-s") { Description = "Sequential: the server adds a number to its name." };
         var container = new Option<bool>("-c") { Description = "Container: deleted after its last child." };
-        var ttl = new Option<long>("-t") { Description = "TTL: deleted if nobody sets it for this time.", HelpName = "milliseconds" };
+        var ttl = new Option<long>("-t") { Description =
+            "TTL: deleted if it has no children and is not modified for this long.", HelpName = "milliseconds" };
         var parents = new Option<bool>("-p") { Description = "Parents: create missing parents, too." };
         var file = DataFile();
         return shell.Define("create", "Create a znode.\nquoll create -e /workers/7 'host:port'", async invocation =>
@@ -64,7 +65,7 @@ internal static class WriteCommands
     private static async Task<byte[]?> ReadAsync(Invocation invocation, string? text, string? file, ByteFormat format)
     {
         if (file is not null && text is not null)
-            throw new UsageException("The data is given twice: as a word, and by --file.");
+            throw new UsageException("The data is given twice: as an argument, and by --file.");
         if (invocation.Shell.IsInteractive && file == "-")
             throw new UsageException("At the prompt, --file cannot read from standard input.");
         var source = file ?? (text == "-" && invocation.Shell.IsSingleCommand ? text : null);
@@ -111,7 +112,11 @@ internal static class WriteCommands
             // Apache's shell refuses "set /a $EMPTY". In a job without input, that must not erase the data.
             var isEmptyInput = isPiped && bytes is [];
             if (bytes is null || (isEmptyInput && shell.IsZkCli))
-                throw new UsageException("The data is missing: a word, --file or standard input.");
+            {
+                throw new UsageException(
+                    "The data is missing: pass it as an argument, with --file, or on standard input.");
+            }
+
             var client = await invocation.ConnectAsync();
             var set = await client.SetAsync(invocation.Get(path), bytes, invocation.Get(version), invocation.Stop);
             invocation.Show(() => invocation.Get(stat) ? StatText.Write(set) : "", () => new JsonObject { JsonAnswer.Stat(set) });

@@ -55,7 +55,11 @@ internal static class LogCut
     {
         // At its next start, Apache's server would read log.1.fixed as a second log.1.
         if (DataDirectory.ForeignWriter(log.DirectoryName!) is { } writer)
-            throw new ShellException($"A server runs: {writer}. Stop it, or work on a copy in another directory.");
+        {
+            throw new ShellException(
+                $"A server is running: {writer}. Stop it, or work on a copy in another directory.");
+        }
+
         using var from = SharedFiles.OpenRead(log.FullName);
         using var to = new FileStream(name, FileMode.CreateNew);
         var block = new byte[1 << 20];

@@ -14,7 +14,7 @@ internal static class PurgeCommand
         var data = new Argument<DirectoryInfo>("data").AcceptExistingOnly();
         var logs = new Option<DirectoryInfo>("--logs")
         {
-            Description = "The directory of the logs (dataLogDir), if they have one of their own.",
+            Description = "The server's dataLogDir, if it differs from dataDir.",
         };
         var keep = new Option<int>("--keep")
         {

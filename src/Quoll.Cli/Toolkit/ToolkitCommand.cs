@@ -37,7 +37,10 @@ internal static class ToolkitCommand
             Description = "Copy the transactions up to this zxid to FILE.choppedZXID.",
             HelpName = "zxid",
         };
-        var repair = new Option<bool>("--repair") { Description = "Copy the transactions before the first damage to FILE.fixed." };
+        var repair = new Option<bool>("--repair")
+        {
+            Description = "Copy the transactions before the first corrupt record to FILE.fixed.",
+        };
         return shell.Define("log", "List the transactions of a log as TxnLogToolkit does.", invocation =>
         {
             var log = invocation.Get(file);
@@ -66,9 +69,9 @@ internal static class ToolkitCommand
         if (damage is not null)
             invocation.Console.Note(damage);
         invocation.Console.Line(damage is null
-            ? $"The log is whole. {copy} is a copy with its {count} transactions."
-            : $"The {count} transactions before the damage are in {copy}. Later ones are not, and may have been confirmed: "
-                + "if another server has them, copy its data instead.");
+            ? $"The log is intact. {copy} is a copy with its {Plural.Of(count, "transaction")}."
+            : $"Copied the {Plural.Of(count, "transaction")} before the corrupt record to {copy}. Later ones are "
+                + "missing there, and may have been acknowledged: if another server has them, copy its data instead.");
     }
 
     // As Apache's tool: decimal, or hexadecimal with 0x.

@@ -53,9 +53,8 @@ internal static class TrialData
 
     /// <summary>The error if no directory matches; <paramref name="where"/> names the argument for one.</summary>
     public static UsageException NotFound(string where) => new(
-        "Earlier versions are in a server's files. Run this on its machine, "
-        + $"and name its zoo.cfg or its data directory {where}. "
-        + $"The directory ./{Root} is the default only while the server of --server runs on it.");
+        "This command reads a server's data files. Run it on that server's machine, and name its zoo.cfg or its data "
+        + $"directory {where}. The directory ./{Root} is the default only while the server of --server runs on it.");
 
     private static IEnumerable<string> Candidates() =>
         Below(Root, "ensemble-*").SelectMany(ensemble => Below(ensemble, "server-*")).Prepend(Root)

@@ -73,7 +73,7 @@ internal static class Failures
         ErrorCode.InvalidAcl => "the ACL is invalid. Check its schemes and ids; AclEntry.Creator needs credentials",
         ErrorCode.NoChildrenForEphemerals => "the parent is ephemeral and cannot have children. Create it as persistent",
         ErrorCode.BadArguments => "the server rejected the arguments. Its log has the reason",
-        ErrorCode.MarshallingError => "the server could not read the request, or the answer is too large for it",
+        ErrorCode.MarshallingError => "the server could not read the request, or the reply is too large for it",
         ErrorCode.SystemError => "the server refused it (SystemError). Its log says whether its disk or memory is full",
         ErrorCode.Unimplemented => "the server does not support this request, or has disabled it. Check its version and configuration",
         ErrorCode.NotReadOnly => "the server has no quorum, and serves reads only. Try again when more servers run",

@@ -101,7 +101,10 @@ internal abstract class Request(OpCode opCode, string root, string? path) : IThr
         {
             ReadBody(ref reader);
             if (reader.Malformed)
-                Fail(new Failure(ErrorCode.MarshallingError, RequestOutcome.Unknown, server.ToString(), "the answer is malformed"));
+            {
+                Fail(new Failure(ErrorCode.MarshallingError, RequestOutcome.Unknown, server.ToString(),
+                    "the reply is malformed"));
+            }
         }
         else if (error != Tolerated)
         {

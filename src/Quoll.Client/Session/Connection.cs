@@ -197,7 +197,8 @@ internal sealed class Connection
             var taken = _host.OnReceived(this, buffer.AsSpan(0, held));
             if (taken < 0)
             {
-                _host.OnClosed(this, $"it sent an invalid answer, or one of more than {_host.Options.MaxResponse} bytes");
+                _host.OnClosed(this,
+                    $"it sent an invalid reply, or one of more than {_host.Options.MaxResponse} bytes");
                 return;
             }
 

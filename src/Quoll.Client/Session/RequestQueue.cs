@@ -202,7 +202,8 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
     // The server closes the connection without an answer if a request is too long.
     private static string Reason(Request request, string why) => request.Length <= MaxTaken
         ? why
-        : $"{why}, probably because the request has {request.Length} bytes: servers take {MaxTaken} unless their jute.maxbuffer is larger";
+        : $"{why}, probably because the request has {request.Length} bytes: "
+            + $"servers accept at most {MaxTaken} unless their jute.maxbuffer is larger";
 
     private static Request? FirstLive(Queue<Request> requests)
     {

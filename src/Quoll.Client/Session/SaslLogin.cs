@@ -57,14 +57,18 @@ internal sealed class SaslLogin(Credential? credential)
         // The Kerberos library must not begin a step while it is busy with another of the same login.
         var header = ReplyHeader.Read(ref reader);
         if (WaitsForTicket || reader.Malformed || header.Xid != Xid)
-            return "the server sent something else during the SASL login";
+            return "the server sent an unexpected message during the SASL login";
         if (header.Error != 0)
             return Refused;
         var token = SaslResponse.Read(ref reader).Token;
         if (_tickets is not null && _hasResponded && token.IsNull && !reader.Malformed)
             return Finish(isProved: true);   // by the first tokens
         if (reader.Malformed || token.IsNull)
-            return _hasResponded ? Refused : _tickets is null ? "the server has no users for SASL" : "the server does not log in clients";
+        {
+            return _hasResponded ? Refused : _tickets is null ? "the server has no users for SASL" : "the server does "
+                + "not offer SASL authentication";
+        }
+
         if (_tickets is not null)
             Ask(effects, token.ToArray()!);
         else if (_hasResponded)
@@ -99,7 +103,7 @@ internal sealed class SaslLogin(Credential? credential)
     {
         IsUnderWay = false;
         _hasLoggedIn |= isProved;
-        return isProved ? null : "the server has not proved to know the password";
+        return isProved ? null : "the server failed to prove that it knows the password";
     }
 
     private static void Write(ArrayBufferWriter<byte> output, ReadOnlySpan<byte> token)

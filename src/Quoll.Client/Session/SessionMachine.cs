@@ -163,7 +163,10 @@ internal sealed class SessionMachine
     public void OnTooLarge(int connection, int xid, int length)
     {
         if (connection == Connection && _phase == ConnectionPhase.Open)
-            _requests.GiveUp(xid, $"the answer has {length} bytes, and the client's MaxResponse is {_options.MaxResponse}", Server);
+        {
+            _requests.GiveUp(xid,
+                $"the reply has {length} bytes, and the client's MaxResponse is {_options.MaxResponse}", Server);
+        }
     }
 
     /// <summary>The host found a server with a quorum, while the client is connected to one without.</summary>
@@ -250,7 +253,11 @@ internal sealed class SessionMachine
         {
             Effects.Attempts.Add((Server, why));
             if (wasGreeting && _seen.OnRefused(Session is not null, _servers.Count))
-                Change(ConnectionState.Connecting, $"each server refused this client {Seen.RefusalsOfEach} times: it accepts older data");
+            {
+                Change(ConnectionState.Connecting, $"each server refused this client {Seen.RefusalsOfEach} times, "
+                    + "so the client now accepts servers with older data than it has seen");
+            }
+
             return;
         }
 

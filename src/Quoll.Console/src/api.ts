@@ -87,7 +87,7 @@ async function request<T>(question: string, read: (answer: Response) => Promise<
     // A user who leaves a page ends its questions. A server that had not answered them is as silent as before.
     const wasSilent = timeout === SOON && heard < started && Date.now() - started >= SILENT_AFTER;
     if (!left?.aborted || wasSilent) failedSince ||= started;
-    const doubt = init.method ? ' It may have made the change all the same: look before you try again.' : '';
+    const doubt = init.method ? ' The change may still have been made: check before you try again.' : '';
     throw new Refusal('silent', `The server does not answer.${doubt}`);
   } finally {
     clearTimeout(clock);

@@ -32,12 +32,12 @@ export function Band({ server, stale }: { server: string; stale: string | null }
       )}
       {wasSignedOut && (
         <p>
-          The server has ended your sign-in. You read as anyone again. <button onClick={closeNotice}>Close</button>
+          The server has ended your sign-in. You are anonymous again. <button onClick={closeNotice}>Close</button>
         </p>
       )}
       {name && !isKnown && (
         <p>
-          You read as {name}. {UNKNOWN} <button onClick={signOut}>Sign out</button>
+          You are signed in as {name}. {UNKNOWN} <button onClick={signOut}>Sign out</button>
         </p>
       )}
     </div>

@@ -108,7 +108,7 @@ export function Charts({ history, names, chosen, marked }: Omit<ChartProps, 'poi
     pointed = hovered ?? (age <= span ? 1 - age / span : null),
     ago = pointed === null ? 0 : (1 - pointed) * span;
   return (
-    <section aria-label="Numbers of the last minutes">
+    <section aria-label="Recent metrics">
       <div class="charts" onPointerMove={move} onPointerLeave={() => point(null)}>
         {CHARTS.map(kind => (
           <Chart key={kind.title} {...kind} {...{ history, names, chosen, pointed }} />

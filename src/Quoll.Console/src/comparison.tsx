@@ -67,7 +67,7 @@ export function ThenAndNow({ below, since, isReadOnly }: { below: string; since:
 
 function Data({ of: { kind, before, after, hidden } }: { of: ZnodeDifference }) {
   if (hidden) return <p class="second">Its data is not shown. {hidden}</p>;
-  if ((before ?? '') === (after ?? '')) return <p class="second">{kind === 'changed' ? 'Its data is as it was.' : 'No data.'}</p>;
+  if ((before ?? '') === (after ?? '')) return <p class="second">{kind === 'changed' ? 'Its data is unchanged.' : 'No data.'}</p>;
   const lines = (data: string | null) => (data ? linesOf(bytesOf(data)) : []);
   return <DifferenceView before={lines(before)} after={lines(after)} />;
 }

@@ -27,9 +27,9 @@ export function DataViewer({ znode, readAll }: { znode: Znode; readAll: () => vo
               Load all {size(znode.length)}
             </button>
           ) : znode.children ? (
-            'This znode is there for its children.'
+            'This znode has children, but no data.'
           ) : (
-            'This znode has neither data nor children. Its name is what it says.'
+            'This znode has neither data nor children.'
           )}
         </p>
       </div>

@@ -18,10 +18,10 @@ const fixed = (isWriting: boolean): Entry[] => [
   isWriting
     ? { group: 'Changes', text: 'Stop changes', hint: '', to: stopWriting }
     : { group: 'Changes', text: 'Change things…', hint: 'for 15 minutes', to: () => whenWriting() },
-  { group: 'Settings', text: 'Turn light or dark', hint: '', to: turnTheme },
+  { group: 'Settings', text: 'Switch between light and dark theme', hint: '', to: turnTheme },
   {
     group: 'Settings',
-    text: areKeysOn() ? 'Switch single keys off' : 'Switch single keys on',
+    text: areKeysOn() ? 'Turn single-key shortcuts off' : 'Turn single-key shortcuts on',
     hint: 'Ctrl+K always works',
     to: switchKeys,
   },

@@ -31,7 +31,7 @@ export const Recovery = () => (
   <section class="note" aria-label="Recovery">
     <h2>Recover the quorum</h2>
     <p>
-      Start the missing servers with their data: then no confirmed change is lost. If they are running, run{' '}
+      Start the missing servers with their data: then no acknowledged write is lost. If they are running, run{' '}
       <code>quoll doctor</code> on their machines.
     </p>
     <p>

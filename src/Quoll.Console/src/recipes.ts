@@ -139,7 +139,7 @@ function heldVerdict(recipe: Recipe, first: RecipeMember, now: number, known?: K
 
 function livenessOf(holder: RecipeMember, leads: boolean, waiting: number) {
   if (holder.silentMs === null) return 'Its session has not expired. This server has no details of its connection.';
-  const alive = `Its session is alive: heard ${time(holder.silentMs)} ago.`;
+  const alive = `Its session is alive: last contact ${time(holder.silentMs)} ago.`;
   return waiting && !leads ? `${alive} If the queue does not move, check the holder’s application.` : alive;
 }
 
@@ -149,7 +149,9 @@ function groupVerdict(recipe: Recipe): Verdict {
   return {
     title: plural(recipe.count, noun),
     warning: fading.length ? `${fading.map(nameOfMember).join(', ')} may leave soon.` : '',
-    text: fading.length ? 'Sessions that stay silent expire, and their znodes go with them.' : 'A member leaves when its session ends.',
+    text: fading.length
+      ? 'Sessions that stay silent expire, and their ephemeral znodes are deleted.'
+      : 'A member leaves when its session ends.',
   };
 }
 

@@ -6,16 +6,16 @@ import type { Settings } from './answers';
 const OWN = /^peerType$|port$|address$|host$|hosts$|dir$|file$|path$|location$/i;
 
 const EFFECTS: Record<string, string> = {
-  tickTime: 'All timeouts count in ticks, so the servers disagree about who is alive.',
+  tickTime: 'Timeouts are measured in ticks, so the servers disagree about when one has expired.',
   initLimit: 'The time that a server may take to join depends on who leads.',
   syncLimit: 'The time until a silent server is dropped depends on who leads.',
-  leaderTimeout: 'The servers give up a silent leader at different times.',
-  minSessionTimeout: 'A client gets another timeout from each server.',
-  maxSessionTimeout: 'A client gets another timeout from each server.',
-  maxClientCnxns: 'One server refuses connections that another takes.',
-  maxCnxns: 'One server refuses connections that another takes.',
+  leaderTimeout: 'The servers give up on a silent leader at different times.',
+  minSessionTimeout: 'A client gets a different session timeout from each server.',
+  maxSessionTimeout: 'A client gets a different session timeout from each server.',
+  maxClientCnxns: 'One server refuses connections that another accepts.',
+  maxCnxns: 'One server refuses connections that another accepts.',
   'jute.maxbuffer': 'A server with the lower limit may be unable to read large changes of the others.',
-  forceSync: 'A server without it confirms changes that a power cut can lose.',
+  forceSync: 'A server without it acknowledges writes that a power failure can lose.',
   skipACL: 'A server with it lets every client read everything.',
   extendedTypesEnabled: 'Znodes with a TTL work only while a server with it leads.',
   reconfigEnabled: 'reconfig works only while a server with it leads.',

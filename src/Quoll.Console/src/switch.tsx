@@ -13,8 +13,8 @@ export function Switch() {
   return (
     <Dialog title="Change things for 15 minutes" close={stayReading}>
       <p class="second">
-        You get the rights that the ACLs give to {isKnown && name ? name : 'this user'}, and no others. The switch ends
-        by itself.
+        You get the rights that the ACLs give to {isKnown && name ? name : 'this user'}, and no others. Write access
+        expires automatically.
       </p>
       {name && isKnown ? (
         <div class="tools">

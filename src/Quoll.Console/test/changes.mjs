@@ -62,7 +62,7 @@ async function checkSwitch({ mock, open, visit, check, screens }) {
   await signIn(page, 'ann', 'wrong');
   check(
     'a wrong password is told',
-    (await words(page, 'dialog')).includes('No znode knows this user. If it should, the password is wrong.'),
+    (await words(page, 'dialog')).includes('No ACL names this user with this password. Check the password.'),
   );
   mock.signIns.isOff = true;
   await page.focus('dialog [name=user]');
@@ -94,7 +94,7 @@ async function checkSwitch({ mock, open, visit, check, screens }) {
   await choose(page, 'Read again');
   check(
     'after the sign-in has ended the page reads as anyone, and says so',
-    (await words(page, '.band')).includes('You read as anyone again') && (await words(page, '.foot')).includes('Reading as anyone'),
+    (await words(page, '.band')).includes('You are anonymous again') && (await words(page, '.foot')).includes('Reading as anyone'),
   );
   check('the draft is still there', (await words(page, '.lines')).includes('"timeoutMs": 900'));
   await visit('switch', `#/znodes${CONFIG}`, light, page => press(page, 'e'));

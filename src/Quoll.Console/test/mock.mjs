@@ -80,7 +80,7 @@ function overview({ state }) {
     weight: 'fault',
     server: `zk${id}:2181`,
     text: `zk${id}:2181 does not answer: Connection refused.`,
-    advice: 'If it does not run, read its log, and start it.',
+    advice: 'If it is not running, read its log, and start it.',
   });
   return {
     at,
@@ -99,7 +99,7 @@ function overview({ state }) {
             weight: 'warn',
             server: 'zk3:2181',
             text: 'zk3:2181: a write takes 212 ms to reach its disk.',
-            advice: 'Put dataLogDir on a faster disk, alone.',
+            advice: 'Move dataLogDir to a faster, dedicated disk.',
           },
           ...(state === 'many' ? [1, 2, 3].map(silent) : []),
         ],
@@ -168,7 +168,7 @@ const DIFFERENCE = {
       after: base64('{"retries":3,"note":"<b>"}'),
       hidden: null,
     },
-    { path: '/secrets/db', kind: 'deleted', before: null, after: null, hidden: 'You could not read it then.' },
+    { path: '/secrets/db', kind: 'deleted', before: null, after: null, hidden: 'Its earlier ACL did not allow you to read it.' },
   ],
 };
 const EVENTS = [
@@ -218,7 +218,7 @@ function answer(topic, path, query, user, mock) {
   if (topic === 'overview') return overview(mock);
   if (state === 'lost' && ['znodes', 'children', 'sizes', 'search'].includes(topic))
     throw new Refused(503, 'no-quorum', 'This server has no quorum, and serves no clients.');
-  if (state === 'closed' && user?.user !== 'ops') throw new Refused(403, 'no-auth', 'Only those who may read the znode / see this.');
+  if (state === 'closed' && user?.user !== 'ops') throw new Refused(403, 'no-auth', 'This requires read permission on the znode /.');
   if (state === 'empty') {
     const none = {
       recipes: { more: false, recipes: [] },

@@ -31,7 +31,7 @@ const plain = (text: string) => text.replaceAll('\u00a0', ' ');
 test('a lock says who holds it, how many wait, and that its holder is alive', () => {
   const { title, warning, text } = verdictOf(recipe('lock', [member(1), member(2)], { count: 31 }), NOW);
   expect([title, warning]).toEqual(['report-1 holds it, 30 wait', '']);
-  expect(plain(text)).toContain('joined the queue 60 s ago. Its session is alive: heard 40 ms ago.');
+  expect(plain(text)).toContain('joined the queue 60 s ago. Its session is alive: last contact 40 ms ago.');
 });
 
 test('a silent holder is a warning, and the next one is named', () => {

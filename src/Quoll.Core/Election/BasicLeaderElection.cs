@@ -159,7 +159,7 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
         else if (ElectionAnswer.TryRead(bytes, out var answer))
             OnAnswer(answer, sender);
         else
-            Drop(sender, $"{bytes.Length} bytes that are neither question nor answer");
+            Drop(sender, $"{bytes.Length} bytes that are neither an election request nor a reply");
     }
 
     // No answer between two roles, when this server's history is not known, and none from an observer or a server that lost its disk.
@@ -180,15 +180,16 @@ internal sealed class BasicLeaderElection(Ensemble ensemble, ulong seed) : IElec
             // An answer of the round before, which is late.
             if (_askedBefore.ContainsKey(answer.Xid))
                 return;
-            Drop(sender, $"an answer of server {answer.Server} to a question that was not asked");
+            Drop(sender, $"a reply from server {answer.Server} to a request that was not sent");
         }
         else if (answer.Server != asked)
         {
-            Drop(sender, $"an answer of server {answer.Server} to a question for server {asked}");
+            Drop(sender, $"a reply from server {answer.Server} to a request for server {asked}");
         }
         else if (!ensemble.Members.Voters.Contains(answer.Vote.Leader))
         {
-            Drop(sender, $"a vote of server {asked} for server {answer.Vote.Leader}, which does not vote here");
+            Drop(sender, $"a vote of server {asked} for server {answer.Vote.Leader}, "
+                + "which is not a voter in this server's configuration");
         }
         else if (_asking && _answers.TryAdd(asked, answer))
         {

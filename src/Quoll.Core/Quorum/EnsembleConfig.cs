@@ -79,7 +79,7 @@ public sealed class EnsembleConfig
         var lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (lines.Length > MaxLines)
         {
-            error = $"it has {lines.Length} lines, and the most is {MaxLines}";
+            error = $"it has {lines.Length} lines, and the limit is {MaxLines}";
             return null;
         }
 

@@ -55,7 +55,11 @@ public sealed record Member(
         }
 
         if (parts.Length > 3)
-            return Fail("expected at most two semicolons: before the port for clients, and before that for clients with TLS", out error);
+        {
+            return Fail("expected at most two semicolons: before the client port, and before the secure client port",
+                out error);
+        }
+
         var forClients = new (string? Host, int Port)?[2];
         foreach (var (index, client) in parts.Skip(1).Select(part => part.Trim()).Index())
         {
@@ -63,7 +67,7 @@ public sealed record Member(
                 continue;
             var fields = SplitAddress(client);
             if (fields.Length > 2 || !TryPort(fields[^1], out var number))
-                return Fail($"expected [host:]port for the clients behind the semicolon, found {client}", out error);
+                return Fail($"expected [host:]port for clients after the semicolon, found {client}", out error);
             forClients[index] = (fields.Length == 2 ? fields[0] : null, number);
         }
 

@@ -94,7 +94,7 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     private bool IsMerelyAhead() => master.ForObservers && Mark.Epoch == epoch && !_isContradicted;
 
     private Refusal Lacks(Zxid end) =>
-        Refuse($"it lacks confirmed writes of this server, whose last one is {Mark}; "
+        Refuse($"it lacks acknowledged writes of this server, whose last one is {Mark}; "
             + $"the leader's history ends at {end}");
 
     private Refusal Refuse(string why) => new(why, info?.IsEstablished ?? true);

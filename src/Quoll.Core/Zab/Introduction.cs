@@ -51,9 +51,10 @@ internal static class Introduction
     public static string? FaultIn(LearnerInfo info, int epoch, long self)
     {
         if (info.ServerId == self)
-            return $"it says it is server {self}, which is this one: two servers have one number";
+            return $"duplicate server id: it claims this server's id, {self}. Check myid on both";
 
         // The next epoch after the largest number would be negative: no server could ever lead again.
-        return epoch is >= 0 and < int.MaxValue ? null : $"server {info.ServerId} says that it has promised epoch {epoch}";
+        return epoch is >= 0 and < int.MaxValue ? null : $"server {info.ServerId} reports the invalid "
+            + $"accepted epoch {epoch}";
     }
 }

@@ -234,7 +234,7 @@ internal sealed class Leader : LearnerMaster, IProposer
     /// <summary>Ends the epoch, because this server stops.</summary>
     public void StepDown()
     {
-        const string Why = "this server stops";
+        const string Why = "this server is stopping";
         if (Phase == LeaderPhase.Broadcasting)
             BeginHandover(null, Why);
         else
@@ -292,7 +292,7 @@ internal sealed class Leader : LearnerMaster, IProposer
         Ensemble.NewestPromise = Math.Max(Ensemble.NewestPromise, promised);
         End(
             EndCause.Epoch,
-            $"server {server} has promised epoch {promised}, and can follow only in a newer one than {Epoch}");
+            $"server {server} has already accepted epoch {promised}, so it needs a leader with an epoch above {Epoch}");
     }
 
     protected override void OnIntroduced(LearnerHandler learner, Zxid promised)
@@ -431,9 +431,11 @@ internal sealed class Leader : LearnerMaster, IProposer
         foreach (var learner in Set.Where(HandlerState.Synced))
             Activate(learner);
         if (Ensemble.Config.QuorumAddressOf(Ensemble.Self) != address)
+        {
             End(
                 EndCause.Reconfig,
-                "the change of the ensemble that its epoch began with leaves it no vote, or another address");
+                "a reconfig at the start of its epoch has removed its vote or changed its address");
+        }
     }
 
     private void CommitWhatQuorumHas()

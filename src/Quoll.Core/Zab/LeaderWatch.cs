@@ -75,7 +75,11 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     public string? WhyLeave(Instant at, LearnerPhase phase)
     {
         if (at >= _deadline)
-            return phase == LearnerPhase.Active ? "it sent nothing in time" : $"not in sync with it in time ({phase})";
+        {
+            return phase == LearnerPhase.Active ? "it sent nothing in time" : "timed out while synchronizing "
+                + $"with it ({phase})";
+        }
+
         if (!IsSuspicious)
             return null;
         if (IsQuorum(hears: false, ensemble.Self))

@@ -150,7 +150,7 @@ internal sealed class Learner
         else if ((PacketType)packet.Type == PacketType.Ping)
             OnLeasePing(link, packet);
         else
-            End(EndCause.InvalidData, $"unexpected packet {(PacketType)packet.Type} on the connection for leases");
+            End(EndCause.InvalidData, $"unexpected packet {(PacketType)packet.Type} on the lease connection");
     }
 
     private void OnPacket(scoped in QuorumPacket packet)
@@ -298,7 +298,7 @@ internal sealed class Learner
         Epoch = zxid.Epoch;
         if (Epoch == EndedEpoch)
         {
-            End(EndCause.Epoch, $"it has not left epoch {Epoch} yet");
+            End(EndCause.Epoch, $"it is still in epoch {Epoch}, which has ended");
             return true;
         }
 
@@ -310,7 +310,8 @@ internal sealed class Learner
         _ensemble.Keeper.OnAmongOthers();
         if (History.IsOutdated)
         {
-            var why = $"its epoch {Epoch} is older than {_ensemble.Epochs.Accepted}, which was promised to another";
+            var why = $"its epoch {Epoch} is older than {_ensemble.Epochs.Accepted}, "
+                + "which this server has accepted from another leader";
             Rest(EndCause.Epoch, $"{why}. If this lasts, restart that leader", _ensemble.TickTime);
         }
         else if (Epoch <= _ensemble.Epochs.Accepted)

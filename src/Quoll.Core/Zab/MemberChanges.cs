@@ -114,6 +114,6 @@ internal sealed class MemberChanges(Ensemble ensemble, MasterPort master)
         if (leader is { } next)
             return next == master.Server ? null : $"server {next} leads from now on";
         var hasMoved = oldAddress is not null && oldAddress != ensemble.Config.QuorumAddressOf(master.Server);
-        return hasMoved ? "its leader has no vote, or another address" : null;
+        return hasMoved ? "its leader has lost its vote or changed its address" : null;
     }
 }

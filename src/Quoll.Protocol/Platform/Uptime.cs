@@ -22,5 +22,5 @@ internal static class Uptime
 
     private static long Read(int clock) => Libc.GetTime(clock, out var time) == 0
         ? (time.Seconds * PerSecond) + time.Nanoseconds
-        : throw new NotSupportedException("The system has no clock that counts sleep.");
+        : throw new NotSupportedException("The system has no clock that keeps running during suspend.");
 }

@@ -16,7 +16,7 @@ internal static class WriteAccess
         if (!Path.Exists(path))
             return Path.GetDirectoryName(path) is { } parent ? ObstacleToDirectory(parent) : null;
         return new FileInfo(path).LinkTarget is { } target
-            ? $"{path} is a link to {target}, where no directory is. Is its disk mounted?"
+            ? $"{path} is a link to {target}, which is missing or not a directory. Is its disk mounted?"
             : $"{path} is not a directory";
     }
 

@@ -27,13 +27,13 @@ internal sealed class KerberosClientLogin(KerberosIdentity user, string service,
         if (!_context.IsEstablished)
         {
             if (!token.IsEmpty && !KerberosServerLogin.IsFirst(token))
-                throw new KerberosException("the server does not log in users by Kerberos");
+                throw new KerberosException("the server does not offer Kerberos authentication");
             _credential ??= KerberosCredential.OfUser(user);
             return _context.Initiate(_credential, () => KerberosLibrary.Import(service, CompletesHost), token);
         }
 
         if (HasResponded || _context.Unwrap(token) is not [var offered, _, _, _] || (offered & WithoutProtection) == 0)
-            throw new KerberosException("the server demands to protect requests by SASL");
+            throw new KerberosException("the server requires a SASL security layer, which is not supported");
         HasResponded = true;
         return _context.Wrap([WithoutProtection, 0, 0, 0, .. Encoding.UTF8.GetBytes(authorizationId)]);
     }

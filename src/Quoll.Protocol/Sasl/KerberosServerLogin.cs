@@ -48,7 +48,8 @@ internal sealed class KerberosServerLogin
             // client's identity.
             return _context.Unwrap(token) is [WithoutProtection, _, _, _, ..]
                 ? (null, _user)
-                : throw new KerberosException("the client wants to protect its requests by SASL, not by TLS");
+                : throw new KerberosException(
+                    "the client requests a SASL security layer, which is not supported; use TLS");
         }
 
         if (!_context.IsEstablished)
@@ -60,7 +61,7 @@ internal sealed class KerberosServerLogin
         }
         else if (token.Length > 0)
         {
-            throw new KerberosException("the client has sent a token that nobody asked for");
+            throw new KerberosException("the client has sent an unexpected token");
         }
 
         _hasOffered = true;

@@ -47,7 +47,7 @@ public sealed class GroupMembership
         ZnodePaths.ValidateName(id);
         var isKazoo = _style == NameStyle.Kazoo;
         if (isKazoo && payload.Length > 0)
-            throw new ArgumentException("A member with a name in kazoo's style has no payload.", nameof(payload));
+            throw new ArgumentException("A member with NameStyle.Kazoo cannot have a payload.", nameof(payload));
         var path = ZnodePaths.Join(Path, MemberNames.NewName(_style, id));
         var membership = EphemeralRegistration.InContainer(
             _client, path, isKazoo ? Encoding.UTF8.GetBytes(id) : payload);

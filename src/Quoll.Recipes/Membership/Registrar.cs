@@ -84,7 +84,8 @@ internal sealed class Registrar(ZooKeeperClient client, string path, CreateOptio
         if (owner != 0 || _wasRegistered)
             return RegistrationState.Taken;
         throw new NodeExistsException(
-            path, $"{path} is there and is not ephemeral, so nothing can be registered there. Delete it, or choose another path.");
+            path, $"{path} exists and is not ephemeral, so nothing can be registered there. "
+                + "Delete it, or choose another path.");
     }
 
     // The same wish is applied again only if another client has undone it.

@@ -131,7 +131,8 @@ internal sealed class ReceiptBook(ZooKeeperClient client, string parent, Func<Ca
             catch (TransactionFailedException e)
             {
                 throw isUncertain
-                    ? new ConnectionLossException(RequestOutcome.Unknown, receipt.Path, $"{e.Message}; an earlier answer was lost")
+                    ? new ConnectionLossException(RequestOutcome.Unknown, receipt.Path,
+                        $"{e.Message}; an earlier reply was lost")
                     : new TransactionFailedException(e.Error, -1, e.Path, e.Message);
             }
             catch (OperationCanceledException)
@@ -146,7 +147,8 @@ internal sealed class ReceiptBook(ZooKeeperClient client, string parent, Func<Ca
             }
             catch (SessionExpiredException e) when (isUncertain && e.Outcome != RequestOutcome.Unknown)
             {
-                throw new SessionExpiredException(RequestOutcome.Unknown, e.Path, $"{e.Message}; an earlier answer was lost");
+                throw new SessionExpiredException(RequestOutcome.Unknown, e.Path,
+                    $"{e.Message}; an earlier reply was lost");
             }
         }
     }

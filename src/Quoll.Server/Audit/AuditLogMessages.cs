@@ -11,6 +11,7 @@ internal static partial class AuditLogMessages
     [LoggerMessage(111, LogLevel.Error, "the audit log {File} lacks {Count} entries: they were dropped while its queue was full")]
     public static partial void AuditDropped(this ILogger logger, string file, long count);
 
-    [LoggerMessage(112, LogLevel.Error, "the audit log {File} lacks {Count} entries: they could not be written before the end")]
+    [LoggerMessage(112, LogLevel.Error,
+        "the audit log {File} lacks {Count} entries: they could not be written before the server stopped")]
     public static partial void AuditIncomplete(this ILogger logger, string file, long count);
 }

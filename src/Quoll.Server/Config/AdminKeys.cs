@@ -15,7 +15,7 @@ internal static class AdminKeys
         Address("admin.serverAddress", $"{IPAddress.Loopback}", (c, v) => With(c, c.Admin.Http with { Address = v }))
             .Means("The address to listen on. `0.0.0.0` and `::` mean all addresses. **Apache's default is all.**"),
         Int("admin.serverPort", "8080", 0, (c, v) => With(c, c.Admin.Http with { Port = v }), max: 65535)
-            .Means("Its port. 0: any free port."),
+            .Means("The admin server's port. 0: any free port."),
         Text("admin.commandURL", "/commands", "a path, such as /commands", (c, v) =>
             v.StartsWith('/') && v.Length > 1 ? c with { Admin = c.Admin with { Commands = v.TrimEnd('/') } } : null)
             .Means("The path of the commands."),
@@ -25,21 +25,21 @@ internal static class AdminKeys
             c with { Admin = c.Admin with { HasConsole = v != "off", TakesChanges = v == "write" } })
             .Means("The console and its API: `read`, `write` (known users may change znodes there) or `off`."),
         Words("admin.hosts", "", (c, v) => c with { Admin = c.Admin with { Hosts = v } })
-            .Means("A list of further names under which browsers may open the console."),
+            .Means("A list of additional host names under which browsers may open the console."),
         Flag("admin.snapshot.enabled", "true", (c, v) => c with { Admin = c.Admin with { SendsSnapshots = v } })
             .Means("With `false`, the command `snapshot` answers 503."),
         Flag("admin.restore.enabled", "true", (c, v) => c with { Admin = c.Admin with { TakesSnapshots = v } })
             .Means("With `false`, the command `restore` answers 503."),
         Millis("admin.rateLimiterIntervalInMS", "0", 0, (c, v) => c with { Admin = c.Admin with { SnapshotPause = v } })
-            .Means("The least time between two `snapshot` commands; earlier ones get 429."),
+            .Means("The minimum time between two `snapshot` commands; earlier ones get 429."),
         Text("metricsProvider.className", null, "a class", (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { IsOn = v.EndsWith(Prometheus, StringComparison.Ordinal) }))
             .Means("A name that ends in `PrometheusMetricsProvider` opens the port for metrics."),
         Address("metricsProvider.httpHost", "0.0.0.0", (c, v) => WithMetrics(c, c.Admin.Metrics with { Address = v }))
-            .Means("The address of that port."),
+            .Means("The address of the metrics port."),
         Int("metricsProvider.httpPort", "7000", -1, (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { Port = v }), max: 65535)
-            .Means("Its number. -1: none. Beside `httpsPort`, it opens only if it is set."),
+            .Means("The metrics port. -1: none. If `httpsPort` is set, this port opens only if you set it explicitly."),
         Flag("metricsProvider.counterSuffix", "false", (c, v) =>
             c with { Admin = c.Admin with { CountersEndInTotal = v } })
             .Means("The names of counters end in `_total`, as in Apache's development version."),

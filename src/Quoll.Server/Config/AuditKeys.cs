@@ -13,8 +13,8 @@ internal static class AuditKeys
             .Means("By default `audit.log` in `dataDir`. `/dev/stdout` works if it is a pipe, as in a container."),
         Choice("audit.whenFull", "drop", ["drop", "wait"], (c, v) =>
             c with { Audit = c.Audit with { WaitsWhenFull = v == "wait" } })
-            .Means("When 16 MB wait for the file, `drop` leaves out records and logs how many, and `wait` stops "
-                + "reading requests."),
+            .Means("What happens when 16 MB of records wait to be written: "
+                + "`drop` discards new records and logs their number, and `wait` stops reading requests."),
         Choice("audit.format", "text", ["text", "json"], (c, v) =>
             c with { Audit = c.Audit with { IsJson = v == "json" } })
             .Means("`text`: the lines of Apache's servers. `json`: one object in each line."),

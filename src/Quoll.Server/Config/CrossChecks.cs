@@ -80,7 +80,7 @@ internal static class CrossChecks
         if (report.Find(closes) is { } setting)
         {
             report.Warn(setting, $"{closes} does not protect the ports between servers: "
-                + "whoever reaches them can change all znodes (docs/operate/security.md)");
+                + "anyone who can reach them can change all znodes (docs/operate/security.md)");
         }
     }
 

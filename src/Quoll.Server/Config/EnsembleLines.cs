@@ -20,7 +20,7 @@ internal static class EnsembleLines
         foreach (var line in lines.Where(line => line.Key.StartsWith("server.", StringComparison.Ordinal)))
         {
             if (!TryNumber(line.Key, out var id))
-                report.Error(line, $"{line.Key}: expected server. and a number");
+                report.Error(line, $"{line.Key}: expected server.N, where N is the server's id");
             else if (Member.Parse(id, line.Value, out var error) is { } member)
                 members.Add(line, member);
             else
@@ -53,9 +53,17 @@ internal static class EnsembleLines
         if (Ensemble(members.Values, lines, first, config.Quorum, report) is not { } ensemble)
             return config;
         if (config.Quorum.InitLimit == 0)
-            report.Error(first, "initLimit is missing: the ticks that a server may take to join the leader; 10 is usual");
+        {
+            report.Error(first, "initLimit is missing. "
+                + "Set it to the number of ticks that a server may take to join the leader; 10 is usual");
+        }
+
         if (config.Quorum.SyncLimit == 0)
-            report.Error(first, "syncLimit is missing: the ticks for which a server may be silent; 5 is usual");
+        {
+            report.Error(first,
+                "syncLimit is missing. Set it to the number of ticks for which a server may be silent; 5 is usual");
+        }
+
         if (MyIdFile.Read(config, ensemble, first, report) is not { } id)
             return config;
         var (line, self) = members.FirstOrDefault(entry => entry.Value.Id == id);

@@ -15,16 +15,16 @@ internal static class HttpsKeys
         Flag("admin.forceHttps", "false", (c, v) => With(c, c.Admin.Https with { IsForced = v }))
             .Means("The admin server speaks only HTTPS, with the stores of `ssl.quorum.*`."),
         Flag("admin.portUnification", "false", (c, v) => With(c, c.Admin.Https with { IsOffered = v }))
-            .Means("It speaks both HTTP and HTTPS."),
+            .Means("The admin server accepts both HTTP and HTTPS."),
         Flag("admin.needClientAuth", "false", (c, v) => With(c, c.Admin.Https with { NeedsCertificate = v }))
-            .Means("It speaks only HTTPS, and only to owners of a certificate."),
+            .Means("The admin server accepts only HTTPS, and requires a client certificate."),
         Int("metricsProvider.httpsPort", null, -1, (c, v) =>
             With(c, c.Admin.Https with { MetricsPort = v < 0 ? null : v }), max: 65535)
-            .Means("The port for metrics by HTTPS."),
+            .Means("The HTTPS port for metrics."),
         Flag(NeedsCertificate, "true", (c, v) => With(c, c.Admin.Https with { MetricsNeedCertificate = v }))
-            .Means("That port answers only owners of a certificate."),
+            .Means("The HTTPS port for metrics requires a client certificate."),
         Flag(Metrics + "want.client.auth", "true", (c, v) => With(c, c.Admin.Https with { MetricsWantCertificate = v }))
-            .Means("Otherwise it asks for a certificate, and refuses a wrong one."),
+            .Means("If no client certificate is required, that port still requests one, and rejects an invalid one."),
         .. TlsKeys.Options(Metrics, "false", c => c.Admin.Https.Metrics, (c, tls) => With(c, c.Admin.Https with { Metrics = tls }))
             .Where(key => OfMetrics.Any(name => key.Name.StartsWith(Metrics + name, StringComparison.Ordinal))),
     ];

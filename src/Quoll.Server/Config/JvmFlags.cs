@@ -21,7 +21,7 @@ internal sealed class JvmFlags
     /// <summary>The start scripts of Kafka and of distributions pass these to the server; Apache's own script does not.</summary>
     private static readonly string[] OfOtherScripts = ["KAFKA_OPTS", "EXTRA_ARGS", "JAVA_OPTS"];
 
-    private const string NeedsShell = "only a shell can tell whether and how it is set here. "
+    private const string NeedsShell = "Quoll cannot evaluate the shell code that sets it. "
         + "Write it as a plain assignment, or start the server with zkServer.sh";
 
     private readonly Func<string, string?> _environment;
@@ -107,7 +107,7 @@ internal sealed class JvmFlags
             {
                 var lines = variables.TextOf(file).Split('\n').Where(line => !line.TrimStart().StartsWith('#'));
                 Doubt(new ShellText(string.Join('\n', lines), file),
-                    "the server does not evaluate files of flags. Set it in the configuration file");
+                    "the server does not evaluate Java argument files. Set it in the configuration file");
             }
 
             foreach (var flag in JavaProperties.In(flags))
@@ -128,7 +128,7 @@ internal sealed class JvmFlags
                 Settings.Add(setting.As(Standing.Missed, $"as a Java property, its name is zookeeper.{flag.Name}"));
         }
         else if (IsMember(flag))
-            Settings.Add(setting.As(Standing.Missed, "the lines server.N belong in the configuration file"));
+            Settings.Add(setting.As(Standing.Missed, "server.N entries belong in the configuration file"));
         else if (flag.Written.AsSpan().ContainsAny(ShellWords.Maybe, ShellWords.Unknown))
             Settings.Add(setting.As(Standing.Doubtful, NeedsShell));
         else if (flag.Value is null)

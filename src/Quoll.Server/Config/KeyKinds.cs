@@ -54,7 +54,8 @@ internal static class KeyKinds
             Spelling = text => text.Equals(byDefault, StringComparison.OrdinalIgnoreCase) ? byDefault : text,
             Apply = (config, text) =>
                 text.Contains('#', StringComparison.Ordinal) ? null : set(config, (text == unless ? unless : byDefault) == "yes"),
-            Surprise = text => text is "yes" or "no" ? null : $"this means {byDefault}; only '{unless}' means {unless}",
+            Surprise = text => text is "yes" or "no" ? null : $"this value is read as {byDefault}; "
+                + $"only '{unless}' means {unless}",
         };
 
     /// <summary>One of the listed words, in any case; <paramref name="set"/> receives it as listed.</summary>

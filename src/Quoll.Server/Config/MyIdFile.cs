@@ -28,24 +28,32 @@ internal static class MyIdFile
     public static long? Read(ServerConfig config, EnsembleConfig ensemble, Setting at, ConfigReport report)
     {
         var path = Path.Combine(config.Storage.DataDir, Name);
-        var servers = string.Join(", ", ensemble.Members.Keys.Order());
+        var servers = string.Join(" or ", ensemble.Members.Keys.Order());
         string? text;
         try
         {
             text = Path.Exists(path) ? FirstLineOf(path) : $"{FindByAddress(config, ensemble)}";
         }
+        catch (FileNotFoundException e)
+        {
+            return Fail($"{path} is missing. Create it with this server's id ({servers}). {e.Message}");
+        }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return Fail($"{path} can't be read: {e.Message} myid must hold the id of this server, one of {servers}");
+            return Fail($"{path} can't be read: {e.Message} myid must contain this server's id ({servers})");
         }
 
         if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id))
-            return Fail($"{path} says '{text}': expected the id of this server, one of {servers}");
+            return Fail($"{path} contains '{text}': expected this server's id ({servers})");
         var mayJoin = config.Quorum.ReconfigEnabled && OwnLineFile.Read(config.Storage.DataDir, id) is not null;
         if (!ensemble.Members.ContainsKey(id) && !mayJoin)
-            return Fail($"{path} says {id}, but there is no server.{id}: the servers are {servers}");
+            return Fail($"{path} contains {id}, but the configuration has no server.{id}: expected {servers}");
         if (config.Peer.ExtendedTypesEnabled && id is < 0 or > MaxWithExtendedTypes)
-            return Fail($"{path} says {id}: with extendedTypesEnabled=true the largest is {MaxWithExtendedTypes}");
+        {
+            return Fail(
+                $"{path} contains {id}: with extendedTypesEnabled=true, the largest id is {MaxWithExtendedTypes}");
+        }
+
         return id;
 
         long? Fail(string what)
@@ -78,9 +86,9 @@ internal static class MyIdFile
         if (!Directory.Exists(storage.DataDir))
             throw new IOException("dataDir does not exist; mount its disk, or create it for a new server.");
         if (HasData(storage.DataDir) || (storage.LogDir.Length > 0 && HasData(storage.LogDir)))
-            throw Missing("the data may be that of another server");
+            throw Missing("the existing data may belong to another server");
         if (ensemble.Voters.Count == 1 || config.Quorum.ElectionAlg == ElectionAlgorithm.Basic)
-            throw Missing("a server cannot ask whether the ensemble is new with one voter, or with electionAlg=0");
+            throw Missing(ensemble.Voters.Count == 1 ? "the ensemble has only one voter" : "electionAlg is 0");
         var here = ensemble.Members.Values.Where(member => member.Addresses.Any(at => IsHere(at.Host) == true));
         return here.Select(member => member.Id).Order().ToArray() switch
         {
@@ -89,7 +97,7 @@ internal static class MyIdFile
             var ids => throw Missing($"the servers {string.Join(", ", ids)} all have addresses of this machine"),
         };
 
-        static IOException Missing(string why) => new($"The file is missing, and {why}.");
+        static FileNotFoundException Missing(string why) => new($"The id cannot be detected, because {why}.");
     }
 
     private static bool HasData(string directory) =>

@@ -18,7 +18,8 @@ internal static class PeerLoginKeys
             .Means("This server refuses others that do not log in."),
         Text(Prefix + "server.saslLoginContext", "QuorumServer", "the name of a section of the JAAS file", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { UsersSection = v } })
-            .Means("The JAAS section with the servers that may log in (`user_NAME=\"password\"`), or with a keytab."),
+            .Means("The JAAS section that lists the servers that may log in (`user_NAME=\"password\"`), "
+                + "or with a keytab."),
         Text(Prefix + "learner.saslLoginContext", "QuorumLearner", "the name of a section of the JAAS file", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { OwnSection = v } })
             .Means("The JAAS section with this server's `username` and `password`, or its principal and keytab."),
@@ -26,11 +27,12 @@ internal static class PeerLoginKeys
             v.Contains('/', StringComparison.Ordinal)
                 ? c with { PeerLogin = c.PeerLogin with { ServicePrincipal = v } }
                 : null)
-            .Means("The name of the other servers in Kerberos. `_HOST` stands for the host in their lines `server.N`."),
+            .Means("The Kerberos principal of the other servers. "
+                + "`_HOST` stands for the host in their `server.N` entries."),
         Flag("kerberos.canonicalizeHostNames", "false", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { UsesCanonicalNames = v } })
-            .Means("The hosts in the lines `server.N` are aliases, and Kerberos knows each by the name of its "
-                + "address. TLS and the ensemble configuration keep the aliases."),
+            .Means("Treat the hosts in `server.N` entries as aliases, and use their canonical names for Kerberos. "
+                + "TLS and the ensemble configuration keep the aliases."),
     ];
 
     /// <summary>Checks the keys, and reads the users that they need.</summary>
@@ -51,7 +53,7 @@ internal static class PeerLoginKeys
         if (!login.IsOn)
             return config;
         if (config.Quorum.ElectionAlg == ElectionAlgorithm.Basic)
-            report.Warn(at, $"{at.Key}={at.Value}: electionAlg=0 sends datagrams, for which servers do not log in");
+            report.Warn(at, $"{at.Key}={at.Value}: electionAlg=0 uses UDP, which SASL cannot authenticate");
         if (config.Sasl.LoginFile is not { } path)
         {
             report.Error(at, $"{at.Key}={at.Value} needs {SaslKeys.LoginFile}: the JAAS file with the users");
@@ -63,7 +65,11 @@ internal static class PeerLoginKeys
         login = WithSelf(WithUsers(login, logins, path, report), logins, path, report);
         var usesPasswords = login.Users.Count > 0 || login.OwnUser.Length > 0;
         if (usesPasswords && config.Tls.Peers.Stores.FipsMode && report.Find("fips-mode") is { } fips)
-            report.Error(fips, "fips-mode=true: the servers' mechanism, DIGEST-MD5, is not allowed then; remove the key or quorum.auth.*");
+        {
+            report.Error(fips,
+                "fips-mode=true: DIGEST-MD5 is not allowed between servers; remove fips-mode or quorum.auth.*");
+        }
+
         return config with { PeerLogin = login };
     }
 

@@ -32,7 +32,7 @@ internal sealed record ReloadPlan(ServerConfig Next, IReadOnlyList<string> Chang
     private static IEnumerable<string> Objections(ServerConfig running, ServerConfig wanted)
     {
         if (running.Quorum.HasOthers && !wanted.Quorum.HasOthers)
-            yield return "the lines server.N of the ensemble are missing. Restore them, or restart the server";
+            yield return "the server.N entries of the ensemble are missing. Restore them, or restart the server";
         var keepsKerberos = running.Sasl.Service is not null && wanted.Sasl.Service is not null;
         if (running.Sasl.Passwords is not null && wanted.Sasl.Passwords is null && !keepsKerberos)
         {
@@ -64,7 +64,7 @@ internal sealed record ReloadPlan(ServerConfig Next, IReadOnlyList<string> Chang
         var restarted = EnsembleLines.WithSaved(wanted, members);
         if (EnsembleLines.Unused(wanted.Quorum.Ensemble!, restarted.Quorum.Ensemble!) is { } unused)
         {
-            var message = $"the servers differ from those of the last reconfig, which stay in force: {unused}";
+            var message = $"the server.N entries differ from those of the last reconfig, which stay in force: {unused}";
             read.Warnings.Add(new ConfigProblem(message, null, wanted.File, null));
         }
 

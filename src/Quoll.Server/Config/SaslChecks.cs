@@ -134,7 +134,10 @@ internal static class SaslChecks
                 + "set fips-mode=false here to silence this warning", SaslKeys.LoginFile, sasl.LoginFile, null));
         }
         else if (mode.Value.Equals("true", StringComparison.OrdinalIgnoreCase))
-            report.Error(mode, "fips-mode=true: the users' mechanism, DIGEST-MD5, is not allowed then; remove the key or the users");
+        {
+            report.Error(mode, "fips-mode=true: DIGEST-MD5 is not allowed for clients; remove fips-mode, "
+                + "or the users in the JAAS file");
+        }
     }
 
     private static void WarnOfUnusedKeys(ConfigReport report)

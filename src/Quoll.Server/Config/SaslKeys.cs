@@ -29,14 +29,15 @@ internal static class SaslKeys
             v.Length > 0 ? c with { Sasl = c.Sasl with { Section = v } } : null)
             .Means("The JAAS file's section for clients."),
         Text("authProvider.", null,
-            $"{Provider}, or Apache's provider for digest or ip; Quoll cannot load others, and access would be decided without them",
+            $"{Provider}, or Apache's provider for digest or ip; Quoll cannot load others, "
+            + "and ignoring them would change who has access",
             WithProvider)
             .Means("`org.apache.zookeeper.server.auth.SASLAuthenticationProvider` allows `sasl` in ACLs. Apache's "
                 + "classes for `digest`, `ip` and `x509` are accepted; others are errors.") with { IsPrefix = true },
         Flag(Required, "false", (c, v) => c with { Sasl = c.Sasl with { IsRequired = v } })
             .Means("Serve only clients that have logged in by SASL. Replaces `enforce.auth.schemes`."),
         Flag("allowSaslFailedClients", "false", (c, v) => With(c, c.Sasl.Options with { ServesFailedClients = v }))
-            .Means("Keep connections whose login failed, without the identity."),
+            .Means("Keep a connection open after a failed SASL login. The client gets no SASL identity."),
         Text("superUser", null, "a user", WithSuperUser)
             .Means("SASL users with all permissions."),
         Text("superUser.", null, "a user", WithSuperUser)
@@ -44,14 +45,15 @@ internal static class SaslKeys
         Text("letAnySaslUserDoX", null, "a name in ACLs", (c, v) => With(c, c.Sasl.Options with { AnyUser = v }))
             .Means("An ACL entry `sasl:` with this name matches every SASL user."),
         Flag("kerberos.removeHostFromPrincipal", "false", (c, v) => WithNames(c, c.Sasl.Names with { RemovesHost = v }))
-            .Means("The user `app/host@REALM` of Kerberos is `app@REALM` in ACLs."),
+            .Means("Remove the host from Kerberos principals: `app/host@REALM` is `app@REALM` in ACLs."),
         Flag("kerberos.removeRealmFromPrincipal", "false", (c, v) =>
             WithNames(c, c.Sasl.Names with { RemovesRealm = v }))
-            .Means("The user `alice@REALM` of Kerberos is `alice` in ACLs, if a rule of the next key fits."),
+            .Means("Remove the realm from Kerberos principals: `alice@REALM` is `alice` in ACLs, "
+                + "if a rule in `security.auth_to_local` matches."),
         Text("security.auth_to_local", "DEFAULT", "rules such as RULE:[1:$1@$0](.*@REALM)s/@.*// and DEFAULT", (c, v) =>
             AuthToLocal.Parse(v) is { } rules ? WithNames(c, c.Sasl.Names with { Rules = rules }) : null)
-            .Means("How names of Kerberos are shortened, in Hadoop's syntax. `DEFAULT` fits all names of the default "
-                + "realm in `krb5.conf`. A name without a fitting rule stays as it is."),
+            .Means("Rules that shorten Kerberos principals, in Hadoop's syntax. `DEFAULT` matches all names of the "
+                + "default realm in `krb5.conf`. A name that matches no rule is unchanged."),
         Text("SASLAuthenticationProvider.superPassword", null, "a password", (c, v) =>
             v.Length > 0 ? c with { Sasl = c.Sasl with { SuperPassword = v } } : null)
             .Means("Replaces the password of the user `super` in the JAAS file.") with { Secret = true },

@@ -105,7 +105,8 @@ internal static class ServerConfigReader
             var length = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             if (length <= MaxFileSize)
                 return bytes[..length];
-            problems.Add(new ConfigProblem("is larger than 1 MiB; is it a configuration?", null, path, null));
+            problems.Add(new ConfigProblem(
+                "is larger than 1 MiB; is it really a configuration file?", null, path, null));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -154,7 +155,7 @@ internal static class ServerConfigReader
     private static void ReportDuplicate(Setting earlier, int? line, ConfigReport report)
     {
         if (earlier.Key.StartsWith("server.", StringComparison.Ordinal))
-            report.Error(earlier, $"{earlier.Key} is another server on line {line}: each server needs its own id");
+            report.Error(earlier, $"{earlier.Key} is defined again on line {line}: each server needs its own id");
         else
             report.Warn(earlier, $"{earlier.Key} is set again on line {line}; this line has no effect");
     }

@@ -18,7 +18,8 @@ internal static class SessionSecretKeys
                 + "take over a session."),
         Choice(UseKey, "require", ["accept", "give", "require"], (c, v) =>
             c with { Auth = c.Auth with { SessionSecretUse = Enum.Parse<SecretUse>(v, ignoreCase: true) } })
-            .Means("`accept` and then `give` introduce a secret to a running ensemble."),
+            .Means("To add a secret to a running ensemble, use `accept`, then `give`, then `require`, "
+                + "with a rolling restart for each."),
     ];
 
     /// <summary>Reads the secret.</summary>

@@ -21,7 +21,7 @@ internal sealed partial class ShellVariables(
     string directory, Func<string, string?> environment, List<ConfigProblem> warnings)
 {
     private const int MaxFiles = 32;
-    private const string AnyVariable = "only a shell can tell which variables this sets";
+    private const string AnyVariable = "Quoll cannot tell which variables this shell code sets";
     private static readonly SearchValues<char> NotLiteral = SearchValues.Create($"{ShellWords.Maybe}{ShellWords.Unknown}\0*?[{{");
     private readonly Dictionary<string, string?> _values = new(StringComparer.Ordinal);
     private readonly HashSet<string> _exported = new(StringComparer.Ordinal);
@@ -84,7 +84,7 @@ internal sealed partial class ShellVariables(
         else if (File.Exists(path))
             Read(Path.GetFullPath(path), isConditional || !isKnown);
         else if (!isKnown)
-            Warn(named, "includes a file that only a shell can find");
+            Warn(named, "includes a file whose path Quoll cannot evaluate");
     }
 
     public void Warn(ShellText at, string why) => warnings.Add(new ConfigProblem(

@@ -32,8 +32,9 @@ internal static class SupportedKeys
     private static ConfigKey[] Server() =>
     [
         Int("clientPort", null, 0, (c, v) => c with { Listen = c.Listen with { Port = v } }, max: 65535)
-            .Means("The port for clients. 0: any free port, or none if `secureClientPort` is a fixed port. A file "
-                + "needs this key, `secureClientPort`, or a port in the server's line."),
+            .Means("The port for clients. 0: any free port, or none if `secureClientPort` is a fixed port. "
+                + "A configuration file needs this key, `secureClientPort`, "
+                + "or a port in the server's `server.N` entry."),
         Address("clientPortAddress", null, (c, v) => c with { Listen = c.Listen with { Address = v } })
             .Means("The address to listen on; by default all, as with `0.0.0.0` and `::`."),
         Int("clientPortListenBacklog", "-1", -1, (c, v) => c with { Listen = c.Listen with { Backlog = v } })
@@ -41,15 +42,16 @@ internal static class SupportedKeys
         Flag("clientTcpKeepAlive", "false", (c, v) => c with { Listen = c.Listen with { TcpKeepAlive = v } })
             .Means("TCP keep-alive on client connections."),
         Int("tickTime", "3000", 1, (c, v) => c with { Peer = c.Peer with { TickTime = v } })
-            .Means("The milliseconds of a tick: the unit of session timeouts, `initLimit` and `syncLimit`."),
+            .Means("The length of a tick in milliseconds: the unit of session timeouts, `initLimit` and `syncLimit`."),
         Int("minSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MinSessionTimeout = v } })
             .Means("The shortest session timeout that a client gets, in ms. -1: 2 ticks."),
         Int("maxSessionTimeout", "-1", -1, (c, v) => c with { Peer = c.Peer with { MaxSessionTimeout = v } })
             .Means("The longest session timeout that a client gets, in ms. -1: 20 ticks."),
         Int("nio.numSelectorThreads", "0", 0, (c, v) => c with { Listen = c.Listen with { Threads = v } }, max: 1024)
-            .Means("Threads that receive requests and answer reads. 0: one for two processors."),
+            .Means("Threads that receive requests and answer reads. 0: one for every two processors."),
         Flag("nio.epoll", "true", (c, v) => c with { Listen = c.Listen with { UsesEpoll = v } })
-            .Means("On Linux, the server's epoll loops wait for its sockets. `false`: .NET does, more slowly."),
+            .Means("On Linux, use the server's own epoll loops for sockets. `false` uses those of .NET, "
+                + "which are slower."),
         Millis("nio.sessionlessCnxnTimeout", "10000", 1, (c, v) =>
             c with { Listen = c.Listen with { SessionlessTimeout = v } })
             .Means("Milliseconds for which a connection may stay without a session."),
@@ -74,44 +76,47 @@ internal static class SupportedKeys
             int.TryParse(v, NumberStyles.None, CultureInfo.InvariantCulture, out var timeout) && timeout is 0 or >= 100
                 ? c with { Peer = c.Peer with { LeaderTimeout = timeout } }
                 : null)
-            .Means("Milliseconds that a leader may be silent before its followers ask each other; at least 100. 0: "
-                + "they wait for `syncLimit`, as Apache's do."),
+            .Means("Milliseconds that a leader may be silent before its followers check with each other whether it has "
+                + "failed; at least 100. 0: they wait for `syncLimit`, as Apache's do."),
         Flag("keepConnections", ProtocolDefaults.KeepsConnections ? "true" : "false", (c, v) =>
             c with { Peer = c.Peer with { KeepsConnections = v } })
-            .Means("Connections of clients outlive an election. Apache's servers close them."),
+            .Means("Keep client connections open during an election. Apache's servers close them."),
         Flag("clickHouseExtensions", "false", (c, v) => c with { Peer = c.Peer with { ClickHouseExtensions = v } })
             .Means("Accept the requests that ClickHouse has added to the protocol."),
         Text("preferredLeaders", null, "server ids, separated by commas", (c, v) =>
             ServerIds(v) is { } ids ? c with { Peer = c.Peer with { PreferredLeaders = ids } } : null)
-            .Means("A list of server ids. Any other leader hands over to the first that is in sync."),
+            .Means("A list of server ids. "
+                + "A leader that is not in the list hands over to the first listed server that is in sync."),
         Int("preferredLeaderDelay", "60000", 0, (c, v) => c with { Peer = c.Peer with { PreferredLeaderDelay = v } })
-            .Means("Milliseconds for which that server must be in sync first."),
+            .Means("Milliseconds for which a preferred leader must be in sync before the handover."),
         FilePath("dynamicConfigFile", (c, v) => c with { Quorum = c.Quorum with { DynamicFile = v } })
-            .Means("A file that has all lines `server.N`, `group.N` and `weight.N`. With `reconfigEnabled=true`, the "
-                + "server writes it."),
+            .Means("A file that has all `server.N`, `group.N` and `weight.N` entries. "
+                + "With `reconfigEnabled=true`, the server writes it."),
         Flag("reconfigEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { ReconfigEnabled = v } })
             .Means("Members can change while the ensemble runs."),
         Flag("standaloneEnabled", "true", (c, v) => c with { Peer = c.Peer with { StandaloneEnabled = v } })
             .Means("With `false`, a single server is an ensemble of one."),
         Choice("peerType", "participant", ["participant", "observer"], (c, _) => c)
-            .Means("Or `observer`. The server's line overrides it, with a warning."),
+            .Means("`participant` or `observer`. The role in the `server.N` entry overrides it, with a warning."),
         Text("electionAlg", "3", "3 (fast leader election) or 0 (basic, over UDP); Apache's servers refuse 1 and 2, too", (c, v) =>
             v is "0" or "3"
                 ? c with { Quorum = c.Quorum with { ElectionAlg = Enum.Parse<ElectionAlgorithm>(v) } }
                 : null)
-            .Means("Or `0`, the basic election, only among Quoll's servers. Apache's, too, refuse `1` and `2`."),
+            .Means("`3` is fast leader election. `0` is the basic election, which works only among Quoll's servers. "
+                + "`1` and `2` are refused, as by Apache's server."),
         Flag("quorumListenOnAllIPs", "false", (c, v) => c with { Quorum = c.Quorum with { ListenOnAllAddresses = v } })
-            .Means("Listen for other servers at all addresses, not only at those of this server's line."),
+            .Means("Listen for other servers at all addresses, not only at those of this server's `server.N` entry."),
         Int("observerMasterPort", "0", -1, (c, v) =>
             c with { Quorum = c.Quorum with { ObserverMasterPort = Math.Max(0, v) } }, max: 65535)
             .Means("The port at which followers serve observers, which try them in turn. 0 or -1: none."),
         Int("electionPortBindRetry", "3", 0, (c, v) => c with { Quorum = c.Quorum with { BindRetries = v } })
-            .Means("Retries, one a second, of a port whose address this machine lacks. 0: without end."),
+            .Means("How many times to retry binding a port, once a second, while this machine lacks its address. "
+                + "0: no limit."),
         Millis("cnxTimeout", "5000", 1, (c, v) => c with { Quorum = c.Quorum with { ConnectTimeout = v } })
             .Means("Milliseconds that connecting to another server may take."),
         Flag("localSessionsEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { LocalSessions = v } })
-            .Means("Only its server knows a new session, which saves a transaction. It cannot move, and ends when "
-                + "that server stops, or closes its connections at an election."),
+            .Means("New sessions are local to one server, which saves a transaction. A local session cannot move, "
+                + "and ends when that server stops, or closes its connections at an election."),
         Flag("localSessionsUpgradingEnabled", "false", (c, v) =>
             c with { Peer = c.Peer with { UpgradesLocalSessions = v } })
             .Means("A local session may create an ephemeral znode, and then becomes global."),
@@ -122,22 +127,23 @@ internal static class SupportedKeys
     private static ConfigKey[] Limits() =>
     [
         Int("maxClientCnxns", "60", -1, (c, v) => c with { Limits = c.Limits with { ConnectionsPerAddress = v } })
-            .Means("Connections from one IP address. 0 or -1: no limit."),
+            .Means("The maximum number of connections from one IP address. 0 or -1: no limit."),
         Int("maxClientCnxnsPerCertificate", "0", 0, (c, v) =>
             c with { Limits = c.Limits with { ConnectionsPerCertificate = v } })
-            .Means("Connections of one certificate's owner. Unless it is 0, they do not count for their address, "
-                + "which helps behind a NAT."),
+            .Means("The maximum number of connections for each client certificate's owner. "
+                + "Unless it is 0, these connections do not count towards `maxClientCnxns`, which helps behind a NAT."),
         Int("maxCnxns", "0", -1, (c, v) => c with { Limits = c.Limits with { Connections = v } })
-            .Means("Connections in all. 0 or -1: no limit."),
+            .Means("The maximum number of client connections. 0 or -1: no limit."),
         Int("jute.maxbuffer", "1048575", 1, (c, v) => c with { Limits = c.Limits with { MaxFrame = v } })
             .Means("The longest request, in bytes. Values above 1023 MB count as 1023 MB."),
         Int("jute.maxbuffer.extrasize", null, 0, (c, v) =>
             c with { Limits = c.Limits with { ExtraSize = Math.Max(1024, v) } })
-            .Means("Bytes by which a field of a record may exceed that; at least 1024. By default `jute.maxbuffer`."),
+            .Means("Bytes by which a field of a record may exceed `jute.maxbuffer`; at least 1024. "
+                + "By default `jute.maxbuffer`."),
         Kilobytes("treeSizeLimitInKb", "0", (c, v) => c with { Limits = c.Limits with { TreeSize = v } }, min: 0)
             .Means("The size of the tree at which the leader refuses to let it grow. 0: about half of the heap."),
         Int("globalOutstandingLimit", "1000", 0, (c, v) => c with { Peer = c.Peer with { OutstandingLimit = v } })
-            .Means("Unanswered requests at which the server stops reading more."),
+            .Means("The number of outstanding requests at which the server stops reading more."),
         Int("request_throttle_max_requests", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxRequests = v } } })
             .Means("How many changes the server processes at a time. The others wait, and so do later requests of "
@@ -147,26 +153,28 @@ internal static class SupportedKeys
             .Means("Milliseconds after which a waiting request fails with ThrottledOp, without effect. 0: never."),
         Int("rateLimit.requestsPerSecond", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { PerSecond = v } } })
-            .Means("The server delays an identity or address that sends more. 0: no limit."),
+            .Means("The requests per second allowed for each identity or address. The server delays further ones. "
+                + "0: no limit."),
         Choice("rateLimit.mode", "delay", ["delay", "log"], (c, v) =>
             c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { OnlyLogs = v == "log" } } })
-            .Means("`log`: the server only names those who exceed the limit."),
+            .Means("`log`: the server only logs clients that exceed the limit, and does not delay them."),
         Admission("tokens", "0", 0, (a, v) => a with { Tokens = v })
             .Means("The size of a token bucket. A client needs a token to begin or resume a session, or is refused. "
                 + "The last quarter is for resumed sessions. 0: no limit."),
         Admission("fill_time", "1", 1, (a, v) => a with { FillTime = v })
             .Means("Milliseconds between two refills of that bucket."),
         Admission("fill_count", "1", 1, (a, v) => a with { FillCount = v })
-            .Means("The tokens of each refill."),
+            .Means("The tokens added by each refill."),
         Flag("connection_throttle_weight_enabled", "false", (c, v) =>
             c with { Peer = c.Peer with { Admission = c.Peer.Admission with { IsWeighted = v } } })
-            .Means("Sessions take the following numbers of tokens. `tokens` and `fill_count` then count new sessions."),
+            .Means("Each kind of session costs the number of tokens in its weight. "
+                + "`tokens` and `fill_count` are then measured in new sessions."),
         Admission("global_session_weight", "3", 1, (a, v) => a with { NewCost = v })
-            .Means("For a new session."),
+            .Means("The tokens needed for a new session."),
         Admission("local_session_weight", "1", 1, (a, v) => a with { NewLocalCost = v })
-            .Means("For a new local session."),
+            .Means("The tokens needed for a new local session."),
         Admission("renew_session_weight", "2", 1, (a, v) => a with { ResumedCost = v })
-            .Means("For a resumed session."),
+            .Means("The tokens needed for a resumed session."),
     ];
 
     private static ConfigKey Admission(string name, string byDefault, int min, Func<AdmissionOptions, int, AdmissionOptions> set) =>
@@ -177,26 +185,27 @@ internal static class SupportedKeys
     [
         Text("dataDir", null, Directory, (c, v) =>
             DirectoryAt(v) is { } dir ? c with { Storage = c.Storage with { DataDir = dir } } : null)
-            .Means("The directory for snapshots, which are in its subdirectory `version-2`. Required in a file."),
+            .Means("The directory for snapshots, which are in its subdirectory `version-2`. "
+                + "Required in a configuration file."),
         Text("dataLogDir", null, Directory, (c, v) =>
             DirectoryAt(v) is { } dir ? c with { Storage = c.Storage with { LogDir = dir } } : null)
-            .Means("The directory for transaction logs; by default `dataDir`. A disk of their own makes writes "
-                + "faster."),
+            .Means("The directory for transaction logs; by default `dataDir`. A dedicated disk makes writes faster."),
         Kilobytes("preAllocSize", "65536", (c, v) => WithLog(c, c.Storage.Log with { PreAllocSize = v }), min: 0)
             .Means("Kilobytes by which a log file grows at a time; at least 64. A nearly full disk gets smaller "
                 + "steps."),
         Int("snapCount", "100000", 2, (c, v) => c with { Peer = c.Peer with { SnapCount = v } })
-            .Means("A snapshot follows after half to all of this many changes; at least 2. After a snapshot of over "
-                + "16 MB, the log must also grow by half its size.") with { Floor = 2 },
+            .Means("The server takes a snapshot after 50% to 100% of this number of transactions; at least 2. "
+                + "After a snapshot of over 16 MB, the log must also grow by half of that size.") with { Floor = 2 },
         Kilobytes("snapSizeLimitInKb", "4194304", (c, v) => c with { Peer = c.Peer with { SnapSizeLimit = v } })
             .Means("Growth of the log between two snapshots, roughly. 0 or less: no limit."),
         Kilobytes("txnLogSizeLimitInKb", "-1", (c, v) => WithLog(c, c.Storage.Log with { SizeLimit = v }))
             .Means("The size of one log file. 0 or less: no limit."),
         Word("forceSync", "yes", unless: "no", (c, v) => WithLog(c, c.Storage.Log with { ForceSync = v }))
-            .Means("`no` confirms changes before they are on disk: a power cut may undo confirmed changes."),
+            .Means(
+                "`no` acknowledges writes before they are on disk, so a power failure can lose acknowledged writes."),
         Millis("fsync.warningthresholdms", "1000", 0, (c, v) =>
             c with { Storage = c.Storage with { SlowSyncWarning = v } })
-            .Means("A sync that takes longer is logged."),
+            .Means("An fsync that takes longer than this many milliseconds is logged."),
         Choice("snapshot.compression.method", "", ["", "gz", "snappy"], (c, v) =>
             c with { Storage = c.Storage with { Compression = DataFiles.CompressionOf($".{v}") } })
             .Means("`gz` or `snappy`; empty for plain snapshots."),
@@ -229,20 +238,20 @@ internal static class SupportedKeys
         Flag("emulate353TTLNodes", "false", (c, v) => c with { Peer = c.Peer with { Emulate353TtlNodes = v } })
             .Means("Read TTL znodes as 3.5.3 wrote them."),
         Word("skipACL", "no", unless: "yes", (c, v) => c with { Peer = c.Peer with { SkipAcl = v } })
-            .Means("`yes` lets everybody do everything. The server then warns at each start."),
+            .Means("`yes` turns off all ACL checks. The server then warns at each start."),
         Flag("enforceQuota", "false", (c, v) => c with { Peer = c.Peer with { EnforceQuota = v } })
             .Means("Refuse changes that exceed a hard quota."),
         Flag("closeSessionTxn.enabled", "true", (c, v) => c with { Peer = c.Peer with { CloseSessionTxnEnabled = v } })
-            .Means("Log the ephemeral znodes that are deleted with a session."),
+            .Means("Record in the transaction log which ephemeral znodes are deleted with a session."),
         Int("znode.container.checkIntervalMs", "60000", 1, (c, v) =>
             c with { Peer = c.Peer with { ContainerCheckInterval = v } })
             .Means("How often the server looks for empty containers and expired TTL znodes."),
         Int("znode.container.maxPerMinute", "10000", 1, (c, v) =>
             c with { Peer = c.Peer with { ContainerMaxPerMinute = v } })
-            .Means("How many of them it deletes in a minute."),
+            .Means("The maximum number of containers and TTL znodes to delete per minute."),
         Int("znode.container.maxNeverUsedIntervalMs", "0", int.MinValue, (c, v) =>
             c with { Peer = c.Peer with { ContainerMaxNeverUsed = Math.Max(0, v) } })
-            .Means("The age at which it deletes containers that never had a child. 0: never."),
+            .Means("The age at which the server deletes containers that never had a child. 0: never."),
     ];
 
     private static ConfigKey[] Auth() =>

@@ -25,7 +25,7 @@ internal static class TlsKeys
         Int("secureClientPort", null, 0, (c, v) => c with { Tls = c.Tls with { Port = v } }, max: 65535)
             .Means("A port that accepts only TLS. `clientPort` may then be missing."),
         Address("secureClientPortAddress", null, (c, v) => c with { Tls = c.Tls with { Address = v } })
-            .Means("The address of that port; by default all."),
+            .Means("The address of `secureClientPort`; by default all."),
         Flag("client.portUnification", "false", (c, v) => c with { Tls = c.Tls with { OnClientPort = v } })
             .Means("`clientPort` accepts clients with and without TLS."),
         Flag("sslQuorum", "false", (c, v) => c with { Tls = c.Tls with { ToPeers = v } })
@@ -40,8 +40,8 @@ internal static class TlsKeys
                 Peers = c.Tls.Peers with { Stores = c.Tls.Peers.Stores with { FipsMode = v } },
             },
         })
-            .Means("`true` refuses JKS files and logins by DIGEST-MD5. Names in certificates are checked all the "
-                + "same. Which algorithms are allowed is up to the operating system's OpenSSL."),
+            .Means("`true` refuses JKS files and logins by DIGEST-MD5. Names in certificates are still checked. "
+                + "Which algorithms are allowed is up to the operating system's OpenSSL."),
         Text("X509AuthenticationProvider.superUser", null, "the subject of a certificate, as in CN=admin,O=Example", (c, v) =>
             v.Contains('=', StringComparison.Ordinal) ? c with { Peer = c.Peer with { SuperSubject = v } } : null)
             .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it."),
@@ -56,7 +56,7 @@ internal static class TlsKeys
                 .Means("The server's key and certificates: a PEM, PKCS12 or JKS file, or a directory with `tls.crt` "
                     + "and `tls.key`."),
             Store("keyStore.type", StoreTypes, (s, v) => s with { KeyType = v })
-                .Means("`JKS`, `PEM` or `PKCS12`. The server goes by the file's content."),
+                .Means("`JKS`, `PEM` or `PKCS12`. The server detects the type from the file's content."),
             Store("keyStore.password", "a password", (s, v) => s with { KeyPassword = v })
                 .Means("The store's password; by default empty.") with { Secret = true },
             Store("keyStore.passwordPath", "a file", (s, v) => s with { KeyPasswordPath = OrNone(v) })
@@ -64,20 +64,20 @@ internal static class TlsKeys
             Store("trustStore.location", "a file", (s, v) => s with { TrustPath = OrNone(v) })
                 .Means("The CAs whose certificates are accepted: a file, or a directory with `ca.crt`."),
             Store("trustStore.type", StoreTypes, (s, v) => s with { TrustType = v })
-                .Means("`JKS`, `PEM` or `PKCS12`. The server goes by the file's content."),
+                .Means("`JKS`, `PEM` or `PKCS12`. The server detects the type from the file's content."),
             Store("trustStore.password", "a password", (s, v) => s with { TrustPassword = v })
                 .Means("The store's password; by default empty.") with { Secret = true },
             Store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = OrNone(v) })
                 .Means("A file with that password."),
             Choice(prefix + "clientAuth", "need", ["need", "want", "none"], (c, v) =>
                 with(c, of(c) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) }))
-                .Means("Whether those who connect must show a certificate: `need`, `want` or `none`. Between servers, "
-                    + "`none` lets anybody join; with `want`, a server without a certificate is still refused while "
-                    + "names are checked."),
+                .Means("Whether the connecting side must present a certificate: `need`, `want` or `none`. "
+                    + "Between servers, `none` lets anybody join; with `want`, "
+                    + "a server without a certificate is still refused while names are checked."),
             Option("protocol", "TLSv1.2 or TLSv1.3", (o, v) =>
                 UpTo(v) is { } highest ? o with { UpTo = highest } : null)
-                .Means("The highest version of TLS: `TLSv1.2` or `TLSv1.3`. By default the operating system decides, "
-                    + "which is both."),
+                .Means("The highest version of TLS: `TLSv1.2` or `TLSv1.3`. "
+                    + "By default the operating system decides, and normally allows both."),
             Option("enabledProtocols", "TLSv1.2, TLSv1.3 or both, separated by a comma", (o, v) =>
                 Versions(v) is { } versions ? o with { Versions = versions } : null)
                 .Means("A list of TLS versions; overrides `protocol`. Those before 1.2 have no effect."),
@@ -86,19 +86,19 @@ internal static class TlsKeys
                 .Means("A list of cipher suites; only on Linux. It slows new connections, and turns off TLS versions "
                     + "that have no suite in it."),
             Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v }))
-                .Means("Between servers, the certificate must name the host in the server's own line. The tools that "
-                    + "read the same keys check the server's name. Between servers, `false` also turns "
-                    + "`ssl.quorum.clientHostnameVerification` off."),
+                .Means("Between servers, the certificate must name the host in the server's `server.N` entry. "
+                    + "In a client configuration, the key makes Quoll's tools verify the server's host name. "
+                    + "Between servers, `false` also turns `ssl.quorum.clientHostnameVerification` off."),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v }))
-                .Means("Check the certificate of whoever connects: it must name a client's address, or a server's "
-                    + "host."),
+                .Means("Check the certificate of the connecting side: it must name a client's address, "
+                    + "or a server's host."),
             Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v }))
                 .Means("Ask the CA whether a certificate was revoked."),
             Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { PrefersOcsp = v }))
                 .Means("Ask the CA whether a certificate was revoked."),
             Millis(prefix + "handshakeDetectionTimeoutMillis", "5000", int.MinValue, (c, v) =>
                 with(c, of(c) with { HandshakeTimeout = v > TimeSpan.Zero ? v : TimeSpan.FromSeconds(5) }))
-                .Means("How long the other side may be silent during a handshake, in all."),
+                .Means("The total time for which the other side may be silent during a TLS handshake."),
         ];
 
         ConfigKey Store(string name, string expected, Func<StoreSettings, string, StoreSettings> set) =>
@@ -135,7 +135,8 @@ internal static class TlsKeys
 
     internal static string SuitesExpected(bool isLinux) => isLinux
         ? "names like TLS_AES_128_GCM_SHA256, separated by commas"
-        : "no such key: Quoll can choose cipher suites only on Linux; elsewhere, the system's own settings do";
+        : "this key to be unset: Quoll can choose cipher suites only on Linux; elsewhere, "
+            + "the system's own settings apply";
 
     internal static List<TlsCipherSuite>? Suites(string list, bool isLinux)
     {

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
+using Quoll.Protocol;
 using Quoll.Server.Config;
 using Quoll.Server.Status;
 using static Microsoft.Extensions.Logging.LogLevel;
@@ -25,7 +26,7 @@ internal static class NoticeLog
             NoticeKind.ReplyTooLarge => new(720, Warning,
                 $"refused a read of {text} (session 0x{id:x}): its reply needs {value} bytes, and the limit is "
                 + $"{notice.LargestReply}; see docs/operate/memory.md (logged once a minute)"),
-            NoticeKind.QuotaExceeded => new(27, Warning, $"quota of {text}"),
+            NoticeKind.QuotaExceeded => new(27, Warning, $"quota exceeded for {text}"),
             NoticeKind.DigestMismatch => new(28, Error,
                 $"the digest of the tree after 0x{id:x} differs from the transaction's ({value} so far; logged "
                 + $"once a minute)"),
@@ -36,7 +37,8 @@ internal static class NoticeLog
             NoticeKind.TimePassedUnseen =>
                 new(31, Warning, $"the process was paused for {value} ms; no session expires because of it"),
             NoticeKind.ServingReads => new(39, Warning,
-                $"no leader: until there is one, the server answers only reads of clients that allow it, {text}"),
+                $"no leader: until there is one, the server answers only reads, for clients that allow read-only mode, "
+                + $"{text}"),
             NoticeKind.Looking => new(40, Information, $"looking for a leader; {text}"),
             NoticeKind.Elected => new(41, Information, $"server {id} was elected, {text}"),
             NoticeKind.Leading => new(42, Information, $"this server leads, {text}"),
@@ -55,30 +57,32 @@ internal static class NoticeLog
             NoticeKind.ConfigDiffers =>
                 new(67, Warning, $"the configuration of server {id} differs from this server's; {text}"),
             NoticeKind.HistoryDoubted => new(69, Error,
-                $"the digest after {text} is not the leader's: this server has another tree, and asks the "
-                + $"leader for a snapshot"),
+                $"digest mismatch after {text}: this server's tree differs from the leader's, "
+                + $"so it asks the leader for a snapshot"),
             NoticeKind.MembersChanged => new(208, Information, $"the ensemble now has {text} (version {value:x})"),
             NoticeKind.LeaseEnded => new(400, Warning,
-                $"no quorum has confirmed this server for {value} ms: it holds its clients' requests, and closes their "
-                + $"connections if that lasts"),
+                $"lost contact with the quorum for {value} ms; client requests are paused, "
+                + $"and connections will be closed if this continues"),
             NoticeKind.LeaseRenewed =>
-                new(401, Information, $"a quorum has confirmed this server: it reads its clients' requests again"),
+                new(401, Information, $"regained contact with the quorum; client requests resume"),
             NoticeKind.HistoryConflict => new(402, Error, $"{ConflictText.Of(id, text!, config)}"),
             NoticeKind.TreesDiffer => new(402, Error, $"{ConflictText.OfTrees(id, config)}"),
             NoticeKind.Rejoining => new(403, Warning,
-                $"after quoll rejoin, this server is empty: it votes only as server {id} does, and follows only "
-                + $"its leader. If that is an observer and no leader is elected, run the command again with a voter"),
+                $"after quoll rejoin, this server is empty: it copies the vote of server {id}, and follows only that "
+                + $"server's leader. If that server is an observer and no leader is elected, "
+                + $"run the command again with a voter"),
             NoticeKind.RunsAlone => new(404, Warning,
                 $"this server runs without other voters, on the data of an ensemble. The other members will lack what "
                 + $"clients write now"),
             NoticeKind.WritesMissing => new(405, Warning,
-                $"the history ends at {text}, before the confirmed write 0x{value:x}: files were lost, or "
-                + $"replaced by older ones"),
-            NoticeKind.ConnectionsKept => new(451, Information, $"{value} connections have outlived the election"),
+                $"the history ends at {text}, before the acknowledged write 0x{value:x}: files were lost, "
+                + $"or replaced by older ones"),
+            NoticeKind.ConnectionsKept => new(451, Information,
+                $"kept {Plural.Of(value, "client connection")} open during the election"),
             NoticeKind.ConnectionsNotKept =>
-                new(452, Information, $"closed {value} connections of clients: {Explain(notice.Fallback)}"),
+                new(452, Information, $"closed {Plural.Of(value, "client connection")}: {Explain(notice.Fallback)}"),
             NoticeKind.ConnectionsShed =>
-                new(453, Information, $"closing {value} connections of clients, {text}"),
+                new(453, Information, $"closing {Plural.Of(value, "client connection")}, {text}"),
             NoticeKind.RateLimited => new(490, Warning,
                 $"{text} (session 0x{id:x}) exceeds rateLimit.requestsPerSecond={value}: the server delays its "
                 + $"requests (logged once a minute)"),
@@ -99,12 +103,12 @@ internal static class NoticeLog
 
     private static string Explain(Fallback reason) => reason switch
     {
-        Fallback.Timeout => "there is no leader yet, and they need time to find another server",
-        Fallback.HistoryReplaced => "this server's history is truncated, replaced or read again",
+        Fallback.Timeout => "there is no leader yet, and the clients need time to find another server",
+        Fallback.HistoryReplaced => "this server's history is being truncated, replaced or reloaded",
         Fallback.SameEpoch => "this server has lost its leader, and rejoins it",
-        Fallback.MovesNotLogged => "a leader was Apache's, or has keepConnections=false",
+        Fallback.MovesNotLogged => "the old or new leader runs Apache's server, or has keepConnections=false",
         Fallback.ConfigChanged => "the ensemble configuration has changed without a transaction",
-        Fallback.BufferFull => "too many replies and events have waited for them",
+        Fallback.BufferFull => "too many replies and events were queued for them",
         Fallback.ExtensionsEnded => "the new leader lacks clickHouseExtensions=true",
     };
 #pragma warning restore CS8524

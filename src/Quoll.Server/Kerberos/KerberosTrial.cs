@@ -49,7 +49,7 @@ internal static class KerberosTrial
             if (isServersTurn || e.IsUnknownService)
                 return new TrialFailure(e.Message, TrialCause.Service);
             return e.IsWrongKey
-                ? new TrialFailure($"the key server has other keys than the keytab ({e.Message})", TrialCause.UserKeys)
+                ? new TrialFailure($"the keytab's keys do not match the KDC's ({e.Message})", TrialCause.UserKeys)
                 : new TrialFailure(e.Message, TrialCause.Undecided);
         }
     }

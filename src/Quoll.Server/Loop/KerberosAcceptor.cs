@@ -110,7 +110,8 @@ internal sealed class KerberosAcceptor
             if (principal is null)
                 return new TicketAnswer(token, null, null);
             var user = _names.IdentityOf(principal, _defaultRealm);
-            return new TicketAnswer(null, user ?? throw new KerberosException($"ACLs cannot have the name {principal}"), null);
+            return new TicketAnswer(null, user ?? throw new KerberosException(
+                $"the principal {principal} is not a valid name in ACLs"), null);
         }
         catch (KerberosException e)
         {

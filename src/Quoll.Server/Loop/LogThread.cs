@@ -91,7 +91,8 @@ internal sealed class LogThread : IDisposable
         {
             if (WaitsFor < LastTimeout)
                 continue;
-            OnFailure(new IOException($"no answer for {WaitsFor.TotalSeconds:0} s; no change that waits for the disk was confirmed"));
+            OnFailure(new IOException(
+                $"no answer for {WaitsFor.TotalSeconds:0} s; no write that waits for the disk was acknowledged"));
             return;
         }
 

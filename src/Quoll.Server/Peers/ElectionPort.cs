@@ -76,9 +76,9 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         if (server == _settings.ServerId)
         {
             _links.LogRefusal(connection, message == OwnMessage && IsFromThisMachine(connection)
-                ? $"this server has connected to itself at another server's address. Check that {server} in myid "
-                    + "is the number of this machine's line"
-                : $"it says it is server {server}, which is this one: two servers have one number");
+                ? "this server has connected to itself at another server's address. "
+                    + $"Check that {server} in myid is the id in this machine's server.N entry"
+                : $"duplicate server id: it claims this server's id, {server}. Check myid on both");
         }
         else if (!_contacts.Calls(server))
         {
@@ -284,7 +284,7 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         if (server >= 0 && _links.IsAuthenticated(connection) && AddressReport.In(message) is { } report)
         {
             if (report.Sender != server)
-                return $"the id {report.Sender}: its name leads to another server";
+                return $"the id {report.Sender}: its host name resolves to another server";
             foreach (var third in _links.Reported.OnNotification(connection, report, PeerLoop.Now))
                 WithContacts((contacts, now) => contacts.OnAddressReported(third, now));
         }

@@ -11,10 +11,10 @@ internal static partial class PeerLogMessages
     [LoggerMessage(50, LogLevel.Information, "cannot reach server {Server} yet: {Why}")]
     public static partial void PeerNotReached(this ILogger logger, long server, string why);
 
-    [LoggerMessage(51, LogLevel.Debug, "connected for elections with server {Server}, {Remote}")]
+    [LoggerMessage(51, LogLevel.Debug, "opened the election connection with server {Server}, {Remote}")]
     public static partial void ElectionConnected(this ILogger logger, long server, string remote);
 
-    [LoggerMessage(52, LogLevel.Debug, "the connection for elections with server {Server} ended")]
+    [LoggerMessage(52, LogLevel.Debug, "the election connection with server {Server} ended")]
     public static partial void ElectionDisconnected(this ILogger logger, long server);
 
     [LoggerMessage(53, LogLevel.Information, "{Part} was sent to {Remote} in {Ms} ms")]
@@ -28,21 +28,19 @@ internal static partial class PeerLogMessages
 
     [LoggerMessage(230, LogLevel.Warning,
         "myid says {Own}, but this machine has the address of server {Other} ({OtherHost}), and not that of its own "
-        + "line ({OwnHost}). Check whether the data directory or the file myid belongs to another machine")]
+        + "entry ({OwnHost}). Check whether the data directory or the file myid belongs to another machine")]
     public static partial void MyIdOfAnotherMachine(
         this ILogger logger, long own, long other, string otherHost, string ownHost);
 
     [LoggerMessage(211, LogLevel.Warning,
-        "the ensemble configuration in the file is not that of the last reconfig, and does not count: {Difference}. "
-        + "If it is right, "
-        + "stop all servers, give all of them this list, delete {File} on each, and start them")]
+        "the ensemble configuration in the file differs from the last reconfig, and does not count: {Difference}. "
+        + "If the file is right, stop all servers, give all of them this list, delete {File} on each, and start them")]
     public static partial void ConfigNotUsed(this ILogger logger, string difference, string file);
 
     [LoggerMessage(84, LogLevel.Warning,
-        "the data directory {Directory} has an ensemble configuration and no data: its disk was lost. "
-        + "This server does not vote until a leader "
-        + "has sent it all data. If it is to be new, stop it and delete {File}. With db.autocreate=false, also "
-        + "create the file initialize in dataLogDir")]
+        "the data directory {Directory} has an ensemble configuration and no data: its disk was lost. This server does "
+        + "not vote until a leader has sent it all data. If it is a new server, stop it and delete {File}. "
+        + "With db.autocreate=false, also create the file initialize in dataLogDir")]
     public static partial void LostMember(this ILogger logger, string directory, string file);
 
     [LoggerMessage(75, LogLevel.Warning,
@@ -51,12 +49,12 @@ internal static partial class PeerLogMessages
     public static partial void OwnAddressIsLoopback(this ILogger logger, string host, string address);
 
     [LoggerMessage(68, LogLevel.Warning,
-        "the data directory {Directory} is empty, and db.autocreate=false: its disk was lost. This server does not vote until a leader "
-        + "has sent it all data. If it is to be new, stop it and create the file {Marker}")]
+        "the data directory {Directory} is empty, and db.autocreate=false: its disk was lost. This server does not "
+        + "vote until a leader has sent it all data. If it is a new server, stop it and create the file {Marker}")]
     public static partial void LostServer(this ILogger logger, string directory, string marker);
 
     [LoggerMessage(570, LogLevel.Information,
-        "myid was missing: this is server {Id}, because only that line has an address of this machine")]
+        "myid was missing: this is server {Id}, because only that entry has an address of this machine")]
     public static partial void IdFound(this ILogger logger, long id);
 
     [LoggerMessage(571, LogLevel.Warning,
@@ -72,10 +70,12 @@ internal static partial class PeerLogMessages
     [LoggerMessage(56, LogLevel.Warning, "truncated the history after {Zxid}: the leader does not have the rest")]
     public static partial void HistoryTruncated(this ILogger logger, string zxid);
 
-    [LoggerMessage(57, LogLevel.Information, "the leader's snapshot of {Zxid} is on disk and replaces all that was there")]
+    [LoggerMessage(57, LogLevel.Information,
+        "the leader's snapshot of {Zxid} is on disk and replaces this server's previous data")]
     public static partial void HistoryAdopted(this ILogger logger, string zxid);
 
-    [LoggerMessage(71, LogLevel.Warning, "the files that this server has given up are kept in {Path}, until you delete them")]
+    [LoggerMessage(71, LogLevel.Warning,
+        "this server's previous snapshots and logs are kept in {Path}, until you delete them")]
     public static partial void HistorySetAside(this ILogger logger, string path);
 
     [LoggerMessage(655, LogLevel.Information,
@@ -84,7 +84,7 @@ internal static partial class PeerLogMessages
     public static partial void TailSetAside(this ILogger logger);
 
     [LoggerMessage(406, LogLevel.Information,
-        "this server ran without other voters, and no client wrote: its history ends at {Zxid} again")]
+        "this server ran without other voters, and no client changed any data: its history is rolled back to {Zxid}")]
     public static partial void LoneRunUndone(this ILogger logger, string zxid);
 
     [LoggerMessage(407, LogLevel.Warning, "quoll.history could not be written: {Why}")]
@@ -96,12 +96,13 @@ internal static partial class PeerLogMessages
     public static partial void HistoryNotTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(61, LogLevel.Information,
-        "server {Server} has connected for elections again, from {Remote}; this server closed its connection from {Before}. "
-        + "If this goes on, two servers have one number")]
+        "server {Server} has opened another election connection, from {Remote}; "
+        + "this server closed its connection from {Before}. If this repeats, two servers have the same id")]
     public static partial void ElectionReplaced(this ILogger logger, long server, string remote, string before);
 
     [LoggerMessage(62, LogLevel.Warning,
-        "server {Server} has connected for elections from {Remote}, but is not in the configuration: its vote does not count")]
+        "server {Server} has connected to the election port from {Remote}, but is not in the configuration: "
+        + "its vote does not count")]
     public static partial void ElectionPeerUnknown(this ILogger logger, long server, string remote);
 
     [LoggerMessage(65, LogLevel.Debug, "a datagram could not be received: {Why}")]

@@ -103,7 +103,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
             var (status, proof) = await ReadAsync(connection.Transport.Input, end.Token);
             if (status != Success)
                 return "it refused this server's user or password for SASL";
-            return client.IsProof(proof) ? null : "it has not proved to know the password of this server's user";
+            return client.IsProof(proof) ? null : "it failed to prove that it knows the password of this server's user";
         });
     }
 
@@ -286,7 +286,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
         var header = new JuteReader(await ReadBytesAsync(input, HeaderLength, end));
         var (magic, status, length) = (header.ReadLong(), header.ReadInt(), header.ReadInt());
         if (magic != Magic || length is < -1 or > MaxTokenLength)
-            throw new InvalidDataException("it sent something else");
+            throw new InvalidDataException("it sent an unexpected message");
         return (status, await ReadBytesAsync(input, Math.Max(length, 0), end));
     }
 

@@ -9,7 +9,7 @@ internal static class ConflictText
     /// <summary>The name of the line that follows the answer of a server that does not serve.</summary>
     public const string Field = "Conflict";
 
-    public const string Advice = "Decide which history wins: see \"Histories that diverge\" in the manual.";
+    public const string Advice = "Decide which history to keep: see \"Histories that diverge\" in the manual.";
 
     /// <summary>Null if the server has no conflict.</summary>
     public static string? Of(Introspection about, ServerConfig config) =>
@@ -26,6 +26,7 @@ internal static class ConflictText
     private static string Command(long from, ServerConfig config)
     {
         var file = config.File is { } path ? Path.GetFullPath(path) : "zoo.cfg";
-        return $"To set its history aside and take the other one, run: quoll rejoin {file} --from {from}";
+        return "To adopt the other history, and lose the writes that only this server has (its files are kept), run: "
+            + $"quoll rejoin {file} --from {from}";
     }
 }

@@ -28,10 +28,10 @@ internal static class MetricTable
 
         // Scripts read these by their position in mntr.
         TurnRow.Gauge(
-            "avg_latency", "ms", "Average time of a request.",
+            "avg_latency", "ms", "Average request latency.",
             s => (decimal)s.Status.Latency.Average) with { Format = Metric.Average },
-        TurnRow.Gauge("max_latency", "ms", "Longest time of a request.", s => s.Status.Latency.Max),
-        TurnRow.Gauge("min_latency", "ms", "Shortest time of a request.", s => s.Status.Latency.Min),
+        TurnRow.Gauge("max_latency", "ms", "Maximum request latency.", s => s.Status.Latency.Max),
+        TurnRow.Gauge("min_latency", "ms", "Minimum request latency.", s => s.Status.Latency.Min),
         TurnRow.Gauge("packets_received", "", "Frames and four-letter words received.", s => s.Status.Received),
         TurnRow.Gauge("packets_sent", "", "Frames sent to clients.", s => s.Status.Sent),
         TurnRow.Gauge("num_alive_connections", "", "Open connections of clients.", s => s.Status.Connections),
@@ -42,28 +42,30 @@ internal static class MetricTable
         TurnRow.Gauge("znode_count", "", "Znodes.", s => s.Status.Znodes),
         TurnRow.Gauge("watch_count", "", "Watches.", s => s.Status.Watches),
         TurnRow.Gauge("ephemerals_count", "", "Ephemeral znodes.", s => s.Status.Ephemerals),
-        TurnRow.Gauge("approximate_data_size", "bytes", "Paths and data of all znodes.", s => s.Status.DataSize),
+        TurnRow.Gauge("approximate_data_size", "bytes",
+            "Size of the paths and data of all znodes.", s => s.Status.DataSize),
         TurnRow.Gauge(
             "global_sessions", "", "On the leader, all sessions; on other servers, those that were used there.",
             s => s.Status.GlobalSessions),
         TurnRow.Gauge("local_sessions", "", "Sessions that only this server knows.", s => s.Status.LocalSessions),
         TurnRow.Gauge(
-            "last_client_response_size", "bytes", "The last response; -1 before the first.",
+            "last_client_response_size", "bytes", "Size of the last response; -1 before the first.",
             s => s.Status.LastResponseSize),
         TurnRow.Gauge(
-            "max_client_response_size", "bytes", "The largest response; -1 before the first.",
+            "max_client_response_size", "bytes", "Size of the largest response; -1 before the first.",
             s => s.Status.ResponseSizes.MaxOrNone),
         TurnRow.Gauge(
-            "min_client_response_size", "bytes", "The smallest response; -1 before the first.",
+            "min_client_response_size", "bytes", "Size of the smallest response; -1 before the first.",
             s => s.Status.ResponseSizes.MinOrNone),
 
         // The server
         TurnRow.OwnGauge(
-            "quoll_has_quorum", "", "1 if the server serves changes, else 0.",
+            "quoll_has_quorum", "", "1 if the server accepts writes, else 0.",
             s => s.Status is { Serves: true, IsReadOnly: false } ? 1 : 0),
 
         // Memory
-        TurnRow.Gauge("tree_size_bytes", "bytes", "The size of the tree, as its limit counts.", s => s.About.Tree.Size),
+        TurnRow.Gauge("tree_size_bytes", "bytes",
+            "The size of the tree, as counted towards its limit.", s => s.About.Tree.Size),
         TurnRow.Gauge(
             "tree_size_limit_bytes", "bytes", "Beyond this size, the leader refuses changes that grow the tree.",
             s => s.About.TreeLimit),
@@ -71,29 +73,30 @@ internal static class MetricTable
             "quoll_waiting_reply_bytes", "bytes", "Replies and events that wait for slow clients.",
             s => s.About.ReplyBudget.Held),
         TurnRow.OwnGauge(
-            "quoll_reply_budget_bytes", "bytes", "While so much waits, reads with large answers wait, too.",
+            "quoll_reply_budget_bytes", "bytes",
+                "The limit for unsent replies and events. At this limit, reads with large replies wait.",
             s => s.About.ReplyBudget.Limit),
         TurnRow.OwnGauge(
-            "quoll_memory_account_bytes", "bytes", "The memory that all parts share.",
+            "quoll_memory_account_bytes", "bytes", "The memory that all parts of the server share.",
             s => s.About.Memory.Limits.Usable + s.About.Memory.Limits.Outside),
         TurnRow.Labelled(
-            "quoll_memory_used_bytes", MetricKind.Gauge, "bytes", "The memory that each part uses.",
+            "quoll_memory_used_bytes", MetricKind.Gauge, "bytes", "The memory that each part of the server uses.",
             s => TurnRow.By<MemoryPart>([.. s.About.MemoryShares.Select(each => each.Used)])) with { InMntr = false },
         TurnRow.Labelled(
             "quoll_memory_limit_bytes", MetricKind.Gauge, "bytes",
-            "The memory that each part may use now, including what it can borrow.",
+            "The memory that each part of the server may use now, including what it can borrow.",
             s => TurnRow.By<MemoryPart>([.. s.About.MemoryShares.Select(each => each.Limit)])) with { InMntr = false },
 
         // Requests
-        TurnRow.Latency("readlatency", "Time of reads.", s => s.Requests.ReadLatency),
-        TurnRow.Latency("updatelatency", "Time of changes.", s => s.Requests.UpdateLatency),
-        TurnRow.Counter("bytes_received_count", "bytes", "Received from clients.", s => s.Requests.ReceivedBytes),
-        TurnRow.Counter("response_bytes", "bytes", "Sent to clients.", s => s.Requests.ResponseSizes.Sum),
+        TurnRow.Latency("readlatency", "Latency of reads.", s => s.Requests.ReadLatency),
+        TurnRow.Latency("updatelatency", "Latency of writes.", s => s.Requests.UpdateLatency),
+        TurnRow.Counter("bytes_received_count", "bytes", "Bytes received from clients.", s => s.Requests.ReceivedBytes),
+        TurnRow.Counter("response_bytes", "bytes", "Bytes sent to clients.", s => s.Requests.ResponseSizes.Sum),
         TurnRow.Counter(
             "request_throttle_wait_count", "", "Requests that had to wait in the throttle.",
             s => s.Requests.ThrottleWaits),
         TurnRow.Latency(
-            "request_throttle_queue_time_ms", "Time of requests in the throttle.",
+            "request_throttle_queue_time_ms", "Time that requests waited in the throttle.",
             s => s.Requests.ThrottleTime),
         TurnRow.Counter(
             "throttled_ops", "", "Throttled requests that waited too long, and failed.",
@@ -102,10 +105,11 @@ internal static class MetricTable
             "stale_requests_dropped", "", "Throttled requests whose clients had disconnected.",
             s => s.Requests.StaleRequests),
         TurnRow.Counter(
-            "rate_limit_exceeded_count", "", "Requests above the rate limit, also if it only logs.",
+            "rate_limit_exceeded_count", "", "Requests above the rate limit, also with rateLimit.mode=log.",
             s => s.About.Limiter.Exceeded),
         TurnRow.Counter(
-            "rate_limit_delayed_count", "", "Requests that waited for the rate limit, without those behind them.",
+            "rate_limit_delayed_count", "",
+                "Requests that waited for the rate limit, not counting those queued behind them.",
             s => s.About.Limiter.Delayed),
         new(
             "quoll_request_wait_seconds_total", MetricKind.Counter, "s", "Time that requests waited, by the reason.",
@@ -181,11 +185,12 @@ internal static class MetricTable
             s => s.About.DigestMismatches),
         TurnRow.Gauge(
             "znode_counters_left", "",
-            $"The fewest sequence numbers or versions that a znode has left; {ZnodeCounters.Margin} means no fewer.",
+            "The fewest sequence numbers or versions that a znode has left; "
+            + $"{ZnodeCounters.Margin} means at least that many.",
             s => s.About.Tree.Counters.FewestLeft),
 
         // The disk
-        TurnRow.Summary("fsynctime", "ms", "Time of each sync of the log.", s => s.Counters.SyncTimes),
+        TurnRow.Summary("fsynctime", "ms", "Duration of each fsync of the transaction log.", s => s.Counters.SyncTimes),
         TurnRow.Gauge(
             "log_disk_waits_ms", "ms", "Time for which the log's disk has been hanging; 0 if it answers.",
             s => (long)s.Counters.DiskWaits.TotalMilliseconds),
@@ -201,14 +206,16 @@ internal static class MetricTable
         TurnRow.Summary(
             "startup_txns_loaded", "", "Transactions replayed from the logs.",
             s => s.Counters.LoadedTransactions),
-        TurnRow.Counter("unrecoverable_error_count", "", "Always 0: the server ends after such an error.", _ => 0),
+        TurnRow.Counter("unrecoverable_error_count", "",
+            "Always 0: the server exits after an unrecoverable error.", _ => 0),
 
         // The ensemble
         TurnRow.Gauge("quorum_size", "", "Voters of the ensemble.", s => s.Ensemble?.Voters.Count),
         TurnRow.OwnGauge(
             "quoll_is_member", "", "1 if the ensemble configuration has this server, else 0.",
             s => s.Ensemble is null ? null : s.Ensemble.Members.ContainsKey(s.Quorum.ServerId) ? 1 : 0),
-        TurnRow.OwnGauge("quoll_config_version", "", "Version of that configuration.", s => s.Ensemble?.Version),
+        TurnRow.OwnGauge("quoll_config_version", "",
+            "Version of the ensemble configuration.", s => s.Ensemble?.Version),
         TurnRow.OwnGauge(
             "quoll_zxids_left", "", "Transactions until the leader must begin a new epoch, which takes an election.",
             s => uint.MaxValue - (s.Status.LastProcessed.Value & uint.MaxValue)),
@@ -225,18 +232,19 @@ internal static class MetricTable
             "looking_count", "", "Times that the server began to look for a leader.",
             s => s.Counters.CountOf(NoticeKind.Looking)),
         TurnRow.Counter(
-            "quoll_election_connections_kept_total", "", "Connections of clients that have outlived an election.",
+            "quoll_election_connections_kept_total", "", "Client connections kept open during an election.",
             s => s.Requests.KeptInElections) with { InMntr = false },
         TurnRow.Labelled(
             "quoll_election_connections_closed_total", MetricKind.Counter, "",
-            "Connections of clients that could not outlive an election, by the reason.",
+            "Client connections closed because of an election, by reason.",
             s => TurnRow.By<Fallback>(s.Requests.Fallbacks)) with { InMntr = false },
-        TurnRow.Summary("election_time", "ms", "Time of each election.", s => s.Protocol.Elections),
+        TurnRow.Summary("election_time", "ms", "Duration of each election.", s => s.Protocol.Elections),
         TurnRow.Summary(
-            "unavailable_time", "ms", "Each time without service for clients.",
+            "unavailable_time", "ms", "Duration of each period in which clients were not served.",
             s => s.Protocol.Unavailable),
         TurnRow.Summary(
-            "leader_unavailable_time", "ms", "Each time without service after which this server led.",
+            "leader_unavailable_time", "ms",
+                "Duration of each period without service that ended with this server as the leader.",
             s => s.Protocol.UnavailableAsLeader),
         TurnRow.Summary(
             "follower_sync_time", "ms", "Time from an election until this follower served.",
@@ -290,18 +298,18 @@ internal static class MetricTable
             "synced_followers", "", "On the leader: followers that serve; normally one less than quorum_size.",
             s => s.Leader?.Followers.Count),
         TurnRow.Gauge(
-            "synced_non_voting_followers", "", "On the leader: followers that are no voters in this configuration.",
+            "synced_non_voting_followers", "", "On the leader: followers that are not voters in this configuration.",
             s => s.Ensemble is { } ensemble ? s.Leader?.Followers.Except(ensemble.Voters).Count() : null),
         TurnRow.Gauge("pending_syncs", "", "On the leader: sync requests that wait.", s => s.Leader?.PendingSyncs),
         TurnRow.Gauge("leader_uptime", "ms", "On the leader: time since it began to serve.", s => s.Leader?.LeadsFor),
         TurnRow.Gauge(
-            "last_proposal_size", "bytes", "On the leader: its last transaction; -1 before the first.",
+            "last_proposal_size", "bytes", "On the leader: size of its last transaction; -1 before the first.",
             s => s.Leader?.LastProposalSize),
         TurnRow.Gauge(
-            "max_proposal_size", "bytes", "On the leader: its largest transaction; -1 before the first.",
+            "max_proposal_size", "bytes", "On the leader: size of its largest transaction; -1 before the first.",
             s => s.Leader is null ? null : s.Status.ProposalSizes.MaxOrNone),
         TurnRow.Gauge(
-            "min_proposal_size", "bytes", "On the leader: its smallest transaction; -1 before the first.",
+            "min_proposal_size", "bytes", "On the leader: size of its smallest transaction; -1 before the first.",
             s => s.Leader is null ? null : s.Status.ProposalSizes.MinOrNone),
     ];
 
@@ -309,12 +317,13 @@ internal static class MetricTable
     public static IReadOnlyList<Metric<HostSource>> OfHost { get; } =
     [
         HostRow.Gauge(
-            "serial_work_percent", "percent", "Share of a core for the work that only one thread at a time can do.",
+            "serial_work_percent", "percent", "Share of one core used by the server's single-threaded work.",
             s => s.Parts.SerialPercent()),
         HostRow.Gauge(
             "disk_free_bytes", "bytes", "Free space on the fuller one of the disks for snapshots and for the log.",
             s => s.FullerDisk?.Free),
-        HostRow.Gauge("disk_size_bytes", "bytes", "Size of that disk.", s => s.FullerDisk?.Size),
+        HostRow.Gauge("disk_size_bytes", "bytes",
+            "Size of the fuller one of the disks for snapshots and for the log.", s => s.FullerDisk?.Size),
         HostRow.Labelled(
             "quoll_disk_free_bytes", MetricKind.Gauge, "bytes",
             "Free space for snapshots (key data) and for the log (key log).",
@@ -361,7 +370,8 @@ internal static class MetricTable
         HostRow.Seconds(
             "dotnet_gc_pause_time_seconds_total", MetricKind.Counter, "Pauses for garbage collections.",
             _ => GC.GetTotalPauseDuration()),
-        HostRow.OwnGauge("dotnet_thread_pool_thread_count", "", "Threads of the pool.", _ => ThreadPool.ThreadCount),
+        HostRow.OwnGauge("dotnet_thread_pool_thread_count", "",
+            "Threads in the .NET thread pool.", _ => ThreadPool.ThreadCount),
     ];
 
     public static IEnumerable<Metric> All => [.. OfTurn, .. OfHost];

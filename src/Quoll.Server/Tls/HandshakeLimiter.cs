@@ -47,7 +47,8 @@ internal sealed class HandshakeLimiter(int free)
         }
 
         await using var _ = gone.UnsafeRegister(
-            _ => permit.TrySetException(new IOException("it did not wait for its permit")), null);
+            _ => permit.TrySetException(new IOException(
+                "it disconnected while it waited for its TLS handshake to begin")), null);
         await permit.Task;
     }
 

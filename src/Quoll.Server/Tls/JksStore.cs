@@ -26,7 +26,11 @@ internal static class JksStore
     private static StoredKey Key(StoreFile file, Entry entry)
     {
         if (Decrypt(entry.Key!, file.Password) is not { } plain)
-            throw file.Fault($"the key '{entry.Alias}' has another password than the file: set the same one with 'keytool -keypasswd'");
+        {
+            throw file.Fault($"the key '{entry.Alias}' has a different password from the file: "
+                + "set the same one with 'keytool -keypasswd'");
+        }
+
         try
         {
             X509Certificate2Collection chain = [.. entry.Chain.Select(bytes => X509CertificateLoader.LoadCertificate(bytes))];
@@ -49,11 +53,11 @@ internal static class JksStore
         while (entries.Count < count && !reader.Malformed)
             entries.Add(ReadEntry(ref reader, hasTypes: version != 1));
         if (reader.Malformed || reader.Rest.Length != DigestLength)
-            throw file.Fault("incomplete or damaged");
+            throw file.Fault("incomplete or corrupt");
 
         // As in Java, a trust store can be read without a password, but then nothing shows whether it was changed.
         if ((mustVerify || file.Password.Length > 0) && !IsVerified(file.Content, file.Password))
-            throw file.Fault($"wrong password in {file.PasswordKeys}, or a damaged file");
+            throw file.Fault($"wrong password in {file.PasswordKeys}, or a corrupt file");
         return entries;
     }
 

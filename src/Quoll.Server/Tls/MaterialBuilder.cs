@@ -67,8 +67,10 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
         if (keys.Count > 1)
             _warnings.Add(file.Describe($"has {keys.Count} private keys; the server uses that of {JavaName.Of(key.Certificate)}"));
         else if (!key.IsFirst)
-            _warnings.Add(file.Describe($"the certificate of the private key, {JavaName.Of(key.Certificate)}, is not the first one, " +
-                "as Apache's server needs it"));
+        {
+            _warnings.Add(file.Describe($"the certificate of the private key, {JavaName.Of(key.Certificate)}, "
+                + "is not the first one, which Apache's server requires"));
+        }
 
         CheckUse(file, key);
         CheckChain(file, key, keys.Count == 1, trusted);
@@ -115,7 +117,7 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
         if (settings.IsBetweenServers && trusted.Count > 0
             && PeerTrust.WhyRefused(key.Certificate, key.Others, trusted, CertificateFacts.ServerUse, now) is { } reason)
         {
-            _warnings.Add(file.Describe($"a server with the same trust store refuses this one: {reason}"));
+            _warnings.Add(file.Describe($"a server with the same trust store would refuse this server: {reason}"));
         }
     }
 

@@ -76,7 +76,7 @@ internal static class PemStore
             {
                 "PRIVATE KEY" => PrivateKeys.FromPkcs8(bytes),
                 EncryptedKey => PrivateKeys.FromPkcs8(PrivateKeys.Decrypt(bytes, file.Password) ?? throw file.Fault(
-                    $"the private key can't be decrypted: wrong password in {file.PasswordKeys}, or a damaged file")),
+                    $"the private key can't be decrypted: wrong password in {file.PasswordKeys}, or a corrupt file")),
                 "RSA PRIVATE KEY" => PrivateKeys.FromRsa(bytes),
                 "EC PRIVATE KEY" => PrivateKeys.FromEc(bytes),
                 _ => throw new CryptographicException($"its type is {label}, not RSA or EC"),
@@ -121,6 +121,6 @@ internal static class PemStore
         var label = labelEnd is >= 0 and < 64 ? Encoding.UTF8.GetString(afterLabel[..labelEnd]) : "unknown type";
         return rest.IndexOf("Proc-Type: 4,ENCRYPTED"u8) is >= 0 and < 128
             ? $"the private key is encrypted in OpenSSL's old format: convert it with 'openssl pkcs8 -topk8'"
-            : $"the block '{label}' is incomplete or damaged";
+            : $"the block '{label}' is incomplete or corrupt";
     }
 }

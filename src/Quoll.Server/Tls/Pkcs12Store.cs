@@ -61,7 +61,8 @@ internal static class Pkcs12Store
             }
             catch (CryptographicException e)
             {
-                throw file.Fault($"can't be decrypted: wrong password in {file.PasswordKeys}, or a damaged file ({e.Message})");
+                throw file.Fault(
+                    $"can't be decrypted: wrong password in {file.PasswordKeys}, or a corrupt file ({e.Message})");
             }
 
             bags.AddRange(safe.GetBags());
@@ -76,7 +77,11 @@ internal static class Pkcs12Store
             ? PrivateKeys.Decrypt(encrypted.EncryptedPkcs8PrivateKey, password)
             : ((Pkcs12KeyBag)bag).Pkcs8PrivateKey.ToArray();
         if (plain is null)
-            throw file.Fault($"wrong password in {file.PasswordKeys}, or its key has another password than the file");
+        {
+            throw file.Fault(
+                $"wrong password in {file.PasswordKeys}, or its key has a different password from the file");
+        }
+
         try
         {
             return PrivateKeys.FromPkcs8(plain);

@@ -58,7 +58,7 @@ internal static class PrivateKeys
         }
         catch (AsnContentException e)
         {
-            throw new CryptographicException("it is damaged", e);
+            throw new CryptographicException("it is corrupt", e);
         }
     }
 

@@ -76,7 +76,10 @@ internal sealed class RevocationSource(Uri address, bool isOcsp, TimeProvider cl
         {
             var answer = await ReadAsync(certificate, issuer);
             if (!answer.IsValidAt(clock.GetUtcNow()))
-                throw new CryptographicException($"the answer is valid from {answer.Issued:u} to {answer.Until:u}");
+            {
+                throw new CryptographicException(
+                    $"the response is valid only from {answer.Issued:u} to {answer.Until:u}");
+            }
 
             // A cache on the way, or an attacker, may return an answer from before a revocation.
             if (answer.Issued < Valid()?.Issued)
@@ -89,7 +92,7 @@ internal sealed class RevocationSource(Uri address, bool isOcsp, TimeProvider cl
             var fault = $"{address.AbsoluteUri}: " + e switch
             {
                 OperationCanceledException => $"timed out after {DownloadTimeout.TotalSeconds} s",
-                AsnContentException => $"the answer is no {(isOcsp ? "OCSP response" : "revocation list")}",
+                AsnContentException => $"the response is not a valid {(isOcsp ? "OCSP response" : "revocation list")}",
                 _ => e.Message,
             };
             _last = new Outcome(_last?.Answer, fault, clock.GetTimestamp());

@@ -98,7 +98,11 @@ internal sealed class StoreFiles
             {
                 content.Write(buffer, 0, count);
                 if (content.Length > MaxFileSize)
-                    throw new KeyStoreException($"{key}: {path}: larger than {MaxFileSize >> 20} MB, which is no key or certificate");
+                {
+                    throw new KeyStoreException(
+                        $"{key}: {path}: larger than {MaxFileSize >> 20} MB, "
+                        + "which is too large for a key or certificate");
+                }
             }
 
             var bytes = content.ToArray();

@@ -36,14 +36,14 @@ internal static class StoreReader
         [0xce, 0xce, 0xce, 0xce, ..] => throw file.Fault($"JCEKS files are not supported: {Convert} -srcstoretype JCEKS'"),
         [0x30, ..] => BinaryFormat(file),
         _ when PemStore.IsPem(file.Content) => Pem,
-        _ => throw file.Fault("no PEM, PKCS12 or JKS file"),
+        _ => throw file.Fault("not a PEM, PKCS12 or JKS file"),
     };
 
     // Many formats are an ASN.1 sequence. Only PKCS12 begins with the number 3.
     private static Format BinaryFormat(StoreFile file)
     {
         if (!AsnDecoder.TryReadEncodedValue(file.Content, AsnEncodingRules.BER, out _, out var offset, out var length, out _))
-            throw file.Fault("incomplete or damaged");
+            throw file.Fault("incomplete or corrupt");
         return file.Content.AsSpan(offset, length) switch
         {
             [0x02, 0x01, 0x03, ..] => Pkcs12,
@@ -51,7 +51,7 @@ internal static class StoreReader
             [0x30, 0x81, _, 0xa0, ..] or [0x30, 0x82, _, _, 0xa0, ..] =>
                 throw file.Fault("a certificate in DER: convert it with 'openssl x509 -inform DER -in FILE -out NEW.pem'"),
             [0x30, ..] => throw file.Fault($"BCFKS files are not supported: {Convert} -srcstoretype BCFKS'"),
-            _ => throw file.Fault("no PEM, PKCS12 or JKS file"),
+            _ => throw file.Fault("not a PEM, PKCS12 or JKS file"),
         };
     }
 

@@ -7,7 +7,7 @@ internal static partial class TlsLogMessages
     [LoggerMessage(201, LogLevel.Information, "the files of {Prefix}* have changed: new connections use the new certificates")]
     public static partial void CertificatesChanged(this ILogger logger, string prefix);
 
-    [LoggerMessage(202, LogLevel.Error, "{Fault}. The server continues with the certificates that it has")]
+    [LoggerMessage(202, LogLevel.Error, "{Fault}. The server continues with its current certificates")]
     public static partial void CertificatesNotUsed(this ILogger logger, string fault);
 
     [LoggerMessage(203, LogLevel.Warning, "{Warning}")]

@@ -57,7 +57,7 @@ internal sealed class BackupList
             }
             catch (InvalidDataException e)
             {
-                _remark($"Passed over: {e.Message}");
+                _remark($"Skipped: {e.Message}");
             }
         }
 

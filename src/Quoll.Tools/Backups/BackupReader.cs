@@ -96,8 +96,8 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
     public void Dispose() => _desk.Delete(recursive: true);
 
     private static InvalidDataException TooNew(BackupRun newest) => new(
-        $"The newest backup is of {BackupPoint.TextOf(newest.Time)}, and has the changes up to {newest.Last}. For a later moment, run "
-        + "quoll backup first, or name the server's data directory instead of the backups.");
+        $"The newest backup is from {BackupPoint.TextOf(newest.Time)}, and has the changes up to {newest.Last}. "
+        + "For a later moment, run quoll backup first, or name the server's data directory instead of the backups.");
 
     // Either this machine's clock is wrong, or that of an earlier backup was. The zxids decide.
     private async Task<BackupRun> NewestAsync(BackupList list, bool mustBeWhole)
@@ -109,7 +109,8 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
         if (mustBeWhole && newest.File != list.Descriptions[count - 1])
         {
             throw new InvalidDataException(
-                $"The newest backup is damaged. For the one before it, use --at \"{BackupPoint.TextOf(newest.Time)}\".");
+                "The newest backup is corrupt. "
+                + $"For the one before it, use --at \"{BackupPoint.TextOf(newest.Time)}\".");
         }
 
         return newest;
@@ -145,9 +146,9 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
         if (oldest >= 0 && point.Time < chain[oldest].SnapshotWritten && await TryAsync(oldest + 1) is { } proved)
             return proved;
         throw new InvalidDataException(oldest < 0 || damage is not null
-            ? $"The backups lack a whole snapshot for {point}: {damage}"
-            : $"No backup has the state of {point}. The next state that they have is {chain[oldest].SnapshotZxid}, "
-                + $"of {BackupPoint.TextOf(chain[oldest].SnapshotWritten)}.");
+            ? $"The backups lack an intact snapshot for {point}: {damage}"
+            : $"No backup has the state of {point}. The next available state is {chain[oldest].SnapshotZxid}, "
+                + $"from {BackupPoint.TextOf(chain[oldest].SnapshotWritten)}.");
 
         async Task<Replay?> TryAsync(int count)
         {
@@ -183,7 +184,7 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
         }
         catch (InvalidDataException e)
         {
-            remark($"Passed over: {e.Message}");
+            remark($"Skipped: {e.Message}");
             onDamage(e.Message);
             return null;
         }

@@ -116,7 +116,7 @@ internal sealed record BackupRun
         using var text = new MemoryStream();
         await SavedFile.CopyAsync(store, file, text, stop);
         if (file != FileName(NameOf(file), text.ToArray()))
-            throw new InvalidDataException($"{file} is damaged: its name does not fit its content.");
+            throw new InvalidDataException($"{file} is corrupt: its name does not match its content.");
         text.Position = 0;
         var run = JsonSerializer.Deserialize(text, BackupJson.Default.BackupRun)!;
         return run.Format <= NewestFormat

@@ -45,7 +45,11 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
         else
             run = isWhole ? continued! : throw new StorageException($"{source.Snapshots} has no usable snapshot up to {confirmed}.");
         if (_log.Unproved is { } end)
-            remark($"No digest shows that an epoch has ended at {end}. If its last log was deleted, this backup lacks those changes.");
+        {
+            remark($"Cannot verify by a digest that {end} is the last transaction of its epoch. "
+                + "If that epoch's last log was deleted, this backup lacks those changes.");
+        }
+
         run = run with { Checksum = _log.ChecksumOf(run.Last) };
         if (run.Last > run.After)
             run = await SaveLogAsync(run, stop);
@@ -60,7 +64,7 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
     {
         var count = list.CountUpTo(time);
         if (count < list.Descriptions.Count)
-            remark($"Passed over: {list.Descriptions[^1]} is dated in the future. Check this machine's clock.");
+            remark($"Skipped: {list.Descriptions[^1]} is dated in the future. Check this machine's clock.");
         return await list.WholeFromAsync(count - 1, step: -1);
     }
 
@@ -81,7 +85,7 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
     // Null if the server has lost changes, belongs to another ensemble, or no longer has the log since that backup.
     private async Task<BackupRun?> TryContinueAsync(BackupRun run, BackupRun previous, Zxid confirmed, CancellationToken stop)
     {
-        var why = $"{source.Logs} does not have {previous.Last} as the last backup has it.";
+        var why = $"The last backup's final transaction, {previous.Last}, is missing or different in {source.Logs}.";
         try
         {
             if (_log.HasEndOf(previous))
@@ -92,7 +96,8 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
             why = e.Message;
         }
 
-        remark($"This backup begins a new history, so moments since the last one may be missing: {why}");
+        remark("This backup does not continue the previous one, "
+            + $"so you may be unable to restore to a time between them: {why}");
         return null;
     }
 
@@ -157,7 +162,11 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
         var files = (await BackupList.ReadAsync(store, remark, stop)).BasisOf(run, first).ToList();
         var unlisted = run.Files.Select(file => file.Name).Except(files.Select(file => file.Name));
         if (before.BasisOf(run, first).Except(files).Select(file => file.Name).Concat(unlisted).FirstOrDefault() is { } gone)
-            throw new InvalidDataException($"The target does not list {gone} as it was written. Run the backup again.");
+        {
+            throw new InvalidDataException(
+                $"{gone} is missing from the backup target, or has changed. Run the backup again.");
+        }
+
         return await (run with { Basis = new BackupBasis(first, BackupList.SumOf(files)) }).WriteAsync(store, stop);
     }
 

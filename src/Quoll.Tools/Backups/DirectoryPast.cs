@@ -33,9 +33,9 @@ internal static class DirectoryPast
             return proved;
         oldest ??= source.Usable.NewestFirst(_ => true).LastOrDefault();
         throw new InvalidDataException(oldest is null
-            ? $"{source.Snapshots} has no whole snapshot."
+            ? $"{source.Snapshots} has no intact snapshot."
             : $"{source.Snapshots} does not have the state of {point}. Its oldest state is {oldest.End}, "
-                + $"of {BackupPoint.TextOf(BackupSource.WrittenAt(oldest))}. Backups may reach further back.");
+                + $"from {BackupPoint.TextOf(BackupSource.WrittenAt(oldest))}. Backups may reach further back.");
     }
 
     /// <summary>Loads a snapshot of any name, such as one from the admin server.</summary>
@@ -48,7 +48,8 @@ internal static class DirectoryPast
         reader.ReadAll(new SnapshotBody.Nobody());
         var zxid = reader.LastFor(default) ?? (named.Path is not null
             ? named.Zxid
-            : throw new InvalidDataException($"{path} does not tell at which zxid it ends. Give it the name that its server gave it."));
+            : throw new InvalidDataException(
+                $"Cannot determine the last zxid of {path}. Give the file its original name, snapshot.ZXID."));
         return new Replay(disk, (zxid, path), File.GetLastWriteTimeUtc(path), default).Result;
     }
 
@@ -71,7 +72,7 @@ internal static class DirectoryPast
             spans.Add((snapshot.Zxid, last));
         }
 
-        return spans.Count > 0 ? spans : throw new InvalidDataException($"{source.Snapshots} has no whole snapshot.");
+        return spans.Count > 0 ? spans : throw new InvalidDataException($"{source.Snapshots} has no intact snapshot.");
     }
 
     /// <summary>

@@ -22,7 +22,7 @@ internal sealed class FolderStore(string folder) : IBackupStore
         if (!Environment.IsPrivilegedProcess || FileIdentity.Of(dataDirectory) is not { User: not 0 } owner)
             return;
         if (isNew && !owner.TryCopyOwnerToEmptyFolder(folder))
-            warn($"Cannot give {folder} to user {owner.User}, whose backups need to write to it.");
+            warn($"Cannot change the owner of {folder} to user {owner.User}, whose backups need to write to it.");
         if (Directory.EnumerateFiles(folder).Prepend(folder).Any(path => FileIdentity.Of(path)?.User == owner.User))
             _handOver = (owner, warn);
     }
@@ -51,7 +51,11 @@ internal sealed class FolderStore(string folder) : IBackupStore
             await using (var file = PrivateFiles.Create(part))
             {
                 if (_handOver is var (owner, warn) && !owner.TryCopyOwnerTo(file.SafeFileHandle))
-                    warn($"Cannot give {PathOf(name)} to user {owner.User}, whose backups need to read it.");
+                {
+                    warn($"Cannot change the owner of {PathOf(name)} to user {owner.User}, "
+                        + "whose backups need to read it.");
+                }
+
                 await write(file);
                 FileSync.Sync(file);
             }

@@ -87,7 +87,8 @@ internal static class RestoredDirectory
         }
 
         var written = new UsableSnapshots(disk, folder, folder).NewestFirst(name => name == last).FirstOrDefault()
-            ?? throw new StorageException($"The snapshot in {folder} is not as it was written: the disk is faulty.");
+            ?? throw new StorageException(
+                $"The snapshot in {folder} differs from what was written: the disk is faulty.");
         PrivateFiles.Close(written.Path);
         return written.Path;
     }

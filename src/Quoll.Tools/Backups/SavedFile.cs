@@ -36,7 +36,7 @@ internal sealed record SavedFile(string Name, long Bytes, string Sha256)
         await using (var hashed = new CryptoStream(to, sha, CryptoStreamMode.Write, leaveOpen: true))
             await CopyAsync(store, Name, hashed, stop);
         if (Convert.ToHexStringLower(sha.Hash!) != Sha256)
-            throw new InvalidDataException($"{Name} is damaged: its SHA-256 is not {Sha256}, as when it was saved.");
+            throw new InvalidDataException($"{Name} is corrupt: its SHA-256 differs from the recorded {Sha256}.");
     }
 
     /// <exception cref="InvalidDataException">The file is missing.</exception>

@@ -1,5 +1,6 @@
 using Quoll.Core;
 using Quoll.Hosting;
+using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Server.Host;
@@ -52,12 +53,13 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
     {
         var (state, report) = Read(depth);
         var caveat = isInUse ? "The running server may still be writing this file. Run the check again." : "";
-        List<Finding> findings = [.. report.Remarks.Select(text => Finding.Warn($"A start would log: {text}", caveat))];
+        List<Finding> findings = [.. report.Remarks.Select(text => Finding.Warn(
+            $"At startup, the server would log: {text}", caveat))];
         if (state.MissingLog is { } missing)
             findings.Add(Finding.Warn(missing, "The server would copy all data from a leader before it votes."));
         if (report.Empty)
             return [.. findings, CheckEmpty()];
-        var source = $"{report.Snapshot ?? "The log"} and {report.Transactions} later transactions";
+        var source = $"{report.Snapshot ?? "The log"} and {Plural.Of(report.Transactions, "later transaction")}";
         findings.Add(Finding.Ok($"{source} can be read, up to {report.LastZxid}"));
         return depth == DataDepth.Replay ? [.. findings, CheckDigest(state), CheckMemory(state)] : findings;
     }
@@ -94,7 +96,8 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
 
         return state.Database.DigestsCompared == 0
-            ? Finding.Warn("The newest state was not checked against a digest: there is none, or they are off.", "")
+            ? Finding.Warn(
+                "The newest state was not checked against a digest: the files have none, or digests are disabled.", "")
             : Finding.Ok($"The digest at {state.LastZxid} matches the znodes");
     }
 
@@ -123,7 +126,8 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
         catch (Exception e) when (e is StorageException or InvalidDataException)
         {
-            const string Effect = "A start does not need these files, but history and restore do.";
+            const string Effect =
+                "The server starts without these files, but quoll history and quoll restore need them.";
             return [Finding.Fault($"The older history cannot be replayed: {e.Message}", Effect)];
         }
     }
@@ -132,15 +136,17 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
     {
         var digests = span.DigestsCompared == 0
             ? "digests not checked, because the files have none"
-            : $"{span.DigestsCompared} digests compared, {span.DigestMismatches} differ";
-        var what = $"Replayed {span.Count} transactions after {Path.GetFileName(span.Snapshot)}, "
+            : $"{Plural.Of(span.DigestsCompared, "digest")} compared, "
+                + $"{Plural.Of(span.DigestMismatches, "differs", "differ")}";
+        var what = $"Replayed {Plural.Of(span.Count, "transaction")} after {Path.GetFileName(span.Snapshot)}, "
             + $"from {BackupPoint.TextOf(span.Began)} to {BackupPoint.TextOf(span.Ended)}: {digests}";
         return span.DigestMismatches == 0
             ? Finding.Ok(what)
-            : Finding.Warn($"{what}.", "Apache's leader can log a single wrong digest. Many mean that trees differ.");
+            : Finding.Warn($"{what}.", "A single mismatch can be a wrong digest logged by an Apache leader. "
+                + "Many mismatches mean that the servers' data differs.");
     }
 
     private static Finding DescribeGap(ReplayedSpan before, ReplayedSpan after) => Finding.Warn(
-        $"The log does not lead from {before.Last} to {Path.GetFileName(after.Snapshot)}.",
-        "That is normal if a leader sent this snapshot. Otherwise a log is missing, but a start does not need it.");
+        $"The log has a gap between {before.Last} and {Path.GetFileName(after.Snapshot)}.",
+        "That is normal if a leader sent this snapshot. Otherwise a log is missing, but the server starts without it.");
 }

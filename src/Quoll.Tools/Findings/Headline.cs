@@ -9,7 +9,8 @@ namespace Quoll.Tools.Findings;
 internal sealed record Headline(
     [property: JsonConverter(typeof(JsonStringEnumConverter<Weight>))] Weight Weight, string Text)
 {
-    public const string Unconfirmed = "A server reports a quorum, but too few voters answer here to confirm it.";
+    public const string Unconfirmed =
+        "A server reports a quorum, but too few voters are reachable from here to confirm it.";
 
     private const int MaxCounted = 12;
 
@@ -30,22 +31,26 @@ internal sealed record Headline(
     private static Headline OfRoles(IReadOnlyList<ServerAnswer> servers, EnsembleConfig? ensemble, VoterLinks links)
     {
         if (servers.Count(server => server.Role == ServerRole.Leader) is > 1 and var count)
-            return Fault($"{count} servers lead. If that lasts, their ensemble configurations and their data differ.");
+        {
+            return Fault($"{count} servers claim to be the leader. "
+                + "If this continues, their ensemble configurations and their data differ.");
+        }
+
         if (!servers.Any(server => server.Serves))
             return WithoutService(servers, ensemble);
         if (servers is [{ Role: ServerRole.Standalone }])
-            return Ok("Serving alone. If this server fails, nobody serves.");
+            return Ok("Serving as a single server, without fault tolerance.");
         if (servers.Any(server => server.Role == ServerRole.Standalone))
             return Fault("These servers are not one ensemble: at least one is standalone.");
         if (ensemble is null)
             return Ok("Serving with a quorum. The members are unknown, so this view may be partial.");
         if (servers.Any(IsUnknown) || VotersIn(servers, ensemble) is not { } voters)
-            return Ok("Serving with a quorum. Not all members can be asked, so this view is partial.");
+            return Ok("Serving with a quorum. Not all members can be queried, so this view is partial.");
         return CountSpare(ensemble, voters, links) switch
         {
             < 0 => Fault(Unconfirmed),
             _ when servers.All(server => server.Role != ServerRole.Leader) =>
-                Warn("The leader does not answer here. Other servers still follow it."),
+                Warn("The leader is not reachable from here. Other servers still follow it."),
             0 => Warn("Serving. If one more voter fails, the quorum is lost."),
             1 => Ok("Serving with a quorum, and can lose one more server."),
             var spare => Ok($"Serving with a quorum, and can lose {spare} more servers."),
@@ -66,7 +71,7 @@ internal sealed record Headline(
         if (answering.Count == 0)
             return Fault("None of these servers has reported its state.");
         if (ensemble is null || servers.Any(IsUnknown))
-            return Fault("No quorum at the servers that answer. Other members, if any, cannot be asked.");
+            return Fault("No quorum among the reachable servers. Other members, if any, cannot be queried.");
         var voters = answering.Count(server => server.Id is not { } id || ensemble.Voters.Contains(id));
         return Fault($"No quorum, so clients are not served. {voters} of {ensemble.Voters.Count} voters answer.");
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quoll.Protocol;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tools.Findings;
@@ -15,16 +16,20 @@ internal static class NumberRules
     private static readonly Rule[] Rules =
     [
         .. ServerFault.All.Select(fault => Fault(fault.Metric, 0, fault.Detail, fault.Advice)),
-        Warn("zk_slowest_learner_lag", 0, "a server that follows it is {0} ms behind, and serves old data",
+        Warn("zk_slowest_learner_lag", 0, "a follower or observer is {0} ms behind, and serves stale data",
             "The metric quoll_learner_lag names it. Check its network and its disk."),
-        Fault("zk_unrecoverable_error_count", 0, "{0} errors ended a part of the server", "Read its log, and restart it."),
-        Warn("zk_digest_mismatches_count", 0, "its data differed from its leader's {0} times", "Its log says when, and what it did."),
-        Warn("zk_avg_fsynctime", 20, "a write takes {0} ms to reach its disk", "Put dataLogDir on a faster disk, alone."),
+        Fault("zk_unrecoverable_error_count", 0, "unrecoverable errors: {0}", "Read its log, and restart it."),
+        Warn("zk_digest_mismatches_count", 0,
+            "its data has differed from its leader's (digest mismatches: {0})", "Its log says when, and what it did."),
+        Warn("zk_avg_fsynctime", 20, "a write takes {0} ms to reach its disk",
+            "Move dataLogDir to a faster, dedicated disk."),
         Warn("zk_avg_latency", 100, "its latest requests took {0} ms on average",
             "quoll top shows the busiest clients."),
-        Warn("zk_outstanding_requests", 1000, "{0} requests wait", "quoll top shows the busiest clients."),
-        Warn("zk_connection_rejected", 0, "{0} connections were refused", "Its log says why: a limit such as maxClientCnxns, or TLS."),
-        Warn("zk_approximate_data_size", 1L << 30, "the znodes have {0} bytes", "quoll du shows where. All of it is in memory."),
+        Warn("zk_outstanding_requests", 1000, "{0} requests are outstanding", "quoll top shows the busiest clients."),
+        Warn("zk_connection_rejected", 0,
+            "refused connections: {0}", "Its log says why: a limit such as maxClientCnxns, or TLS."),
+        Warn("zk_approximate_data_size", 1L << 30, "the znodes hold {0} bytes of data",
+            "All of it is kept in memory. Run quoll du to find the largest subtrees."),
     ];
 
     public static IEnumerable<Finding> Judge(string server, MonitorNumbers known)
@@ -50,7 +55,7 @@ internal static class NumberRules
         {
             yield return new Finding(
                 tree >= limit * 0.99 ? Weight.Fault : Weight.Warning,
-                $"{server}: the tree takes {tree / Megabyte:0.00} of the {limit / Megabyte:0.00} MB that it may take.",
+                $"{server}: the tree uses {tree / Megabyte:0.00} of the {limit / Megabyte:0.00} MB allowed for it.",
                 "At the limit, the leader refuses to let it grow. The log names the largest subtree. "
                 + "Delete znodes, or give the servers more memory.");
         }
@@ -70,7 +75,7 @@ internal static class NumberRules
         if (ended >= FewEnded && ended > known["zk_num_alive_connections"] / 10)
         {
             yield return Finding.Warn(
-                $"{server}: {ended} sessions have ended in the last minute, because their clients sent nothing.",
+                $"{server}: {ended} sessions have expired in the last minute, because their clients sent nothing.",
                 "A network or a machine with many clients may be down.");
         }
     }
@@ -78,7 +83,8 @@ internal static class NumberRules
     public static Finding? JudgeRateLimit(string server, MonitorNumbers? known) =>
         known?[RecentNumbers.AboveRateLimit] is > 0 and var count
             ? Finding.Warn(
-                $"{server}: {count} requests exceeded the rate limit in the last minute.", "Its log names the clients.")
+                $"{server}: {Plural.Of((long)count, "request")} exceeded the rate limit in the last minute.",
+                "Its log names the clients.")
             : null;
 
     /// <summary>Warns of a disk that will soon be full.</summary>
@@ -93,8 +99,8 @@ internal static class NumberRules
         long.TryParse(zxid.AsSpan(2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var last)
         && uint.MaxValue - (last & uint.MaxValue) is < FewZxids and var left
             ? Finding.Warn(
-                $"{leader}: after {left} more changes, the ensemble elects a leader again, because zxids run out.",
-                "Restart the leader in a quiet hour: then this happens at once.")
+                $"{leader}: the zxid counter overflows after {left} more transactions, which forces a leader election.",
+                "Restart the leader at a quiet time, to hold that election early.")
             : null;
 
     private static Rule Fault(string name, long limit, string what, string advice) => new(name, limit, Weight.Fault, what, advice);

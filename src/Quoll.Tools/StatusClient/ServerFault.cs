@@ -14,17 +14,17 @@ internal sealed record ServerFault(
     public static IReadOnlyList<ServerFault> All { get; } =
     [
         new(ServerHealth.NoLease, "Lease: ended", "zk_lease_ended",
-            Summary: "answers no requests, because no quorum confirms it",
-            Detail: "it answers no requests, because no quorum confirms it",
+            Summary: "answers no requests, because it has lost contact with the quorum",
+            Detail: "it answers no requests, because it has lost contact with the quorum",
             Advice: "Check the other servers, and the network between them."),
         new(ServerHealth.DiskFull, "Disk: full", "zk_log_disk_full",
             Summary: "has a full disk",
             Detail: "its disk is full",
             Advice: "Delete other files. Writes need space in dataLogDir, and a change of leader needs it in dataDir."),
         new(ServerHealth.DiskHung, "Disk: hangs", "zk_log_disk_waits_ms",
-            Summary: "confirms no writes, because its disk hangs",
+            Summary: "acknowledges no writes, because its disk hangs",
             Detail: "its disk has not answered for {0} ms",
-            Advice: "Check its storage: no change is confirmed there."),
+            Advice: "Check its storage: this server cannot acknowledge writes."),
     ];
 
     public static ServerFault? Of(ServerHealth health) => All.FirstOrDefault(fault => fault.Health == health);

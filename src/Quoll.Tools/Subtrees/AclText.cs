@@ -29,7 +29,12 @@ internal static class AclText
             throw new FormatException($"{text} does not have the form scheme:id");
         var (scheme, id) = (text[..colon], text[(colon + 1)..]);
         if (scheme == "auth")
-            throw new FormatException($"{text} is not an identity in ACLs: servers replace it. whoami shows your identities.");
+        {
+            throw new FormatException(
+                $"{text} is never stored in an ACL: the server replaces it with the caller's identities. "
+                + "whoami shows your identities.");
+        }
+
         if (isGranted && scheme == "digest")
             CheckHash(id);
         if (isGranted && scheme == "x509")

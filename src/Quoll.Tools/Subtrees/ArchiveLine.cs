@@ -117,7 +117,7 @@ internal static partial class ArchiveLine
             using var parsed = JsonDocument.Parse(line);
             var members = parsed.RootElement;
             if (members.EnumerateObject().Select(member => member.Name).FirstOrDefault(IsMisspelled) is { } key)
-                throw new FormatException($"\"{key}\" must be in small letters.");
+                throw new FormatException($"\"{key}\" must be in lower case.");
             var acl = ReadAcl(members);
             var znode = new ZnodeCopy(ReadPath(members, root), ReadData(members), acl ?? AclEntry.Open)
             {
@@ -161,7 +161,7 @@ internal static partial class ArchiveLine
             return null;
         return counter.ValueKind == JsonValueKind.Number && counter.TryGetUInt32(out var number)
             ? number
-            : throw new FormatException("\"sequenceCounter\" must be a whole number of 32 bits, and not negative.");
+            : throw new FormatException("\"sequenceCounter\" must be a non-negative 32-bit integer.");
     }
 
     private static byte[]? ReadData(JsonElement members)

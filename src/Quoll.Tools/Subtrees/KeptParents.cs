@@ -46,7 +46,11 @@ internal sealed class KeptParents(RestoreRules rules, Action<string> note)
         }
 
         foreach (var parent in closed)
-            note($"If you are its admin, {parent.Path} gets a temporary ACL entry that lets you restore its children.");
+        {
+            note($"If you have the admin permission on {parent.Path}, "
+                + "it gets a temporary ACL entry that lets you restore its children.");
+        }
+
         return closed;
     }
 

@@ -237,8 +237,8 @@ internal sealed class RestorePlan
         if (exposes)
         {
             throw new CopyException(
-                $"The data for {pair.Path} could be read by users whom its own ACL excludes, "
-                + $"because the present ACL would stay: {why}");
+                $"Writing {pair.Path} would expose its data to users whom its original ACL excludes, "
+                + $"because the current ACL would stay: {why}");
         }
 
         note?.Invoke(KeptAcl(pair.Path, why));
@@ -293,8 +293,15 @@ internal sealed class RestorePlan
         if (Writes > 0)
             yield return "Versions, zxids and times are not restored: restart applications that remember them.";
         if (_ephemerals > 0)
-            yield return $"{_ephemerals} ephemeral znodes are left out: their owners must lock or register again.";
+        {
+            yield return $"{Plural.Of(_ephemerals, "ephemeral znode is", "ephemeral znodes are")} left out: "
+                + "clients must lock or register again.";
+        }
+
         if (_acls.Own is { Scheme: not "auth" } own)
-            yield return $"Without a login, {own.Scheme}:{own.Id} may get the admin permission until the last write.";
+        {
+            yield return "Because you are not logged in, "
+                + $"{own.Scheme}:{own.Id} may temporarily get the admin permission, until all znodes are written.";
+        }
     }
 }

@@ -181,12 +181,18 @@ internal sealed class SubtreeWriter(
         await _batches.SettleAsync();
         await temporary.CloseAsync(_batches.Doubtful > 0).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (count, last) = (_batches.Done + _aclsSet.Count, _batches.LastDone ?? _aclsSet.Last);
-        var done = count == 0 ? "Nothing was written." : $"{count} writes were made, up to {last}.";
+        var done = count == 0 ? "Nothing was written." : $"{Plural.Of(count, "write was", "writes were")} made, "
+            + $"up to {last}.";
         if (_batches.Doubtful > 0)
-            done = $"{count} writes were made, and maybe {_batches.Doubtful} more, from {_batches.Failed} on.";
+        {
+            done = $"{Plural.Of(count, "write was", "writes were")} made, and maybe {_batches.Doubtful} more, "
+                + $"from {_batches.Failed} on.";
+        }
+
         var waiting = temporary.Waiting.ToList();
         return waiting.Count == 0
             ? done
-            : $"{done} {waiting.Count} znodes may still have a temporary ACL: {string.Join(", ", waiting.Take(20))}";
+            : $"{done} {Plural.Of(waiting.Count, "znode")} may still have a temporary ACL: "
+                + $"{string.Join(", ", waiting.Take(20))}";
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ClientAddresses(EnsembleConfig ensemble, bool usesTls, int
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     public string WhyUnknown =>
-        $"its line in the configuration has no usable address for clients {(usesTls ? "with" : "without")} TLS";
+        $"its server.N entry has no usable client address {(usesTls ? "with" : "without")} TLS";
 
     /// <summary>The address in a member's line, or else a guess; null if there is neither.</summary>
     public string? Of(Member member)

@@ -79,7 +79,7 @@ internal sealed class EnsembleState(
     private Finding? FaultOf(ServerAnswer server) => server switch
     {
         { Role: ServerRole.Silent, IsAsked: true } =>
-            Finding.Fault(SilenceOf(server)!, "If it does not run, read its log, and start it."),
+            Finding.Fault(SilenceOf(server)!, "If it is not running, read its log, and start it."),
         { Conflict: { } conflict } => Finding.Fault($"{server.Name}: {conflict}", ConflictText.Advice),
         { Role: ServerRole.None } when HasQuorum == true =>
             Finding.Fault($"{server.Name} has not joined the quorum.", "If that lasts, its log says why."),

@@ -77,8 +77,10 @@ public sealed class ApiDifferenceTests : IAsyncLifetime
 
         Assert.Equal(
             [
-                "/closed changed: , You may not read it.", "/deleted deleted: , You could not read it then.",
-                "/opened changed: , Its ACL has changed.", "/replaced changed: , You could not read it then.",
+                "/closed changed: , You may not read it.",
+                "/deleted deleted: , Its earlier ACL did not allow you to read it.",
+                "/opened changed: , Its ACL has changed.",
+                "/replaced changed: , Its earlier ACL did not allow you to read it.",
             ],
             await CompareAsync("/", since));
         _api.User = $"digest super:{ServerProcess.SuperPassword}";

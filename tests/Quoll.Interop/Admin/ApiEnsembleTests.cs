@@ -52,7 +52,7 @@ public sealed class ApiEnsembleTests : IAsyncLifetime
         await FindAsync("changes?below=/report", "changes", each => Text(each, "client") == Text(session, "client"));
         await UntilUnaskedAsync(
             WithoutConsole,
-            "its console is off, so it answers only the superuser and owners of / (--auth)");
+            "its console is off, so it answers only the superuser and users with all permissions on / (--auth)");
     }
 
     [Fact]

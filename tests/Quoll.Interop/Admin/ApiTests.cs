@@ -65,7 +65,9 @@ public sealed class ApiTests : IAsyncLifetime
         Assert.Equal($"0x{_client.Session!.Id:x}", owner);
         Assert.Equal("There is no /none.", (await GetAsync("znodes/none", 404)).GetProperty("error").GetProperty("text").GetString());
         var refused = await GetAsync("znodes/secret", 403);
-        Assert.Equal("You may not read /secret. Sign in as a user who may.", refused.GetProperty("error").GetProperty("text").GetString());
+        Assert.Equal(
+            "You may not read /secret. Sign in as a user who has that permission.",
+            refused.GetProperty("error").GetProperty("text").GetString());
         var secrets = await GetAsync("znodes/secret", 200, $"digest super:{ServerProcess.SuperPassword}");
         Assert.Equal(1, secrets.GetProperty("length").GetInt32());
         await GetAsync("znodes/secret", 403, "digest ann:wrong");
@@ -179,7 +181,7 @@ public sealed class ApiTests : IAsyncLifetime
     {
         var overview = await GetAsync("overview");
         var headline = overview.GetProperty("headline").GetProperty("text").GetString();
-        Assert.Equal("Serving alone. If this server fails, nobody serves.", headline);
+        Assert.Equal("Serving as a single server, without fault tolerance.", headline);
         Assert.Equal("standalone", overview.GetProperty("servers")[0].GetProperty("role").GetString());
         Assert.Equal(_server.ConfigFile, (await GetAsync("servers")).GetProperty("file").GetString());
     }

@@ -35,7 +35,8 @@ public sealed class ConsoleTests : IAsyncLifetime
         var theLock = new DistributedLock(_client, "/locks/report");
         await using var held = await theLock.AcquireAsync(TestContext.Current.CancellationToken);
 
-        Assert.Contains("If this server fails, nobody serves</h1><p>You read from", await ReadAsync("overview"), StringComparison.Ordinal);
+        Assert.Contains(
+            "without fault tolerance</h1><p>You read from", await ReadAsync("overview"), StringComparison.Ordinal);
         Assert.Contains("\"retries\": </span>3", await ReadAsync("znodes/app"), StringComparison.Ordinal);
         Assert.Contains(" holds it</h2>", await ReadAsync("recipes/locks/report"), StringComparison.Ordinal);
         Assert.Contains("<h1>1 session</h1>", await ReadAsync("sessions"), StringComparison.Ordinal);

@@ -66,7 +66,7 @@ public sealed class BackupTests(RecipeServers servers)
         await shell.DoAsync("backup", target.Path, "--data", server.ConfigFile);
 
         var printed = await shell.DoAsync("restore", target.Path, "--at", before, "--subtree", $"{root}/app", "--yes");
-        Assert.Contains("2 znodes are missing, 1 have changed (--overwrite), 1 are newer (--delete)", printed);
+        Assert.Contains("2 znodes are missing, 1 has changed (--overwrite), 1 is newer (--delete)", printed);
         Assert.Equal("2 znodes were restored", printed[^1]);
         Assert.Equal(["three"], await shell.DoAsync("get", $"{root}/app/x/deep"));
         Assert.Equal(["'world,'anyone", ": cdrw"], await shell.DoAsync("getAcl", $"{root}/app/x"));
@@ -94,7 +94,8 @@ public sealed class BackupTests(RecipeServers servers)
             await shell.DoAsync("backup", target.Path, "--data", server.DataDirectory);
         }
 
-        Assert.StartsWith("Everything is whole.", (await shell.DoAsync("backup", "verify", target.Path))[0], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Backup verified:", (await shell.DoAsync("backup", "verify", target.Path))[0], StringComparison.Ordinal);
         foreach (var file in Directory.GetFiles(target.Path))
         {
             var whole = await File.ReadAllBytesAsync(file, Stop);
@@ -136,7 +137,8 @@ public sealed class BackupTests(RecipeServers servers)
         var shell = new QuollShell(server.Address);
         string[] backup = ["backup", home.File("backups"), "--stopped", "--data"];
         await shell.DoAsync("create", "/a");
-        Assert.Contains("runs", (await shell.RunAsync([.. backup, server.ConfigFile])).Printed[0], StringComparison.Ordinal);
+        Assert.Contains(
+            "is running", (await shell.RunAsync([.. backup, server.ConfigFile])).Printed[0], StringComparison.Ordinal);
         await server.StopAsync();
 
         Assert.Contains("has no log", (await shell.RunAsync([.. backup, server.DataDirectory])).Printed[0], StringComparison.Ordinal);

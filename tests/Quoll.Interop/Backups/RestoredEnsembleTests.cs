@@ -82,7 +82,7 @@ public sealed class RestoredEnsembleTests
             await shell.DoAsync("set", "/a", "confirmed");
             await second.StopAsync();
             late.Begin();
-            await first.UntilSaidAsync("it lacks confirmed writes of this server");
+            await first.UntilSaidAsync("it lacks acknowledged writes of this server");
             await late.StopAsync();
             await Task.WhenAll(second.StartAsync(), first.UntilServingAsync());
             Assert.Equal(["confirmed"], await shell.DoAsync("get", "/a"));

@@ -57,7 +57,7 @@ public sealed class LoginKeyTests : IDisposable
         var run = await QuollRun.OfAsync(server.ConfigFile);
 
         Assert.Equal(2, run.ExitCode);
-        Assert.Contains("DIGEST-MD5, is not allowed", run.Output, StringComparison.Ordinal);
+        Assert.Contains("DIGEST-MD5 is not allowed", run.Output, StringComparison.Ordinal);
     }
 
     [Fact]

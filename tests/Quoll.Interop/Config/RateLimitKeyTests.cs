@@ -58,8 +58,8 @@ public sealed class RateLimitKeyTests
         await SendReadsAsync(client, 100);
         await ReceiveAsync(client, 100);
 
-        Assert.Matches("requests exceeded the rate limit", string.Concat(await shell.DoAsync("top", "-n", "1")));
-        Assert.Matches("requests exceeded the rate limit", string.Concat((await shell.RunAsync("doctor")).Printed));
+        Assert.Matches("requests? exceeded the rate limit", string.Concat(await shell.DoAsync("top", "-n", "1")));
+        Assert.Matches("requests? exceeded the rate limit", string.Concat((await shell.RunAsync("doctor")).Printed));
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public sealed class TlsKeyTests : IDisposable
         Assert.True(await ServesClientAsync(_key));
         Assert.True(await ServesMetricsAsync(_key));
         await GreetAsync(ensemble, _key, server: 1);
-        await ensemble.Servers[0].UntilSaidAsync("it says it is server 1, which is this one");
+        await ensemble.Servers[0].UntilSaidAsync("duplicate server id: it claims this server's id, 1");
     }
 
     [Theory]
@@ -97,9 +97,9 @@ public sealed class TlsKeyTests : IDisposable
     [Theory]
     [Keys("ssl.quorum.clientAuth", "ssl.quorum.hostnameVerification", "ssl.quorum.clientHostnameVerification")]
     [InlineData("", true, "it says it is server 99, which is not in the ensemble configuration")]
-    [InlineData("ssl.quorum.clientAuth=none", false, "server 99 has connected for elections")]
-    [InlineData("ssl.quorum.hostnameVerification=false", true, "server 99 has connected for elections")]
-    [InlineData("ssl.quorum.clientHostnameVerification=false", true, "server 99 has connected for elections")]
+    [InlineData("ssl.quorum.clientAuth=none", false, "server 99 has connected to the election port")]
+    [InlineData("ssl.quorum.hostnameVerification=false", true, "server 99 has connected to the election port")]
+    [InlineData("ssl.quorum.clientHostnameVerification=false", true, "server 99 has connected to the election port")]
     public async Task A_server_without_a_line_gets_in_only_if_a_check_is_off(string setting, bool hasCertificate, string outcome)
     {
         await using var ensemble = await StartWithTlsAsync(setting);

@@ -84,7 +84,7 @@ public sealed class MemberCommandTests : IAsyncDisposable
         Assert.Equal(
             [
                 "now: servers 1, 2, 3 vote; 1 may fail",
-                "then: servers 1, 2, 3 vote; none of those that serve may fail",
+                "then: servers 1, 2, 3 vote; no running voter may fail",
                 $"server 1 cannot open {taken.LocalEndpoint}: the port is taken",
             ],
             await server.Shell.DoAsync(command));

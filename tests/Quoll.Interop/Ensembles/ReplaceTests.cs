@@ -22,7 +22,7 @@ public sealed class ReplaceTests
             await first.ExpectAsync($"{server.Address} has stopped; waiting until it serves.");
             await server.StartAsync();
             Assert.Equal(1, await first.EndAsync());
-            Assert.Contains($"Stopped: {server.Address} runs again, but as before.", first.Said);
+            Assert.Contains($"Stopped: {server.Address} has restarted without the requested change.", first.Said);
 
             using var second = shell.Start("replace", "--to", "apache");
             await second.ExpectAsync(line => line.StartsWith("1 of 3: stop ", StringComparison.Ordinal));
@@ -70,7 +70,8 @@ public sealed class ReplaceTests
             await moved.StartAsync();
             for (var other = 0; other < 2; other++)
             {
-                var told = await guide.ExpectAsync(line => line.StartsWith("Write the new line of server 1 ", StringComparison.Ordinal));
+                var told = await guide.ExpectAsync(
+                    line => line.StartsWith("Write the new entry of server 1 ", StringComparison.Ordinal));
                 var server = ensemble.Servers.Single(server => told.Contains(server.Address, StringComparison.Ordinal));
                 await server.StopAsync();
                 server.Configure(Settings(lines));

@@ -221,7 +221,7 @@ public sealed class RestartTests
 
         var (code, printed) = await balancing;
         Assert.Equal(1, code);
-        Assert.StartsWith("Stopped after closing 1 connections", printed[^1], StringComparison.Ordinal);
+        Assert.StartsWith("Stopped after closing 1 connection:", printed[^1], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -101,7 +101,7 @@ public sealed class SlowTests
             foreach (var server in ensemble.Running)
                 await server.UntilAsync($"its log does not reach back to {had:x}", () => LogsOf(server).Min() > had);
             away.Begin();
-            await away.UntilSaidAsync("is on disk and replaces all that was there");
+            await away.UntilSaidAsync("is on disk and replaces this server's previous data");
             await ensemble.AgreeAsync();
             await load.UntilAcknowledgedAsync(Writes);
             await load.FinishAsync();

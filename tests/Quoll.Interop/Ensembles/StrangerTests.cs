@@ -114,7 +114,8 @@ public sealed class StrangerTests
         var connected = own == 1 ? 2 : 1;
         using var first = await DialAsync(ensemble, leader, PeerWords.Introduction(own, 1));
         await first.ReadToEndAsync();
-        await UntilSaidOfAsync(leader, first, $"it says it is server {own}, which is this one: two servers have one number");
+        await UntilSaidOfAsync(
+            leader, first, $"duplicate server id: it claims this server's id, {own}. Check myid on both");
 
         using var second = await DialAsync(ensemble, leader, PeerWords.Introduction(connected, 1));
         await leader.UntilSaidAsync(
@@ -130,16 +131,16 @@ public sealed class StrangerTests
 
         using var fourth = await DialAsync(ensemble, leader, PeerWords.Introduction(connected, int.MaxValue));
         await fourth.ReadToEndAsync();
-        await UntilSaidOfAsync(leader, fourth, $"server {connected} says that it has promised epoch {int.MaxValue}");
+        await UntilSaidOfAsync(leader, fourth, $"server {connected} reports the invalid accepted epoch {int.MaxValue}");
 
         // On the election port: this server's own id, and that of a connected server.
         using var fifth = await RawClient.DialAsync(ensemble.ElectionPort(leader).Port);
         await fifth.SendAsync(PeerWords.Greeting(own));
         await fifth.ReadToEndAsync();
-        await UntilSaidOfAsync(leader, fifth, $"it says it is server {own}, which is this one");
+        await UntilSaidOfAsync(leader, fifth, $"duplicate server id: it claims this server's id, {own}");
         using var sixth = await RawClient.DialAsync(ensemble.ElectionPort(ensemble.Servers[0]).Port);
         await sixth.SendAsync(PeerWords.Greeting(3));
-        await ensemble.Servers[0].UntilSaidAsync("server 3 has connected for elections again, from");
+        await ensemble.Servers[0].UntilSaidAsync("server 3 has opened another election connection, from");
         await ensemble.AgreeAsync();
         await load.UntilAcknowledgedAsync(Writes);
     });

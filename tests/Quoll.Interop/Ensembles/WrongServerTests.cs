@@ -27,7 +27,7 @@ public sealed class WrongServerTests
                 other.Begin();
                 await leader.UntilSaidAsync(
                     "server 3 was disconnected: it has reconnected, or another server has its id");
-                await leader.UntilSaidAsync("If this goes on, two servers have one number");
+                await leader.UntilSaidAsync("If this repeats, two servers have the same id");
                 await load.UntilAcknowledgedAsync(Writes);
             }
 
@@ -87,7 +87,7 @@ public sealed class WrongServerTests
             wrong.Kill();
             await PutForeignHistoryAsync(wrong);
             wrong.Begin();
-            await wrong.UntilSaidAsync("lacks confirmed writes of this server");
+            await wrong.UntilSaidAsync("lacks acknowledged writes of this server");
             await load.UntilAcknowledgedAsync(Writes);
             Assert.Equal(leader, await ensemble.LeaderAsync());
 

@@ -74,7 +74,7 @@ public sealed class RunningApacheTests
         await AssertUnharmedAsync(apache, [apache], async () =>
         {
             var report = await shell.DoAsync("doctor", config, "--replay", "--offline");
-            Assert.Matches(@"[1-9]\d* digests compared, 0 differ", string.Join('\n', report));
+            Assert.Matches(@"[1-9]\d* digests? compared, 0 differ", string.Join('\n', report));
             Assert.Contains("Not checked: ", report[^1], StringComparison.Ordinal);
             await shell.DoAsync("history", "/n0", "--data", config);
             await shell.DoAsync("toolkit", "log", log);

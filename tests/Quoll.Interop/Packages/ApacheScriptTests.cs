@@ -184,7 +184,8 @@ public sealed class ApacheScriptTests : IDisposable
 
         Assert.Equal(1, (await RunAsync("zkTxnLogToolkit.sh", log)).ExitCode);
         var repaired = (await RunAsync("zkTxnLogToolkit.sh", "-r", log)).Success();
-        Assert.StartsWith("The 3 transactions before the damage are in ", repaired, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Copied the 3 transactions before the corrupt record to ", repaired, StringComparison.Ordinal);
         var listed = (await RunAsync("zkTxnLogToolkit.sh", $"{log}.fixed")).Success();
         Assert.Contains("/b,two,", listed, StringComparison.Ordinal);
         Assert.EndsWith("EOF reached after 3 txns.\n", listed, StringComparison.Ordinal);

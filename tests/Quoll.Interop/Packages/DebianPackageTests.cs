@@ -41,7 +41,7 @@ public sealed class DebianPackageTests
             [ -z "$(ls -d /var/lib/quoll /var/log/quoll /etc/quoll /etc/systemd/system/*/quoll*)" ]
             """);
         Assert.Contains("\nenabled\nenabled\n", output, StringComparison.Ordinal);
-        Assert.Contains("\nEverything is whole.", output, StringComparison.Ordinal);
+        Assert.Contains("\nBackup verified:", output, StringComparison.Ordinal);
         Assert.Contains("\nMode: standalone\nquoll_info{", output, StringComparison.Ordinal);
         Assert.Contains("\nThe server still runs the version before.", output, StringComparison.Ordinal);
     }

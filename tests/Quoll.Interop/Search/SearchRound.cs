@@ -136,7 +136,7 @@ internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPla
 
     // Traffic cannot cause this: only the tree, the watches, the sessions and the connections count.
     private bool WasOverfilled(int server) =>
-        Servers[server].WholeOutput.Contains("of clients, because memory is short", StringComparison.Ordinal);
+        Servers[server].WholeOutput.Contains(", because memory is short", StringComparison.Ordinal);
 
     // A phase ends early once all requests are answered, and no event has arrived for a second.
     private async Task AwaitPhaseAsync(List<LoadClient> clients, int phase, CancellationToken stop)

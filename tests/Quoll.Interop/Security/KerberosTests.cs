@@ -104,7 +104,9 @@ public sealed class KerberosTests(TestRealm realm) : IClassFixture<TestRealm>
 
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => StartWithAsync(ServerKind.Quoll, module));
 
-        Assert.Contains("no client could log in: the key server has other keys than the keytab", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "no client could log in: the keytab's keys do not match the KDC's",
+            failure.Message, StringComparison.Ordinal);
     }
 
     [Fact, Trait("server", "Quoll")]

@@ -91,7 +91,8 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
             await old[0].Server.StopAsync();
             machines.Begin(list[0], list);
 
-            await guide.ExpectAsync(line => line.Contains("give the others its line now", StringComparison.Ordinal));
+            await guide.ExpectAsync(
+                line => line.Contains("add its server.N entry to the other servers now", StringComparison.Ordinal));
             foreach (var other in list[1..])
             {
                 await other.Server.StopAsync();

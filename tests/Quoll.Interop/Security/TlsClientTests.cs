@@ -196,7 +196,7 @@ public sealed class TlsClientTests : IDisposable
         await client.ExpectAsync("ok watches");
 
         File.WriteAllText(_serverKey, "no certificate");
-        await server.UntilSaidAsync("The server continues with the certificates that it has");
+        await server.UntilSaidAsync("The server continues with its current certificates");
         Assert.Contains("CN=server", await NameOfServerAsync(), StringComparison.Ordinal);
 
         _authority.Issue(_serverKey, "CN=renewed", Here);

@@ -59,7 +59,7 @@ public sealed class ImportTests(RecipeServers servers)
             """);
 
         Assert.EndsWith("old", run.Output, StringComparison.Ordinal);
-        Assert.Contains("whom its own ACL excludes", run.Errors, StringComparison.Ordinal);
+        Assert.Contains("whom its original ACL excludes", run.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

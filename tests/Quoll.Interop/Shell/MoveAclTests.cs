@@ -37,7 +37,7 @@ public sealed class MoveAclTests(RecipeServers servers)
 
         // A second run does only what the first one has not done.
         await shell.DoAsync(["create", "/app/two", "", $"{Ann}:cdrwa", .. AsAnn]);
-        Assert.Equal([$"/app/two: +{Bob}:cdrwa", "1 ACLs were changed."], await shell.DoAsync(add));
+        Assert.Equal([$"/app/two: +{Bob}:cdrwa", "1 ACL was changed."], await shell.DoAsync(add));
 
         var removed = await shell.DoAsync(["moveacl", "--remove", "--apply", "--yes", "/app", Ann, .. AsAnn]);
         Assert.Equal([$"/app: -{Ann}:cdrwa", $"/app/one: -{Ann}:rwa", $"/app/two: -{Ann}:cdrwa", "3 ACLs were changed."], removed);
@@ -63,7 +63,7 @@ public sealed class MoveAclTests(RecipeServers servers)
         Assert.Equal(
             [
                 "/app/closed: you may not read its ACL, nor what is below it.",
-                "/app/hidden: you may not change its ACL, so the server hides whose entries it has.",
+                "/app/hidden: you may not change its ACL, so the server hides the password hashes in it.",
                 "/app/unlisted: you may not read what is below it.",
                 "0 ACLs were changed.",
             ],

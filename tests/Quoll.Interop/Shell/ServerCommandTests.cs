@@ -35,7 +35,7 @@ public sealed class ServerCommandTests(RecipeServers servers)
         var server = await servers.ServerAsync(kind);
         var shell = new QuollShell(server.Address);
         var findings = await shell.DoAsync("doctor", server.ConfigFile);
-        Assert.Contains($"ok       {server.ConfigFile} is right", findings);
+        Assert.Contains($"ok       {server.ConfigFile} is valid", findings);
         Assert.Contains(findings, line => line.StartsWith($"ok       A write to {server.DataDirectory} takes ", StringComparison.Ordinal));
         Assert.Contains((await shell.DoAsync("health", "--ready"))[0], new[] { "standalone", "leader", "follower" });
 

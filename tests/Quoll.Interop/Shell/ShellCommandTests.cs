@@ -152,10 +152,10 @@ public sealed class ShellCommandTests(RecipeServers servers)
         await holder.ExpectAsync("held");
         (code, printed) = await shell.RunAsync("lock", "/locks/b", "--wait", "0", "--", "true");
         Assert.Equal(1, code);
-        Assert.Equal(["The lock /locks/b was not free in time."], printed);
+        Assert.Equal(["Timed out waiting for the lock /locks/b."], printed);
         var place = (await shell.DoAsync("ls", "/locks/b"))[0].Trim('[', ']');
         await shell.DoAsync("delete", $"/locks/b/{place}");
-        await holder.ExpectAsync(line => line.EndsWith("is lost: sh was ended.", StringComparison.Ordinal));
+        await holder.ExpectAsync(line => line.EndsWith(", so sh was stopped.", StringComparison.Ordinal));
         Assert.Equal(1, await holder.EndAsync());
         Assert.Equal(["leads"], await shell.DoAsync("elect", "/leaders/a", "--", "echo", "leads"));
     }
@@ -169,7 +169,7 @@ public sealed class ShellCommandTests(RecipeServers servers)
         await candidate.ExpectAsync("leads");
         var place = (await shell.DoAsync("ls", "/leaders/b"))[0].Trim('[', ']');
         await shell.DoAsync("delete", $"/leaders/b/{place}");
-        await candidate.ExpectAsync(line => line.EndsWith("is lost: sh was ended.", StringComparison.Ordinal));
+        await candidate.ExpectAsync(line => line.EndsWith(", so sh was stopped.", StringComparison.Ordinal));
         await candidate.ExpectAsync("leads");
         candidate.Interrupt();
         Assert.Equal(143, await candidate.EndAsync());
@@ -248,7 +248,7 @@ public sealed class ShellCommandTests(RecipeServers servers)
         Assert.Equal(["Nothing was changed."], await shell.EditAsync("/edited", "true"));
         Assert.Equal(["off"], await shell.DoAsync("get", "/edited"));
         var answer = await shell.EditAsync("/edited", "false");
-        Assert.Equal(["false ended with 1: nothing was changed."], answer);
+        Assert.Equal(["false exited with code 1: nothing was changed."], answer);
 
         Assert.Matches("^[$]EDITOR is not-there: ", (await shell.EditAsync("/edited", "not-there"))[0]);
     }
@@ -272,7 +272,7 @@ public sealed class ShellCommandTests(RecipeServers servers)
 
         static string[] TakeKept(string line)
         {
-            Assert.Matches("^What you wrote is in /.+[.]$", line);
+            Assert.Matches("^Your edited data is saved in /.+[.]$", line);
             var file = line.Split(' ')[^1].TrimEnd('.');
             var kept = File.ReadAllLines(file);
             Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);

@@ -11,16 +11,19 @@ public class OverviewTests
     [Theory]
     [InlineData("leader follower follower", "ok Serving with a quorum, and can lose one more server.")]
     [InlineData("leader follower silent", "warn Serving. If one more voter fails, the quorum is lost.")]
-    [InlineData("silent follower follower", "warn The leader does not answer here. Other servers still follow it.")]
+    [InlineData(
+        "silent follower follower", "warn The leader is not reachable from here. Other servers still follow it.")]
     [InlineData("none silent silent", "fault No quorum, so clients are not served. 1 of 3 voters answer.")]
     [InlineData("leader follower follower follower follower", "ok Serving with a quorum, and can lose 2 more servers.")]
     [InlineData(
-        "leader silent silent", "fault A server reports a quorum, but too few voters answer here to confirm it.")]
+        "leader silent silent",
+        "fault A server reports a quorum, but too few voters are reachable from here to confirm it.")]
     [InlineData("silent silent silent", "fault None of these servers has reported its state.")]
     [InlineData("leader follower standalone", "fault These servers are not one ensemble: at least one is standalone.")]
     [InlineData(
         "leader follower leader",
-        "fault 2 servers lead. If that lasts, their ensemble configurations and their data differ.")]
+        "fault 2 servers claim to be the leader. "
+        + "If this continues, their ensemble configurations and their data differ.")]
     public void A_sentence_says_whether_the_ensemble_works(string roles, string expected)
     {
         var servers = roles.Split(' ').Select(role => Enum.Parse<ServerRole>(role, ignoreCase: true))
@@ -33,9 +36,9 @@ public class OverviewTests
     }
 
     [Theory]
-    [InlineData("Lease: ended", "answers no requests, because no quorum confirms it")]
+    [InlineData("Lease: ended", "answers no requests, because it has lost contact with the quorum")]
     [InlineData("Disk: full", "has a full disk")]
-    [InlineData("Disk: hangs", "confirms no writes, because its disk hangs")]
+    [InlineData("Disk: hangs", "acknowledges no writes, because its disk hangs")]
     public void A_server_without_a_lease_or_a_working_disk_is_not_called_healthy(string line, string trouble)
     {
         var server = ServerAnswer.Of(AskedServer.Parse("zk1:2181", $"Mode: follower\n{line}\n"));
@@ -53,7 +56,8 @@ public class OverviewTests
         ];
         var list = EnsembleConfig.Parse("server.1=zk1:2888:3888:participant\nserver.2=zk2:2888:3888:participant\nversion=0");
         Assert.Equal(
-            new Headline(Weight.Good, "Serving with a quorum. Not all members can be asked, so this view is partial."),
+            new Headline(
+                Weight.Good, "Serving with a quorum. Not all members can be queried, so this view is partial."),
             Headline.Of(servers, list));
     }
 
@@ -61,6 +65,6 @@ public class OverviewTests
     public void A_server_alone_says_so()
     {
         var headline = Headline.Of([new ServerAnswer("localhost:2181", null, true, ServerRole.Standalone, "")], null);
-        Assert.Equal("Serving alone. If this server fails, nobody serves.", headline.Text);
+        Assert.Equal("Serving as a single server, without fault tolerance.", headline.Text);
     }
 }

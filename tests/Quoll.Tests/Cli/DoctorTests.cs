@@ -22,12 +22,15 @@ public class DoctorTests
 
     [Theory]
     [InlineData("zk_log_disk_full\t1", "fault    zk1:2181: its disk is full.")]
-    [InlineData("zk_lease_ended\t1", "fault    zk1:2181: it answers no requests, because no quorum confirms it.")]
+    [InlineData(
+        "zk_lease_ended\t1", "fault    zk1:2181: it answers no requests, because it has lost contact with the quorum.")]
     [InlineData(
         "zk_slowest_learner_lag\t26000",
-        "warning  zk1:2181: a server that follows it is 26000 ms behind, and serves old data.")]
+        "warning  zk1:2181: a follower or observer is 26000 ms behind, and serves stale data.")]
     [InlineData("zk_log_disk_waits_ms\t7000", "fault    zk1:2181: its disk has not answered for 7000 ms.")]
-    [InlineData("zk_digest_mismatches_count\t2", "warning  zk1:2181: its data differed from its leader's 2 times.")]
+    [InlineData(
+        "zk_digest_mismatches_count\t2",
+        "warning  zk1:2181: its data has differed from its leader's (digest mismatches: 2).")]
     [InlineData("zk_tree_size_bytes\t9437184\nzk_tree_size_limit_bytes\t10485760", "warning  zk1:2181: the tree")]
     [InlineData("zk_disk_free_bytes\t104857600\nzk_disk_size_bytes\t10737418240", "warning  The disk of zk1:2181 has only 100 MB left")]
     [InlineData("zk_avg_latency\t150.25", "warning  zk1:2181: its latest requests took 150.25 ms on average.")]
@@ -46,7 +49,8 @@ public class DoctorTests
     {
         Assert.Null(NumberRules.JudgeZxid("zk1:2181", "0x7f0000000"));
         var finding = NumberRules.JudgeZxid("zk1:2181", "0x7ffffff00")!;
-        Assert.StartsWith("zk1:2181: after 255 more changes", finding.What, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "zk1:2181: the zxid counter overflows after 255 more transactions", finding.What, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class MemberPlanTests
     public void The_plan_says_who_votes_and_how_many_may_fail_at_each_step() => Assert.Equal(
         [
             "now: servers 1, 2, 3 vote; 1 may fail",
-            "while the list changes: a quorum of both lists is needed; 1 may fail",
+            "during the change: both the old and the new voters need a quorum; 1 may fail",
             "then: servers 1, 2, 3, 4, 5 vote; 2 may fail",
         ],
         Plan("1 2 3", "1 2 3 4 5").Lines());
@@ -18,8 +18,8 @@ public sealed class MemberPlanTests
     [Fact]
     public void Servers_that_do_not_serve_count_for_nothing() => Assert.Equal(
         [
-            "now: servers 1, 2, 3 vote; none of those that serve may fail",
-            "while the list changes: a quorum of both lists is needed; none of those that serve may fail",
+            "now: servers 1, 2, 3 vote; no running voter may fail",
+            "during the change: both the old and the new voters need a quorum; no running voter may fail",
             "then: servers 1, 2, 4 vote; 1 may fail",
             "server 3 does not serve",
         ],

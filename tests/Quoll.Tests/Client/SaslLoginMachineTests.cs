@@ -75,7 +75,7 @@ public sealed class SaslLoginMachineTests
         Answer(driver, "rspauth=00000000000000000000000000000000"u8.ToArray());
 
         Assert.Equal(ConnectionState.AuthenticationFailed, driver.Machine.State);
-        Assert.Contains("has not proved", driver.Changes[^1].Reason, StringComparison.Ordinal);
+        Assert.Contains("failed to prove", driver.Changes[^1].Reason, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -129,7 +129,7 @@ public sealed class SaslLoginMachineTests
         Answer(driver, [0x60]);
 
         Assert.Equal(ConnectionState.AuthenticationFailed, driver.Machine.State);
-        Assert.Contains("sent something else", driver.Changes[^1].Reason, StringComparison.Ordinal);
+        Assert.Contains("sent an unexpected message", driver.Changes[^1].Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class SaslLoginMachineTests
         Answer(driver, null);
 
         Assert.Equal(ConnectionState.AuthenticationFailed, driver.Machine.State);
-        Assert.Contains("does not log in clients", driver.Changes[^1].Reason, StringComparison.Ordinal);
+        Assert.Contains("does not offer SASL authentication", driver.Changes[^1].Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -85,7 +85,9 @@ public sealed class SessionMachineTests
         _driver.Run();
 
         var failure = await Assert.ThrowsAsync<ConnectionLossException>(async () => await large.Certain);
-        Assert.Contains("servers take 1048575 unless their jute.maxbuffer is larger", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "servers accept at most 1048575 unless their jute.maxbuffer is larger",
+            failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

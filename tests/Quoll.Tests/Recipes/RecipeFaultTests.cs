@@ -133,7 +133,7 @@ public class RecipeFaultTests : IAsyncLifetime
 
         var refused = await Assert.ThrowsAsync<NodeExistsException>(async () => await registration.WhenRegisteredAsync(Token));
 
-        Assert.Contains("/member is there and is not ephemeral", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("/member exists and is not ephemeral", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

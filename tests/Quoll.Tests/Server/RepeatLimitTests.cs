@@ -19,7 +19,9 @@ public sealed class RepeatLimitTests
         now += 60_000;
         limit.ConnectionRefused("10.0.0.1:6000", "it has too many");
 
-        Assert.Equal("refused a connection from 10.0.0.1:6000: it has too many (15 lines like this were left out)", lines.Written[^1]);
+        Assert.Equal(
+            "refused a connection from 10.0.0.1:6000: it has too many (15 similar messages suppressed)",
+            lines.Written[^1]);
     }
 
     private sealed class Lines : ILogger

@@ -196,7 +196,7 @@ public class TxnLogTearTests
         var refusal = error.WithLastResort;
         Assert.DoesNotContain("truncate", error.Message, StringComparison.Ordinal);
         Assert.Contains("restore it from a copy", refusal, StringComparison.Ordinal);
-        Assert.Contains("a member of an ensemble", refusal, StringComparison.Ordinal);
+        Assert.Contains("can copy all data from them", refusal, StringComparison.Ordinal);
         Assert.Contains($"truncate -s 16 {path}", refusal, StringComparison.Ordinal);
     }
 

@@ -92,7 +92,7 @@ public class ArchiveLineTests
     [Theory]
     [InlineData("""{"path":"x","data":""}""", "begins with a slash")]
     [InlineData("""{"path":""}""", "\"data\" is missing")]
-    [InlineData("""{"path":"","data":"","ACL":"world:anyone:r"}""", "small letters")]
+    [InlineData("""{"path":"","data":"","ACL":"world:anyone:r"}""", "lower case")]
     [InlineData("""{"path":"","data":"","acl":"digest:ann:x:cdrwa"}""", "hidden")]
     [InlineData("""{"path":"","data":"","acl":"ip:::1:r","entries":[{"scheme":"ip","id":"::1","permissions":"w"}]}""", "differ")]
     [InlineData("""{"path":"","data":"Zürich"}""", "not UTF-8")]

@@ -25,7 +25,9 @@ public sealed class BackupWriterTests : IDisposable
     {
         await _server.ElectAsync(withdrawn: 0, () => Task.CompletedTask);
         await BackUpAsync();
-        Assert.StartsWith("No digest shows that an epoch has ended at 0x3.", Assert.Single(_remarks), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Cannot verify by a digest that 0x3 is the last transaction",
+            Assert.Single(_remarks), StringComparison.Ordinal);
 
         _server.Write(1);
         await BackUpAsync();

@@ -61,7 +61,7 @@ export function ChangesPage({ below, since, isReadOnly }: { below: string; since
               {last?.reachesBack
                 ? `Read from this server’s log, which was searched back to ${clock(last.reachesBack)}.`
                 : 'Read from this server’s log.'}
-              {last?.more && ' The list is cut: the log goes further back.'}
+              {last?.more && ' The list is truncated: the log goes further back.'}
               {withheld > 0 && ` Not shown: ${plural(withheld, 'change')} to znodes that you may not list.`}
             </p>
           </div>

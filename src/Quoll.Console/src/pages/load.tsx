@@ -36,7 +36,8 @@ export function LoadPage({ servers }: { servers: Server[] }) {
       <Waits servers={servers} />
       {data?.more && (
         <p class="second">
-          The list is cut: {by ? 'these sums cover only' : 'it shows'} the {plural(data.rows.length, 'busiest row')}.
+          The list is truncated: {by ? 'these sums cover only' : 'it shows'} the{' '}
+          {plural(data.rows.length, 'busiest row')}.
         </p>
       )}
       {data?.rows.length === 0 && <p class="note">No requests were recorded in that time.</p>}

@@ -52,7 +52,7 @@ function Subtrees({ path }: { path: string }) {
         </p>
       )}
       {data?.children[0] && <SizeTable of={data} />}
-      {data?.more && <p class="third">The list is cut: it shows the {data.children.length} largest.</p>}
+      {data?.more && <p class="third">The list is truncated: it shows the {data.children.length} largest.</p>}
     </section>
   );
 }

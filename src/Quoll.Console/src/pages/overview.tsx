@@ -186,7 +186,7 @@ function Figures({ data }: { data: Overview }) {
     ['Last transaction', self.zxid],
   ];
   return (
-    <dl class="figures" aria-label="Numbers of this server">
+    <dl class="figures" aria-label="Metrics of this server">
       {figures.map(([name, value]) => (
         <div key={name}>
           <dt>{name}</dt>

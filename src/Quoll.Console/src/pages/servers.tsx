@@ -29,7 +29,7 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
         <div>
           <h1>{titleOf(servers.length, known.length, differences.length)}</h1>
           {differences.length > 0 && <p>They differ in {new Intl.ListFormat('en').format(differences)}.</p>}
-          {servers.length === 1 && <p>A second server would protect against nothing. With three, one may fail.</p>}
+          {servers.length === 1 && <p>A second server would add no fault tolerance. With three, one may fail.</p>}
         </div>
       </div>
       <Trouble answer={answer} what="the settings" />
@@ -104,7 +104,11 @@ const Restart = ({ leader }: { leader: Server | undefined }) => (
 // The page may say that all agree only if it has compared all.
 function titleOf(servers: number, compared: number, differences: number) {
   if (!servers) return 'Servers';
-  const verdict = differences ? `, ${plural(differences, 'difference')}` : servers > 1 && compared === servers ? ', all set up alike' : '';
+  const verdict = differences
+    ? `, ${plural(differences, 'difference')}`
+    : servers > 1 && compared === servers
+      ? ', all configured alike'
+      : '';
   return plural(servers, 'server') + verdict;
 }
 

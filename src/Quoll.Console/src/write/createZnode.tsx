@@ -9,9 +9,9 @@ import { change, useUser } from '../writing';
 import { AclEditor } from './aclEditor';
 
 const KINDS: [string, { kind: string; sequential: boolean }][] = [
-  ['Stays until it is deleted', { kind: 'persistent', sequential: false }],
-  ['Stays, with the next number behind its name', { kind: 'persistent', sequential: true }],
-  ['Container: goes with its last child', { kind: 'container', sequential: false }],
+  ['Persistent: stays until it is deleted', { kind: 'persistent', sequential: false }],
+  ['Sequential: persistent, with a number appended', { kind: 'persistent', sequential: true }],
+  ['Container: deleted after its last child', { kind: 'container', sequential: false }],
 ];
 
 export function CreateZnode({ parent, close, created }: { parent: Znode; close: () => void; created: (znode: Znode | Made) => void }) {

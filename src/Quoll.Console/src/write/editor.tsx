@@ -104,7 +104,7 @@ function Write({ draft, set, leave, hint }: StepProps) {
         <span class={hint && 'warn'}>{hint || (before === null ? size(read.length) : 'Ctrl+Enter shows the difference')}</span>
       </header>
       {before === null ? (
-        <p class="second">This data is no text that a page can edit. You can replace it from a file.</p>
+        <p class="second">This data cannot be edited as text. You can replace it from a file.</p>
       ) : (
         <textarea
           class="edit"
@@ -188,7 +188,7 @@ function Conflict({ draft, set, bytes, isBusy, save }: StepProps) {
       <footer class="tools">
         {both && (
           <button class="button main" onClick={() => set({ ...rebase, text: both.join('\n'), step: 'review' })}>
-            Put both together
+            Merge both versions
           </button>
         )}
         <button class="button" onClick={() => set({ ...rebase, step: file ? 'review' : 'write' })}>

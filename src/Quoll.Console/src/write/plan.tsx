@@ -28,7 +28,7 @@ export function usePlan(path: string) {
 }
 
 export function PlanText({ plan, trouble }: { plan: DeletePlan | null; trouble: string }) {
-  if (!plan) return <p class={trouble ? 'warn' : 'third'}>{trouble || 'Counting what would go…'}</p>;
+  if (!plan) return <p class={trouble ? 'warn' : 'third'}>{trouble || 'Counting the znodes to delete…'}</p>;
   const { znodes, ephemerals, sessions } = plan;
   return (
     <p>

@@ -4,7 +4,7 @@ scene_recovery() {
   systemctl stop quoll
   sed -i s/kept/kepT/ /var/lib/quoll/version-2/log.*
   fails systemctl start quoll
-  eventually has_logged 'The file is damaged, and may contain confirmed changes' --priority=err
+  eventually has_logged 'The file is corrupt, and may contain acknowledged writes' --priority=err
   eventually quoll leader --server zk2,zk3
   run 'quoll leader'
   run /damaged

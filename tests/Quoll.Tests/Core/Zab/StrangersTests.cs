@@ -61,7 +61,8 @@ public sealed class StrangersTests
 
         Assert.True(own.Wire.Closed);
         Assert.Equal(
-            "it says it is server 3, which is this one: two servers have one number", SaidOf(server, NoticeKind.StrangerRefused));
+            "duplicate server id: it claims this server's id, 3. Check myid on both",
+            SaidOf(server, NoticeKind.StrangerRefused));
     }
 
     [Theory]

@@ -51,7 +51,7 @@ public sealed class RefusalLogTests : ILogger
         Closed.Add(CloseReason.ReadOnly, "fd00::1");
 
         Assert.Equal(11, _lines.Count);
-        Assert.EndsWith("(2990 lines like this were left out)", _lines[^1], StringComparison.Ordinal);
+        Assert.EndsWith("(2990 similar messages suppressed)", _lines[^1], StringComparison.Ordinal);
     }
 
     [Fact]

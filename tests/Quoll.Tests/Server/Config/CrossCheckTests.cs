@@ -109,7 +109,7 @@ public class CrossCheckTests : ConfigScratch
     [InlineData("server.1=localhost:2888:3888;2181;2281;1", "at most two semicolons")]
     [InlineData("server.1=localhost", "expected host:port:port")]
     [InlineData("server.1=localhost:2888:3888;abc", "expected [host:]port")]
-    [InlineData("server.one=localhost:2888:3888", "expected server. and a number")]
+    [InlineData("server.one=localhost:2888:3888", "expected server.N, where N is the server's id")]
     public void A_single_server_line_must_be_valid_for_a_standalone_server(string line, string what) =>
         Assert.Contains(what, OnlyError(line).Message, StringComparison.Ordinal);
 

@@ -26,14 +26,14 @@ public sealed class EnsembleLinesTests : ConfigScratch
         var error = OnlyError("server.1=a:2888:3888", "server.1=b:2888:3888");
 
         Assert.Equal(
-            ("server.1 is another server on line 4: each server needs its own id", 3), (error.Message, error.Line));
+            ("server.1 is defined again on line 4: each server needs its own id", 3), (error.Message, error.Line));
     }
 
     [Theory]
     [InlineData(null, "can't be read")]
-    [InlineData("two", "says 'two': expected the id of this server, one of 1, 2, 3")]
-    [InlineData("4", "there is no server.4: the servers are 1, 2, 3")]
-    [InlineData("", "says ''")]
+    [InlineData("two", "contains 'two': expected this server's id (1 or 2 or 3)")]
+    [InlineData("4", "the configuration has no server.4: expected 1 or 2 or 3")]
+    [InlineData("", "contains ''")]
     public void A_server_without_a_valid_myid_does_not_start(string? myId, string why)
     {
         if (myId is not null)
@@ -56,10 +56,10 @@ public sealed class EnsembleLinesTests : ConfigScratch
     [Theory]
     [InlineData("203.0.113.1:1:2", "203.0.113.2:1:2", "data", "no server has an address of this machine")]
     [InlineData("127.0.0.1:1:2", "127.0.0.1:3:4", "data", "the servers 1, 2 all have addresses")]
-    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2:observer", "data", "with one voter")]
+    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2:observer", "data", "only one voter")]
     [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "logs", "dataDir does not exist")]
-    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "data/version-2/aside.1", "that of another server")]
-    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "data logs/version-2/aside.1", "that of another server")]
+    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "data/version-2/aside.1", "to another server")]
+    [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "data logs/version-2/aside.1", "to another server")]
     public void A_server_without_myid_does_not_guess(string first, string second, string folders, string why)
     {
         foreach (var folder in folders.Split(' '))

@@ -66,7 +66,7 @@ public sealed class JvmFlagsTests : ConfigScratch
             var read = Read("java.env", text);
 
             Assert.Null(read.Config);
-            Assert.All(read.Errors, error => Assert.Matches("java.env.*only a shell.*zkServer.sh", error.ToString()));
+            Assert.All(read.Errors, error => Assert.Matches("java.env.*Quoll cannot.*zkServer.sh", error.ToString()));
             Assert.False(ServerConfigReader.ReadForTool(CfgPath, _ => null).Config!.Peer.SkipAcl);
         }
     }
@@ -94,7 +94,7 @@ public sealed class JvmFlagsTests : ConfigScratch
     }
 
     [Theory]
-    [InlineData("if true; then JVMFLAGS=-Djute.maxbuffer=5000000; fi", "", "applies, but only a shell")]
+    [InlineData("if true; then JVMFLAGS=-Djute.maxbuffer=5000000; fi", "", "applies, but Quoll cannot evaluate")]
     [InlineData("JAVA_OPTS=-Djute.maxbuffer=5000000", "", "applies, but Apache's server ignores JAVA_OPTS")]
     [InlineData("CLIENT_JVMFLAGS=-Djute.maxbuffer=5000000", "", "ignores CLIENT_JVMFLAGS")]
     [InlineData("", "jute.maxbuffer=5000000", "applies, but .* write -Djute.maxbuffer=")]

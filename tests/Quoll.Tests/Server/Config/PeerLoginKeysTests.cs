@@ -28,7 +28,7 @@ public sealed class PeerLoginKeysTests : ConfigScratch
             $$"""QuorumServer { {{Digest}} user_zk="x"; }; QuorumLearner { {{Digest}} username=zk password=x; };""", "electionAlg=0");
 
         var warning = Assert.Single(result.Warnings, each => each.Key != SaslKeys.LoginFile);
-        Assert.Contains("for which servers do not log in", warning.Message, StringComparison.Ordinal);
+        Assert.Contains("which SASL cannot authenticate", warning.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public sealed class ReloadPlanTests : ConfigScratch
         Assert.Equal(
             ["server.3: (not set) -> 127.0.0.1:5:6:participant"],
             Plan(running, [.. two, "server.3=127.0.0.1:5:6"]).NeedRestart);
-        AssertRefused(running, "server.N of the ensemble are missing", two[..3]);
+        AssertRefused(running, "server.N entries of the ensemble are missing", two[..3]);
     }
 
     [Theory]

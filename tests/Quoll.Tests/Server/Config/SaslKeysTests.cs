@@ -236,7 +236,8 @@ public sealed class SaslKeysTests : ConfigScratch
     {
         Write($$"""Server { {{Login}} user_bob="x"; };""");
 
-        Assert.Contains("DIGEST-MD5, is not allowed", OnlyError(LoginFile, "fips-mode=true").Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "DIGEST-MD5 is not allowed", OnlyError(LoginFile, "fips-mode=true").Message, StringComparison.Ordinal);
         Assert.Contains("-Dzookeeper.fips-mode=false", OnlyWarningOfFile().Message, StringComparison.Ordinal);
         Assert.DoesNotContain(ReadWith(LoginFile, "fips-mode=false").Warnings, IsOfFile);
     }

@@ -180,7 +180,8 @@ public class ServerConfigReaderTests : ConfigScratch
     public void A_value_that_does_not_mean_what_it_seems_to_mean_is_a_warning()
     {
         Assert.False(Good("skipACL=true").Peer.SkipAcl);
-        Assert.Equal("skipACL=true: this means no; only 'yes' means yes", OnlyWarning("skipACL=true").Message);
+        Assert.Equal(
+            "skipACL=true: this value is read as no; only 'yes' means yes", OnlyWarning("skipACL=true").Message);
     }
 
     [Theory]

@@ -8,7 +8,7 @@ namespace Quoll.Tests.Server.Tls;
 /// <summary>Stores that can be used, but probably not as the operator thinks.</summary>
 public class MaterialBuilderTests : StoreScratch
 {
-    private const string Refusal = "a server with the same trust store refuses this one: ";
+    private const string Refusal = "a server with the same trust store would refuse this server: ";
 
     [Fact]
     public void The_first_certificate_that_expires_counts()
@@ -36,7 +36,8 @@ public class MaterialBuilderTests : StoreScratch
         var material = Load();
 
         Assert.Equal("CN=a", JavaName.Of(material.Certificate!.TargetCertificate));
-        AssertWarning("the certificate of the private key, CN=a, is not the first one, as Apache's server needs it", material);
+        AssertWarning(
+            "the certificate of the private key, CN=a, is not the first one, which Apache's server requires", material);
     }
 
     [Fact]

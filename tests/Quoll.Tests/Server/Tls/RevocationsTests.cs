@@ -84,7 +84,8 @@ public sealed class RevocationsTests : SecurityScratch
 
         Clock.Advance(HalfAMinute);
         Assert.Null(await RefusalOfAsync(_alice));
-        Assert.Contains($"{_lists.Address}: the answer is no revocation list", Logged, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{_lists.Address}: the response is not a valid revocation list", Logged, StringComparison.Ordinal);
 
         Clock.Advance(TimeSpan.FromHours(1));
         Assert.StartsWith("its certificate can't be checked", await RefusalOfAsync(_alice), StringComparison.Ordinal);
@@ -121,7 +122,7 @@ public sealed class RevocationsTests : SecurityScratch
         Start("ssl.crl=true");
         Clock.Advance(TimeSpan.FromHours(1));
 
-        Assert.Contains("the answer is valid from", await RefusalOfAsync(_alice), StringComparison.Ordinal);
+        Assert.Contains("the response is valid only from", await RefusalOfAsync(_alice), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -34,10 +34,10 @@ public class StoreRefusalTests : StoreScratch
         Write("key.der", [0x30, 0x03, 0x02, 0x01, 0x00]);
 
         Assert.Equal("the file is empty", RefusalOfTrust("empty"));
-        Assert.Equal("no PEM, PKCS12 or JKS file", RefusalOfTrust("text"));
+        Assert.Equal("not a PEM, PKCS12 or JKS file", RefusalOfTrust("text"));
         Assert.StartsWith("a certificate in DER: convert it with ", RefusalOfTrust("certificate.cer"), StringComparison.Ordinal);
         Assert.StartsWith("BCFKS files are not supported: convert it", RefusalOfTrust("store.bcfks"), StringComparison.Ordinal);
-        Assert.Equal("no PEM, PKCS12 or JKS file", RefusalOfKey("key.der"));
+        Assert.Equal("not a PEM, PKCS12 or JKS file", RefusalOfKey("key.der"));
     }
 
     [Fact]

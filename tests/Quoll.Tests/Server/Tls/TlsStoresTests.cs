@@ -41,7 +41,7 @@ public class TlsStoresTests : StoreScratch
         Write("server.pem", whole[..^40]);
         Assert.True(stores.Look());
         Assert.Equal("CN=old", Subject(stores));
-        Assert.Equal($"ssl.keyStore.location: {path}: the block 'PRIVATE KEY' is incomplete or damaged", stores.Fault);
+        Assert.Equal($"ssl.keyStore.location: {path}: the block 'PRIVATE KEY' is incomplete or corrupt", stores.Fault);
         Assert.False(stores.Look());
 
         WriteServer("new");
