@@ -27,6 +27,18 @@ public sealed class FileDisk : IDisk
 
     public bool DirectoryExists(string directory) => Directory.Exists(directory);
 
+    long IDisk.FreeSpace(string directory)
+    {
+        try
+        {
+            return DiskSpace.Of(directory).Free;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 0;   // if the disk is gone, the next write reports it
+        }
+    }
+
     public void CreateDirectory(string directory)
     {
         if (!Directory.Exists(directory) && new FileInfo(directory).LinkTarget is { } target)

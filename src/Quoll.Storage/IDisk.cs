@@ -17,6 +17,9 @@ public interface IDisk
 
     bool DirectoryExists(string directory);
 
+    /// <summary>The free bytes that the file system reports for a directory; 0 if it reports none.</summary>
+    internal long FreeSpace(string directory) => 0;
+
     void CreateDirectory(string directory);
 
     /// <summary>Makes created, renamed and deleted names in a directory survive a crash.</summary>

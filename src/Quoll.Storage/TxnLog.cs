@@ -51,6 +51,9 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
 
     private long Position => _start + _buffer.Length;
 
+    /// <summary>The name under which the file was opened. Its errors have this name even after the rename.</summary>
+    private string FirstName => SnapshotFileWriter.TemporaryPrefix + FileName;
+
     /// <summary>Appends a transaction. A file is named after its first one.</summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
     public void Append(Zxid zxid, ReadOnlySpan<byte> txn)
@@ -82,7 +85,15 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
     {
         if (_file is null)
             return;
-        Write();
+        try
+        {
+            Write();
+        }
+        catch (IOException e) when (e.Message.Contains(FirstName, StringComparison.Ordinal))
+        {
+            throw new IOException(e.Message.Replace(FirstName, FileName, StringComparison.Ordinal), e.HResult);
+        }
+
         if (options.SizeLimit > 0 && _reserved > options.SizeLimit)
             _rollNext = true;
     }
@@ -128,7 +139,8 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
         var name = DataFiles.LogName(zxid);
         var path = Path.Combine(directory, SnapshotFileWriter.TemporaryPrefix + name);
         var reserved = 0L;
-        if (TryCreate(path, options.PreAllocSize > 0 ? TxnLogFormat.HeaderLength + length : 0, ref reserved) is not { } file)
+        var bytes = TxnLogFormat.HeaderLength + length;
+        if (TryCreate(path, made => options.PreAllocSize <= 0 || TryReserve(made, ref reserved, bytes)) is not { } file)
             return;
         if (_file is not null)
             End();
@@ -147,8 +159,8 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
         disk.SyncDirectory(directory);
     }
 
-    /// <summary>Creates a file with space for this many bytes; null, and no file, if the disk is full.</summary>
-    private IDiskFile? TryCreate(string path, long bytes, ref long reserved)
+    /// <summary>Creates a file and reserves its space; null, and no file, if the disk is full.</summary>
+    private IDiskFile? TryCreate(string path, Func<IDiskFile, bool> tryReserve)
     {
         IDiskFile file;
         try
@@ -161,19 +173,21 @@ public sealed class TxnLog(IDisk disk, string directory, TxnLogOptions options) 
             return null;
         }
 
-        if (bytes == 0 || TryReserve(file, ref reserved, bytes))
+        if (tryReserve(file))
             return file;
         file.Dispose();
         disk.Delete(path);
         return null;
     }
 
-    // For the time before the first transaction, which creates the log file.
+    // For the time before the first transaction, which creates the log file. This runs every second, so it reserves
+    // only one block if enough space is reported. The report alone would miss a quota, and the blocks kept for root.
     private bool CouldReserve(long bytes)
     {
         var path = Path.Combine(directory, SnapshotFileWriter.TemporaryPrefix + "room");
-        var reserved = 0L;
-        if (TryCreate(path, bytes, ref reserved) is not { } file)
+        var needed = (bytes + Margin + Margin - 1) & -Margin;
+        var length = disk.FreeSpace(directory) >= needed ? Margin : needed;
+        if (TryCreate(path, made => made.TryReserve(length)) is not { } file)
             return false;
         file.Dispose();
         disk.Delete(path);

@@ -30,7 +30,8 @@ internal static class DiskSpace
         int error;
         do
         {
-            error = Libc.Fallocate(file, offset, length);
+            // Where the file system lacks this call, posix_fallocate would write one byte to each block.
+            error = Libc.ChangeSpace(file, mode: 0, offset, length) == 0 ? 0 : Libc.LastError;
         }
         while (error == Libc.Interrupted);
         return error;

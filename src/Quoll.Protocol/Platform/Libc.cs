@@ -78,11 +78,7 @@ internal static unsafe partial class Libc
     [LibraryImport(Library, EntryPoint = "fcntl", SetLastError = true)]
     public static partial int FileControl(SafeHandle file, int command, int value);
 
-    /// <summary>Returns the error number, and does not set errno.</summary>
-    [LibraryImport(Library, EntryPoint = "posix_fallocate")]
-    public static partial int Fallocate(SafeHandle file, long offset, long length);
-
-    [LibraryImport(Library, EntryPoint = "fallocate")]
+    [LibraryImport(Library, EntryPoint = "fallocate", SetLastError = true)]
     public static partial int ChangeSpace(SafeHandle file, int mode, long offset, long length);
 
     [LibraryImport(Library, EntryPoint = "faccessat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
@@ -100,6 +96,9 @@ internal static unsafe partial class Libc
 
     [LibraryImport(Library, EntryPoint = "getrlimit")]
     public static partial int GetLimit(int resource, Span<nuint> limits);
+
+    [LibraryImport(Library, EntryPoint = "setrlimit")]
+    public static partial int SetLimit(int resource, ReadOnlySpan<nuint> limits);
 
     [LibraryImport(Library, EntryPoint = "poll")]
     public static partial int Poll(ref PollEntry entry, nuint count, int timeout);

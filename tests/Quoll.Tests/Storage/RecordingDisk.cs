@@ -18,6 +18,12 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
     /// <summary>Directories in the order in which they were created and synced.</summary>
     public List<string> DirectoryChanges { get; } = [];
 
+    public long ReportedFreeSpace { get; init; }
+
+    public long ReservedBytes { get; private set; }
+
+    long IDisk.FreeSpace(string directory) => ReportedFreeSpace;
+
     public IReadOnlyList<string> List(string directory) => inner.List(directory);
 
     public bool DirectoryExists(string directory) => inner.DirectoryExists(directory);
@@ -89,6 +95,7 @@ internal sealed class RecordingDisk(IDisk inner) : IDisk
             disk.BeforeChange();
             var before = Length;
             var done = file.TryReserve(length);
+            disk.ReservedBytes += Length - before;
             if (Length != before)
                 disk.Changes.Add(cut => cut.SetLength(Number, (int)length));
             return done;

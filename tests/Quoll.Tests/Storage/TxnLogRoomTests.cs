@@ -43,6 +43,35 @@ public class TxnLogRoomTests
         Assert.True(log.TryAppend(new Zxid(1), new byte[1000]));
     }
 
+    [Theory]
+    [InlineData(100, 100, true, 4096)]
+    [InlineData(100, 0, false, 0)]   // a quota is used up
+    [InlineData(0, 100, true, (4 * Megabyte) + 4096)]   // the file system reports nothing, or keeps blocks for root
+    [InlineData(3, 3, false, 0)]
+    public void The_check_before_the_first_transaction_reserves_little(int reported, int free, bool hasRoom, int bytes)
+    {
+        _disk.Capacity = free * Megabyte;
+        var disk = new RecordingDisk(_disk) { ReportedFreeSpace = reported * Megabyte };
+        using var log = new TxnLog(disk, Directory, new TxnLogOptions());
+
+        Assert.Equal(hasRoom, log.HasRoomFor(4 * Megabyte));
+
+        Assert.Equal(bytes, disk.ReservedBytes);
+        Assert.Empty(_disk.List(Directory));
+    }
+
+    [Fact]
+    public void A_failed_write_names_the_file_as_the_directory_does()
+    {
+        using var log = new TxnLog(_disk, Directory, LogFiles.Padded);
+        log.Append(new Zxid(1), new byte[100]);
+        _disk.WritesLeft = 0;
+
+        var error = Assert.Throws<IOException>(log.Sync);
+
+        Assert.Equal($"write to {Path.Combine(Directory, "log.1")} failed", error.Message);
+    }
+
     [Fact]
     public void Without_space_for_a_new_file_the_old_one_is_continued()
     {
