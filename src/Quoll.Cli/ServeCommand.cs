@@ -104,6 +104,7 @@ internal static class ServeCommand
         string? file, List<KeyValuePair<string, string>> overrides, LogLevel? level, CancellationToken end)
     {
         using var hangUp = new HangUpSignal();
+        SystemFacts.RaiseMaxOpenFiles();
         var source = new ConfigSource(file, overrides, Environment.GetEnvironmentVariable);
         var (read, codeIfInvalid) = await StartConfiguration.ReadAsync(source, end);
         var firstLevel = read.Config?.LogLevel ?? level ?? LogLevel.Information;

@@ -39,4 +39,15 @@ internal static class SystemFacts
         var isKnown = Libc.GetLimit(OperatingSystem.IsLinux() ? FileLimitOfLinux : FileLimitOfMac, limits) == 0;
         return isKnown && limits[0] <= int.MaxValue ? (long)limits[0] : -1;
     }
+
+    /// <summary>
+    /// Raises the soft limit of open files to the hard limit. Java and the .NET runtime do so when they start, but the
+    /// native program, which exists only for Linux, does not. If a sandbox forbids it, the old limit applies.
+    /// </summary>
+    public static void RaiseMaxOpenFiles()
+    {
+        Span<nuint> limits = stackalloc nuint[2];
+        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess && Libc.GetLimit(FileLimitOfLinux, limits) == 0)
+            _ = Libc.SetLimit(FileLimitOfLinux, [limits[1], limits[1]]);
+    }
 }
