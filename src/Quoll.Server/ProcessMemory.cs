@@ -1,3 +1,4 @@
+using System.Globalization;
 using Quoll.Core;
 using Quoll.Protocol.Platform;
 
@@ -19,6 +20,12 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
 
     /// <summary>A sandbox may deny access to the cgroup's files, and the server must start there, too.</summary>
     public string? WhyHighIsUnknown { get; init; }
+
+    /// <summary>
+    /// The limit against which the buffers of sockets count, too; null if there is none. They do not count against a
+    /// limit of the heap or of cgroup v1, and the kernel itself limits their share of a whole machine.
+    /// </summary>
+    public long? LimitWithSockets { get; init; }
 
     /// <summary>The heap from which the shares derive.</summary>
     public long Heap => High is { } high ? Math.Min(MaxHeap, Math.Max(high / 4 * 3, MinHeap)) : MaxHeap;
@@ -48,11 +55,20 @@ internal sealed record ProcessMemory(long MaxHeap, long Physical, long? High)
         var memory = new ProcessMemory(info.TotalAvailableMemoryBytes, info.HighMemoryLoadThresholdBytes, High: null);
         try
         {
+            memory = memory with { LimitWithSockets = DeclaredLimit() ?? ControlGroup.MemoryLimit() };
             return isExplicit ? memory : memory with { High = ControlGroup.MemoryHigh() };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return memory with { WhyHighIsUnknown = e.Message };
         }
+    }
+
+    // With this setting of .NET, an operator states the size of a container that the process cannot detect.
+    private static long? DeclaredLimit()
+    {
+        var text = Environment.GetEnvironmentVariable("DOTNET_GCTotalPhysicalMemory");
+        var isSet = long.TryParse(text, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var bytes);
+        return isSet && bytes > 0 ? bytes : null;
     }
 }

@@ -2,21 +2,32 @@ using System.Globalization;
 
 namespace Quoll.Protocol.Platform;
 
-/// <summary>Reads the limit of Linux's cgroup v2 that .NET ignores.</summary>
+/// <summary>Reads the memory limits of Linux's cgroup v2.</summary>
 internal static class ControlGroup
 {
     /// <summary>The lowest <c>memory.high</c> of this process's group and its ancestors; null for none.</summary>
-    public static long? MemoryHigh() =>
-        OperatingSystem.IsLinux() ? MemoryHigh(LinesOf("/proc/self/cgroup"), LinesOf("/proc/self/mountinfo")) : null;
+    public static long? MemoryHigh() => OfThisProcess(MemoryHigh);
 
-    internal static long? MemoryHigh(string[] groups, string[] mounts) =>
+    /// <summary>As <see cref="MemoryHigh()"/>, but <c>memory.max</c> counts, too.</summary>
+    public static long? MemoryLimit() => OfThisProcess(MemoryLimit);
+
+    internal static long? MemoryHigh(string[] groups, string[] mounts) => Lowest(groups, mounts, "memory.high");
+
+    internal static long? MemoryLimit(string[] groups, string[] mounts) =>
+        Lowest(groups, mounts, "memory.high", "memory.max");
+
+    private static long? OfThisProcess(Func<string[], string[], long?> read) =>
+        OperatingSystem.IsLinux() ? read(LinesOf("/proc/self/cgroup"), LinesOf("/proc/self/mountinfo")) : null;
+
+    private static long? Lowest(string[] groups, string[] mounts, params string[] files) =>
         (from line in groups
          where line.StartsWith("0::", StringComparison.Ordinal)
          from mount in mounts
          where mount.Contains(" - cgroup2 ", StringComparison.Ordinal)
          let fields = mount.Split(' ')
          from directory in DirectoriesOf(line[3..], root: fields[3], mountPoint: fields[4])
-         from text in LinesOf(Path.Combine(directory, "memory.high"))
+         from file in files
+         from text in LinesOf(Path.Combine(directory, file))
          select BytesOf(text)).Min();
 
     // In a container, the mount may show only a part of the hierarchy.

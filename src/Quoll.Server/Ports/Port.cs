@@ -22,6 +22,12 @@ internal enum PortKind
 /// <param name="Number">The port; 0 lets the system choose one.</param>
 internal sealed record Port(PortKind Kind, IPAddress? Address, int Number)
 {
+    /// <summary>Up to this limit, a few hundred buffers that have grown can fill the memory beside the heap.</summary>
+    private const long SmallMemory = 1024 * 1024 * 1024;
+
+    /// <summary>Linux doubles this, which gives the size that a socket has by default before it grows.</summary>
+    private const int FixedReceiveBuffer = 64 * 1024;
+
     public bool IsTcp => Kind != PortKind.ElectionDatagrams;
 
     public bool IsForClients => Kind is PortKind.Clients or PortKind.SecureClients;
@@ -35,22 +41,23 @@ internal sealed record Port(PortKind Kind, IPAddress? Address, int Number)
 
     /// <summary>Returns a socket that is bound to this port.</summary>
     /// <param name="backlog">The length of its queue of connections; null if it must not listen.</param>
+    /// <param name="memoryLimit">See <see cref="ProcessMemory.LimitWithSockets"/>.</param>
     /// <exception cref="SocketException">The port can't be opened. The message names it.</exception>
-    public Socket Bind(int? backlog = null)
+    public Socket Bind(int? backlog = null, long? memoryLimit = null)
     {
         try
         {
-            return Bind(Address ?? IPAddress.IPv6Any, backlog);
+            return Bind(Address ?? IPAddress.IPv6Any, backlog, memoryLimit);
         }
         catch (SocketException e) when (Address is null && e.SocketErrorCode != SocketError.AddressAlreadyInUse)
         {
-            return Bind(IPAddress.Any, backlog);   // this machine has no IPv6
+            return Bind(IPAddress.Any, backlog, memoryLimit);   // this machine has no IPv6
         }
     }
 
     public override string ToString() => $"{new IPEndPoint(Address ?? IPAddress.Any, Number)}";
 
-    private Socket Bind(IPAddress address, int? backlog)
+    private Socket Bind(IPAddress address, int? backlog, long? memoryLimit)
     {
         Socket? socket = null;
         try
@@ -60,6 +67,10 @@ internal sealed record Port(PortKind Kind, IPAddress? Address, int Number)
                 : new Socket(address.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
             if (address.Equals(IPAddress.IPv6Any))
                 socket.DualMode = true;
+
+            // Requests wait in their sockets, which inherit this size. It slows uploads over long distances.
+            if (IsForClients && memoryLimit <= SmallMemory)
+                socket.ReceiveBufferSize = FixedReceiveBuffer;
             socket.Bind(new IPEndPoint(address, Number));
             if (backlog is { } length)
                 socket.Listen(length);

@@ -47,7 +47,7 @@ internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted, 
 
     private void Open(Port port)
     {
-        var listener = port.Bind(backlog);
+        var listener = port.Bind(backlog, ProcessMemory.Own.LimitWithSockets);
         _open.Add((port, listener));
         _ = Task.Run(() => AcceptAllAsync(port, listener));
     }

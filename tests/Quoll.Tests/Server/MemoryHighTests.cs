@@ -27,6 +27,20 @@ public sealed class MemoryHighTests : IDisposable
         Assert.Equal(expected, ControlGroup.MemoryHigh([group], mounts));
     }
 
+    [Theory]
+    [InlineData("cgroup2", "memory.max", "1000", 1000L)]
+    [InlineData("cgroup2", "memory.high", "1000", 1000L)]
+    [InlineData("cgroup2", "memory.max", "max", null)]
+    [InlineData("cgroup", "memory.limit_in_bytes", "1000", null)]
+    public void Sockets_count_only_against_the_limits_of_cgroup_v2(string type, string file, string text, long? limit)
+    {
+        File.WriteAllText(Path.Combine(_mount.FullName, file), $"{text}\n");
+
+        string[] mounts = [$"46 36 0:42 / {_mount.FullName} rw - {type} {type} rw"];
+
+        Assert.Equal(limit, ControlGroup.MemoryLimit(["4:memory:/", "0::/"], mounts));
+    }
+
     [Fact]
     public void It_reduces_the_shares_but_not_the_limit_of_the_tree()
     {
