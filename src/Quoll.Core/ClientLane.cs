@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
@@ -265,6 +266,7 @@ public sealed class ClientLane
         Stats.OnSent(length - sizeof(int));
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool EndsWithRange(Client client) => client.LastEffect < Effects.Count
         && LastOf(client).Client == client && LastOf(client).Length > 0;
 
@@ -284,6 +286,7 @@ public sealed class ClientLane
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryExtend(Client client, int offset, int length)
     {
         ref var last = ref LastOf(client);

@@ -15,6 +15,10 @@ internal static class Invariant
         [DoesNotReturnIf(false)] bool condition, [CallerArgumentExpression(nameof(condition))] string? what = null)
     {
         if (!condition)
-            throw new InvariantViolationException($"does not hold: {what}");
+            Fail(what);
     }
+
+    // A separate method, so that the compiler inlines the check.
+    [DoesNotReturn]
+    private static void Fail(string? what) => throw new InvariantViolationException($"does not hold: {what}");
 }

@@ -55,8 +55,12 @@ public sealed class LaneBuffer : IBufferWriter<byte>
 
     private void Reserve(int count)
     {
-        if (_bytes.Length - Length >= count)
-            return;
+        if (_bytes.Length - Length < count)
+            Grow(count);
+    }
+
+    private void Grow(int count)
+    {
         var capacity = Math.Max((long)_bytes.Length * 2, Length + (long)count);
         _bytes = LargeArray.Copy(_bytes, (int)Math.Min(capacity, Array.MaxLength));
     }

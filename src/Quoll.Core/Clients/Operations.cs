@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quoll.Protocol;
 
 namespace Quoll.Core.Clients;
@@ -69,6 +70,7 @@ internal static class Operations
     /// <summary>The short name that <c>cons</c> prints.</summary>
     public static string NameOf(OpCode op) => Find(op).Name;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static (OperationKind Kind, string Name) Find(OpCode op) =>
         (uint)((int)op - Lowest) < (uint)All.Length ? All[(int)op - Lowest] : (OperationKind.Refused, "NA");
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quoll.Core.Requests;
 using Quoll.Protocol;
 
@@ -18,7 +19,11 @@ internal sealed class Session(long id, int timeout)
     public Client? Client { get; set; }
 
     /// <summary>The session's requests at this server, on this connection and earlier ones.</summary>
-    public SessionRequests Requests => field ??= new SessionRequests();
+    public SessionRequests Requests
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => field ??= new SessionRequests();
+    }
 
     /// <summary>The owner of a session whose client is, or was last, connected here.</summary>
     public static readonly object Here = new();

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quoll.Core.Clients;
 using Quoll.Core.Requests;
 using Quoll.Core.Sessions;
@@ -84,6 +85,7 @@ internal sealed class RequestGate(
     };
 
     // The hundredth is for clocks that run at different speeds.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsOverdue(Session session, Instant now) =>
         now - session.ActiveAt >= session.Timeout - (session.Timeout / 100)
         && _state.Term.Lease is not null && pipeline.Sessions.Shared is TouchedSessions && !session.IsLocal;

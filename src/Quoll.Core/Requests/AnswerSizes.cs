@@ -34,7 +34,7 @@ internal sealed class AnswerSizes(DataTree tree, AccessControl access)
     /// <summary>The large value or the cached list that answers a read; null if the answer needs a copy.</summary>
     public SharedBytes? SharedOf(in ClientRequest read) => read.Op switch
     {
-        OpCode.GetData when Readable(read) is > 0 and var node => tree.SharedDataOf(node),
+        OpCode.GetData when Readable(read) is > 0 and var node => tree.SharedDataOf(tree[node]),
         _ => LongListOf(read) is > 0 and var node ? tree.Lists.Find(node) : null,
     };
 

@@ -113,15 +113,15 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
         Count(znode, request.Path, Math.Max(znode.DataLength, 0));
         if (request.Watch)
             Watch(watches.Data, request.Path.Span, read.Client);
-        if (_tree.SharedDataOf(node) is { } shared)
+        if (_tree.SharedDataOf(znode) is { } shared)
         {
             lane.Reply(read.Client, read.Xid, Zxid, shared, _tree.StatOf(node), isBuffer: true);
             return ErrorCode.Ok;
         }
 
         var writer = Begin(read);
-        var data = znode.DataLength < 0 ? default : new JuteBytes(_tree.DataOf(node));
-        writer.Write(new GetDataResponse(data, _tree.StatOf(node)));
+        writer.WriteBytes(znode.DataLength < 0 ? default : new JuteBytes(_tree.DataOf(node)));
+        writer.Write(_tree.StatOf(node));
         lane.EndFrame(ref writer, read.Client);
         return ErrorCode.Ok;
     }

@@ -177,13 +177,17 @@ internal sealed class RequestPipeline
             // A learner must have applied all of its history when it begins to serve.
             if (_state.Serves)
                 _outbox.Clients.Work.Add(Applier.Results.Count + Applier.Changes.All.Length);
-            Watches.Trigger(Applier.Changes, proposal.Zxid.Value, mayPause: _state.Serves && !IsAskedByWatcher());
+
+            // The reply to a change is sent at once, and must follow its client's events.
+            var isAskedHere = _writes.TryPeek(out var write) && write.Became(Applier.Header);
+            var isAskedByWatcher = isAskedHere && write is { Client.WatchCount: > 0, Op: not OpCode.CloseSession };
+            Watches.Trigger(Applier.Changes, proposal.Zxid.Value, mayPause: _state.Serves && !isAskedByWatcher);
             _audit?.OnEphemeralsEnded(Applier.Header.ClientId, Applier.Changes);
             if (!digestMatches)
                 _digests.OnMismatch(proposal.Zxid, Now);
             Invariant.Holds(_database.LastProcessed == proposal.Zxid);
             _outbox.Peers.Stats.AddAge(_outbox.Peers.Stats.UntilApplied, Applier.Header.Time);
-            Finish(txn, proposal.Zxid.Value);
+            Finish(txn, proposal.Zxid.Value, isAskedHere, write);
             Proposals.RemoveFirst();
             _state.Route?.OnApplied(proposal.Zxid.Value);
             AnswerAwaited();
@@ -222,10 +226,6 @@ internal sealed class RequestPipeline
         if (write.Became(TxnHeader.Read(ref reader)))
             AnswerWaiting(requests, isForced: true);
     }
-
-    // The reply to a change is sent at once, and must follow its client's events.
-    private bool IsAskedByWatcher() => _writes.TryPeek(out var write)
-        && write is { Client.WatchCount: > 0, Op: not OpCode.CloseSession } && write.Became(Applier.Header);
 
     private void AnswerAdmitted()
     {
@@ -300,11 +300,11 @@ internal sealed class RequestPipeline
         _writes.Add(write with { Zxid = zxid }, body, Proposals.Last);
     }
 
-    private void Finish(ReadOnlySpan<byte> txn, long zxid)
+    private void Finish(ReadOnlySpan<byte> txn, long zxid, bool isAskedHere, in PendingWrite write)
     {
         var header = Applier.Header;
         Client? askedFor = null;
-        if (_writes.TryPeek(out var write) && write.Became(header))
+        if (isAskedHere)
         {
             _writes.RemoveFirst();
             askedFor = write.Client;

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
 using Quoll.Protocol.Jute;
@@ -54,7 +55,7 @@ internal sealed class TxnApplier(Database database)
 
         if (!Changes.EndedEphemerals.IsEmpty)
             database.LastEphemeralsEnded = new Zxid(_header.Zxid);
-        if ((Results.Exists(IsWrite) || Moves.IsLoneRunMark(_header)) && _header.Zxid > database.LastWrite.Value)
+        if ((HasWrite() || Moves.IsLoneRunMark(_header)) && _header.Zxid > database.LastWrite.Value)
             database.LastWrite = new Zxid(_header.Zxid);
 
         // Set this last: until the whole transaction is applied, no snapshot and no reply may count it in.
@@ -94,8 +95,17 @@ internal sealed class TxnApplier(Database database)
         return Error != ErrorCode.Ok && Results[0].Type != OpCode.Error;
     }
 
-    private static bool IsWrite(TxnResult result) =>
-        result.Type is not (OpCode.CreateSession or OpCode.CloseSession or OpCode.DeleteContainer or OpCode.Check or OpCode.Error);
+    private bool HasWrite()
+    {
+        foreach (ref readonly var result in CollectionsMarshal.AsSpan(Results))
+        {
+            if (result.Type is not (OpCode.CreateSession or OpCode.CloseSession or OpCode.DeleteContainer
+                or OpCode.Check or OpCode.Error))
+                return true;
+        }
+
+        return false;
+    }
 
     private void ApplyMulti(ref JuteReader reader, ReadOnlySpan<byte> txn)
     {

@@ -122,7 +122,8 @@ internal sealed class DataTree : IHashChains
         while (node != 0)
         {
             ref var znode = ref _nodes[node];
-            if (znode.Hash == hash && znode.Parent == parent && NameOf(node).SequenceEqual(name))
+            if (znode.Hash == hash && znode.Parent == parent
+                && _blobs.Span(znode.Blob, znode.NameLength).SequenceEqual(name))
                 break;
             node = znode.HashNext;
         }
@@ -253,8 +254,10 @@ internal sealed class DataTree : IHashChains
     }
 
     /// <summary>A large value, which stays as it is when the znode changes; null for a small one.</summary>
-    public SharedBytes? SharedDataOf(int node) =>
-        _nodes[node].DataLength > 0 ? _blobs.Share(_nodes[node].Blob, _nodes[node].NameLength) : null;
+    public SharedBytes? SharedDataOf(in ZnodeRow znode) =>
+        znode.NameLength + znode.DataLength > SlabStore.MaxSlot && znode.DataLength > 0
+            ? _blobs.Share(znode.Blob, znode.NameLength)
+            : null;
 
     /// <summary>Reserves room for this many znodes, which are about to be added.</summary>
     public void Expect(int count) => _index.Reserve(count);

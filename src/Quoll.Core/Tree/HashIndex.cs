@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Quoll.Core.Tree;
 
@@ -94,6 +95,7 @@ internal sealed class HashIndex(IHashChains entries)
     }
 
     // The last eight bytes, or all. Reads that overlap need no loop, and the hash has the length already.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Tail(ReadOnlySpan<byte> bytes) => bytes.Length switch
     {
         >= 8 => BinaryPrimitives.ReadUInt64LittleEndian(bytes[^8..]),

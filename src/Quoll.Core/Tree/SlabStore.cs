@@ -10,11 +10,13 @@ namespace Quoll.Core.Tree;
 /// </summary>
 internal sealed class SlabStore
 {
+    /// <summary>A longer string has an array of its own.</summary>
+    public const int MaxSlot = 64 * 1024;
+
     private const int PageSize = 256 * 1024;
     private const int FirstPageSize = 4 * 1024;
     private const int Grain = 16;
     private const int MaxLinear = 2048;
-    private const int MaxSlot = 64 * 1024;
     private const int SpareLimit = 4;
     private const int None = -1;
 

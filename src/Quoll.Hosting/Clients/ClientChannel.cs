@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quoll.Core;
 using Quoll.Core.Requests;
 
@@ -54,6 +55,7 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     private const int MaxWindow = 64 * 1024;
 
     private int _tightWindow = RequestMemory.Small;
+    private ReplySender? _replies;
 
     /// <summary>The peer's record of this client, from <see cref="ChannelEvent.Opened"/> on.</summary>
     public Client? Client { get; set; }
@@ -92,8 +94,11 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     /// <summary>The time since which replies wait for the client without a break.</summary>
     public Instant? BehindSince { get; set; }
 
-    public ReplySender Replies =>
-        field ?? Interlocked.CompareExchange(ref field, new ReplySender(this, scheduler.Memory), null) ?? field;
+    public ReplySender Replies
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _replies ?? CreateReplies();
+    }
 
     /// <summary>The time by which the client must have a session and all required identities.</summary>
     public Instant? LoginDeadline { get; set; }
@@ -139,6 +144,8 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     {
         if (IsReceiving)
             return;
+        if (Requests.Bytes.IsEmpty)
+            Arrived.TakeAll(Requests);   // hands the empty array back
         var needed = Requests.IsReserved
             ? (int)Math.Clamp(Requests.Expected, 0, MaxWindow)
             : RequestMemory.Small - Requests.Bytes.Length;
@@ -223,4 +230,7 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
 
     /// <summary>The transport resets the connection.</summary>
     protected abstract void OnAborted();
+
+    private ReplySender CreateReplies() =>
+        Interlocked.CompareExchange(ref _replies, new ReplySender(this, scheduler.Memory), null) ?? _replies;
 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Quoll.Core;
 using Quoll.Core.Clients;
 using Quoll.Core.Requests;
@@ -223,11 +224,12 @@ internal sealed class ClientScheduler
                 return;
             }
 
-            if (!TryAdmit(channel))
+            var frame = requests.Frame;
+            if (!TryAdmit(channel, frame.Length))
                 return;
-            channel.OnRequest(requests.Frame);
+            channel.OnRequest(frame);
             if (!channel.IsClosed)
-                _peer.OnFrame(channel.Client!, requests.Frame);
+                _peer.OnFrame(channel.Client!, frame);
             requests.RemoveFrame();
             _large.Release(channel, _now);
         }
@@ -270,6 +272,7 @@ internal sealed class ClientScheduler
             channel.Receive();
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool HasRequest(ClientChannel channel)
     {
         if (channel.State == ChannelState.Open && channel.Requests.Announced > Options.MaxFrame)
@@ -278,7 +281,7 @@ internal sealed class ClientScheduler
     }
 
     // Turns do not visit the connections that wait for their own clients, or for the rate limit.
-    private bool TryAdmit(ClientChannel channel)
+    private bool TryAdmit(ClientChannel channel, int length)
     {
         var client = channel.Client!;
         if (channel.IsFull)
@@ -288,7 +291,7 @@ internal sealed class ClientScheduler
             return false;
         }
 
-        client.NextLength = channel.Requests.Frame.Length;
+        client.NextLength = length;
         var reason = _peer.Admit(client);
         if (reason == WaitReason.RateLimit)
         {

@@ -1,10 +1,14 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Quoll.Protocol;
 
 namespace Quoll.Hosting.Clients;
 
-/// <summary>Joins received bytes into frames, each of which begins with its length. Empty, it has no array.</summary>
+/// <summary>
+/// Joins received bytes into frames, each of which begins with its length. An empty buffer keeps only a tiny array,
+/// which saves renting one for each request.
+/// </summary>
 internal sealed class FrameBuffer(RequestMemory? memory = null)
 {
     private byte[] _bytes = [];
@@ -12,13 +16,25 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
     private int _end;
     private long _reserved;
 
-    public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(_start.._end);
+    public ReadOnlySpan<byte> Bytes
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(_bytes, _start, _end - _start);
+    }
 
     /// <summary>The length that the first frame announces; 0 until that has arrived.</summary>
-    public uint Announced => _end - _start < sizeof(int) ? 0 : BinaryPrimitives.ReadUInt32BigEndian(Bytes);
+    public uint Announced
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => _end - _start < sizeof(int) ? 0 : BinaryPrimitives.ReadUInt32BigEndian(Bytes);
+    }
 
     /// <summary>The bytes that the first frame still lacks.</summary>
-    public long Missing => sizeof(int) + (long)Announced - (_end - _start);
+    public long Missing
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => sizeof(int) + (long)Announced - (_end - _start);
+    }
 
     public bool HasFrame => Missing <= 0;
 
@@ -53,7 +69,7 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
     /// <summary>Moves all bytes of another buffer here. Both must count in the same memory.</summary>
     public void TakeAll(FrameBuffer other)
     {
-        if (Bytes.IsEmpty)
+        if (_start == _end)
         {
             (_bytes, _start, _end) = (other._bytes, other._start, other._end);
             (other._bytes, other._start, other._end) = ([], 0, 0);
@@ -73,7 +89,10 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
         _start += count;
         if (_reserved > 0)
             Resize(_bytes, reserved: 0);
-        if (_start == _end)
+        if (_start < _end)
+            return;
+        _start = _end = 0;
+        if (_bytes.Length > RequestMemory.Tiny)
             MoveTo([]);
     }
 

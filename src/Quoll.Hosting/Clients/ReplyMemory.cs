@@ -11,7 +11,11 @@ internal sealed class ReplyMemory(ReplyBudget budget)
     public long Bytes => Volatile.Read(ref _bytes.Value);
 
     /// <summary>The rest of the budget is reserved for the clients that read promptly.</summary>
-    public bool IsTight => Bytes > budget.LimitOfSlowReaders;
+    public bool IsTight
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => Bytes > budget.LimitOfSlowReaders;
+    }
 
     public bool IsOverHardLimit => Bytes > budget.HardLimit;
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quoll.Hosting.Clients;
 
 /// <summary>Replies and events for one client, in order. One thread at a time uses a queue.</summary>
@@ -18,7 +20,11 @@ internal sealed class ReplyQueue(ReplyMemory memory)
 
     public long Length { get; private set; }
 
-    private ReadOnlySpan<ReplyPart> Parts => _parts.AsSpan(_start.._end);
+    private ReadOnlySpan<ReplyPart> Parts
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => new(_parts, _start, _end - _start);
+    }
 
     /// <summary>Returns the first bytes in one piece. They are valid until this thread's next call.</summary>
     public ReadOnlySpan<byte> Peek(int max)
@@ -42,6 +48,8 @@ internal sealed class ReplyQueue(ReplyMemory memory)
     {
         const int MaxParts = 32, MinAverage = 1024;
         var count = length = 0;
+        if (Length <= MinAverage)
+            return [];
         while (count < Math.Min(Parts.Length, MaxParts) && Parts[count] is { Selection: null } next
             && next.Length <= max - length)
             length += Parts[count++].Length;
