@@ -42,7 +42,6 @@ internal enum CloseReason
     RepliesOverLimit,
     NoMemoryForReplies,
     StalledReader,
-    StalledRequest,
     UnfinishedRequest,
     NoMemoryForRequest,
 

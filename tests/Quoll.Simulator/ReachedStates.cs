@@ -18,7 +18,7 @@ internal sealed class ReachedStates
         CloseReason.NoSession, CloseReason.MalformedRequest, CloseReason.UnknownOperation, CloseReason.RequestTooLong,
         CloseReason.LoginFailed, CloseReason.UserRevoked, CloseReason.Throttled, CloseReason.SessionsFull,
         CloseReason.ConnectionsFull, CloseReason.ShedForMemory, CloseReason.TooManyWatches,
-        CloseReason.RepliesOverLimit, CloseReason.NoMemoryForReplies, CloseReason.StalledRequest,
+        CloseReason.RepliesOverLimit, CloseReason.NoMemoryForReplies,
         CloseReason.UnfinishedRequest, CloseReason.NoMemoryForRequest, CloseReason.HalfClosed,
         CloseReason.StalledReader,
     ];

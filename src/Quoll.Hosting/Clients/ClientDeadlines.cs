@@ -5,10 +5,10 @@ namespace Quoll.Hosting.Clients;
 /// <summary>Closes the connections of clients that take too long to log in, to send or to read.</summary>
 internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, LargeRequests large, SchedulerOptions options)
 {
-    /// <summary>While others wait for the memory that a client holds, it must make progress in this time (ms).</summary>
+    /// <summary>A client is closed if neither it nor the queue for its memory has moved for this time (ms).</summary>
     private const int Patience = 2_000;
 
-    /// <summary>It must also finish its request in this time. Clients with usual timeouts give up sooner.</summary>
+    /// <summary>The time for a request while others wait. A client that sends byte by byte never stalls.</summary>
     private const int MaxUpload = 120_000;
 
     /// <summary>A client whose replies have waited so long (ms) is a slow reader, and stays one for a time.</summary>
@@ -51,15 +51,10 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         large.RenewWaiting();
         foreach (var holder in large.InTheWay)
         {
-            if (holder.Awaits == Awaiting.Reader && now - holder.StalledSince > Patience)
-            {
-                holder.Abort(CloseReason.StalledRequest);
-            }
-            else if (holder is { Awaits: Awaiting.Bytes, IsClosed: false }
-                && (now - holder.ReceivedAt > Patience || now - holder.FrameBeganAt > MaxUpload))
-            {
+            var isStalled = now - holder.ReceivedAt > Patience && now - large.MovedAt > Patience;
+            if (holder is { Awaits: Awaiting.Bytes, IsClosed: false }
+                && (isStalled || now - holder.FrameBeganAt > MaxUpload))
                 holder.Abort(CloseReason.UnfinishedRequest);
-            }
         }
 
         _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });

@@ -11,9 +11,6 @@ namespace Quoll.Hosting.Clients;
 /// </summary>
 internal sealed class ClientScheduler
 {
-    /// <summary>The most bytes of requests that are read from a client while it is behind with its replies.</summary>
-    private const int MaxAhead = 4 * 1024 * 1024;
-
     /// <summary>
     /// After removing so many watches of closed connections, a turn leaves other such connections to the next. A
     /// million watches take about a second, in which a leader would lose its followers.
@@ -268,7 +265,7 @@ internal sealed class ClientScheduler
     // The kernel shows a very slow reader's progress only every minute or so, but its pings show that it lives.
     private void ReadAhead(ClientChannel channel)
     {
-        if (channel.Requests.Bytes.Length < Math.Clamp(Received.Spare / 4, RequestMemory.Small, MaxAhead))
+        if (channel.Requests.Bytes.Length < Math.Max(Received.Spare / 4, RequestMemory.Small))
             channel.Receive();
     }
 

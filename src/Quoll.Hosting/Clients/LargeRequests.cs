@@ -26,6 +26,9 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
     /// <summary>The connections that keep others waiting.</summary>
     public ClientChannel[] InTheWay => _fast.Count + _slow.Count > 0 ? [.. _holders.Keys] : [];
 
+    /// <summary>The time at which the queues have formed, or have last called a connection.</summary>
+    public Instant MovedAt { get; private set; }
+
     private long Free => memory.Limit - memory.Bytes;
 
     /// <summary>True if the connection may receive more of its first frame. Otherwise it is in a queue.</summary>
@@ -33,6 +36,8 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
     {
         if (channel.Requests.Bytes.Length < RequestMemory.Small || _holders.ContainsKey(channel) || TryProbe(channel))
             return true;
+        if (_fast.Count + _slow.Count == 0)
+            MovedAt = now;
         var isSlow = now - channel.FrameBeganAt > ProbeTime;
         if (isSlow || channel.Requests.Needed * RequestsInRoom > Free)
             (isSlow ? _slow : _fast).Enqueue(channel);
@@ -55,6 +60,7 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
         if (next is null || (_holders.Count > 0 && next.Requests.Needed > Free - (memory.Limit / 16)))
             return null;
         Reserve((next == slow ? _slow : _fast).Dequeue(), isSlow: next == slow, now);
+        MovedAt = now;
         return next;
     }
 

@@ -65,7 +65,6 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.RepliesOverLimit => Unread(value, "and the replies of all clients exceed their limit"),
         CloseReason.NoMemoryForReplies => Unread(value, "and there is no memory to keep them"),
         CloseReason.StalledReader => Unread(value, "and other reads wait for that memory"),
-        CloseReason.StalledRequest => Unread(value, "and other requests wait for the memory of its large request"),
         CloseReason.UnfinishedRequest => new(670, Warning,
             "the client has stopped sending in the middle of a large request, and other requests wait for its memory"),
         CloseReason.NoMemoryForRequest => new(752, Warning, $"its request needs a buffer, and {NoMemory}"),

@@ -84,7 +84,7 @@ internal static class MetricTable
             s => TurnRow.By<MemoryPart>([.. s.About.MemoryShares.Select(each => each.Used)])) with { InMntr = false },
         TurnRow.Labelled(
             "quoll_memory_limit_bytes", MetricKind.Gauge, "bytes",
-            "The memory that each part of the server may use now, including what it can borrow.",
+            "The memory that each part of the server may use now.",
             s => TurnRow.By<MemoryPart>([.. s.About.MemoryShares.Select(each => each.Limit)])) with { InMntr = false },
 
         // Requests

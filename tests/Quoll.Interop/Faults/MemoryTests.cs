@@ -10,7 +10,7 @@ namespace Quoll.Interop.Faults;
 [Collection(nameof(Undisturbed))]
 public sealed class MemoryTests
 {
-    private static readonly Dictionary<string, string> SmallHeap = new() { ["DOTNET_GCHeapHardLimit"] = "6000000" };
+    internal static readonly Dictionary<string, string> SmallHeap = new() { ["DOTNET_GCHeapHardLimit"] = "6000000" };
 
     [Theory, EachTransport]
     public async Task A_queue_grows_to_the_limit_and_can_then_be_listed_restarted_and_emptied(Transport transport)
@@ -62,7 +62,7 @@ public sealed class MemoryTests
             await deaf[i].CallAsync(Ask.AddWatch(watched + i, 0));
         }
 
-        // The clients share no event, and each alone would stay below its own limit.
+        // The clients share no event, and each alone would fit into the budget.
         for (var change = 0; change < 600; change++)
             Assert.Equal(ErrorCode.Ok, (await witness.Session.SetAsync(watched + (change % 20), "", -1)).Error);
 
@@ -106,9 +106,10 @@ public sealed class MemoryTests
     }
 
     [Theory]
-    [InlineData(ServerKind.Quoll)]
-    [InlineData(ServerKind.Apache)]
-    public async Task Only_Quoll_closes_stalled_readers_before_it_answers_another_large_read(ServerKind kind)
+    [InlineData(ServerKind.Quoll, false)]
+    [InlineData(ServerKind.Quoll, true)]
+    [InlineData(ServerKind.Apache, true)]
+    public async Task Only_Quoll_closes_stalled_readers_whose_copies_block_a_large_read(ServerKind kind, bool copies)
     {
         const int Readers = 24;
         await using var server = await ServerProcess.StartAsync(kind, SmallHeap, "maxSessionTimeout=600000");
@@ -119,14 +120,14 @@ public sealed class MemoryTests
         for (var i = 0; i < Readers; i++)
         {
             stalled.Add(await RawClient.OpenAsync(server.Port, timeout: 600_000, receiveBuffer: 8192));
-            await stalled[i].SendAsync(Ask.GetData($"/{i}"));
+            await stalled[i].SendAsync(copies ? Ask.MultiRead(Ask.GetData($"/{i}")) : Ask.GetData($"/{i}"));
         }
 
         await healthy.DoAsync(Ask.GetData($"/{Readers}"));
 
         var replies = await Task.WhenAll(stalled.Select(reader => reader.ReadFrameAsync()));
         stalled.ForEach(reader => reader.Dispose());
-        Assert.Equal(kind == ServerKind.Quoll, replies.Any(reply => reply is null));
+        Assert.Equal(kind == ServerKind.Quoll && copies, replies.Any(reply => reply is null));
     }
 
     [Fact]

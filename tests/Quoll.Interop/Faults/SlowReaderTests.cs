@@ -19,7 +19,8 @@ public sealed class SlowReaderTests
     public async Task A_client_that_watches_and_never_reads_is_disconnected_and_logged_and_others_are_served(
         Transport transport)
     {
-        await using var server = await transport.StartAsync(Settings);
+        await using var server = await ServerProcess.StartAsync(
+            transport.Kind, MemoryTests.SmallHeap, [transport.Setting, .. Settings]);
         using var witness = await Witness.OpenAsync(server);
         var watched = "/" + new string('w', 300_000);
         await witness.MakeAsync(watched);
@@ -33,7 +34,7 @@ public sealed class SlowReaderTests
             await client.DoAsync(Ask.AddWatch(watched, 0));
         }
 
-        // An event is as long as its path. The socket buffers hold some megabytes, and the server up to sixteen for each connection.
+        // An event is as long as its path. Together they take more than twice the budget for replies.
         for (var change = 0; change < 120; change++)
         {
             var reply = await witness.Session.SetAsync(watched, "", -1);

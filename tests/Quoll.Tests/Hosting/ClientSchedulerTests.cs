@@ -106,9 +106,11 @@ public sealed class ClientSchedulerTests
         next.Do(Ask.SetData("/", new byte[20_000]));
         Assert.DoesNotContain(stopped, writer => writer.IsClosed);
 
-        stopped[0].Send(request.AsSpan(40_000, 100));
         next.Send(request);
-        _server.Pass(200);
+        _server.Pass(1_900);
+        Assert.Empty(_server.Closes);
+        stopped[0].Send(request.AsSpan(40_000, 100));
+        _server.Pass(300);
 
         Assert.Single(next.Read());
         Assert.Equal([stopped[0]], stopped.Where(writer => !writer.IsClosed));

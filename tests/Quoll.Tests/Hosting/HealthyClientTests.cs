@@ -26,6 +26,58 @@ public sealed class HealthyClientTests
     }
 
     [Fact]
+    public void A_client_may_pause_within_a_request_while_the_queue_of_requests_moves()
+    {
+        var (request, writers) = (Socket.Frames(Ask.SetData("/", new byte[Large])), _server.Connect(9));
+        writers.ForEach(writer => writer.Send(request.AsSpan(0, 40_000)));
+
+        foreach (var writer in writers[1..].Append(writers[0]))
+        {
+            _server.Pass(1_000);
+            writer.Send(request.AsSpan(40_000));
+        }
+
+        Assert.All(writers, writer => Assert.Equal(ErrorCode.Ok, Assert.Single(writer.Read()).Error));
+    }
+
+    [Fact]
+    public void A_fast_clients_large_read_passes_the_queue_of_known_slow_readers()
+    {
+        var (read, slow) = (Ask.MultiRead(Store(1, Large)), _server.Connect(40));
+        slow.ForEach(reader => reader.Send(Enumerable.Repeat(read, 9)));
+        ReadFor(15, slow, 200_000);
+        var fast = _server.Connect();
+
+        fast.Send(Ask.MultiRead(Ask.GetData("/0"), Ask.GetData("/0")));
+
+        Assert.Single(fast.Read());
+    }
+
+    [Fact]
+    public void Reads_behind_one_that_waits_leave_room_for_the_pipelines_of_other_clients()
+    {
+        var read = Ask.MultiRead(Store(1, Large));
+        StartEach([.. Enumerable.Repeat(read, Budget / Large)]);
+        var (waiting, other) = (_server.Connect(), _server.Connect());
+        waiting.Send(Enumerable.Repeat(read, 20_000));
+        _server.DiskHangs = true;
+
+        other.Send(Ask.Create("/a"), Ask.Exists("/a"), Ask.Create("/b"));
+
+        Assert.Equal(2, _server.Unsynced.Count);
+    }
+
+    [Fact]
+    public void An_answer_as_large_as_the_budget_passes_a_client_that_is_always_a_little_behind()
+    {
+        var (reads, behind) = (Store(18, Large), WatcherBehind(events: 10));
+
+        _server.Connect().Do(Ask.MultiRead(reads));
+
+        Assert.Equal(10, behind.Read().Count);
+    }
+
+    [Fact]
     public void Stalled_clients_are_closed_once_the_queue_has_stood_still_for_two_seconds()
     {
         var read = Ask.MultiRead(Store(1, Large));
