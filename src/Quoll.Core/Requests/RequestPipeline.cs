@@ -118,7 +118,7 @@ internal sealed class RequestPipeline
     {
         var (client, op) = (request.Client, request.Op);
         var requests = client.Session!.Requests;
-        if (requests.MustHold(op, _outbox.Clients.Budget, _backlog))
+        if (requests.HasQueued && requests.MustHold(op, _outbox.Clients.Budget, _backlog))
             Wait(request, RequestState.Held);
         else if (TrySubmitChange(request))
             requests.AddSent();

@@ -122,8 +122,7 @@ internal sealed class DataTree : IHashChains
         while (node != 0)
         {
             ref var znode = ref _nodes[node];
-            if (znode.Hash == hash && znode.Parent == parent
-                && _blobs.Span(znode.Blob, znode.NameLength).SequenceEqual(name))
+            if (znode.Hash == hash && znode.Parent == parent && NameOf(node).SequenceEqual(name))
                 break;
             node = znode.HashNext;
         }

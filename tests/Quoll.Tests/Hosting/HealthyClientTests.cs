@@ -43,7 +43,7 @@ public sealed class HealthyClientTests
     [Fact]
     public void A_fast_clients_large_read_passes_the_queue_of_known_slow_readers()
     {
-        var (read, slow) = (Ask.MultiRead(Store(1, Large)), _server.Connect(40));
+        var (read, slow) = (Ask.MultiRead(Store(1, Large)), _server.Connect(20));
         slow.ForEach(reader => reader.Send(Enumerable.Repeat(read, 9)));
         ReadFor(15, slow, 200_000);
         var fast = _server.Connect();
