@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <signal.h>
@@ -52,6 +53,7 @@ static void drop(Client *c) {
   if (c->state == GREETING || c->state == ASKING)
     opening--;
   SSL_free(c->ssl);
+  ERR_clear_error();   /* or SSL_get_error would report this failure for healthy connections, too */
   close(c->fd);
   c->ssl = NULL;
   c->server = (c->server + 1) % servers;
