@@ -83,8 +83,7 @@ internal static class TlsKeys
                 .Means("A list of TLS versions; overrides `protocol`. Those before 1.2 have no effect."),
             Option("ciphersuites", SuitesExpected(SystemTls.ChoosesSuites), (o, v) =>
                 Suites(v, SystemTls.ChoosesSuites) is { } suites ? o with { Suites = suites } : null)
-                .Means("A list of cipher suites; only on Linux. It slows new connections, and turns off TLS versions "
-                    + "that have no suite in it."),
+                .Means("A list of cipher suites; only on Linux. It turns off TLS versions that have no suite in it."),
             Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v }))
                 .Means("Between servers, the certificate must name the host in the server's `server.N` entry. "
                     + "In a client configuration, the key makes Quoll's tools verify the server's host name. "

@@ -30,19 +30,18 @@ internal static class CertificateCheck
     /// <param name="certificate">The certificate; null if the other side has shown none.</param>
     /// <param name="chain">The framework's chain, by the policy of <see cref="PolicyFor"/>.</param>
     /// <param name="errors">The faults that the framework found.</param>
-    /// <param name="trusted">The content of the trust store.</param>
+    /// <param name="material">The content of the stores.</param>
     /// <param name="path">The certificate and its CAs, if it is trusted. The framework may dispose them later.</param>
     public static string? Fault(
-        X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, X509Certificate2Collection trusted,
+        X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TlsMaterial material,
         out List<X509Certificate2> path)
     {
         path = [];
         if (certificate is not X509Certificate2 shown || chain is null)
             return "it has shown no certificate";
-        var policy = chain.ChainPolicy;
-        var use = policy.ApplicationPolicy[0].Value!;
+        var (use, trusted) = (chain.ChainPolicy.ApplicationPolicy[0].Value!, material.Trusted);
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) || !SystemTls.IsFlawless(chain))
-            return PeerTrust.WhyRefused(shown, policy.ExtraStore, trusted, use, DateTimeOffset.UtcNow, out path);
+            return PeerTrust.WhyRefused(shown, Issuers(chain, material, use), trusted, use, DateTimeOffset.UtcNow, out path);
         try
         {
             // Later code relies on a readable name.
@@ -55,4 +54,11 @@ internal static class CertificateCheck
             return "its certificate is malformed";
         }
     }
+
+    // A client may leave out the intermediate CAs that it shares with the server. They must still lead to a trusted CA.
+    private static X509Certificate2Collection Issuers(X509Chain chain, TlsMaterial material, string use) =>
+        use == CertificateFacts.ClientUse
+        && chain.ChainStatus.Any(one => one.Status == X509ChainStatusFlags.PartialChain)
+            ? [.. chain.ChainPolicy.ExtraStore, .. material.Certificate!.IntermediateCertificates]
+            : chain.ChainPolicy.ExtraStore;
 }

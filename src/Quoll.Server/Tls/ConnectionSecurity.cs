@@ -8,12 +8,13 @@ using Quoll.Server.Config;
 namespace Quoll.Server.Tls;
 
 /// <summary>Secures connections with TLS, with the certificates that are current when each begins.</summary>
+/// <remarks>
+/// TLS sessions are never resumed. A resumed session brings no chain to check against the current trust store, and
+/// OpenSSL would keep thousands of closed sessions outside the memory account.
+/// </remarks>
 internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 {
     private readonly HandshakeLimiter _limiter = new(2 * Environment.ProcessorCount);
-    private readonly Lock _gate = new();
-    private TlsMaterial? _material;
-    private SslServerAuthenticationOptions? _asServer;
 
     public TlsOptions Options => options;
 
@@ -38,7 +39,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
     public Task<SecureConnection> AcceptAsync(ConnectionContext plain, bool keepsPath = false) => SecureAsync(plain, stream =>
     {
         stream.KeepsPath = keepsPath;
-        return stream.AuthenticateAsServerAsync(AsServer());
+        return stream.AuthenticateAsServerAsync(ServerOptions(stores.Current));
     });
 
     /// <summary>True if the certificate that the caller has shown at another port would be accepted here.</summary>
@@ -74,13 +75,14 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         var material = stores.Current;
         return new SslClientAuthenticationOptions
         {
+            AllowTlsResume = false,
             ClientCertificateContext = material.Certificate,
             EnabledSslProtocols = Versions,
             CipherSuitesPolicy = SuitesPolicy(),
             CertificateChainPolicy = CertificateCheck.PolicyFor(material, CertificateFacts.ServerUse),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
-                var fault = CertificateCheck.Fault(certificate, chain, errors, material.Trusted, out var path);
+                var fault = CertificateCheck.Fault(certificate, chain, errors, material, out var path);
                 if (fault is null && options.ChecksNames && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
                     fault = $"its certificate names {CertificateFacts.NamesOf((X509Certificate2)certificate!)} (ssl.hostnameVerification)";
                 fault ??= Revocations?.WhyRefusedAsync(path).GetAwaiter().GetResult();
@@ -107,7 +109,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
 
     private bool Accepts(TlsStream stream, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TlsMaterial material)
     {
-        var fault = CertificateCheck.Fault(certificate, chain, errors, material.Trusted, out var path);
+        var fault = CertificateCheck.Fault(certificate, chain, errors, material, out var path);
         if (fault is null && (options.ChecksRevocation || stream.KeepsPath))
             stream.Path = [.. path.Select(one => new X509Certificate2(one))];
         return stream.Accepts(fault);
@@ -159,46 +161,23 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         }
     }
 
-    // All connections share the options and the certificate's context: only then are TLS sessions resumed.
-    private SslServerAuthenticationOptions AsServer()
+    private SslServerAuthenticationOptions ServerOptions(TlsMaterial material) => new()
     {
-        lock (_gate)
-        {
-            var material = stores.Current;
-            if (_asServer is not null && _material == material)
-                return _asServer;
-            _material = material;
-            return _asServer = ServerOptions(material);
-        }
-    }
-
-    private SslServerAuthenticationOptions ServerOptions(TlsMaterial material)
-    {
-        var intermediates = new Intermediates();
-        return new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext = material.Certificate,
-            ClientCertificateRequired = options.Demand != CertificateDemand.None,
-            EnabledSslProtocols = Versions,
-            CipherSuitesPolicy = SuitesPolicy(),
-            CertificateChainPolicy = CertificateCheck.PolicyFor(material, CertificateFacts.ClientUse),
-            RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>
-            {
-                if (certificate is null && options.Demand != CertificateDemand.Need)
-                    return true;
-                var left = intermediates.Complete(certificate, chain, errors);
-                var isAccepted = Accepts((TlsStream)stream, certificate, chain, left, material);
-                if (isAccepted)
-                    intermediates.Remember(chain);
-                return isAccepted;
-            },
-        };
-    }
+        AllowTlsResume = false,
+        ServerCertificateContext = material.Certificate,
+        ClientCertificateRequired = options.Demand != CertificateDemand.None,
+        EnabledSslProtocols = Versions,
+        CipherSuitesPolicy = SuitesPolicy(),
+        CertificateChainPolicy = CertificateCheck.PolicyFor(material, CertificateFacts.ClientUse),
+        RemoteCertificateValidationCallback = (stream, certificate, chain, errors) =>
+            (certificate is null && options.Demand != CertificateDemand.Need)
+            || Accepts((TlsStream)stream, certificate, chain, errors, material),
+    };
 
     // The framework refuses a version for which the list has no suite. If none is left, it must not choose by itself.
     private SslProtocols Versions => options.Usable == SslProtocols.None ? options.Allowed : options.Usable;
 
-    // The framework supports this only where OpenSSL does the work, and it turns off the resumption of TLS sessions.
+    // The framework supports this only where OpenSSL does the work.
     private CipherSuitesPolicy? SuitesPolicy() =>
         options.Suites.Count == 0 || !SystemTls.ChoosesSuites ? null : new CipherSuitesPolicy(options.Suites);
 

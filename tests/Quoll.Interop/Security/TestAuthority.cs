@@ -25,6 +25,10 @@ internal sealed class TestAuthority : IDisposable
     /// <summary>The file with the authority's own certificate.</summary>
     public string Trust => _files.File("ca.pem");
 
+    /// <summary>Adds unrelated authorities to <see cref="Trust"/>, as in a copy of the system's trust store.</summary>
+    public void TrustOthers(int count) => File.AppendAllText(
+        Trust, "\n" + CertificateMaker.Pem([.. Enumerable.Range(0, count).Select(i => _maker.Authority($"CA {i}"))]));
+
     /// <summary>Issues a certificate, and returns the file with its key.</summary>
     /// <param name="subject">The subject, as .NET reads it.</param>
     /// <param name="hosts">The names and addresses of its owner.</param>

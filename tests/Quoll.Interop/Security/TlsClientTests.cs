@@ -148,23 +148,57 @@ public sealed class TlsClientTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_resumes_its_TLS_session_with_its_identity()
-    {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings());
-        using var client = ClientProgram.Python("tls_resume.py", $"{_port}", _aliceKey, _authority.Trust, "CN=alice,OU=Shop");
-
-        await client.FinishWithStepsAsync("new", "resumed");
-    }
-
-    /// <summary>In the second handshake, the client does not send its certificates again.</summary>
-    [Fact]
-    public async Task A_client_with_an_intermediate_certificate_resumes_its_TLS_session()
+    public async Task A_client_that_offers_an_earlier_TLS_session_gets_a_full_handshake()
     {
         using var department = new TestAuthority("Department CA", _authority);
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings());
         using var client = ClientProgram.Python("tls_resume.py", $"{_port}", department.Issue("CN=bob", []), _authority.Trust, "CN=bob");
 
-        await client.FinishWithStepsAsync("new", "resumed");
+        await client.FinishWithStepsAsync("TLSv1_3", "TLSv1_2");
+    }
+
+    [Theory]
+    [InlineData("need")]
+    [InlineData("want")]
+    public async Task A_client_with_several_keys_can_choose_by_the_names_of_many_CAs(string demand)
+    {
+        using var strangers = new TestAuthority("Other CA");
+        _authority.TrustOthers(140);
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, [.. Settings(), $"ssl.clientAuth={demand}"]);
+        string[] keys = [strangers.Issue("CN=stranger", []), _authority.Issue("CN=bob", [])];
+        await using var client = await ZooKeeperClient.ConnectAsync(new ZooKeeperClientOptions
+        {
+            ConnectionString = $"localhost:{_port}",
+            Tls = () =>
+            {
+                var options = _authority.Trusted(own: null)();
+                options.LocalCertificateSelectionCallback = (_, _, _, _, names) => keys
+                    .Select(key => X509Certificate2.CreateFromPemFile(key))
+                    .FirstOrDefault(certificate => names.Contains(certificate.Issuer))!;
+                return options;
+            },
+        });
+
+        Assert.Contains(new Identity("x509", "CN=bob"), await client.WhoAmIAsync());
+    }
+
+    [Fact]
+    public async Task No_session_is_lost_when_all_clients_reconnect_at_once()
+    {
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, [.. Settings(), "tickTime=2000", "ssl.handshakeDetectionTimeoutMillis=30000"]);
+        var before = await Task.WhenAll(Enumerable.Range(0, 300).Select(_ => OpenAsync(resumes: null)));
+        server.Kill();
+        await server.StartAsync();
+
+        var after = await Task.WhenAll(before.Select(OpenAsync));
+
+        Array.ForEach([.. before, .. after], client => client.Dispose());
+        Assert.Equal(before.Select(client => client.SessionId), after.Select(client => client.SessionId));
+
+        async Task<RawClient> OpenAsync(RawClient? resumes) =>
+            await RawClient.OpenAsync(await TlsSocket.ConnectAsync(_port, _aliceKey), timeout: 40_000, resumes);
     }
 
     [Fact]

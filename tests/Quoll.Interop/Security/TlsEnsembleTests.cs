@@ -1,6 +1,7 @@
 using System.Net;
 using Quoll.Interop.Ensembles;
 using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
 
 namespace Quoll.Interop.Security;
 
@@ -59,6 +60,38 @@ public sealed class TlsEnsembleTests : IDisposable
             await load.FinishAsync();
             foreach (var server in ensemble.Servers)
                 Assert.Contains("zk_peer_connections_without_tls\t0\n", await server.AskAsync("mntr"), StringComparison.Ordinal);
+        });
+    }
+
+    /// <summary>The servers have host names, because .NET offers earlier TLS sessions only to those.</summary>
+    [Fact]
+    public async Task Each_server_can_be_elected_after_each_step_of_a_change_of_the_CA()
+    {
+        using var nextRoot = new TestAuthority("Next CA");
+        using TestAuthority issuer = new("Issuer", _authority), nextIssuer = new("Next issuer", nextRoot);
+        var (key, trust) = (issuer.Issue("CN=server", ["localhost"]), _authority.Trust);
+        var plan = EnsemblePlan.Quick(
+            3, "sslQuorum=true", $"ssl.quorum.keyStore.location={key}", $"ssl.quorum.trustStore.location={trust}");
+        Action[] steps =
+        [
+            () => File.AppendAllText(trust, "\n" + File.ReadAllText(nextRoot.Trust)),
+            () => nextIssuer.Issue(key, "CN=server", ["localhost"]),
+            () => File.WriteAllText(trust, File.ReadAllText(nextRoot.Trust)),
+        ];
+        await using var ensemble = await EnsembleRun.StartAsync(plan with { Host = "localhost", Leader = 3 });
+        await ensemble.ExplainAsync(async () =>
+        {
+            await ElectEachAsync(ensemble);
+            foreach (var (done, step) in steps.Index())
+            {
+                step();
+                await Task.WhenAll(ensemble.Servers.Select(server => server.UntilAsync(
+                    "it uses the new files", () => server.WholeOutput.Count("use the new certificates") > done)));
+                await ElectEachAsync(ensemble);
+            }
+
+            (await ensemble.LeaderAsync()).Kill();
+            await ensemble.AgreeAsync();
         });
     }
 
@@ -146,6 +179,17 @@ public sealed class TlsEnsembleTests : IDisposable
         Assert.DoesNotContain($"from 127.0.0.1:{begun.LocalPort}:", leader.WholeOutput, StringComparison.Ordinal);
         Assert.DoesNotContain("cannot accept", leader.WholeOutput, StringComparison.Ordinal);
         Assert.DoesNotContain("exception", leader.WholeOutput, StringComparison.OrdinalIgnoreCase);
+    }
+
+    // Each server then has called both others. A restart would make it forget those calls.
+    private static async Task ElectEachAsync(EnsembleRun ensemble)
+    {
+        var shell = new QuollShell(ensemble.Addresses);
+        foreach (var server in ensemble.Servers)
+        {
+            await shell.DoAsync(["leader", $"{ensemble.NumberOf(server)}", .. ServerGroup.Super]);
+            await ensemble.AgreeAsync();
+        }
     }
 
     private string[] Settings(params string[] hosts) =>

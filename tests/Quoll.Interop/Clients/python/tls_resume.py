@@ -1,4 +1,5 @@
-"""Connects twice with TLS, the second time by the ticket of the first, and asks each time who the client is."""
+"""Connects twice with each version of TLS, offers the first session again, and asks each time who the client is."""
+
 import socket
 import ssl
 import struct
@@ -12,18 +13,17 @@ context = ssl.create_default_context(cafile=trust)
 context.load_cert_chain(key, key)
 
 
-def who_am_i(session):
+def connect(session: ssl.SSLSession | None) -> ssl.SSLSession | None:
     plain = socket.create_connection(("127.0.0.1", int(port)))
     with context.wrap_socket(plain, server_hostname="localhost", session=session) as stream:
         open_session(stream)
         stream.sendall(struct.pack(">iii", 8, 1, 107))
         equal(True, identity.encode() in read_frame(stream), "the certificate's subject is among the identities")
-        return stream.session, stream.version(), stream.session_reused
+        equal(False, stream.session_reused, "the TLS session was resumed")
+        return stream.session
 
 
-ticket, version, reused = who_am_i(None)
-equal(("TLSv1.3", False), (version, reused), "the first connection")
-ok("new")
-_, version, reused = who_am_i(ticket)
-equal(("TLSv1.3", True), (version, reused), "the second connection")
-ok("resumed")
+for version in ssl.TLSVersion.TLSv1_3, ssl.TLSVersion.TLSv1_2:
+    context.maximum_version = version
+    connect(connect(None))
+    ok(version.name)

@@ -8,6 +8,7 @@ namespace Quoll.Tests.Server.Tls;
 public sealed class CertificatesTests : SecurityScratch
 {
     private const string Quorum = "sslQuorum=true";
+    private const string Untrusted = "its certificate was not issued by a trusted CA";
     private const string Suite12 = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
 
     private static X509KeyUsageExtension NoSignatures => new(X509KeyUsageFlags.KeyEncipherment, critical: false);
@@ -34,6 +35,33 @@ public sealed class CertificatesTests : SecurityScratch
         var error = Assert.Throws<KeyStoreException>(() => Start(versions, $"ssl.ciphersuites={suites}"));
 
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_client_may_leave_out_only_the_intermediate_CAs_that_the_server_has()
+    {
+        var (own, other) = (Maker.Authority("own", issuer: Authority), Maker.Authority("other", issuer: Authority));
+        var stored = Maker.Authority("stored", issuer: Authority);
+        WriteKey(Maker.Issue(own, "a"), own);
+        WriteTrust(Authority, stored);
+        Start();
+
+        Assert.Null(await RefusalOfAsync(Maker.Issue(own, "alice")));
+        Assert.Null(await RefusalOfAsync(Maker.Issue(own, "bob")));
+        Assert.Null(await RefusalOfAsync(Maker.Issue(stored, "carol")));
+        Assert.Null(await RefusalOfAsync(Maker.Issue(other, "dave"), other));
+        Assert.Equal(Untrusted, await RefusalOfAsync(Maker.Issue(other, "erin")));
+    }
+
+    [Fact]
+    public async Task The_chain_of_the_server_is_not_trusted_for_clients()
+    {
+        var root = Maker.Authority("root of servers");
+        var own = Maker.Authority("own", issuer: root);
+        WriteKey(Maker.Issue(own, "a"), own, root);
+        Start();
+
+        Assert.Equal(Untrusted, await RefusalOfAsync(Maker.Issue(own, "alice")));
     }
 
     [Fact]
