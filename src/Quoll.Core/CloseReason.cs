@@ -49,7 +49,6 @@ internal enum CloseReason
     TooManyConnections,
     NoFileDescriptors,
     NoMemoryForSocket,
-    NoMemoryForRecord,
     TlsRequired,
     TlsFailed,
     InvalidRecord,

@@ -17,9 +17,6 @@ internal sealed class MemoryAccount(MemoryLimits limits)
     /// <summary>A plain connection without buffers. Half of it is the kernel's.</summary>
     public const int OfIdle = 5 * 1024;
 
-    /// <summary>The additional memory of a connection with TLS. Most of it is OpenSSL's.</summary>
-    public const int OfTls = 52 * 1024;
-
     public const int OfSession = 512;
 
     /// <summary>Connections may exceed their limit by this much, so that operators and probes still get in.</summary>

@@ -34,6 +34,19 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
         }
     }
 
+    /// <summary>Counts memory that is in use already, even if the part has no room.</summary>
+    /// <inheritdoc cref="TryAdd"/>
+    public void Add(long bytes, long native)
+    {
+        lock (Gate)
+        {
+            _bytes += bytes;
+            _native += native;
+            account.Native += native;
+            account.Report(part, account.UseOf(part) + bytes);
+        }
+    }
+
     /// <summary>Counts the connection among <see cref="MemoryAccount.PlainConnections"/>.</summary>
     public void CountAsPlain()
     {
@@ -50,13 +63,5 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
             account.PlainConnections -= _plain;
             (_overdraft, _plain) = (0, 0);
         }
-    }
-
-    private void Add(long bytes, long native)
-    {
-        _bytes += bytes;
-        _native += native;
-        account.Native += native;
-        account.Report(part, account.UseOf(part) + bytes);
     }
 }

@@ -60,7 +60,7 @@ internal sealed class ClientScheduler
     public void Advance(Instant now, long wallClock)
     {
         (_now, _peerHasMore, _lane.Budget.Held) = (now, false, Memory.Bytes);
-        _peer.Outbox.Memory.Report(MemoryPart.Received, Received.Bytes);
+        _peer.Outbox.Memory.Report(MemoryPart.Received, Received.Bytes + Received.RecordBytes);
         _peer.Advance(now, wallClock);
         for (_removedWatches = 0; _removedWatches < WatchesAtOnce && _closed.Count > 0;)
             Take(_closed.Dequeue(), ChannelEvent.Closed);

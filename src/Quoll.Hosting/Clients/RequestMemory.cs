@@ -10,6 +10,7 @@ internal sealed class RequestMemory(long limit)
     public const int Tiny = 256;
 
     private long _bytes;
+    private long _recordBytes;
     private long _smallBytes;
 
     /// <summary>The small buffers take as much as the large ones may.</summary>
@@ -17,10 +18,18 @@ internal sealed class RequestMemory(long limit)
 
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>
+    /// The buffers that TLS keeps for requests that are arriving. They take no room from <see cref="Limit"/>: only
+    /// the end of those requests frees them, so the requests would wait for each other.
+    /// </summary>
+    public long RecordBytes => Volatile.Read(ref _recordBytes);
+
     public long Limit => limit;
 
     /// <summary>The room for reading more than a connection needs next. The other half is for large requests.</summary>
     public long Spare => (limit / 2) - Bytes;
+
+    public void AddRecordBytes(long change) => Interlocked.Add(ref _recordBytes, change);
 
     public void OnResized(long before, long after)
     {

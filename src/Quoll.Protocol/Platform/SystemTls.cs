@@ -11,6 +11,9 @@ internal static class SystemTls
     [SupportedOSPlatformGuard("linux")]
     public static bool ChoosesSuites => OperatingSystem.IsLinux();
 
+    /// <summary>Windows cannot send the names of CAs that are not in one of its own stores.</summary>
+    public static bool CanNameAuthorities => OperatingSystem.IsLinux() || OperatingSystem.IsMacOS();
+
     /// <summary>
     /// Gives the process a home if it has none, as in many containers. On Linux, .NET looks there for certificates
     /// whenever it builds a chain, and throws without one. Only a program may call this, not a library.
@@ -22,10 +25,9 @@ internal static class SystemTls
             Environment.SetEnvironmentVariable("HOME", "/");
     }
 
-    /// <summary>The CAs of a server, which it names to its clients where the system can.</summary>
-    public static SslCertificateTrust TrustOf(X509Certificate2Collection authorities) =>
-        SslCertificateTrust.CreateForX509Collection(
-            authorities, sendTrustInHandshake: OperatingSystem.IsLinux() || OperatingSystem.IsMacOS());
+    /// <summary>The CAs of a server. If they are to be named, its clients get the names where the system can.</summary>
+    public static SslCertificateTrust TrustOf(X509Certificate2Collection authorities, bool areNamed) =>
+        SslCertificateTrust.CreateForX509Collection(authorities, sendTrustInHandshake: areNamed && CanNameAuthorities);
 
     /// <summary>Checks a chain that the system has accepted: wine accepts one that reaches no root.</summary>
     public static bool IsFlawless(X509Chain chain) =>

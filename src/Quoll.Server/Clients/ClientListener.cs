@@ -144,7 +144,10 @@ internal sealed class ClientListener(
     {
         plain.Transport.Input.AdvanceTo(start);
         using var memory = new MemoryReservation(loop.Memory, MemoryPart.Connections);
-        if (!memory.TryAdd(MemoryAccount.OfTls, native: MemoryAccount.OfTls))
+
+        // The operator's size decides only how many clients get in. The heap still gives way to the whole estimate.
+        var (size, cost) = (Config.Limits.TlsConnectionSize, TlsCost.OfServer(security!.Stores.Current));
+        if (!memory.TryAdd(size > 0 ? Math.Max(size - MemoryAccount.OfConnection, 0) : cost, native: cost))
         {
             closed.Add(CloseReason.NoMemoryForSocket, address);
             return;
@@ -153,6 +156,8 @@ internal sealed class ClientListener(
         try
         {
             await using var connection = await SecureAsync(plain);
+            memory.Add(size > 0 ? 0 : connection.CostOfCertificates, native: connection.CostOfCertificates);
+            connection.CountedBytes = memory.Bytes;
             if (FaultIn(connection, address) is { } fault)
                 closed.Add(CloseReason.TlsFailed, address, fault);
             else if (connection.Subject is { } owner)
@@ -258,7 +263,7 @@ internal sealed class ClientListener(
 
         if (connection is SecureConnection { Plain: PolledSocket socket })
         {
-            using var buffers = new RecordBuffers(loop.Memory);
+            using var buffers = new RecordBuffers(loop.Memory, loop.Clients.Received);
             await new EpollConnection(connection, socket, loop, address) { Buffers = buffers }.RunAsync(first);
             return;
         }

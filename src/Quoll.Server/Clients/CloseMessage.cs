@@ -72,7 +72,6 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
         CloseReason.TooManyConnections or CloseReason.TlsFailed => Refusal(detail),
         CloseReason.NoFileDescriptors => new(778, Debug, "nearly all file descriptors are in use"),
         CloseReason.NoMemoryForSocket => Refusal(NoMemory),
-        CloseReason.NoMemoryForRecord => Refusal($"it sends a large TLS record, and {NoMemory}"),
         CloseReason.TlsRequired => Refusal("it speaks without TLS, but this port accepts only TLS (secureClientPort)"),
         CloseReason.InvalidRecord => new(781, Warning, "it sent a corrupt TLS record, or a fatal TLS alert"),
         CloseReason.UnreadCommand => new(779, Information,

@@ -23,6 +23,7 @@ internal static class KeyTraits
         "nio.epoll", "logLevel", "leaderTimeout", "keepConnections", "clickHouseExtensions", "preferredLeader",
         "maxClientCnxnsPerCertificate", "treeSizeLimitInKb", "rateLimit.", "sessionSecret", "admin.console",
         "admin.hosts", "metricsProvider.counterSuffix", "audit.file", "audit.whenFull", "audit.format", "audit.add",
+        "tlsConnectionSizeInKb",
     ];
 
     private static readonly string[] Guards =

@@ -132,6 +132,9 @@ internal sealed record LimitSettings
     /// <summary>0: connections with a certificate count for their address, too.</summary>
     public int ConnectionsPerCertificate { get; init; }
 
+    /// <summary>The bytes that an idle TLS connection counts as. 0: the server's estimate.</summary>
+    public long TlsConnectionSize { get; init; }
+
     /// <summary>0: no limit.</summary>
     public int Connections { get; init; }
 

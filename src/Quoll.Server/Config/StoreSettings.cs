@@ -32,6 +32,9 @@ internal sealed record StoreSettings(string Prefix)
     /// <summary>This server cannot join its ensemble unless the others accept its certificate as that of a client.</summary>
     public bool IsShownToServers { get; init; }
 
+    /// <summary>The server asks those who connect for a certificate, and names the CAs that it trusts.</summary>
+    public bool NamesAuthorities { get; init; }
+
     /// <summary>True if <c>fips-mode=true</c> is configured, which excludes JKS files.</summary>
     public bool FipsMode { get; init; }
 

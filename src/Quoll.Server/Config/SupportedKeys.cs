@@ -132,6 +132,10 @@ internal static class SupportedKeys
             c with { Limits = c.Limits with { ConnectionsPerCertificate = v } })
             .Means("The maximum number of connections for each client certificate's owner. "
                 + "Unless it is 0, these connections do not count towards `maxClientCnxns`, which helps behind a NAT."),
+        Int("tlsConnectionSizeInKb", "0", 0, (c, v) =>
+            c with { Limits = c.Limits with { TlsConnectionSize = v * 1024L } })
+            .Means("The memory that an idle TLS client counts as. 0: [an estimate](../operate/tls.md#memory) from the "
+                + "certificates. A lower value admits more clients, but heavy load can then end the server."),
         Int("maxCnxns", "0", -1, (c, v) => c with { Limits = c.Limits with { Connections = v } })
             .Means("The maximum number of client connections. 0 or -1: no limit."),
         Int("jute.maxbuffer", "1048575", 1, (c, v) => c with { Limits = c.Limits with { MaxFrame = v } })

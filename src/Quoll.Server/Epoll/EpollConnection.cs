@@ -39,6 +39,8 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
     /// <summary>Null without TLS.</summary>
     public RecordBuffers? Buffers { get; init; }
 
+    public override long CountedBytes => base.CountedBytes + (Buffers?.Bytes ?? 0);
+
     /// <summary>Serves the connection until it ends.</summary>
     /// <param name="first">With TLS: the bytes that were read from its pipe.</param>
     public Task RunAsync(ReadOnlySequence<byte> first = default)
@@ -126,14 +128,7 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
 
     private void Read(bool endFollows)
     {
-        if (_tls is { Pending: >= RecordBuffers.SmallRecord } && !Buffers!.TryReceiveLarge())
-        {
-            Aborted ??= (CloseReason.NoMemoryForRecord, 0);
-            socket.Abort();
-        }
-
-        var window = Buffers is { ReceivesLarge: false } ? Math.Min(Window, RecordBuffers.SmallRecord) : Window;
-        var scratch = socket.Poller.Scratch.AsMemory(0, window);
+        var scratch = socket.Poller.Scratch.AsMemory(0, Window);
         var count = _tls is { HasEnded: true } ? 0 : socket.Receive(scratch.Span);
         if (count > 0 && !IsClosed)
         {
@@ -153,15 +148,13 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
     private void OnReceived(ReadOnlyMemory<byte> bytes, bool hasMore)
     {
         _reading = hasMore ? Reading.FeedingWithMore : Reading.Feeding;
+        Buffers?.OnReceived(_tls!.Pending + bytes.Length);
         if (_tls is null)
             Arrived.Append(bytes.Span);
         else
             _tls.Decrypt(bytes, Arrived);
 
-        // Pipelined requests are read faster in large pieces.
-        if (bytes.Length == RecordBuffers.SmallRecord)
-            Buffers?.TryReceiveLarge();
-        else if (!hasMore && _tls is { Pending: 0 })
+        if (!hasMore && _tls is { Pending: 0 })
             Buffers!.OnDrained();
 
         if (_tls is { HasFailed: true })

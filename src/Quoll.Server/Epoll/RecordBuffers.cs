@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Hosting.Clients;
 using Quoll.Server.Tls;
 
 namespace Quoll.Server.Epoll;
@@ -7,53 +8,66 @@ namespace Quoll.Server.Epoll;
 /// Counts the buffers that a TLS connection needs for large records. OpenSSL keeps them until the connection ends, and
 /// they double its memory. Most clients never need them, so they count only from their first use.
 /// </summary>
-internal sealed class RecordBuffers(MemoryAccount account) : IDisposable
+internal sealed class RecordBuffers(MemoryAccount account, RequestMemory requests) : IDisposable
 {
-    /// <summary>Records up to this length fit the buffers that the handshake has left.</summary>
-    public const int SmallRecord = 2048;
+    /// <summary>
+    /// Records up to this length fit the buffers that the handshake has left. Without this threshold, thousands of
+    /// clients that only ping and hold locks would count twice their size.
+    /// </summary>
+    private const int SmallRecord = 2048;
 
+    /// <summary>The growth of one direction's buffers for a full record, as when clients write large values.</summary>
     private const int OfOpenSsl = 28 * 1024;
 
-    /// <summary>A request that waits for room keeps a decrypted record, and the buffer for the next one.</summary>
+    /// <summary>
+    /// When hundreds of clients write large values at once, most wait for room. Each keeps a decrypted record
+    /// meanwhile, and the buffer for the next one.
+    /// </summary>
     private const int OfWaitingRequest = 48 * 1024;
 
     private readonly MemoryReservation _sending = new(account, MemoryPart.Connections);
     private readonly MemoryReservation _receiving = new(account, MemoryPart.Connections);
-    private readonly MemoryReservation _request = new(account, MemoryPart.Connections);
+    private int _ofRequest;
 
     public long Bytes => _sending.Bytes + _receiving.Bytes;
 
-    public bool ReceivesLarge => _request.Bytes > 0;
+    /// <summary>
+    /// Large records only make sending faster. If thousands of clients each read one large value, their buffers must
+    /// not take the room of new clients.
+    /// </summary>
+    private bool HasRoomToSpare => account.UseOf(MemoryPart.Connections) < account.LimitOf(MemoryPart.Connections) / 4;
 
-    private long Free => -account.ExcessOf(MemoryPart.Connections);
-
-    /// <summary>Large records only make sending faster, so they leave most of the memory to new clients.</summary>
     public int RecordLengthFor(int bytes)
     {
-        if (_sending.Bytes == 0 && bytes > SmallRecord && Free > 3 * account.UseOf(MemoryPart.Connections))
-            _sending.TryAdd(OfOpenSsl, native: OfOpenSsl);
+        if (_sending.Bytes == 0 && bytes > SmallRecord && HasRoomToSpare)
+            _sending.Add(OfOpenSsl, native: OfOpenSsl);
         return _sending.Bytes > 0 ? TlsStream.MaxRecord : SmallRecord;
     }
 
-    public bool TryReceiveLarge()
+    /// <summary>So many bytes are about to be decrypted. They may all belong to one record.</summary>
+    public void OnReceived(int bytes)
     {
-        if (ReceivesLarge || Free <= 0)
-            return ReceivesLarge;
-        var hasBuffer = _receiving.Bytes > 0 || _receiving.TryAdd(OfOpenSsl, native: OfOpenSsl);
-        return hasBuffer && _request.TryAdd(OfWaitingRequest);
+        if (bytes < SmallRecord)
+            return;
+        var growth = (OfOpenSsl * Math.Min(bytes, TlsStream.MaxRecord) / TlsStream.MaxRecord) - _receiving.Bytes;
+        if (growth > 0)
+            _receiving.Add(growth, native: growth);
+        CountForRequest(OfWaitingRequest);
     }
 
     /// <summary>The socket is empty, and no record is incomplete.</summary>
-    public void OnDrained()
-    {
-        if (ReceivesLarge)
-            _request.Dispose();
-    }
+    public void OnDrained() => CountForRequest(0);
 
     public void Dispose()
     {
         _sending.Dispose();
         _receiving.Dispose();
-        _request.Dispose();
+        CountForRequest(0);
+    }
+
+    private void CountForRequest(int bytes)
+    {
+        if (bytes != _ofRequest)
+            requests.AddRecordBytes(bytes - Interlocked.Exchange(ref _ofRequest, bytes));
     }
 }

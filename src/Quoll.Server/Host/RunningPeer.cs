@@ -91,9 +91,8 @@ internal sealed class RunningPeer
     {
         Loop.Enqueue(new Input(InputKind.Tick));
         Loop.Post(peer => _treeWatch.Look(peer.Introspection, PeerLoop.Now));
-        Loop.Post(peer => peer.ShedForMemory(client => MemoryAccount.OfConnection
-            + ((client.Host as Epoll.EpollConnection)?.Buffers?.Bytes ?? 0)
-            + (client.Host is ClientConnection { IsSecure: true } ? MemoryAccount.OfTls : 0)));
+        Loop.Post(peer => peer.ShedForMemory(
+            client => (client.Host as ClientConnection)?.CountedBytes ?? MemoryAccount.OfConnection));
         _diskWatch.Look(_log.WaitsFor);
         if (Options.Ensemble is not null && _measuring.IsCompleted)
             _measuring = Task.Run(ReportRoomForFiles);

@@ -29,6 +29,9 @@ internal abstract class ClientConnection(ConnectionContext context, PeerLoop loo
 
     public bool IsSecure { get; } = context is SecureConnection;
 
+    /// <summary>The bytes that the end of this connection frees in <see cref="MemoryPart.Connections"/>.</summary>
+    public virtual long CountedBytes => MemoryAccount.OfConnection + ((context as SecureConnection)?.CountedBytes ?? 0);
+
     /// <summary>The identities of a user who has signed in by HTTP; null for other clients.</summary>
     public ProvedIdentity[]? Identities { get; init; }
 

@@ -12,7 +12,7 @@ internal sealed class ServerCounters
     private static readonly CloseReason[] Rejections =
     [
         CloseReason.TooManyConnections, CloseReason.NoFileDescriptors, CloseReason.NoMemoryForSocket,
-        CloseReason.NoMemoryForRecord, CloseReason.TlsRequired, CloseReason.TlsFailed,
+        CloseReason.TlsRequired, CloseReason.TlsFailed,
     ];
 
     private readonly long[] _notices = new long[Enum.GetValues<NoticeKind>().Length];

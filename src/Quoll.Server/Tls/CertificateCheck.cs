@@ -41,7 +41,11 @@ internal static class CertificateCheck
             return "it has shown no certificate";
         var (use, trusted) = (chain.ChainPolicy.ApplicationPolicy[0].Value!, material.Trusted);
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) || !SystemTls.IsFlawless(chain))
-            return PeerTrust.WhyRefused(shown, Issuers(chain, material, use), trusted, use, DateTimeOffset.UtcNow, out path);
+        {
+            var issuers = Issuers(chain, material, use);
+            return PeerTrust.WhyRefused(shown, issuers, trusted, use, DateTimeOffset.UtcNow, out path);
+        }
+
         try
         {
             // Later code relies on a readable name.

@@ -67,7 +67,8 @@ internal sealed class Certificates : IDisposable
 
     private ConnectionSecurity Load(TlsOptions options)
     {
-        var stores = new TlsStores(options.Stores, _clock);
+        var settings = options.Stores with { NamesAuthorities = options.Demand != CertificateDemand.None };
+        var stores = new TlsStores(settings, _clock);
         var security = new ConnectionSecurity(options, stores) { OnAuthorityFault = _logger.AuthorityNotAsked };
         if (security.WhyNoHandshake(stores.Current) is { } fault)
             throw new KeyStoreException(fault);

@@ -112,6 +112,8 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         var fault = CertificateCheck.Fault(certificate, chain, errors, material, out var path);
         if (fault is null && (options.ChecksRevocation || stream.KeepsPath))
             stream.Path = [.. path.Select(one => new X509Certificate2(one))];
+        if (fault is null)
+            stream.CostOfCertificates = TlsCost.OfCertificates([path[0], .. chain!.ChainPolicy.ExtraStore]);
         return stream.Accepts(fault);
     }
 

@@ -22,6 +22,7 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
         {
             Certificate = certificate,
             Trusted = trusted,
+            NamedAuthorities = settings.NamesAuthorities && SystemTls.CanNameAuthorities ? trusted.Count : 0,
             Expires = FirstExpiry(certificate, trusted),
             Warnings = _warnings,
         };
@@ -74,7 +75,7 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
 
         CheckUse(file, key);
         CheckChain(file, key, keys.Count == 1, trusted);
-        var trust = trusted.Count > 0 ? SystemTls.TrustOf(trusted) : null;
+        var trust = trusted.Count > 0 ? SystemTls.TrustOf(trusted, settings.NamesAuthorities) : null;
         var own = SystemTls.WithUsableKey(key.Certificate);
         return SslStreamCertificateContext.Create(own, key.Others, offline: true, trust);
     }

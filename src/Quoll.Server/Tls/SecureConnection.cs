@@ -38,6 +38,12 @@ internal sealed class SecureConnection : ConnectionContext, IDuplexPipe
     /// <summary>The subject of that certificate, as Java writes it; null if it is empty, as all such would be the same.</summary>
     public string? Subject => Certificate is { } certificate && JavaName.Of(certificate) is { Length: > 0 } name ? name : null;
 
+    /// <inheritdoc cref="TlsCost.OfCertificates"/>
+    public long CostOfCertificates => _stream.CostOfCertificates;
+
+    /// <summary>The bytes that the memory account has for a client's TLS, without buffers for large records.</summary>
+    public long CountedBytes { get; set; }
+
     public ConnectionContext Plain => _plain;
 
     public PipeReader Input { get; }

@@ -12,6 +12,9 @@ internal sealed class TlsMaterial
     /// <summary>Authorities, and single certificates that are trusted themselves. Empty if there is no trust store.</summary>
     public X509Certificate2Collection Trusted { get; init; } = [];
 
+    /// <summary>The number of CAs that a handshake names to the client, which may choose its key by them.</summary>
+    public int NamedAuthorities { get; init; }
+
     /// <summary>
     /// The time at which the first certificate expires. Authorities that have expired already or were renewed do not count.
     /// </summary>

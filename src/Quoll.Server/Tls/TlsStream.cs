@@ -22,6 +22,9 @@ internal sealed class TlsStream(TransportStream transport) : SslStream(transport
     /// <summary>The path stays after the handshake, for a check against another trust store.</summary>
     public bool KeepsPath { get; set; }
 
+    /// <inheritdoc cref="TlsCost.OfCertificates"/>
+    public long CostOfCertificates { get; set; }
+
     public bool Accepts(string? fault)
     {
         Fault = fault;

@@ -33,8 +33,8 @@ internal sealed record EnsemblePlan(params ServerKind[] Voters)
     /// <summary>The address of a server, by its number; null for the usual ones.</summary>
     public Func<int, ServerPlace>? Places { get; init; }
 
-    /// <summary>The host name in all <c>server.N</c> entries; null for the servers' addresses.</summary>
-    public string? Host { get; init; }
+    /// <summary>The host names in the <c>server.N</c> entries; null for the servers' addresses.</summary>
+    public string[]? Hosts { get; init; }
 
     /// <summary>Relays between the servers; null for direct connections.</summary>
     public RelaySet? Relays { get; init; }

@@ -192,7 +192,8 @@ internal sealed partial class EnsembleRun : ServerGroup
             lines.Add($"observerMasterPort={_observerPort}");
         for (var i = 0; i < _servers.Count; i++)
         {
-            var line = LineOf(i + 1) with { Votes = i < _plan.Voters.Length, Host = _plan.Host ?? LineOf(i + 1).Host };
+            var line = LineOf(i + 1) with { Votes = i < _plan.Voters.Length };
+            line = line with { Host = _plan.Hosts?[i] ?? line.Host };
             if (i != own && _plan.Relays is { } relays)
             {
                 var (quorum, election) = (relays.To(QuorumPort(_servers[i])), relays.To(ElectionPort(_servers[i])));

@@ -152,7 +152,8 @@ public sealed class TlsClientTests : IDisposable
     {
         using var department = new TestAuthority("Department CA", _authority);
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings());
-        using var client = ClientProgram.Python("tls_resume.py", $"{_port}", department.Issue("CN=bob", []), _authority.Trust, "CN=bob");
+        using var client = ClientProgram.Python(
+            "tls_resume.py", $"{_port}", department.Issue("CN=bob", []), _authority.Trust, "CN=bob");
 
         await client.FinishWithStepsAsync("TLSv1_3", "TLSv1_2");
     }

@@ -63,7 +63,6 @@ public sealed class TlsEnsembleTests : IDisposable
         });
     }
 
-    /// <summary>The servers have host names, because .NET offers earlier TLS sessions only to those.</summary>
     [Fact]
     public async Task Each_server_can_be_elected_after_each_step_of_a_change_of_the_CA()
     {
@@ -78,7 +77,10 @@ public sealed class TlsEnsembleTests : IDisposable
             () => nextIssuer.Issue(key, "CN=server", ["localhost"]),
             () => File.WriteAllText(trust, File.ReadAllText(nextRoot.Trust)),
         ];
-        await using var ensemble = await EnsembleRun.StartAsync(plan with { Host = "localhost", Leader = 3 });
+
+        // .NET would keep one TLS session for each spelling of a host name, and none for an address.
+        string[] hosts = ["localhost", "Localhost", "LOCALHOST"];
+        await using var ensemble = await EnsembleRun.StartAsync(plan with { Hosts = hosts, Leader = 3 });
         await ensemble.ExplainAsync(async () =>
         {
             await ElectEachAsync(ensemble);
@@ -86,7 +88,8 @@ public sealed class TlsEnsembleTests : IDisposable
             {
                 step();
                 await Task.WhenAll(ensemble.Servers.Select(server => server.UntilAsync(
-                    "it uses the new files", () => server.WholeOutput.Count("use the new certificates") > done)));
+                    "it uses the new files",
+                    () => server.WholeOutput.AsSpan().Count("use the new certificates") > done)));
                 await ElectEachAsync(ensemble);
             }
 

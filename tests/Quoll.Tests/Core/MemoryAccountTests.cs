@@ -51,7 +51,7 @@ public sealed class MemoryAccountTests
         var account = new MemoryAccount(In(512 * Megabyte));
         account.Report(MemoryPart.Tree, 100 * Megabyte);
         account.Report(MemoryPart.Replies, account.LimitOf(MemoryPart.Replies));
-        const long Clients = 3000L * (MemoryAccount.OfConnection + MemoryAccount.OfTls);
+        const long Clients = 3000L * 64 * 1024;
 
         using (var memory = new MemoryReservation(account, MemoryPart.Connections))
             Assert.Equal((true, false), (memory.TryAdd(Clients), memory.TryAdd(Clients)));

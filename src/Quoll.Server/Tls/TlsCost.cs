@@ -1,0 +1,23 @@
+using System.Security.Cryptography.X509Certificates;
+
+namespace Quoll.Server.Tls;
+
+/// <summary>
+/// Estimates the bytes that TLS adds to an idle connection. Nearly all are OpenSSL's, and stay until the connection
+/// ends. The measurements are in docs/internals/benchmarks.md.
+/// </summary>
+internal static class TlsCost
+{
+    private const int OfContextAndBuffers = 42 * 1024;
+    private const int OfAuthorityName = 1024;
+    private const int OfParsedCertificate = 4 * 1024;
+    private const int CopiesOfCertificate = 6;
+
+    /// <summary>The part that is known before the handshake. Each connection has a copy of the CAs' names.</summary>
+    public static long OfServer(TlsMaterial material) =>
+        OfContextAndBuffers + ((long)material.NamedAuthorities * OfAuthorityName);
+
+    /// <summary>The part for the certificates that a client has sent.</summary>
+    public static long OfCertificates(IEnumerable<X509Certificate2> sent) =>
+        sent.Sum(certificate => OfParsedCertificate + (CopiesOfCertificate * certificate.RawDataMemory.Length));
+}
