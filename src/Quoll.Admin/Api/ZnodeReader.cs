@@ -188,8 +188,9 @@ internal sealed class ZnodeReader(PeerLoop loop)
             .Where(entry => entry.Permissions.HasFlag(Permissions.Read))
             .Select(entry => $"{entry.Scheme}:{entry.Name?.Split(':')[0]}")
             .ToList();
-        return who.Count == 0 ? "Only the superuser "
-            + "has that permission." : $"Permitted identities: {string.Join(", ", who)}.";
+        return who.Count == 0
+            ? "Only the superuser has that permission."
+            : $"Permitted identities: {string.Join(", ", who)}.";
     }
 
     private static ChildAnswer Describe(string name, Introspection about, int child, ProvedIdentity[] identities) =>

@@ -96,9 +96,11 @@ internal sealed class PastCommands
                 $"Up to zxid {unknown}, this list may omit ephemeral znodes deleted at the end of their session.");
         }
 
-        var known = string.Join(", and ", spans.Select(span => $"between zxids {span.After} and {span.Last}"));
+        var known = string.Join(", and ", spans.Select(span => $"after zxid {span.After} up to {span.Last}"));
         var rest = end == LogEnd.MissingFile ? " A later log file is missing." : "";
-        invocation.Console.Note($"{Plural.Of(count, "change")} {known}.{rest} To see a full value, run get --at ZXID.");
+        invocation.Console.Note(
+            $"{Plural.Of(count, "change")}. The logs have only the transactions {known}.{rest} "
+            + "To see a full value, run get --at ZXID.");
     }
 
     private static int Show(Invocation invocation, List<LoggedChange> changes)

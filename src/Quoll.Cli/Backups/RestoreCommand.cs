@@ -28,7 +28,7 @@ internal static class RestoreCommand
         var to = ShellCommands.Value<string?>("--to", "Write a new data directory.", "directory");
         var exact = new Option<bool>("--exact")
         {
-            Description = "Keep the original sessions and zxids. Use this only for a test copy.",
+            Description = "Keep the original sessions and zxids. Only for a test copy, never to replace the ensemble.",
         };
         var subtree = ShellCommands.Value<string?>("--subtree",
             "Restore this znode and its subtree into a running ensemble.", "path");

@@ -19,7 +19,7 @@ internal static class PeerLoginKeys
         Text(Prefix + "server.saslLoginContext", "QuorumServer", "the name of a section of the JAAS file", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { UsersSection = v } })
             .Means("The JAAS section that lists the servers that may log in (`user_NAME=\"password\"`), "
-                + "or with a keytab."),
+                + "or that names a keytab."),
         Text(Prefix + "learner.saslLoginContext", "QuorumLearner", "the name of a section of the JAAS file", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { OwnSection = v } })
             .Means("The JAAS section with this server's `username` and `password`, or its principal and keytab."),

@@ -39,7 +39,7 @@ internal static partial class PeerLogMessages
 
     [LoggerMessage(84, LogLevel.Warning,
         "the data directory {Directory} has an ensemble configuration and no data: its disk was lost. This server does "
-        + "not vote until a leader has sent it all data. If it is a new server, stop it and delete {File}. "
+        + "not vote until a leader has sent it all data. To begin a new ensemble instead, stop it and delete {File}. "
         + "With db.autocreate=false, also create the file initialize in dataLogDir")]
     public static partial void LostMember(this ILogger logger, string directory, string file);
 
@@ -50,7 +50,8 @@ internal static partial class PeerLogMessages
 
     [LoggerMessage(68, LogLevel.Warning,
         "the data directory {Directory} is empty, and db.autocreate=false: its disk was lost. This server does not "
-        + "vote until a leader has sent it all data. If it is a new server, stop it and create the file {Marker}")]
+        + "vote until a leader has sent it all data. If no server of this ensemble has had its id before, "
+        + "stop it and create the file {Marker}")]
     public static partial void LostServer(this ILogger logger, string directory, string marker);
 
     [LoggerMessage(570, LogLevel.Information,

@@ -48,7 +48,7 @@ internal sealed class HandshakeLimiter(int free)
 
         await using var _ = gone.UnsafeRegister(
             _ => permit.TrySetException(new IOException(
-                "it disconnected while it waited for its TLS handshake to begin")), null);
+                "it disconnected while its TLS handshake was queued")), null);
         await permit.Task;
     }
 

@@ -7,7 +7,7 @@ internal static class QueueRules
 {
     private const string Mixed = "Different recipes use this path, and may not wait for each other.";
     private const string OwnReader = "The writer's session also reads. Curator grants both locks to one thread.";
-    private const string OldKazoo = "Deadlock: in kazoo 2.8, a reader that had to wait also waits for later writers.";
+    private const string OldKazoo = "In kazoo 2.8, a waiting reader also waits for later writers, and can deadlock.";
 
     /// <summary>The children that are contenders, in their order.</summary>
     public static List<Entry> EntriesOf(RecipeParent? parent)
