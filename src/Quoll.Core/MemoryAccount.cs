@@ -78,6 +78,8 @@ internal sealed class MemoryAccount(MemoryLimits limits)
         MemoryPart.Tree => Limits.TreeSize,
         MemoryPart.Watches =>
             Math.Min(RoomFor(part), Limits.Tables - Math.Min(UseOf(MemoryPart.Tree), Limits.TreeSize)),
+
+        // A flood of sessions cannot be shed when the tree grows later.
         MemoryPart.Sessions => Math.Min(RoomFor(part), Limits.Usable / 4),
         MemoryPart.Connections => WithIdle(ShareOfConnections),
         MemoryPart.RecentChanges => Limits.RecentChanges,

@@ -3,7 +3,10 @@ namespace Quoll.Core;
 /// <summary>One limit for the replies that wait for all clients. Reads with large answers wait for room.</summary>
 internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
 {
-    /// <summary>The time (ms) within which the host has either sent an answer, or counts it as held.</summary>
+    /// <summary>
+    /// The time (ms) within which the host has either sent an answer, or counts it as held. Without it, a step on
+    /// another thread could close the reader of a list that is longer than the budget.
+    /// </summary>
     private const int HandOverTime = 1000;
 
     /// <summary>One step must produce all answers in front of a change, which pauses all other clients.</summary>

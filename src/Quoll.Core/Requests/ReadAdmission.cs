@@ -10,7 +10,10 @@ namespace Quoll.Core.Requests;
 /// </summary>
 internal sealed class ReadAdmission(Database database, AnswerSizes sizes, ClientLane lane, PeerClock clock)
 {
-    /// <summary>A slow reader lets the prompt ones pass that arrive within this time (ms) after it.</summary>
+    /// <summary>
+    /// A slow reader lets the prompt ones pass that arrive within this time (ms) after it. Otherwise a fast client's
+    /// long list would wait for all caches that are loading over a slow link.
+    /// </summary>
     private const int Handicap = 10_000;
 
     private readonly PriorityQueue<SessionRequests, (long Time, long Number)> _queue = new();

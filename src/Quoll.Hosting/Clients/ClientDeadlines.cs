@@ -11,7 +11,10 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
     /// <summary>The time for a request while others wait. A client that sends byte by byte never stalls.</summary>
     private const int MaxUpload = 120_000;
 
-    /// <summary>A client whose replies have waited so long (ms) is a slow reader, and stays one for a time.</summary>
+    /// <summary>
+    /// A client whose replies have waited so long (ms) is a slow reader, and stays one for a time. Otherwise a cache
+    /// that loads over a slow link would count as prompt between two of its replies.
+    /// </summary>
     private const int SlowAfter = 500;
 
     private const int SlowFor = 10_000;

@@ -250,6 +250,7 @@ internal sealed class ClientScheduler
         Wake(channel);
     }
 
+    // If 15,000 idle sessions in 128 MB all sent 2 KB at once, their buffers would take 30 MB that nothing reserves.
     private static void CrowdOut(ClientChannel channel)
     {
         if (channel is { IsClosed: false, Requests: { IsReserved: false, Size: > RequestMemory.Tiny } })

@@ -96,7 +96,7 @@ internal sealed class FrameBuffer(RequestMemory? memory = null)
             MoveTo([]);
     }
 
-    /// <summary>Gives up an array that is mostly empty.</summary>
+    /// <summary>Gives up an array that is mostly empty, such as that between two pipelined large writes.</summary>
     public void Trim()
     {
         if (_bytes.Length > Math.Max(4L * Bytes.Length, RequestMemory.Small))

@@ -10,10 +10,16 @@ namespace Quoll.Hosting.Clients;
 /// </summary>
 internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
 {
-    /// <summary>A fast sender's request passes the queue if there is room for so many like it.</summary>
+    /// <summary>
+    /// A fast sender's request passes the queue if there is room for so many like it. Otherwise a write of 20 KB would
+    /// wait for a whole burst of large ones.
+    /// </summary>
     private const int RequestsInRoom = 8;
 
-    /// <summary>A sender is slow if the first bytes of a request take longer than this (ms).</summary>
+    /// <summary>
+    /// A sender is slow if the first bytes of a request take longer than this (ms). Without this test, a few slow
+    /// uploads would block all large writes.
+    /// </summary>
     private const int ProbeBytes = 32 * 1024, ProbeTime = 100;
 
     private readonly Queue<ClientChannel> _fast = [];
@@ -87,7 +93,8 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
         return first;
     }
 
-    // The beginning of a long request shows how fast its client sends.
+    // The beginning of a long request shows how fast its client sends. The probes of hundreds of writers must leave
+    // room for whole requests.
     private bool TryProbe(ClientChannel channel)
     {
         var requests = channel.Requests;

@@ -32,6 +32,16 @@ public sealed class MemoryAccountTests
     }
 
     [Fact]
+    public void Sessions_cannot_be_shed_and_so_leave_room_for_a_full_tree_and_for_traffic()
+    {
+        var limits = In(512 * Megabyte);
+
+        var sessions = new MemoryAccount(limits).LimitOf(MemoryPart.Sessions);
+
+        Assert.InRange(sessions + limits.TreeSize + limits.Received + limits.LeastFree, 0, limits.Usable);
+    }
+
+    [Fact]
     public void No_kind_of_traffic_lowers_the_limit_of_another()
     {
         var account = new MemoryAccount(In(512 * Megabyte));
@@ -144,6 +154,10 @@ public sealed class MemoryAccountTests
         budget.Resize(ReplyBudget.PeakOf(2000), new Instant(0));
         Assert.Equal(16_000, budget.RoomBeside(new ClientLane()));
         Assert.Equal((true, false), (budget.TryAllow(16_000), budget.TryAllow(16_001)));
+
+        // Another thread is still sending the answer, so the host does not count it yet.
+        budget.Resize(ReplyBudget.PeakOf(2000), new Instant(10));
+        Assert.Equal(17_000, budget.HardLimit);
 
         foreach (var (held, hardLimit) in new[] { (16_000, 17_000), (0, 3000) })
         {

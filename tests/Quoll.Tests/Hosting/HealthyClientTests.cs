@@ -40,17 +40,43 @@ public sealed class HealthyClientTests
         Assert.All(writers, writer => Assert.Equal(ErrorCode.Ok, Assert.Single(writer.Read()).Error));
     }
 
-    [Fact]
-    public void A_fast_clients_large_read_passes_the_queue_of_known_slow_readers()
+    [Theory]
+    [InlineData(20, 9)]
+    [InlineData(60, 1)]
+    public void A_fast_clients_large_read_passes_the_queue_of_slow_readers(int count, int parts)
     {
-        var (read, slow) = (Ask.MultiRead(Store(1, Large)), _server.Connect(20));
-        slow.ForEach(reader => reader.Send(Enumerable.Repeat(read, 9)));
-        ReadFor(15, slow, 200_000);
+        var (read, slow) = (Store(1, 200_000)[0], _server.Connect(count));
+        slow.ForEach(reader => reader.Send(Enumerable.Repeat(Ask.MultiRead(read, read, read, read, read), 9)));
+        ReadFor(17, slow, 200_000);
+        Assert.True(_server.Peer.AwaitsBudget);
         var fast = _server.Connect();
 
-        fast.Send(Ask.MultiRead(Ask.GetData("/0"), Ask.GetData("/0")));
+        fast.Send(Ask.MultiRead([.. Enumerable.Repeat(read, parts)]));
 
         Assert.Single(fast.Read());
+    }
+
+    [Fact]
+    public void A_medium_write_passes_a_burst_of_large_ones()
+    {
+        var (request, healthy) = (Socket.Frames(Ask.SetData("/", new byte[Large])), _server.Connect());
+        _server.Connect(200).ForEach(writer => writer.Send(request.AsSpan(0, 40_000)));
+
+        healthy.Do(Ask.SetData("/", new byte[20_000]));
+
+        Assert.Empty(_server.Closes);
+    }
+
+    [Fact]
+    public void The_beginning_of_a_request_does_not_keep_the_room_of_the_large_one_before_it()
+    {
+        var (request, writer) = (Socket.Frames(Ask.SetData("/", new byte[Large])), _server.Connect());
+        byte[] bytes = [.. request, .. request[..100]];
+
+        writer.Send(bytes);
+
+        Assert.Single(writer.Read());
+        Assert.Equal(0, _server.Clients.Received.Bytes);
     }
 
     [Fact]
