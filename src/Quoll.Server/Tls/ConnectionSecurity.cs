@@ -113,7 +113,7 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         if (fault is null && (options.ChecksRevocation || stream.KeepsPath))
             stream.Path = [.. path.Select(one => new X509Certificate2(one))];
         if (fault is null)
-            stream.CostOfCertificates = TlsCost.OfCertificates([path[0], .. chain!.ChainPolicy.ExtraStore]);
+            stream.CostOfCertificates = TlsCost.OfCertificates(chain!.ChainPolicy.ExtraStore);
         return stream.Accepts(fault);
     }
 

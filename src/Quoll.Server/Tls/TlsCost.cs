@@ -8,7 +8,12 @@ namespace Quoll.Server.Tls;
 /// </summary>
 internal static class TlsCost
 {
-    private const int OfContextAndBuffers = 42 * 1024;
+    /// <summary>
+    /// Includes the client's own certificate. A client without one takes less, but if more of those got in, their
+    /// buffers would outgrow the container when all write large values at once.
+    /// </summary>
+    private const int OfContextAndBuffers = 51 * 1024;
+
     private const int OfAuthorityName = 1024;
     private const int OfParsedCertificate = 4 * 1024;
     private const int CopiesOfCertificate = 6;
@@ -17,7 +22,7 @@ internal static class TlsCost
     public static long OfServer(TlsMaterial material) =>
         OfContextAndBuffers + ((long)material.NamedAuthorities * OfAuthorityName);
 
-    /// <summary>The part for the certificates that a client has sent.</summary>
+    /// <summary>The part for the certificates that a client has sent beside its own.</summary>
     public static long OfCertificates(IEnumerable<X509Certificate2> sent) =>
         sent.Sum(certificate => OfParsedCertificate + (CopiesOfCertificate * certificate.RawDataMemory.Length));
 }

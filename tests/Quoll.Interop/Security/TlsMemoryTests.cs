@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
+using Quoll.Interop.Clients;
 using Quoll.Interop.Servers;
 using Quoll.Protocol;
 
@@ -20,11 +21,11 @@ public sealed class TlsMemoryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("none", 0, 54)]
-    [InlineData("none", 140, 54)]
-    [InlineData("need", 0, 60)]
-    [InlineData("need", 140, 200)]
-    public async Task A_client_counts_with_its_certificate_and_the_named_CAs(string demand, int others, int kilobytes)
+    [InlineData("none", 0, 63)]
+    [InlineData("none", 140, 63)]
+    [InlineData("need", 0, 64)]
+    [InlineData("need", 140, 204)]
+    public async Task A_client_counts_with_the_CAs_that_are_named_to_it(string demand, int others, int kilobytes)
     {
         _authority.TrustOthers(others);
         await using var server = await StartAsync($"ssl.clientAuth={demand}");
@@ -34,6 +35,19 @@ public sealed class TlsMemoryTests : IDisposable
         await UntilUsedAsync("connections", kilobytes);
         client.Dispose();
         await UntilUsedAsync("connections", 0);
+    }
+
+    [Fact]
+    public async Task A_client_counts_with_its_intermediate_CAs()
+    {
+        using var department = new TestAuthority("Department", _authority);
+        await using var server = await StartAsync();
+        using var client = ClientProgram.Python(
+            "kazoo_tls.py", $"127.0.0.1:{_port}", department.Issue("CN=bob", []), _authority.Trust, "wait");
+
+        await client.ExpectAsync("ok watches");
+
+        await UntilUsedAsync("connections", 69);
     }
 
     [Fact, Keys("tlsConnectionSizeInKb")]
@@ -86,7 +100,7 @@ public sealed class TlsMemoryTests : IDisposable
     private Task<ServerProcess> StartAsync(params string[] more) => ServerProcess.StartAsync(
         ServerKind.Quoll, new Dictionary<string, string> { ["DOTNET_GCTotalPhysicalMemory"] = "8000000" },
         [
-            $"secureClientPort={_port}", $"ssl.keyStore.location={_authority.Issue("CN=server", ["localhost"])}",
+            $"secureClientPort={_port}", $"ssl.keyStore.location={_authority.Issue("CN=server", ["127.0.0.1"])}",
             $"ssl.trustStore.location={_authority.Trust}", "maxSessionTimeout=600000",
             "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider",
             "metricsProvider.httpHost=127.0.0.1", $"metricsProvider.httpPort={_metricsPort}", .. more,
