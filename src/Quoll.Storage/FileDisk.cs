@@ -187,6 +187,8 @@ public sealed class FileDisk : IDisk
 
         private bool TryWriteZeros(long from, long length)
         {
+            // Memory that was never written is one shared page, which NFS would send in a request for each 4 KB.
+            Array.Clear(Zeros);
             try
             {
                 for (var at = from; at < length; at += Zeros.Length)
