@@ -17,9 +17,9 @@ Usage:
   ./test.sh faults [--minutes N] [--seed N]
                       random faults on real servers, for 10 minutes each among Quoll's, beside the last release, and
                       beside Apache 3.9.4; needs root rights and micromamba
-  ./test.sh platforms [image] [package] [kubernetes]
-                      the image in Podman, the package under systemd, and the chart on Kubernetes' control plane;
-                      needs Debian 12, root rights and micromamba
+  ./test.sh platforms [image] [package] [kubernetes] [guest]
+                      the image in Podman, the package under systemd, the chart on Kubernetes' control plane, and the
+                      image in Docker under qemu; needs Debian 12, root rights and micromamba
   ./test.sh bench [STEP...]
                       the work for a request against the last release's, and a brief run of each benchmark
   ./test.sh nightly [--minutes N] [--seed N]

@@ -7,9 +7,9 @@
 . tests/tiers/packages.sh
 
 platforms=("$@")
-[ $# -gt 0 ] || platforms=(image package kubernetes)
+[ $# -gt 0 ] || platforms=(image package kubernetes guest)
 for platform in "${platforms[@]}"; do
-  [[ $platform =~ ^(image|package|kubernetes)$ ]] || refuse "there is no platform '$platform'"
+  [[ $platform =~ ^(image|package|kubernetes|guest)$ ]] || refuse "there is no platform '$platform'"
 done
 current_files=$(realpath --canonicalize-missing "${QUOLL_RELEASE:-$logs/platform-files}")
 released_files=$PWD/artifacts/platforms/$last_release
@@ -34,6 +34,9 @@ build_released_files() {
     build_platform_files "$logs/released-sources" "$released_files" "${QUOLL_RELEASED_PROGRAM:-}"
 }
 
+# Only the guest tries no upgrade.
+lacks_released_files() { [[ ${platforms[*]} != guest && ! -d $released_files ]]; }
+
 why_no_platforms() {
   if [ "$(id -u)" -ne 0 ] || ! command -v apt-get > /dev/null; then
     echo "they need Debian and root rights"
@@ -41,7 +44,7 @@ why_no_platforms() {
     echo "they cannot be isolated here: $(tail -n 1 "$logs/cage")"
   elif ! command -v helm > /dev/null; then
     echo "this machine lacks helm, and micromamba to fetch it"
-  elif [ ! -d "$released_files" ] && ! git cat-file -e "$last_release^{commit}" 2> /dev/null; then
+  elif lacks_released_files && ! git cat-file -e "$last_release^{commit}" 2> /dev/null; then
     echo "this checkout lacks the commit $last_release"
   fi
 }
@@ -71,6 +74,6 @@ if [ -n "$obstacle" ]; then
   leave_out "the trials on real platforms" "  because $obstacle"
 else
   [ -d "$current_files" ] || run_part platform-files build_platform_files . "$current_files"
-  [ -d "$released_files" ] || run_part released-files build_released_files
-  if [[ -d $current_files && -d $released_files ]]; then try_platforms; fi
+  if lacks_released_files; then run_part released-files build_released_files; fi
+  if [ -d "$current_files" ] && ! lacks_released_files; then try_platforms; fi
 fi
