@@ -35,7 +35,7 @@ internal sealed class MemoryAccount(MemoryLimits limits)
     /// <summary>The bytes of requests that this server may have in progress, without their copies.</summary>
     public long RequestLimit { get; private set; } = long.MaxValue;
 
-    /// <summary>The bytes of connections that were accepted above their limit.</summary>
+    /// <summary>The part of the connections' excess that comes from accepting them above their limit.</summary>
     public long Overdraft { get; set; }
 
     /// <summary>The bytes of connections that belong to OpenSSL, and that the garbage collector cannot see.</summary>
@@ -86,9 +86,9 @@ internal sealed class MemoryAccount(MemoryLimits limits)
         MemoryPart.Received => Limits.Received,
 
         // These three leave 3/16 of the free memory to the garbage collector.
-        MemoryPart.Replies => ReplyBudget.PeakOf(Math.Min(Free / 4, Limits.Replies)),
-        MemoryPart.Learners => Math.Min(Free / 4, Limits.Learners),
-        MemoryPart.Requests => Free / 8,
+        MemoryPart.Replies => ReplyBudget.PeakOf(Math.Min(BudgetOfReplies(Free), Limits.Replies)),
+        MemoryPart.Learners => Math.Min(BesideAdmin(Free) / 4, Limits.Learners),
+        MemoryPart.Requests => BesideAdmin(Free) / 8,
         _ => Math.Max(Free - Math.Max(Traffic, Limits.LeastFree), Limits.GuaranteeOf(MemoryPart.Admin)),
     };
 
@@ -97,6 +97,13 @@ internal sealed class MemoryAccount(MemoryLimits limits)
     /// <summary>The leader cannot delay forwarded requests, so each server admits only its part of the share.</summary>
     public void DivideRequests(int servers) =>
         RequestLimit = LimitOf(MemoryPart.Requests) / (CopiesOfRequest * servers);
+
+    // An import can take nearly all free memory. Ordinary admin answers fit into the garbage collector's part.
+    private long BesideAdmin(long free) =>
+        Math.Clamp(free + Limits.LeastFree - UseOf(MemoryPart.Admin), Math.Min(free, Limits.LeastFree), free);
+
+    // An import stops further replies, but does not close the clients of those that are admitted.
+    private long BudgetOfReplies(long free) => Math.Clamp(UseOf(MemoryPart.Replies), BesideAdmin(free) / 4, free / 4);
 
     // Lasting parts can shrink only by closing connections. An oversized tree must not cause that, so it counts only
     // with its regular share.

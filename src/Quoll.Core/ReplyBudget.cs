@@ -9,8 +9,8 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
     /// </summary>
     private const int HandOverTime = 1000;
 
-    /// <summary>One step must produce all answers in front of a change, which pauses all other clients.</summary>
-    private const int MaxBeforeChange = 6 * 1024 * 1024;
+    /// <summary>The answers in front of a change must fit into one step, and into the buffers of an election.</summary>
+    private readonly long _maxBeforeChange = Math.Min(6 * 1024 * 1024, limit / 64);
 
     private long _oversized;   // an answer that is larger than the present limit
     private Instant _oversizedAt;
@@ -53,7 +53,7 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
     /// so this is only a window if the budget could fill up.
     /// </summary>
     /// <param name="awaited">The answers to the waiting reads of all sessions.</param>
-    public long BeforeChange(long awaited) => Held + awaited > limit / 2 ? Window : MaxBeforeChange;
+    public long BeforeChange(long awaited) => Held + awaited > limit / 2 ? Window : _maxBeforeChange;
 
     /// <summary>False if the answer is too large. A long list of children must fit even a reduced limit.</summary>
     public bool TryAllow(long size)

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Quoll.Protocol;
 
 namespace Quoll.Core;
@@ -9,14 +8,16 @@ namespace Quoll.Core;
 /// </summary>
 internal sealed class SharedBytes(ReadOnlyMemory<byte> memory)
 {
-    /// <summary>The objects around some bytes, and also a place in a queue, whose array doubles.</summary>
-    public const int Overhead = 80;
-
     /// <summary>The tree counts as so many holders.</summary>
-    private const int Tree = 1 << 30;
+    public const int Tree = 1 << 30;
 
     private int _holders;
-    private StrongBox<long>? _total;
+
+    /// <summary>The number of replies that wait with these bytes. The host counts them, on several threads.</summary>
+    public ref int Holders => ref _holders;
+
+    /// <summary>Set by a host that counts the holders. It then also removes the tree from them.</summary>
+    public Action<SharedBytes>? OnLeftTree { get; set; }
 
     /// <summary>True while a reply waits with these bytes.</summary>
     public bool IsHeld => _holders % Tree > 0;
@@ -28,25 +29,12 @@ internal sealed class SharedBytes(ReadOnlyMemory<byte> memory)
     /// <summary>Returns a value that the tree holds until it calls <see cref="LeaveTree"/>.</summary>
     public static SharedBytes InTree(ReadOnlyMemory<byte> value) => new(value) { _holders = Tree };
 
-    /// <summary>A reply waits with these bytes. Any thread may call this, and <see cref="Release"/>.</summary>
-    /// <param name="total">The bytes that wait for all clients.</param>
-    public void Hold(StrongBox<long> total)
-    {
-        _total = total;
-        if (Interlocked.Increment(ref _holders) == 1)
-            Interlocked.Add(ref total.Value, Overhead + Length);
-    }
-
-    public void Release()
-    {
-        if (Interlocked.Decrement(ref _holders) == 0)
-            Interlocked.Add(ref _total!.Value, -(Overhead + Length));
-    }
-
     public void LeaveTree()
     {
-        if (Interlocked.Add(ref _holders, -Tree) > 0)
-            Interlocked.Add(ref _total!.Value, Overhead + Length);
+        if (OnLeftTree is { } report)
+            report(this);
+        else
+            _holders -= Tree;
     }
 
     /// <summary>Null if the heap has no room in one piece. That must fail one read, and not the server.</summary>

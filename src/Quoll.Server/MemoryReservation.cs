@@ -20,7 +20,10 @@ internal sealed class MemoryReservation(MemoryAccount account, MemoryPart part) 
     {
         lock (Gate)
         {
-            if (bytes > 0 && account.ExcessOf(part) + bytes > 0)
+            var excess = account.ExcessOf(part);
+            if (part == MemoryPart.Connections)
+                account.Overdraft = Math.Max(Math.Min(account.Overdraft, excess), 0);
+            if (bytes > 0 && excess + bytes > 0)
             {
                 // The limit can fall far below the use, so only those accepted above it count against the reserve.
                 if (part != MemoryPart.Connections || account.Overdraft + bytes > MemoryAccount.ForOperators / 2 * 3)

@@ -93,15 +93,13 @@ internal sealed class SlabStore
         length == 0 ? default : At(reference.Page).Bytes.AsSpan(reference.Offset, length);
 
     /// <summary>
-    /// Returns the end of a string that has an array of its own, without a copy; null for a shorter one. Several
-    /// threads may call this at once.
+    /// Returns the end of a string that has an array of its own, without a copy; null for a shorter one. Two readers
+    /// may get different objects, of which only one counts when the string is freed.
     /// </summary>
     public SharedBytes? Share(SlabRef reference, int from)
     {
         ref var page = ref At(reference.Page);
-        if (page is { Class: None, Shared: null })
-            Interlocked.CompareExchange(ref page.Shared, SharedBytes.InTree(page.Bytes.AsMemory(from)), null);
-        return page.Shared;
+        return page.Class == None ? page.Shared ??= SharedBytes.InTree(page.Bytes.AsMemory(from)) : null;
     }
 
     /// <summary>True if replies may still refer to the string, so that it must not be overwritten.</summary>

@@ -54,10 +54,16 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         large.RenewWaiting();
         foreach (var holder in large.InTheWay)
         {
-            var isStalled = now - holder.ReceivedAt > Patience && now - large.MovedAt > Patience;
-            if (holder is { Awaits: Awaiting.Bytes, IsClosed: false }
-                && (isStalled || now - holder.FrameBeganAt > MaxUpload))
+            var standsStill = now - large.MovedAt > Patience;
+            if (holder.Awaits == Awaiting.Reader && standsStill && now - holder.StalledSince > Patience)
+            {
+                holder.Abort(CloseReason.StalledReader);
+            }
+            else if (holder is { Awaits: Awaiting.Bytes, IsClosed: false }
+                && ((standsStill && now - holder.ReceivedAt > Patience) || now - holder.FrameBeganAt > MaxUpload))
+            {
                 holder.Abort(CloseReason.UnfinishedRequest);
+            }
         }
 
         _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });
@@ -72,13 +78,16 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         }
     }
 
-    /// <summary>Events cannot wait for room, so this closes the connections that have most of them.</summary>
+    /// <summary>
+    /// Events cannot wait for room, so this closes the connections that have the most megabytes of them, and then those
+    /// that have stalled longest.
+    /// </summary>
     public void KeepHardLimit()
     {
         if (!memory.IsOverHardLimit)
             return;
         var slowest = _watched.Where(channel => channel is { StalledSince: not null, Replies.Waiting: > 0 })
-            .OrderByDescending(channel => channel.UnsentEvents)
+            .OrderByDescending(channel => channel.UnsentEvents >> 20)
             .ThenBy(channel => channel.StalledSince?.Milliseconds);
         foreach (var channel in slowest.TakeWhile(_ => memory.IsOverHardLimit))
             channel.Abort(CloseReason.RepliesOverLimit);

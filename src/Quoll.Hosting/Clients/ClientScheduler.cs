@@ -193,6 +193,10 @@ internal sealed class ClientScheduler
         var requests = channel.Arrived;
         if (channel is not { State: ChannelState.Open, IsFull: false, Requests.Bytes.IsEmpty: true } || Memory.IsTight)
             return false;
+
+        // The last turn may have left replies for the next one, and these must not be overtaken.
+        if (_lane.Effects.Count > 0)
+            return false;
         while (requests.HasFrame && reads.Lane.Size <= Options.MaxWaitingWhenRead
             && _peer.TryRead(reads, channel.Client!, requests.Frame, now))
         {

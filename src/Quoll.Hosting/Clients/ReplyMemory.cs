@@ -6,9 +6,13 @@ namespace Quoll.Hosting.Clients;
 /// <summary>Counts the bytes that wait for all clients, on any thread. Shared bytes count once.</summary>
 internal sealed class ReplyMemory(ReplyBudget budget)
 {
-    private readonly StrongBox<long> _bytes = new();
+    /// <summary>The objects around some bytes, and also a place in a queue, whose array doubles.</summary>
+    private const int Overhead = 80;
 
-    public long Bytes => Volatile.Read(ref _bytes.Value);
+    private long _bytes;
+    private Action<SharedBytes>? _onLeftTree;
+
+    public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>The rest of the budget is reserved for the clients that read promptly.</summary>
     public bool IsTight
@@ -26,17 +30,22 @@ internal sealed class ReplyMemory(ReplyBudget budget)
     {
         if (part.Owner is not { } owner)
             return;
-        owner.Hold(_bytes);
-        Interlocked.Add(ref _bytes.Value, OverheadOf(part));
+        owner.OnLeftTree = _onLeftTree ??= OnLeftTree;
+        Interlocked.Add(ref _bytes, SizeOf(part, isOnlyHolder: Interlocked.Increment(ref owner.Holders) == 1));
     }
 
     public void Release(in ReplyPart part)
     {
-        if (part.Owner is not { } owner)
-            return;
-        owner.Release();
-        Interlocked.Add(ref _bytes.Value, -OverheadOf(part));
+        if (part.Owner is { } owner)
+            Interlocked.Add(ref _bytes, -SizeOf(part, isOnlyHolder: Interlocked.Decrement(ref owner.Holders) == 0));
     }
 
-    private static long OverheadOf(in ReplyPart part) => SharedBytes.Overhead + (part.Selection?.Size ?? 0);
+    private void OnLeftTree(SharedBytes value)
+    {
+        if (Interlocked.Add(ref value.Holders, -SharedBytes.Tree) > 0)
+            Interlocked.Add(ref _bytes, Overhead + value.Length);
+    }
+
+    private static long SizeOf(in ReplyPart part, bool isOnlyHolder) =>
+        Overhead + (part.Selection?.Size ?? 0) + (isOnlyHolder ? Overhead + part.Owner!.Length : 0);
 }

@@ -64,7 +64,7 @@ internal readonly record struct CloseMessage(int Id, LogLevel Level, string Text
             $"it has most of the watches, which exceed the {value >> 20} MB that the server's memory leaves for them"),
         CloseReason.RepliesOverLimit => Unread(value, "and the replies of all clients exceed their limit"),
         CloseReason.NoMemoryForReplies => Unread(value, "and there is no memory to keep them"),
-        CloseReason.StalledReader => Unread(value, "and other reads wait for that memory"),
+        CloseReason.StalledReader => Unread(value, "and other clients wait for its memory"),
         CloseReason.UnfinishedRequest => new(670, Warning,
             "the client has stopped sending in the middle of a large request, and other requests wait for its memory"),
         CloseReason.NoMemoryForRequest => new(752, Warning, $"its request needs a buffer, and {NoMemory}"),

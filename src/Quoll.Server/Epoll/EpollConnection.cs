@@ -130,6 +130,13 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
     {
         var scratch = socket.Poller.Scratch.AsMemory(0, Window);
         var count = _tls is { HasEnded: true } ? 0 : socket.Receive(scratch.Span);
+        if (count > 0 && Buffers?.TryReceive(_tls!.Pending + count) == false)
+        {
+            Aborted ??= (CloseReason.NoMemoryForRequest, 0);
+            socket.Abort();
+            count = PolledSocket.Failed;
+        }
+
         if (count > 0 && !IsClosed)
         {
             OnReceived(scratch[..count], hasMore: count == scratch.Length || endFollows);
@@ -148,7 +155,6 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
     private void OnReceived(ReadOnlyMemory<byte> bytes, bool hasMore)
     {
         _reading = hasMore ? Reading.FeedingWithMore : Reading.Feeding;
-        Buffers?.OnReceived(_tls!.Pending + bytes.Length);
         if (_tls is null)
             Arrived.Append(bytes.Span);
         else

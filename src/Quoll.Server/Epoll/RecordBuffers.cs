@@ -37,6 +37,13 @@ internal sealed class RecordBuffers(MemoryAccount account, RequestMemory request
     /// </summary>
     private bool HasRoomToSpare => account.UseOf(MemoryPart.Connections) < account.LimitOf(MemoryPart.Connections) / 4;
 
+    /// <summary>
+    /// If all 4,800 clients of a server in 512 MB write large values at once, the kernel would kill it before shedding
+    /// has freed any memory.
+    /// </summary>
+    private bool IsExhausted => requests.RecordBytes > requests.Limit
+        && account.UseOf(MemoryPart.Connections) + requests.RecordBytes > account.SheddingLimit;
+
     public int RecordLengthFor(int bytes)
     {
         if (_sending.Bytes == 0 && bytes > SmallRecord && HasRoomToSpare)
@@ -45,14 +52,18 @@ internal sealed class RecordBuffers(MemoryAccount account, RequestMemory request
     }
 
     /// <summary>So many bytes are about to be decrypted. They may all belong to one record.</summary>
-    public void OnReceived(int bytes)
+    /// <returns>False if the connection must be closed instead.</returns>
+    public bool TryReceive(int bytes)
     {
         if (bytes < SmallRecord)
-            return;
+            return true;
+        if (_ofRequest == 0 && IsExhausted)
+            return false;
         var growth = (OfOpenSsl * Math.Min(bytes, TlsStream.MaxRecord) / TlsStream.MaxRecord) - _receiving.Bytes;
         if (growth > 0)
             _receiving.Add(growth, native: growth);
         CountForRequest(OfWaitingRequest);
+        return true;
     }
 
     /// <summary>The socket is empty, and no record is incomplete.</summary>

@@ -82,7 +82,29 @@ public sealed class TlsMemoryTests : IDisposable
     public async Task Records_of_unfinished_requests_count_as_received_and_keep_no_other_request_waiting()
     {
         await using var server = await StartAsync("ssl.clientAuth=none");
-        while (_clients.Count < 100)
+        await BeginRecordsAsync(100);
+
+        await UntilUsedAsync("received", 100 * 48);
+        await (await OpenAsync(key: null)).DoAsync(Ask.SetData("/", new byte[1_000_000]));
+        _clients.ForEach(client => client.Dispose());
+        await UntilUsedAsync("received", 0);
+    }
+
+    [Fact]
+    public async Task Records_that_would_outgrow_the_container_close_their_clients_and_no_others()
+    {
+        await using var server = await StartAsync("ssl.clientAuth=none");
+        var modest = await OpenAsync(key: null);
+
+        await BeginRecordsAsync(400);
+
+        await server.UntilSaidAsync("its request needs a buffer");
+        await modest.DoAsync(Ask.SetData("/", new byte[1_000]));
+    }
+
+    private async Task BeginRecordsAsync(int clients)
+    {
+        for (var i = 0; i < clients; i++)
         {
             var plain = await RawClient.DialAsync(_port);
             _clients.Add(plain);
@@ -90,11 +112,6 @@ public sealed class TlsMemoryTests : IDisposable
             await RawClient.OpenAsync(tls, timeout: 600_000);
             await plain.SendAsync((byte[])[0x17, 3, 3, 0x40, 0, .. new byte[3000]]);
         }
-
-        await UntilUsedAsync("received", 100 * 48);
-        await (await OpenAsync(key: null)).DoAsync(Ask.SetData("/", new byte[1_000_000]));
-        _clients.ForEach(client => client.Dispose());
-        await UntilUsedAsync("received", 0);
     }
 
     private Task<ServerProcess> StartAsync(params string[] more) => ServerProcess.StartAsync(

@@ -41,13 +41,43 @@ public sealed class MemoryAccountTests
         Assert.InRange(sessions + limits.TreeSize + limits.Received + limits.LeastFree, 0, limits.Usable);
     }
 
+    [Theory]
+    [InlineData(0, 22)]
+    [InlineData(60, 60)]
+    public void A_large_import_lowers_the_budget_but_not_below_the_admitted_replies(int held, int budget)
+    {
+        var account = new MemoryAccount(In(512 * Megabyte));
+        account.Report(MemoryPart.Replies, held * Megabyte);
+
+        account.Report(MemoryPart.Admin, account.LimitOf(MemoryPart.Admin));
+
+        Assert.Equal(ReplyBudget.PeakOf(budget * Megabyte), account.LimitOf(MemoryPart.Replies));
+    }
+
+    [Fact]
+    public void Clients_that_replace_each_other_at_the_limit_leave_the_reserve_to_operators()
+    {
+        var (account, clients) = (new MemoryAccount(In(128 * Megabyte)), new Queue<MemoryReservation>());
+        for (var i = 0; i < 2_000; i++)
+        {
+            var memory = new MemoryReservation(account, MemoryPart.Connections);
+            clients.Enqueue(memory);
+            Assert.True(memory.TryAdd(64 * 1024));
+            if (account.ExcessOf(MemoryPart.Connections) > Megabyte / 2)
+                clients.Dequeue().Dispose();
+        }
+
+        Assert.InRange(account.Overdraft, long.MinValue, Megabyte / 4 * 3);
+    }
+
     [Fact]
     public void No_kind_of_traffic_lowers_the_limit_of_another()
     {
         var account = new MemoryAccount(In(512 * Megabyte));
         account.Report(MemoryPart.Tree, 166 * Megabyte);
 
-        for (var part = MemoryPart.Admin; part >= MemoryPart.Received; part--)
+        account.Report(MemoryPart.Admin, 40 * Megabyte);
+        for (var part = MemoryPart.Learners; part >= MemoryPart.Received; part--)
             account.Report(part, account.LimitOf(part));
 
         Assert.Equal(70 * Megabyte, account.LimitOf(MemoryPart.Replies));

@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Hosting.Clients;
 using Quoll.Protocol;
 using static Quoll.Tests.Hosting.ScheduledServer;
 
@@ -140,6 +141,39 @@ public sealed class HealthyClientTests
     }
 
     [Fact]
+    public void A_read_between_two_turns_does_not_overtake_the_last_window_of_replies()
+    {
+        var (reads, client, shared) = (Store(100, 1_000), _server.Connect(), _server.Peer.AddReads());
+        _server.BetweenTurns = () =>
+        {
+            var replies = ReplyBatch.Begin();
+            client.Arrived.Append(Ask.Exists("/").WithXid(2).ToFrame());
+            _server.Clients.TryRead(client, shared, replies, default);
+            client.Arrived.Clear();
+            replies.Send();
+        };
+
+        client.Send([Ask.SetData("/", ""), .. reads]);
+
+        var xids = client.Read().ConvertAll(reply => reply.Xid);
+        Assert.Equal((1 + reads.Length, reads.Length), (xids.IndexOf(2), xids.LastIndexOf(1)));
+    }
+
+    [Fact]
+    public void Frozen_readers_keep_the_room_of_their_large_requests_for_only_two_seconds()
+    {
+        var (read, write) = (Store(1, Large)[0], Ask.SetData("/", new byte[Large]));
+        _server.Connect(3).ForEach(frozen => frozen.Send(read, read, write));
+        var healthy = _server.Connect();
+
+        healthy.Send(write);
+        _server.Pass(2_200);
+
+        Assert.Single(healthy.Read());
+        Assert.Contains(CloseReason.StalledReader, _server.Closes);
+    }
+
+    [Fact]
     public void Writes_between_pipelined_reads_share_one_fsync()
     {
         var (reads, client) = (Store(200, 1_000), _server.Connect());
@@ -183,10 +217,13 @@ public sealed class HealthyClientTests
     public void Values_that_leave_the_tree_count_against_the_hard_limit(int count, int closed)
     {
         var slow = StartEach(Store(count, Large));
+        _server.Pass(500);
+        var watcher = WatcherBehind(events: 1);
 
         _server.Connect().Do(Ask.Multi([.. Enumerable.Range(0, count).Select(i => Ask.SetData($"/{i}", ""))]));
 
         Assert.InRange(_server.Clients.Memory.Bytes, Budget, Budget / 2 * 3);
+        Assert.Single(watcher.Read());
         Assert.Equal(count - closed, slow.Sum(reader => reader.Read().Count));
         Assert.Equal(0, _server.Clients.Memory.Bytes);
     }

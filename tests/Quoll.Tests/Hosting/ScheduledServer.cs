@@ -22,6 +22,9 @@ internal sealed class ScheduledServer
 
     public bool DiskHangs { get; set; }
 
+    /// <summary>Runs after each turn, as another thread could.</summary>
+    public Action? BetweenTurns { get; set; }
+
     public List<DiskEffect> Unsynced { get; } = [];
 
     public List<CloseReason> Closes { get; } = [];
@@ -69,6 +72,7 @@ internal sealed class ScheduledServer
             var replies = ReplyBatch.Begin();
             Clients.Dispatch(replies);
             replies.Send();
+            BetweenTurns?.Invoke();
         }
         while (Clients.HasMore || (Unsynced.Count > 0 && !DiskHangs));
     }
