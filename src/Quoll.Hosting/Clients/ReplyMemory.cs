@@ -43,7 +43,7 @@ internal sealed class ReplyMemory(ReplyBudget budget)
     private void OnLeftTree(SharedBytes value)
     {
         if (Interlocked.Add(ref value.Holders, -SharedBytes.Tree) > 0)
-            Interlocked.Add(ref _bytes, Overhead + value.Length);
+            budget.OnValueReplaced(held: Interlocked.Add(ref _bytes, Overhead + value.Length));
     }
 
     private static long SizeOf(in ReplyPart part, bool isOnlyHolder) =>

@@ -212,9 +212,9 @@ public sealed class HealthyClientTests
     }
 
     [Theory]
-    [InlineData(20, 0)]
-    [InlineData(60, 33)]
-    public void Values_that_leave_the_tree_count_against_the_hard_limit(int count, int closed)
+    [InlineData(50, 0)]
+    [InlineData(70, 15)]
+    public void Values_that_leave_the_tree_may_take_three_times_the_budget(int count, int closed)
     {
         var slow = StartEach(Store(count, Large));
         _server.Pass(500);
@@ -222,9 +222,11 @@ public sealed class HealthyClientTests
 
         _server.Connect().Do(Ask.Multi([.. Enumerable.Range(0, count).Select(i => Ask.SetData($"/{i}", ""))]));
 
-        Assert.InRange(_server.Clients.Memory.Bytes, Budget, Budget / 2 * 3);
+        Assert.InRange(_server.Clients.Memory.Bytes, Budget, 3 * Budget);
+        _server.Pass(1_500);
         Assert.Single(watcher.Read());
         Assert.Equal(count - closed, slow.Sum(reader => reader.Read().Count));
+        Assert.Equal(Budget / 2 * 3, _server.Peer.Outbox.Clients.Budget.HardLimit);
         Assert.Equal(0, _server.Clients.Memory.Bytes);
     }
 
