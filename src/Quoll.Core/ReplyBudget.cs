@@ -23,7 +23,7 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
     public long MaxAnswer { get; } = Math.Min(128 * 1024 * 1024, Math.Max(limit, largestAnswer));
 
     /// <summary>After so many bytes of waiting answers, the host must first see whether the client reads.</summary>
-    public long Window => Held > LimitOfSlowReaders ? SmallAnswer / 4 : 4 * SmallAnswer;
+    public long Window => WindowBeside(Held);
 
     public long Limit => limit;
 
@@ -38,6 +38,9 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
 
     /// <summary>The most that waits under a limit: the hard limit, and the events of one more step.</summary>
     public static long PeakOf(long bytes) => bytes / 4 * 7;
+
+    /// <summary>The small window keeps thousands of slow readers, who each hold one, below the hard limit.</summary>
+    public long WindowBeside(long held) => held > LimitOfSlowReaders ? SmallAnswer / 4 : 4 * SmallAnswer;
 
     /// <summary>Follows the replies' share of the <see cref="MemoryAccount"/>.</summary>
     public void Resize(long peak, Instant now)

@@ -20,6 +20,10 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
     private const int SlowFor = 10_000;
 
     private readonly HashSet<ClientChannel> _watched = [];
+    private long _mostHeld;   // since the replies last drained
+    private Instant _drainedAt;
+
+    private ReplyBudget Budget => peer.Outbox.Clients.Budget;
 
     public void OnOpened(ClientChannel channel, Instant now)
     {
@@ -66,12 +70,13 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
             }
         }
 
+        var readsStandStill = !IsDraining(now) && now - peer.ReadsStalledSince > Patience;
         _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });
         foreach (var channel in _watched.ToArray())
         {
             if (channel.IsClosing && now - channel.StalledSince > options.Timeout)
                 channel.Abort(CloseReason.HalfClosed);   // unless the peer has closed it, and has given a reason
-            else if (now - peer.ReadsStalledSince > Patience && BlocksReads(channel, now))
+            else if (readsStandStill && BlocksReads(channel, now))
                 channel.Abort(CloseReason.StalledReader);
             else if (now > channel.LoginDeadline && EndLogin(channel))
                 channel.LoginDeadline = null;
@@ -79,24 +84,33 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
     }
 
     /// <summary>
-    /// Events cannot wait for room, so this closes the connections that have the most megabytes of them, and then those
-    /// that have stalled longest.
+    /// Events cannot wait for room, so this closes the connections that have most of them. Among those with few events,
+    /// it begins with the one that has stalled longest.
     /// </summary>
     public void KeepHardLimit()
     {
         if (!memory.IsOverHardLimit)
             return;
         var slowest = _watched.Where(channel => channel is { StalledSince: not null, Replies.Waiting: > 0 })
-            .OrderByDescending(channel => channel.UnsentEvents >> 20)
+            .OrderByDescending(channel => Math.Max(channel.UnsentEvents, Budget.SmallAnswer))
             .ThenBy(channel => channel.StalledSince?.Milliseconds);
         foreach (var channel in slowest.TakeWhile(_ => memory.IsOverHardLimit))
             channel.Abort(CloseReason.RepliesOverLimit);
     }
 
+    // New readers on a busy link can fill the whole budget. The queue then waits for seconds while they read.
+    private bool IsDraining(Instant now)
+    {
+        _mostHeld = Math.Max(_mostHeld, memory.Bytes);
+        if (memory.Bytes < _mostHeld - (Budget.Limit / 32))
+            (_mostHeld, _drainedAt) = (memory.Bytes, now);
+        return now - _drainedAt <= Patience;
+    }
+
     // A watcher that reads more slowly than its events arrive never stalls, but frees no memory either.
     private bool BlocksReads(ClientChannel channel, Instant now) =>
         (channel.Replies.Waiting > 0 && now - channel.StalledSince > Patience)
-        || channel.UnsentEvents > peer.Outbox.Clients.Budget.Limit / 2;
+        || channel.UnsentEvents > Budget.Limit / 2;
 
     // False if it is too early to tell whether the client has logged in.
     private bool EndLogin(ClientChannel channel)

@@ -215,7 +215,7 @@ internal sealed class ClientScheduler
     private void Feed(ClientChannel channel)
     {
         // Replies of this step count as waiting, too, but reach the connection only at the end of the step.
-        var share = Memory.IsTight ? _lane.Budget.Window : Options.MaxWaitingWhenRead;
+        var share = Memory.IsTight ? Memory.Window : Options.MaxWaitingWhenRead;
         var (requests, max) = (channel.Requests, _lane.Size + share);
         for (var frames = 0; HasRequest(channel); frames++)
         {

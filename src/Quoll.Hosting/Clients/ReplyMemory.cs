@@ -21,6 +21,9 @@ internal sealed class ReplyMemory(ReplyBudget budget)
         get => Bytes > budget.LimitOfSlowReaders;
     }
 
+    /// <inheritdoc cref="ReplyBudget.Window"/>
+    public int Window => (int)budget.WindowBeside(Bytes);
+
     public bool IsOverHardLimit => Bytes > budget.HardLimit;
 
     /// <summary>The events of a single step can get this far, before the server has closed any connection.</summary>

@@ -10,9 +10,6 @@ namespace Quoll.Server.Epoll;
 /// </summary>
 internal sealed class RecordSender(PolledSocket socket, MemoryTls tls, RecordBuffers buffers, ReplyMemory memory)
 {
-    private const int BytesAtOnce = 64 * 1024;
-    private const int BytesAtOnceIfTight = 4 * 1024;
-
     private readonly ReplyQueue _refused = new(memory);
     private int _encrypted;   // bytes of the replies
 
@@ -21,7 +18,7 @@ internal sealed class RecordSender(PolledSocket socket, MemoryTls tls, RecordBuf
     {
         while (share > 0 && replies.Length > 0)
         {
-            var plain = replies.Peek(Math.Min(share, memory.IsTight ? BytesAtOnceIfTight : BytesAtOnce));
+            var plain = replies.Peek(Math.Min(share, memory.Window));
             var result = Send(_refused.Length > 0
                 ? _refused.Peek(int.MaxValue)
                 : tls.Encrypt(plain, buffers.RecordLengthFor(plain.Length), out _encrypted));

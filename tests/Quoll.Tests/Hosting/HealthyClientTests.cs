@@ -26,6 +26,22 @@ public sealed class HealthyClientTests
         Assert.Equal(readers.Count * reads.Length, replies.Count);
     }
 
+    [Theory]
+    [InlineData(100_000, false)]
+    [InlineData(2_000, true)]
+    public void A_client_may_pause_while_the_others_make_room_for_the_first_read(int bytesPerSecond, bool isClosed)
+    {
+        var (reads, readers) = (Store(30, 30_000), _server.Connect(13));
+        foreach (var read in reads)
+            readers.ForEach(reader => reader.Send(read));
+        StartEach([Ask.MultiRead([.. Enumerable.Repeat(reads[0], 500)])]);
+
+        ReadFor(6, readers[1..], bytesPerSecond);
+
+        Assert.True(_server.Peer.AwaitsBudget);
+        Assert.Equal(isClosed, readers[0].IsClosed);
+    }
+
     [Fact]
     public void A_client_may_pause_within_a_request_while_the_queue_of_requests_moves()
     {
@@ -218,7 +234,8 @@ public sealed class HealthyClientTests
     {
         var slow = StartEach(Store(count, Large));
         _server.Pass(500);
-        var watcher = WatcherBehind(events: 1);
+        var watcher = _server.Connect();
+        watcher.Do(Ask.Exists("/0", watch: true));
 
         _server.Connect().Do(Ask.Multi([.. Enumerable.Range(0, count).Select(i => Ask.SetData($"/{i}", ""))]));
 
