@@ -20,6 +20,7 @@ internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPla
     private const int RecoverySeconds = 60;
 
     private const int HandshakesAtOnce = 64;
+    private const int HandshakeSeconds = 120;
 
     private readonly long[] _peaks = new long[LoadPlan.Servers];
     private readonly List<string> _faults = [];
@@ -91,6 +92,7 @@ internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPla
         var clients = plan.Clients.ConvertAll(script => new LoadClient(script, end.Token));
         var playing = Task.WhenAll(clients.Zip(
             plan.Clients, (client, script) => client.RunAsync(PortOf(script.Server), Tls, handshakes, go.Task)));
+        await AwaitHandshakesAsync(clients, stop);
         await AwaitPhaseAsync(clients, 1, stop);
 
         site.SlowDown(plan);
@@ -137,6 +139,18 @@ internal sealed class SearchRound(SearchSite site, EnsembleRun ensemble, LoadPla
     // Traffic cannot cause this: only the tree, the watches, the sessions and the connections count.
     private bool WasOverfilled(int server) =>
         Servers[server].WholeOutput.Contains(", because memory is short", StringComparison.Ordinal);
+
+    // On a slow machine, thousands of TLS handshakes outlast a phase. Most of the load would then be missing, and a new
+    // leader expires no session while clients wait for their handshakes.
+    private async Task AwaitHandshakesAsync(List<LoadClient> clients, CancellationToken stop)
+    {
+        for (var second = 0; second < HandshakeSeconds && AllRun; second++)
+        {
+            if (clients.TrueForAll(client => client.WasAdmitted || client.IsLost))
+                return;
+            await Task.Delay(1_000, stop);
+        }
+    }
 
     // A phase ends early once all requests are answered, and no event has arrived for a second.
     private async Task AwaitPhaseAsync(List<LoadClient> clients, int phase, CancellationToken stop)
