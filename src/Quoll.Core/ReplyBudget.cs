@@ -12,7 +12,7 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
     /// <summary>The answers in front of a change must fit into one step, and into the buffers of an election.</summary>
     private readonly long _maxBeforeChange = Math.Min(6 * 1024 * 1024, limit / 64);
 
-    private long _oversized;   // admitted answers that exceed the present limit
+    private long _oversized;   // an answer that is larger than the present limit
     private Instant _oversizedAt;
     private Instant _now;
 
@@ -47,7 +47,7 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
     {
         (limit, _now) = (peak / 7 * 4, now);
         if (Held < _oversized && now - _oversizedAt > HandOverTime)
-            _oversized = Held;
+            _oversized = 0;
     }
 
     /// <summary>
@@ -65,13 +65,6 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
             (_oversized, _oversizedAt) = (Math.Max(size, _oversized), _now);
         return size <= MaxAnswer;
     }
-
-    /// <summary>
-    /// A value that clients are still receiving has left the tree, and counts from now on. If an import overwrites a
-    /// hundred of these, their readers may finish for as long as they fit into three times the limit.
-    /// </summary>
-    public void OnValueReplaced(long held) =>
-        (_oversized, _oversizedAt) = (Math.Max(_oversized, Math.Min(held, limit / 2 * 5)), _now);
 
     /// <summary>
     /// The largest answer with which a prompt reader passes the queue. Its socket takes 64 KB at once. Beyond that,

@@ -22,12 +22,15 @@ internal sealed class SharedBytes(ReadOnlyMemory<byte> memory)
     /// <summary>True while a reply waits with these bytes.</summary>
     public bool IsHeld => _holders % Tree > 0;
 
+    /// <summary>The bytes are, or were, the value of a znode.</summary>
+    public bool IsValue { get; private init; }
+
     public ReadOnlyMemory<byte> Memory => memory;
 
     public int Length => memory.Length;
 
     /// <summary>Returns a value that the tree holds until it calls <see cref="LeaveTree"/>.</summary>
-    public static SharedBytes InTree(ReadOnlyMemory<byte> value) => new(value) { _holders = Tree };
+    public static SharedBytes InTree(ReadOnlyMemory<byte> value) => new(value) { _holders = Tree, IsValue = true };
 
     public void LeaveTree()
     {

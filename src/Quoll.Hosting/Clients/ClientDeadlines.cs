@@ -70,7 +70,7 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
             }
         }
 
-        var readsStandStill = !IsDraining(now) && now - peer.ReadsStalledSince > Patience;
+        var readsStandStill = ReadsStandStill(now);
         _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });
         foreach (var channel in _watched.ToArray())
         {
@@ -84,27 +84,30 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
     }
 
     /// <summary>
-    /// Events cannot wait for room, so this closes the connections that have most of them. Among those with few events,
-    /// it begins with the one that has stalled longest.
+    /// Events cannot wait for room, so this closes the connections that have most of them. If replaced values are the
+    /// cause, it closes those that have stalled longest.
     /// </summary>
     public void KeepHardLimit()
     {
         if (!memory.IsOverHardLimit)
             return;
         var slowest = _watched.Where(channel => channel is { StalledSince: not null, Replies.Waiting: > 0 })
-            .OrderByDescending(channel => Math.Max(channel.UnsentEvents, Budget.SmallAnswer))
+            .OrderByDescending(channel => memory.HasTooManyReplaced ? 0 : channel.UnsentEvents)
             .ThenBy(channel => channel.StalledSince?.Milliseconds);
         foreach (var channel in slowest.TakeWhile(_ => memory.IsOverHardLimit))
             channel.Abort(CloseReason.RepliesOverLimit);
     }
 
     // New readers on a busy link can fill the whole budget. The queue then waits for seconds while they read.
-    private bool IsDraining(Instant now)
+    private bool ReadsStandStill(Instant now)
     {
-        _mostHeld = Math.Max(_mostHeld, memory.Bytes);
+        // Once the queue is stuck, only a new low counts. Otherwise replies that come and go could hide that for ever.
+        var isStuck = now - peer.ReadsStalledSince > Patience;
+        if (!isStuck)
+            _mostHeld = Math.Max(_mostHeld, memory.Bytes);
         if (memory.Bytes < _mostHeld - (Budget.Limit / 32))
             (_mostHeld, _drainedAt) = (memory.Bytes, now);
-        return now - _drainedAt <= Patience;
+        return isStuck && now - _drainedAt > Patience;
     }
 
     // A watcher that reads more slowly than its events arrive never stalls, but frees no memory either.

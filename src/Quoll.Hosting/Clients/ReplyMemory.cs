@@ -10,6 +10,7 @@ internal sealed class ReplyMemory(ReplyBudget budget)
     private const int Overhead = 80;
 
     private long _bytes;
+    private long _replaced;   // the part of them that has left the tree
     private Action<SharedBytes>? _onLeftTree;
 
     public long Bytes => Volatile.Read(ref _bytes);
@@ -24,31 +25,49 @@ internal sealed class ReplyMemory(ReplyBudget budget)
     /// <inheritdoc cref="ReplyBudget.Window"/>
     public int Window => (int)budget.WindowBeside(Bytes);
 
-    public bool IsOverHardLimit => Bytes > budget.HardLimit;
+    public bool IsOverHardLimit => Bytes > HardLimit;
 
     /// <summary>The events of a single step can get this far, before the server has closed any connection.</summary>
-    public bool IsExhausted => Bytes > budget.HardLimit + (budget.Limit / 4);
+    public bool IsExhausted => Bytes > HardLimit + (budget.Limit / 4);
+
+    public bool HasTooManyReplaced => Volatile.Read(ref _replaced) > RoomForReplaced;
+
+    /// <summary>An import may overwrite a hundred large values that slow clients are still receiving.</summary>
+    private long RoomForReplaced => budget.Limit / 2 * 3;
+
+    private long HardLimit => budget.HardLimit + Math.Min(Volatile.Read(ref _replaced), RoomForReplaced);
 
     public void Hold(in ReplyPart part)
     {
         if (part.Owner is not { } owner)
             return;
         owner.OnLeftTree = _onLeftTree ??= OnLeftTree;
-        Interlocked.Add(ref _bytes, SizeOf(part, isOnlyHolder: Interlocked.Increment(ref owner.Holders) == 1));
+        Interlocked.Add(ref _bytes, OverheadOf(part));
+        if (Interlocked.Increment(ref owner.Holders) == 1)
+            Count(owner, sign: 1);
     }
 
     public void Release(in ReplyPart part)
     {
-        if (part.Owner is { } owner)
-            Interlocked.Add(ref _bytes, -SizeOf(part, isOnlyHolder: Interlocked.Decrement(ref owner.Holders) == 0));
+        if (part.Owner is not { } owner)
+            return;
+        Interlocked.Add(ref _bytes, -OverheadOf(part));
+        if (Interlocked.Decrement(ref owner.Holders) == 0)
+            Count(owner, sign: -1);
     }
+
+    private static long OverheadOf(in ReplyPart part) => Overhead + (part.Selection?.Size ?? 0);
 
     private void OnLeftTree(SharedBytes value)
     {
         if (Interlocked.Add(ref value.Holders, -SharedBytes.Tree) > 0)
-            budget.OnValueReplaced(held: Interlocked.Add(ref _bytes, Overhead + value.Length));
+            Count(value, sign: 1);
     }
 
-    private static long SizeOf(in ReplyPart part, bool isOnlyHolder) =>
-        Overhead + (part.Selection?.Size ?? 0) + (isOnlyHolder ? Overhead + part.Owner!.Length : 0);
+    private void Count(SharedBytes shared, long sign)
+    {
+        Interlocked.Add(ref _bytes, sign * (Overhead + shared.Length));
+        if (shared.IsValue)
+            Interlocked.Add(ref _replaced, sign * shared.Length);
+    }
 }

@@ -43,6 +43,39 @@ public sealed class HealthyClientTests
     }
 
     [Fact]
+    public void Replies_that_come_and_go_do_not_hide_a_queue_that_stands_still()
+    {
+        var read = Store(1, 10_000)[0];
+        StartEach([Ask.MultiRead([.. Enumerable.Repeat(read, 900)])]);
+        var (waiting, busy) = (StartEach([Ask.MultiRead([.. Enumerable.Repeat(read, 900)])]), _server.Connect());
+
+        for (var second = 0; second < 6; second++)
+        {
+            busy.Send(Enumerable.Repeat(read, 90));
+            _server.Pass(500);
+            busy.Read();
+            _server.Pass(500);
+        }
+
+        Assert.Single(waiting[0].Read());
+    }
+
+    [Fact]
+    public void The_room_for_replaced_values_shrinks_when_the_tree_grows_again()
+    {
+        _server = new ScheduledServer(MemoryLimits.Of(96 << 20));
+        StartEach(Store(36, Large));
+        var writer = _server.Connect();
+        for (var i = 0; i < 36; i++)
+            writer.Do(Ask.Delete($"/{i}"));
+        Assert.Empty(_server.Closes);
+
+        Store(36, Large);
+
+        Assert.InRange(_server.Clients.Memory.Bytes, Large, 3 * _server.Peer.Outbox.Clients.Budget.Limit);
+    }
+
+    [Fact]
     public void A_client_may_pause_within_a_request_while_the_queue_of_requests_moves()
     {
         var (request, writers) = (Socket.Frames(Ask.SetData("/", new byte[Large])), _server.Connect(9));
@@ -234,8 +267,7 @@ public sealed class HealthyClientTests
     {
         var slow = StartEach(Store(count, Large));
         _server.Pass(500);
-        var watcher = _server.Connect();
-        watcher.Do(Ask.Exists("/0", watch: true));
+        var watcher = WatcherBehind(events: 1);
 
         _server.Connect().Do(Ask.Multi([.. Enumerable.Range(0, count).Select(i => Ask.SetData($"/{i}", ""))]));
 
@@ -243,7 +275,7 @@ public sealed class HealthyClientTests
         _server.Pass(1_500);
         Assert.Single(watcher.Read());
         Assert.Equal(count - closed, slow.Sum(reader => reader.Read().Count));
-        Assert.Equal(Budget / 2 * 3, _server.Peer.Outbox.Clients.Budget.HardLimit);
+        Assert.False(_server.Clients.Memory.HasTooManyReplaced);
         Assert.Equal(0, _server.Clients.Memory.Bytes);
     }
 
