@@ -13,8 +13,12 @@ internal static class ReplaceCommand
     public static Command Create(ShellContext shell)
     {
         var (add, remove) = (ReconfigCommand.AddOption(), ReconfigCommand.RemoveOption());
-        var to = new Option<string>("--to") { Description =
-            "The server program to switch to.", DefaultValueFactory = _ => Quoll };
+        var to = new Option<string>("--to")
+        {
+            Description =
+            "The server program to switch to.",
+            DefaultValueFactory = _ => Quoll
+        };
         to.AcceptOnlyFromAmong(Quoll, Apache);
         to.HelpName = $"{Quoll}|{Apache}";
         var wait = ShellCommands.Time("--wait", "How long a server may need to start and to be in sync; by default 10m.");

@@ -21,8 +21,12 @@ internal static class WriteCommands
         var ephemeral = new Option<bool>("-e") { Description = "Ephemeral: deleted when this session ends." };
         var sequential = new Option<bool>("-s") { Description = "Sequential: the server adds a number to its name." };
         var container = new Option<bool>("-c") { Description = "Container: deleted after its last child." };
-        var ttl = new Option<long>("-t") { Description =
-            "TTL: deleted if it has no children and is not modified for this long.", HelpName = "milliseconds" };
+        var ttl = new Option<long>("-t")
+        {
+            Description =
+            "TTL: deleted if it has no children and is not modified for this long.",
+            HelpName = "milliseconds"
+        };
         var parents = new Option<bool>("-p") { Description = "Parents: create missing parents, too." };
         var file = DataFile();
         return shell.Define("create", "Create a znode.\nquoll create -e /workers/7 'host:port'", async invocation =>
