@@ -15,9 +15,8 @@ internal static class ReplaceCommand
         var (add, remove) = (ReconfigCommand.AddOption(), ReconfigCommand.RemoveOption());
         var to = new Option<string>("--to")
         {
-            Description =
-            "The server program to switch to.",
-            DefaultValueFactory = _ => Quoll
+            Description = "The server program to switch to.",
+            DefaultValueFactory = _ => Quoll,
         };
         to.AcceptOnlyFromAmong(Quoll, Apache);
         to.HelpName = $"{Quoll}|{Apache}";

@@ -23,9 +23,8 @@ internal static class WriteCommands
         var container = new Option<bool>("-c") { Description = "Container: deleted after its last child." };
         var ttl = new Option<long>("-t")
         {
-            Description =
-            "TTL: deleted if it has no children and is not modified for this long.",
-            HelpName = "milliseconds"
+            Description = "TTL: deleted if it has no children and is not modified for this long.",
+            HelpName = "milliseconds",
         };
         var parents = new Option<bool>("-p") { Description = "Parents: create missing parents, too." };
         var file = DataFile();
