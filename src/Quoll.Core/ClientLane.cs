@@ -23,7 +23,7 @@ public enum ClientEffectKind
 [EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientEffect(ClientEffectKind Kind, Client Client, int Offset, int Length)
 {
-    /// <summary>If set, the host sends these bytes in place of the range.</summary>
+    /// <summary>If set, the range refers to these bytes instead of the lane's.</summary>
     internal SharedBytes? Shared { get; init; }
 
     /// <summary>If set, the range consists of events, and the host sends only these.</summary>
@@ -53,6 +53,7 @@ public sealed class ClientLane
     private const int MaxSkipped = 16 * 1024;
 
     private readonly HashSet<SharedBytes> _unheld = [];   // shared in this step, and unknown to the host
+    private readonly EventBlock _events = new();
     private long _unheldLength;
     private int _frame;
     private LaneBuffer? _long;   // has the current frame, if that is long
@@ -60,7 +61,7 @@ public sealed class ClientLane
     private long _eventBytes;   // counted for each receiver
     private long _encoded;
     private long _earlier;   // filled before the current share began
-    private (int Start, int End) _events;   // the last frames that all are events
+    private int _lastEvent = -1;   // the frame with which the block of events ends
 
     /// <summary>True if the host has enough to send, or the step is long enough: all that can wait must wait.</summary>
     public bool IsFull => OwesEvents || Work.IsAtLimit || Filled - _earlier >= Math.Min(FullAt, Budget.Limit / 32);
@@ -148,7 +149,7 @@ public sealed class ClientLane
         _unheld.Clear();
         Work.Reset();
         _shared = _encoded = _unheldLength = _eventBytes = _earlier = 0;
-        _events = default;
+        _lastEvent = -1;
     }
 
     /// <summary>True if another reply with these bytes takes no more memory.</summary>
@@ -225,13 +226,20 @@ public sealed class ClientLane
     /// <summary>The same for an event that may go to many clients. It joins the client's previous events.</summary>
     internal void SendEvent(Client client, int offset)
     {
-        if (_events.End != Bytes.Length)
-            _events = (_events.End == offset ? _events.Start : offset, Bytes.Length);
-        _eventBytes += Bytes.Length - offset;
-        if (TryJoinEvents(client, offset))
-            Count(client, Bytes.Length - offset, isEvent: true);
-        else
+        if (Withheld is not null || !SharesBytes)
+        {
             Send(client, offset);
+            return;
+        }
+
+        var length = Bytes.Length - offset;
+        if (_lastEvent != offset)
+            _events.Append(Bytes.Written[offset..], blockSize: (int)Budget.WindowBeside(held: 0));
+        (_lastEvent, _eventBytes) = (offset, _eventBytes + length);
+        Count(client, length, isEvent: true);
+        var start = _events.Length - length;
+        if (!TryJoinEvents(client, start))
+            Add(new ClientEffect(ClientEffectKind.Send, client, start, length) { Shared = _events.Bytes });
     }
 
     internal void Reply(Client client, int xid, long zxid, ErrorCode error)
@@ -274,15 +282,15 @@ public sealed class ClientLane
 
     private bool TryJoinEvents(Client client, int offset)
     {
-        if (Withheld is not null || !SharesBytes || !EndsWithRange(client))
+        if (!EndsWithRange(client))
             return false;
         ref var last = ref LastOf(client);
         var (gap, selection) = (offset - last.Offset - last.Length, last.Selection);
-        if (last.Offset < _events.Start || gap > MaxSkipped)
+        if (last.Shared != _events.Bytes || gap > MaxSkipped)
             return false;
         if (gap > 0)
             (selection ??= new EventSelection()).Skip(last.Length, last.Length + gap);
-        last = last with { Length = Bytes.Length - last.Offset, Selection = selection };
+        last = last with { Length = _events.Length - last.Offset, Selection = selection };
         return true;
     }
 
@@ -290,7 +298,7 @@ public sealed class ClientLane
     private bool TryExtend(Client client, int offset, int length)
     {
         ref var last = ref LastOf(client);
-        if (last.Selection is not null || last.Offset + last.Length != offset)
+        if (last.Shared is not null || last.Offset + last.Length != offset)
             return false;
         last = last with { Length = last.Length + length };
         return true;
@@ -321,7 +329,7 @@ public sealed class ClientLane
             _shared += bytes.Length;
             if (!bytes.IsHeld && _unheld.Add(bytes))
                 _unheldLength += bytes.Length;
-            Add(new ClientEffect(ClientEffectKind.Send, client, 0, 0) { Shared = bytes });
+            Add(new ClientEffect(ClientEffectKind.Send, client, 0, bytes.Length) { Shared = bytes });
         }
         else
         {

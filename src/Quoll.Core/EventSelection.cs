@@ -34,6 +34,16 @@ internal sealed class EventSelection
         Omitted += to - from;
     }
 
+    /// <summary>Leaves out the same frames as a later selection, whose range begins at an offset of this one.</summary>
+    public void Append(EventSelection later, ReadOnlySpan<byte> events, int offset)
+    {
+        for (var at = 0; at < events.Length; at += LengthAt(events, at))
+        {
+            if (later.IsSkipped(at))
+                Skip(offset + at, offset + at + LengthAt(events, at));
+        }
+    }
+
     /// <summary>Fills a buffer with the next bytes for the client.</summary>
     public void CopyTo(ReadOnlySpan<byte> events, Span<byte> target)
     {
@@ -52,12 +62,17 @@ internal sealed class EventSelection
             count -= Take(events, ref _next, count).Length;
     }
 
+    private static int LengthAt(ReadOnlySpan<byte> events, int at) =>
+        sizeof(int) + BinaryPrimitives.ReadInt32BigEndian(events[at..]);
+
+    private bool IsSkipped(int at) => at / BytesOfBit < _skipped.Length && _skipped[at / BytesOfBit];
+
     private ReadOnlySpan<byte> Take(ReadOnlySpan<byte> events, scoped ref (int At, int EndOfFrame) next, int max)
     {
         while (next.At == next.EndOfFrame)
         {
-            next.EndOfFrame += sizeof(int) + BinaryPrimitives.ReadInt32BigEndian(events[next.At..]);
-            if (next.At / BytesOfBit < _skipped.Length && _skipped[next.At / BytesOfBit])
+            next.EndOfFrame += LengthAt(events, next.At);
+            if (IsSkipped(next.At))
                 next.At = next.EndOfFrame;
         }
 

@@ -30,6 +30,9 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
     /// <summary>The rest is reserved for clients that read promptly.</summary>
     public long LimitOfSlowReaders => limit - (limit / 4);
 
+    /// <summary>On a busy server, something always waits. Even the largest answer is admitted beside so much.</summary>
+    public long Negligible => limit / 8;
+
     /// <summary>Answers that cannot wait, and events, may take the server this far beyond the limit.</summary>
     public long HardLimit => Math.Max(limit, _oversized) + (limit / 2);
 
@@ -80,8 +83,7 @@ internal sealed class ReplyBudget(long limit, long largestAnswer = 0)
         if (lane.Withheld is not null)
             return 0;
 
-        // On a busy server, something always waits. The largest answers must get their turn all the same.
         var used = lane.BudgetUsed;
-        return used <= limit / 8 ? Math.Max(limit, MaxAnswer) : limit - reserved - used;
+        return used <= Negligible ? Math.Max(limit, MaxAnswer) : limit - reserved - used;
     }
 }

@@ -25,6 +25,12 @@ internal sealed class SharedBytes(ReadOnlyMemory<byte> memory)
     /// <summary>The bytes are, or were, the value of a znode.</summary>
     public bool IsValue { get; private init; }
 
+    /// <summary>The bytes are an <see cref="EventBlock"/>, of which each client needs only some ranges.</summary>
+    public bool HasEvents { get; init; }
+
+    /// <summary>The total length of the ranges that have had to wait. An update that gets lost costs one copy.</summary>
+    public long Awaited { get; set; }
+
     public ReadOnlyMemory<byte> Memory => memory;
 
     public int Length => memory.Length;

@@ -154,11 +154,11 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     }
 
     /// <summary>Adds the bytes of an effect to those that the turn's thread sends afterwards.</summary>
-    public void Send(in ClientEffect effect, ReadOnlyMemory<byte> lane, ReplyBatch batch)
+    public void Send(in ClientEffect effect, ReadOnlyMemory<byte> lane)
     {
-        var bytes = effect.Shared?.Memory ?? lane.Slice(effect.Offset, effect.Length);
+        var bytes = (effect.Shared?.Memory ?? lane).Slice(effect.Offset, effect.Length);
         var part = new ReplyPart(bytes, effect.Shared, effect.Selection);
-        if (!IsClosed && !Replies.TryAdd(part, batch))
+        if (!IsClosed && !Replies.TryAdd(part))
             Abort(CloseReason.NoMemoryForReplies);
     }
 

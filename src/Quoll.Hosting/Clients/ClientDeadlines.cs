@@ -58,7 +58,7 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         large.RenewWaiting();
         foreach (var holder in large.InTheWay)
         {
-            var standsStill = now - large.MovedAt > Patience;
+            var standsStill = now - large.MovedAt(holder) > Patience;
             if (holder.Awaits == Awaiting.Reader && standsStill && now - holder.StalledSince > Patience)
             {
                 holder.Abort(CloseReason.StalledReader);
@@ -70,13 +70,15 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
             }
         }
 
-        var readsStandStill = ReadsStandStill(now);
+        // A client that loses packets on a busy link stalls, too. Any read fits beside a few of them.
+        var closesReaders = ReadsStandStill(now)
+            && _watched.Sum(channel => BlocksReads(channel, now) ? channel.Replies.Waiting : 0) > Budget.Negligible;
         _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });
         foreach (var channel in _watched.ToArray())
         {
             if (channel.IsClosing && now - channel.StalledSince > options.Timeout)
                 channel.Abort(CloseReason.HalfClosed);   // unless the peer has closed it, and has given a reason
-            else if (readsStandStill && BlocksReads(channel, now))
+            else if (closesReaders && BlocksReads(channel, now))
                 channel.Abort(CloseReason.StalledReader);
             else if (now > channel.LoginDeadline && EndLogin(channel))
                 channel.LoginDeadline = null;

@@ -165,7 +165,7 @@ internal sealed class ClientScheduler
         {
             var channel = (ClientChannel)effect.Client.Host!;
             if (effect.Kind == ClientEffectKind.Send)
-                channel.Send(effect, bytes, replies);
+                channel.Send(effect, bytes);
             else
                 Close(channel);
             Touch(channel);
@@ -206,7 +206,7 @@ internal sealed class ClientScheduler
 
         var bytes = replies.Take(reads.Lane);
         foreach (var effect in reads.Lane.Effects)
-            channel.Send(effect, bytes, replies);
+            channel.Send(effect, bytes);
         channel.Complete(replies);
         reads.Lane.Clear();
         return requests.Bytes.IsEmpty;

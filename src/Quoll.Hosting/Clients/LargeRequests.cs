@@ -26,16 +26,18 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
     private readonly Queue<ClientChannel> _slow = [];
     private readonly Dictionary<ClientChannel, long> _holders = [];   // each with its part of _heldBySlow
     private long _heldBySlow;
+    private Instant _movedAt;
+    private Instant _slowMovedAt;
     private Instant _countedAt;
     private int _waiting;   // at that time
 
     /// <summary>The connections that keep others waiting.</summary>
     public ClientChannel[] InTheWay => _fast.Count + _slow.Count > 0 ? [.. _holders.Keys] : [];
 
-    /// <summary>The time at which the queues have formed, or have last called a connection.</summary>
-    public Instant MovedAt { get; private set; }
-
     private long Free => memory.Limit - memory.Bytes;
+
+    /// <summary>The time at which the queue for a holder's room has formed, or has last called a connection.</summary>
+    public Instant MovedAt(ClientChannel holder) => _slow.Count > 0 && _holders[holder] > 0 ? _slowMovedAt : _movedAt;
 
     /// <summary>True if the connection may receive more of its first frame. Otherwise it is in a queue.</summary>
     public bool TryContinue(ClientChannel channel, Instant now)
@@ -43,7 +45,9 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
         if (channel.Requests.Bytes.Length < RequestMemory.Small || _holders.ContainsKey(channel) || TryProbe(channel))
             return true;
         if (_fast.Count + _slow.Count == 0)
-            MovedAt = now;
+            _movedAt = now;
+        if (_slow.Count == 0)
+            _slowMovedAt = now;
         var isSlow = now - channel.FrameBeganAt > ProbeTime;
         if (isSlow || channel.Requests.Needed * RequestsInRoom > Free)
             (isSlow ? _slow : _fast).Enqueue(channel);
@@ -66,7 +70,7 @@ internal sealed class LargeRequests(QuorumPeer peer, RequestMemory memory)
         if (next is null || (_holders.Count > 0 && next.Requests.Needed > Free - (memory.Limit / 16)))
             return null;
         Reserve((next == slow ? _slow : _fast).Dequeue(), isSlow: next == slow, now);
-        MovedAt = now;
+        (_movedAt, _slowMovedAt) = (now, next == slow ? now : _slowMovedAt);
         return next;
     }
 

@@ -1,5 +1,4 @@
 using Quoll.Core;
-using Quoll.Protocol;
 
 namespace Quoll.Hosting.Clients;
 
@@ -17,8 +16,6 @@ internal sealed class ReplyBatch
     private readonly List<ReplySender> _senders = [];
     private LaneBuffer _bytes = new();
     private bool _isFannedOut;
-    private long _copied;
-    private SharedBytes? _sharedCopy;
 
     /// <summary>
     /// The bytes that each connection may send now. The sending thread may be the one that hears from the leader, so it
@@ -41,31 +38,13 @@ internal sealed class ReplyBatch
     /// <summary>On the turn: takes the bytes of the lane, which gets an empty buffer for them.</summary>
     public ReadOnlyMemory<byte> Take(ClientLane lane)
     {
-        (_isFannedOut, _copied) = (lane.IsFannedOut, 0);
+        _isFannedOut = lane.IsFannedOut;
         _bytes = lane.Exchange(_bytes);
         return _bytes.WrittenMemory;
     }
 
     /// <summary>On the turn: this thread sends the replies of a connection.</summary>
     public void Add(ReplySender sender) => _senders.Add(sender);
-
-    /// <summary>
-    /// Returns a part that outlives this batch. Clients that wait for the same events share one copy of the batch. The
-    /// first few bytes are copied singly, so that a client with one event does not keep all the others in memory.
-    /// </summary>
-    public ReplyPart Keep(in ReplyPart part)
-    {
-        _copied += part.Length;
-        if (_isFannedOut && _copied > _bytes.Length / 8 && _bytes.Written.Overlaps(part.Bytes.Span, out var offset))
-        {
-            var all = _sharedCopy ??= new SharedBytes(LargeArray.Copy(_bytes.Written));
-            return part with { Bytes = all.Memory.Slice(offset, part.Bytes.Length), Owner = all };
-        }
-
-        var copy = LargeArray.Uninitialized(part.Length);
-        part.CopyTo(copy);
-        return new ReplyPart(copy, new SharedBytes(copy));
-    }
 
     /// <summary>After the turn: sends everything.</summary>
     public void Send()
@@ -74,7 +53,6 @@ internal sealed class ReplyBatch
             sender.Send(this);
         _senders.Clear();
         _bytes.Clear();
-        _sharedCopy = null;
         for (var i = 0; i < Idle.Length; i++)
         {
             if (Interlocked.CompareExchange(ref Idle[i], this, null) is null)

@@ -17,6 +17,7 @@ internal sealed class ReplyQueue(ReplyMemory memory)
     private ReplyPart[] _parts = [];
     private int _start;
     private int _end;
+    private bool _isLastBegun;   // some bytes of the last part are sent
 
     public long Length { get; private set; }
 
@@ -58,6 +59,14 @@ internal sealed class ReplyQueue(ReplyMemory memory)
 
     public void Add(in ReplyPart part)
     {
+        Length += part.Length;
+        if (part.Owner is { HasEvents: true } && Parts is [.., var last] && last.Owner == part.Owner && !_isLastBegun)
+        {
+            memory.Release(last);
+            memory.Hold(_parts[_end - 1] = last.Join(part));
+            return;
+        }
+
         if (_end == _parts.Length)
         {
             var larger = new ReplyPart[Math.Max(2 * Parts.Length, 1)];
@@ -66,21 +75,23 @@ internal sealed class ReplyQueue(ReplyMemory memory)
         }
 
         _parts[_end++] = part;
-        Length += part.Length;
+        _isLastBegun = false;
         memory.Hold(part);
     }
 
     /// <summary>Keeps the bytes of a batch among the last parts. False if there is no memory for that.</summary>
-    public bool TryKeepLast(int count, ReplyBatch batch)
+    public bool TryKeepLast(int count)
     {
-        foreach (ref var part in _parts.AsSpan(Math.Max(_end - count, _start).._end))
+        // The part before them can no longer grow.
+        for (var i = Math.Max(_end - count - 1, _start); i < _end && count > 0; i++)
         {
-            if (part.Owner is not null)
+            ref var part = ref _parts[i];
+            if (part.Owner is { HasEvents: false })
                 continue;
             if (memory.IsExhausted)
                 return false;
-            part = batch.Keep(part);
-            memory.Hold(part);
+            memory.Release(part);
+            memory.Hold(part = part.Keep(mayGrow: i == _end - 1));
         }
 
         return true;
@@ -96,6 +107,7 @@ internal sealed class ReplyQueue(ReplyMemory memory)
             if (count < first.Length)
             {
                 first = first.Remove((int)count);
+                _isLastBegun = _start == _end - 1;
                 return;
             }
 
@@ -114,8 +126,14 @@ internal sealed class ReplyQueue(ReplyMemory memory)
 
     public void MoveTo(ReplyQueue other)
     {
-        foreach (ref readonly var part in Parts)
-            other.Add(part);
+        // A part's selection can grow in the other queue, so this one must release it first.
+        for (; _start < _end; _parts[_start++] = default)
+        {
+            Length -= _parts[_start].Length;
+            memory.Release(_parts[_start]);
+            other.Add(_parts[_start]);
+        }
+
         Clear();
     }
 }

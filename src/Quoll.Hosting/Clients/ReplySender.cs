@@ -72,7 +72,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     private State Current { get => (State)_state; set => _state = (int)value; }
 
     /// <summary>On the turn: adds bytes behind the earlier ones. False if there is no memory for them.</summary>
-    public bool TryAdd(in ReplyPart part, ReplyBatch batch)
+    public bool TryAdd(in ReplyPart part)
     {
         if (!_isInBatch && Current == State.Idle)
             Begin();
@@ -84,7 +84,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
         }
 
         (_waiting ??= new ReplyQueue(memory)).Add(part);
-        return _waiting.TryKeepLast(1, batch);
+        return _waiting.TryKeepLast(1);
     }
 
     /// <summary>
@@ -131,7 +131,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
         var (next, progress) = output.Write(_sending, batch.Share) switch
         {
             WriteResult.All => (State.Idle, ChannelEvent.Written),
-            WriteResult.Blocked when _sending.TryKeepLast(_batched, batch) => (State.Blocked, ChannelEvent.Written),
+            WriteResult.Blocked when _sending.TryKeepLast(_batched) => (State.Blocked, ChannelEvent.Written),
             WriteResult.Blocked => (State.Broken, ChannelEvent.Overflowed),
             _ => (State.Broken, ChannelEvent.Failed),
         };

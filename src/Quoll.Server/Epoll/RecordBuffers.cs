@@ -41,8 +41,8 @@ internal sealed class RecordBuffers(MemoryAccount account, RequestMemory request
     /// If all 4,800 clients of a server in 512 MB write large values at once, the kernel would kill it before shedding
     /// has freed any memory.
     /// </summary>
-    private bool IsExhausted => requests.RecordBytes > requests.Limit
-        && account.UseOf(MemoryPart.Connections) + requests.RecordBytes > account.SheddingLimit;
+    private bool IsExhausted => requests.RecordBytes - requests.Limit
+        > Math.Max(account.SheddingLimit - account.UseOf(MemoryPart.Connections), 0);
 
     public int RecordLengthFor(int bytes)
     {

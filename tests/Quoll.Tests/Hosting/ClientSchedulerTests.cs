@@ -27,9 +27,9 @@ public sealed class ClientSchedulerTests
 
         writer.Do(Ask.Multi([.. paths.Select(path => Ask.Create(path))]));
 
-        // Copies would take 5 MB.
+        // Copies would take 5 MB. The events fill five blocks.
         Assert.InRange(_server.Clients.Memory.Bytes, 200_000, 700_000);
-        Assert.InRange(_server.MostEffects, 120, 122);
+        Assert.InRange(_server.MostEffects, 120, (5 * 120) + 2);
         foreach (var (i, watcher) in watchers.Index())
         {
             var own = paths.Where(path => path.StartsWith(parents[i % 3], StringComparison.Ordinal));
@@ -60,7 +60,7 @@ public sealed class ClientSchedulerTests
     [Fact]
     public void The_events_of_many_transactions_are_spread_over_steps_between_which_reads_are_answered()
     {
-        var (writer, reader, watchers) = (_server.Connect(), _server.Connect(), _server.Connect(200));
+        var (writer, reader, watchers) = (_server.Connect(), _server.Connect(), _server.Connect(3000));
         watchers.ForEach(watcher => watcher.Do(Ask.AddWatch("/", Recursive)));
         _server.DiskHangs = true;
         writer.Send(Enumerable.Repeat(Ask.SetData("/", "x"), 400));
@@ -69,7 +69,7 @@ public sealed class ClientSchedulerTests
         reader.Send(Ask.Exists("/"));
 
         Assert.InRange(Assert.Single(reader.Read()).Read().Stat().Version, 1, 100);
-        Assert.InRange(_server.MostEffects, 200, 6000);
+        Assert.InRange(_server.MostEffects, 3000, 6000);
         Assert.All(watchers, watcher => Assert.Equal(400, watcher.Read().Count));
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Quoll.Core;
 using Quoll.Hosting.Clients;
 using Quoll.Protocol;
@@ -8,7 +9,7 @@ namespace Quoll.Tests.Hosting;
 /// <summary>Traffic makes clients wait, and closes one only if waiting cannot help.</summary>
 public sealed class HealthyClientTests
 {
-    private const int Budget = 16 << 20, Large = 900_000, Recursive = 1;
+    private const int Budget = 16 << 20, Large = 900_000, Recursive = 1, PathInEvent = 12;
     private static readonly string LongPath = "/" + new string('n', 100_000);
     private ScheduledServer _server = new(new MemoryLimits { Replies = Budget });
 
@@ -27,16 +28,17 @@ public sealed class HealthyClientTests
     }
 
     [Theory]
-    [InlineData(100_000, false)]
-    [InlineData(2_000, true)]
-    public void A_client_may_pause_while_the_others_make_room_for_the_first_read(int bytesPerSecond, bool isClosed)
+    [InlineData(4, 100_000, false)]
+    [InlineData(4, 2_000, true)]
+    [InlineData(1, 2_000, false)]
+    public void Clients_may_pause_unless_they_block_the_first_read(int paused, int bytesPerSecond, bool isClosed)
     {
         var (reads, readers) = (Store(30, 30_000), _server.Connect(13));
         foreach (var read in reads)
             readers.ForEach(reader => reader.Send(read));
         StartEach([Ask.MultiRead([.. Enumerable.Repeat(reads[0], 500)])]);
 
-        ReadFor(6, readers[1..], bytesPerSecond);
+        ReadFor(6, readers[paused..], bytesPerSecond);
 
         Assert.True(_server.Peer.AwaitsBudget);
         Assert.Equal(isClosed, readers[0].IsClosed);
@@ -88,6 +90,26 @@ public sealed class HealthyClientTests
         }
 
         Assert.All(writers, writer => Assert.Equal(ErrorCode.Ok, Assert.Single(writer.Read()).Error));
+    }
+
+    [Fact]
+    public void Fast_uploads_do_not_hide_that_the_queue_of_slow_ones_stands_still()
+    {
+        var (write, slow, fast) = (Ask.SetData("/", new byte[Large]), _server.Connect(3), _server.Connect());
+        var request = Socket.Frames(write);
+        slow.ForEach(writer => writer.Send(request.AsSpan(0, 9_000)));
+        _server.Pass(500);
+        slow[..2].ForEach(writer => writer.Send(request.AsSpan(9_000, 40_000)));
+        slow[2].Send(request.AsSpan(9_000));
+        Assert.Empty(slow[2].Read());
+
+        for (var second = 0; second < 3; second++)
+        {
+            fast.Do(write);
+            _server.Pass(1_000);
+        }
+
+        Assert.Single(slow[2].Read());
     }
 
     [Theory]
@@ -288,6 +310,55 @@ public sealed class HealthyClientTests
         _server.Pass(5_000);
 
         Assert.Equal(400, watcher.Read().Count);
+    }
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 1)]
+    [InlineData(3, 7)]
+    public void Many_watchers_that_fall_behind_share_the_events_of_many_turns(int subtrees, int perMulti)
+    {
+        _server = new ScheduledServer(new MemoryLimits { Replies = Budget / 4 });
+        var (writer, watchers, random) = (_server.Connect(), _server.Connect(60), new Random(subtrees));
+        var paths = Enumerable.Range(0, 9_000).Select(i => $"/{random.Next(subtrees)}/{i}").ToList();
+        var received = watchers.ConvertAll(_ => new List<Reply>());
+        Store(subtrees, 0);
+        foreach (var (i, watcher) in watchers.Index())
+            watcher.Do(Ask.AddWatch($"/{i % subtrees}", Recursive));
+
+        foreach (var created in paths.Chunk(perMulti))
+        {
+            writer.Do(Ask.Multi([.. created.Select(path => Ask.Create(path))]));
+            var reading = random.Next(watchers.Count);
+            received[reading].AddRange(watchers[reading].Read(random.Next(100)));
+        }
+
+        Assert.Empty(_server.Closes);
+        Assert.InRange(_server.Clients.Memory.Bytes, 100_000, Budget / 8);
+        Assert.All(watchers, (watcher, i) => Assert.Equal(
+            paths.Where(path => path.StartsWith($"/{i % subtrees}/", StringComparison.Ordinal)),
+            received[i].Concat(watcher.Read())
+                .Select(reply => Encoding.UTF8.GetString(reply.Body.AsSpan(PathInEvent)))));
+        Assert.Equal(0, _server.Clients.Memory.Bytes);
+    }
+
+    [Fact]
+    public void A_watcher_that_falls_behind_does_not_keep_the_events_of_others_in_memory()
+    {
+        var (behind, prompt, writer) = (WatcherBehind(events: 2), _server.Connect(9), _server.Connect());
+        var busy = LongPath[..5_000];
+        writer.Do(Ask.Multi(Ask.Create(busy), Ask.Create("/quiet")));
+        prompt.ForEach(watcher => watcher.Do(Ask.AddWatch(busy, Recursive)));
+        behind.Send(Ask.AddWatch("/quiet", Recursive));
+
+        for (var i = 0; i < 500; i++)
+        {
+            writer.Do(Ask.Multi(Ask.SetData(busy, ""), Ask.SetData("/quiet", "")));
+            Assert.All(prompt, watcher => Assert.Single(watcher.Read()));
+        }
+
+        Assert.InRange(_server.Clients.Memory.Bytes, 100_000, 400_000);
+        Assert.Equal(2 + 1 + 500, behind.Read().Count);
     }
 
     [Fact]

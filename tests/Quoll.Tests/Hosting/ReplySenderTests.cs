@@ -52,7 +52,7 @@ public sealed class ReplySenderTests
             {
                 var bytes = lane.AsMemory(100 * reply, random.Next(1, 100));
                 var shared = random.Next(4) == 0 ? new SharedBytes(bytes.ToArray()) : null;
-                Assert.True(sender.TryAdd(new ReplyPart(shared?.Memory ?? bytes, shared), batch));
+                Assert.True(sender.TryAdd(new ReplyPart(shared?.Memory ?? bytes, shared)));
                 expected.AddRange(bytes.Span);
             }
 
@@ -93,7 +93,7 @@ public sealed class ReplySenderTests
     private static void Send(ReplySender sender, ReplyPart part)
     {
         var batch = new ReplyBatch();
-        Assert.True(sender.TryAdd(part, batch));
+        Assert.True(sender.TryAdd(part));
         sender.Complete(batch, isAwaited: false);
         batch.Send();
     }
