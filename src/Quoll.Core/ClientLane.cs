@@ -226,7 +226,8 @@ public sealed class ClientLane
     /// <summary>The same for an event that may go to many clients. It joins the client's previous events.</summary>
     internal void SendEvent(Client client, int offset)
     {
-        if (Withheld is not null || !SharesBytes)
+        // A client that watches its own writes gets its events and replies as one range of the lane.
+        if (Withheld is not null || !SharesBytes || EndsAt(client, offset))
         {
             Send(client, offset);
             return;
@@ -234,7 +235,7 @@ public sealed class ClientLane
 
         var length = Bytes.Length - offset;
         if (_lastEvent != offset)
-            _events.Append(Bytes.Written[offset..], blockSize: (int)Budget.WindowBeside(held: 0));
+            _events.Append(Bytes.Written[offset..], blockSize: (int)Math.Max(4 * Budget.SmallAnswer, FrameMargin));
         (_lastEvent, _eventBytes) = (offset, _eventBytes + length);
         Count(client, length, isEvent: true);
         var start = _events.Length - length;
@@ -295,14 +296,10 @@ public sealed class ClientLane
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool TryExtend(Client client, int offset, int length)
-    {
-        ref var last = ref LastOf(client);
-        if (last.Shared is not null || last.Offset + last.Length != offset)
-            return false;
-        last = last with { Length = last.Length + length };
-        return true;
-    }
+    private bool EndsAt(Client client, int offset) =>
+        EndsWithRange(client) && LastOf(client) is { Shared: null } last && last.Offset + last.Length == offset;
+
+    private static void Extend(ref ClientEffect last, int length) => last = last with { Length = last.Length + length };
 
     private void Add(in ClientEffect effect)
     {
@@ -314,7 +311,9 @@ public sealed class ClientLane
     {
         if (Withheld is not null)
             Withheld.Add(client, Bytes.Written.Slice(offset, length));
-        else if (!EndsWithRange(client) || !TryExtend(client, offset, length))
+        else if (EndsAt(client, offset))
+            Extend(ref LastOf(client), length);
+        else
             Add(new ClientEffect(ClientEffectKind.Send, client, offset, length));
     }
 

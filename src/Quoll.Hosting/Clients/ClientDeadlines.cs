@@ -70,15 +70,18 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
             }
         }
 
-        // A client that loses packets on a busy link stalls, too. Any read fits beside a few of them.
-        var closesReaders = ReadsStandStill(now)
-            && _watched.Sum(channel => BlocksReads(channel, now) ? channel.Replies.Waiting : 0) > Budget.Negligible;
+        var readsStandStill = ReadsStandStill(now);
+
+        // A client that loses packets on a busy link stalls, too, and any read fits beside a few of them. They get only
+        // more time, because the short rest of a long reply keeps all of it in memory.
+        var blocking = readsStandStill ? _watched.Where(channel => BlocksReads(channel, now, Patience)) : [];
+        var patience = blocking.Sum(channel => channel.Replies.Waiting) > Budget.Negligible ? Patience : SlowFor;
         _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });
         foreach (var channel in _watched.ToArray())
         {
             if (channel.IsClosing && now - channel.StalledSince > options.Timeout)
                 channel.Abort(CloseReason.HalfClosed);   // unless the peer has closed it, and has given a reason
-            else if (closesReaders && BlocksReads(channel, now))
+            else if (readsStandStill && BlocksReads(channel, now, patience))
                 channel.Abort(CloseReason.StalledReader);
             else if (now > channel.LoginDeadline && EndLogin(channel))
                 channel.LoginDeadline = null;
@@ -94,7 +97,7 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         if (!memory.IsOverHardLimit)
             return;
         var slowest = _watched.Where(channel => channel is { StalledSince: not null, Replies.Waiting: > 0 })
-            .OrderByDescending(channel => memory.HasTooManyReplaced ? 0 : channel.UnsentEvents)
+            .OrderByDescending(each => memory.HasTooManyReplaced ? 0 : Math.Max(each.UnsentEvents, Budget.SmallAnswer))
             .ThenBy(channel => channel.StalledSince?.Milliseconds);
         foreach (var channel in slowest.TakeWhile(_ => memory.IsOverHardLimit))
             channel.Abort(CloseReason.RepliesOverLimit);
@@ -113,8 +116,8 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
     }
 
     // A watcher that reads more slowly than its events arrive never stalls, but frees no memory either.
-    private bool BlocksReads(ClientChannel channel, Instant now) =>
-        (channel.Replies.Waiting > 0 && now - channel.StalledSince > Patience)
+    private bool BlocksReads(ClientChannel channel, Instant now, int patience) =>
+        (channel.Replies.Waiting > 0 && now - channel.StalledSince > patience)
         || channel.UnsentEvents > Budget.Limit / 2;
 
     // False if it is too early to tell whether the client has logged in.

@@ -21,7 +21,7 @@ internal readonly record struct ReplyPart(
         // Most of a block's holders may be prompt clients, so a very short range is copied whatever their number.
         var shares = Owner is { } block && (mayGrow
             ? (block.Awaited += Length) > block.Length / 8
-            : Length >= block.Length / Math.Min(block.Holders + 1, 64));
+            : Length >= block.Length / Math.Min(block.Holders + 1, 256));
         if (shares)
             return this;
         var copy = LargeArray.Uninitialized(Length);

@@ -21,6 +21,8 @@ internal sealed class ReplyQueue(ReplyMemory memory)
 
     public long Length { get; private set; }
 
+    public int Count => _end - _start;
+
     private ReadOnlySpan<ReplyPart> Parts
     {
         [MethodImpl(MethodImplOptions.AggressiveInlining)]

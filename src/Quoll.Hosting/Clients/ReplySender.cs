@@ -39,7 +39,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
     private ReplyQueue? _waiting;
 
     private bool _isInBatch;   // the thread of this turn sends
-    private int _batched;   // parts of its batch
+    private int _batched;   // parts that this turn has added
     private long _refused;   // bytes that the last write has left
     private volatile int _state;   // .NET 8 has no atomic operations on enums
 
@@ -148,7 +148,7 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
 
     private void Begin()
     {
+        (_isInBatch, _batched, Current) = (true, _waiting?.Count ?? 0, State.Writing);
         _waiting?.MoveTo(_sending);
-        (_isInBatch, _batched, Current) = (true, 0, State.Writing);
     }
 }

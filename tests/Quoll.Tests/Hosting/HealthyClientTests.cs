@@ -45,6 +45,17 @@ public sealed class HealthyClientTests
     }
 
     [Fact]
+    public void A_client_that_stalls_near_the_end_of_a_long_reply_does_not_block_reads_for_ever()
+    {
+        var read = Ask.MultiRead(Store(11, Large));
+        var (stalled, healthy) = (StartEach([read])[0], StartEach([read]));
+        stalled.Read(10 * Large);
+
+        Assert.Single(ReadFor(12, healthy, Budget));
+        Assert.Equal([CloseReason.StalledReader], _server.Closes);
+    }
+
+    [Fact]
     public void Replies_that_come_and_go_do_not_hide_a_queue_that_stands_still()
     {
         var read = Store(1, 10_000)[0];
