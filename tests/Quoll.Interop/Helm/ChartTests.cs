@@ -99,6 +99,15 @@ public sealed class ChartTests
     }
 
     [Fact]
+    public async Task A_failed_backup_job_is_kept()
+    {
+        var backups = (await Manifests.RenderAsync(Everything)).One("CronJob");
+
+        Assert.Null(backups.At("spec.jobTemplate.spec")!["ttlSecondsAfterFinished"]);
+        Assert.Null(backups.At("spec")!["failedJobsHistoryLimit"]);
+    }
+
+    [Fact]
     public async Task Only_the_backups_get_their_own_service_account()
     {
         var chart = await Manifests.RenderAsync(Everything);

@@ -12,8 +12,6 @@ spec:
     spec:
       backoffLimit: 2
       activeDeadlineSeconds: 3000
-      # As long as a finished pod exists, the server's claim cannot be deleted.
-      ttlSecondsAfterFinished: 600
       template:
         metadata:
           labels: {{- include "quoll.podLabels" . | nindent 12 }}
