@@ -7,7 +7,7 @@ target=${1:-$source/artifacts/package}
 program=${2:-$source/artifacts/publish/Quoll.Cli/release/quoll}
 
 # The program that needs .NET is a small file beside its libraries.
-if [ "$(stat --format=%s "$program")" -lt 5000000 ]; then
+if [ "$(stat --dereference --format=%s "$program")" -lt 5000000 ]; then
   echo "$program is not the native program. With gcc installed, make it: dotnet publish -c Release src/Quoll.Cli" >&2
   exit 1
 fi
@@ -23,7 +23,7 @@ chmod 755 "$root"
 umask 022
 
 # The same program gives the same package, byte for byte.
-SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(stat --format=%Y "$program")}
+SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(stat --dereference --format=%Y "$program")}
 export SOURCE_DATE_EPOCH
 
 # Install files, each with the rights that it needs and no more.
@@ -31,7 +31,7 @@ put() {
   install -D --mode="$1" --target-directory="$root$2" "${@:3}"
 }
 
-put 755 /usr/bin "$program"
+install -D --mode=755 "$program" "$root/usr/bin/quoll"
 put 755 /usr/share/quoll/bin "$source"/packaging/bin/zk*.sh
 put 644 /usr/share/quoll/monitoring "$source"/monitoring/*
 # Change not even a comment in it: at an upgrade, dpkg would ask each operator whether to replace their own file.

@@ -19,14 +19,14 @@ packages=(
   libc-bin wget
 )
 
-if [ "$(stat --format=%s "$program")" -lt 5000000 ]; then
+if [ "$(stat --dereference --format=%s "$program")" -lt 5000000 ]; then
   echo "$program is not the native program. With gcc installed, make it: dotnet publish -c Release src/Quoll.Cli" >&2
   exit 1
 fi
 
 version=$("$program" --version | cut --delimiter=+ --fields=1)
 architecture=$(dpkg --print-architecture)
-SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(stat --format=%Y "$program")}
+SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(stat --dereference --format=%Y "$program")}
 work=$(mktemp --directory)
 trap 'rm -rf "$work"' EXIT
 mkdir -p "$target" "$kept/archives/partial" "$work"/{layer,oci/blobs/sha256}
@@ -90,7 +90,7 @@ fi
 
 # The folders of the official image, where charts mount volumes and look for scripts.
 root=$work/layer
-install -D --mode=755 --target-directory="$root/usr/bin" "$program"
+install -D --mode=755 "$program" "$root/usr/bin/quoll"
 install -D --mode=644 --target-directory="$root/usr/share/doc/quoll" "$source"/{LICENSE,packaging/deb/copyright}
 install -D --mode=755 --target-directory="$root/zookeeper/bin" "$source"/packaging/bin/zk*.sh
 install --mode=755 "$here/docker-entrypoint.sh" "$root/docker-entrypoint.sh"

@@ -31,10 +31,13 @@ internal static class Deliverables
             return file.CopyTo(Path.Combine(directory, file.Name), overwrite: true).FullName;
         }
 
-        // A package must work even if its builder has a strict umask.
+        // A package must work even if its builder has a strict umask, and the program's file has another name.
+        using var renamed = new TempDirectory();
+        var program = renamed.File("renamed");
+        File.CreateSymbolicLink(program, Path.GetFullPath(ServerCommand.QuollProgram));
         var script = $"{PackagingScript.Source}/packaging/{builder}/build.sh";
         var build = new ProcessStartInfo(
-            "sh", ["-c", "umask 027; exec \"$0\" \"$@\"", script, directory, ServerCommand.QuollProgram]);
+            "sh", ["-c", "umask 027; exec \"$0\" \"$@\"", script, directory, program]);
         build.Environment["COMPRESSION"] = compression;
         return (await PackagingScript.RunAsync(build)).Success().Trim();
     }
