@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The Debian package under systemd, on a minimal Debian. QUOLL_PACKAGE_SCENARIOS can name some of the scenarios in
-# tests/platforms/package/scenarios.sh.
+# tests/platforms/package.
 
 # Usage: try_package FILES RELEASED_FILES
 try_package() {
@@ -16,7 +16,7 @@ try_package() {
   debian=$PWD/artifacts/platforms/debian-$(cat $scripts/debian.sh /etc/os-release | sha256sum | cut -c -8)
   [ -d "$debian" ] || run_part package-debian $scripts/debian.sh "$debian"
   [ -d "$debian" ] || return 0
-  for scenario in ${QUOLL_PACKAGE_SCENARIOS:-$(sed -n 's/^scenario_\(.*\)() {$/\1/p' $scripts/scenarios.sh)}; do
+  for scenario in ${QUOLL_PACKAGE_SCENARIOS:-$(sed -n 's/^scenario_\(.*\)() {$/\1/p' $scripts/*.sh)}; do
     if [ "$scenario" = s3 ] && ! command -v minio > /dev/null; then
       leave_out "the package's backups to S3" "  because this machine lacks minio"
     else

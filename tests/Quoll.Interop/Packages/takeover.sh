@@ -35,8 +35,8 @@ prepare_apache() {
     authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider \
     dynamicConfigFile=/etc/zookeeper/conf_example/zoo.cfg.dynamic.100000000 > $conf/zoo.cfg
   echo 0123456789abcdef > '/var/lib/zookeeper/a secret'
-  echo 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="hush"; };' > /srv/old/jaas
-  flags='-Djava.security.auth.login.config=/srv/old/jaas -Dzookeeper.sessionRequireClientSASLAuth=true'
+  echo 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="hush"; };' > '/srv/old/a jaas'
+  flags='"-Djava.security.auth.login.config=/srv/old/a jaas" -Dzookeeper.sessionRequireClientSASLAuth=true'
   local java='java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp /usr/share/java/zookeeper.jar'
   printf '%s\n' '[Service]' Type=simple User=zookeeper \
     "ExecStart=$java $flags org.apache.zookeeper.server.quorum.QuorumPeerMain $conf/zoo.cfg" \
@@ -48,8 +48,6 @@ from_apache() {
   local login=(--auth sasl:bob:hush)
   prepare_apache
   quoll create /kept yes --timeout 60s "${login[@]}"
-  refuses 'runs with -Djava.security.auth.login.config'
-  echo "JAVA_OPTS='$flags'" > /etc/default/zookeeper
   refuses 'would delete' --data-dir /var/lib/zookeeper/new
 
   # With this setting, stopping the service leaves the server running.
@@ -61,6 +59,7 @@ from_apache() {
   refuses 'still running'
   kill "$survivor"
   tail --pid="$survivor" --follow --sleep-interval=0.1 /dev/null
+  refuses 'zookeeper.service sets -Djava.security.auth.login.config'
   rm -r /run/systemd/system/zookeeper.service.d
   systemctl daemon-reload
   systemctl start zookeeper
@@ -78,7 +77,7 @@ from_apache() {
   /usr/share/quoll/take-over --data-log-dir /srv/new
   [ -z "$(pgrep -x java || true)" ]
   [ "$(systemctl is-enabled zookeeper quoll | xargs)" = 'disabled enabled' ]
-  [ "$(stat --format='%G %a' /etc/quoll/files/srv/old/jaas)" = 'quoll 640' ]
+  [ "$(stat --format='%G %a' '/etc/quoll/files/srv/old/a jaas')" = 'quoll 640' ]
   ls /srv/new/version-2/log.*
   systemctl stop quoll
   refuses 'exists already'

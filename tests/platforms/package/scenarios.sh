@@ -5,6 +5,7 @@ set -e
 . /mnt/quoll/tests/Quoll.Interop/Manual/steps.sh
 . tests/Quoll.Interop/Manual/scenes/checklist.sh
 . tests/Quoll.Interop/Manual/scenes/security.sh
+. tests/platforms/package/takeover.sh
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a
 reboot_code=133
 
@@ -24,6 +25,13 @@ back_up() { systemctl reset-failed; systemctl start quoll-backup; }
 drop_in() {
   printf '%s\n' '[Service]' "${@:2}" | install -D --mode=644 /dev/stdin "/etc/systemd/system/$1.service.d/own.conf"
   systemctl daemon-reload
+}
+
+# The scenario starts again after the boot.
+reboot_machine() {
+  touch /root/rebooted
+  trap - EXIT
+  exit $reboot_code
 }
 
 start_writer() {
@@ -51,9 +59,7 @@ scenario_installation() {
   systemd-analyze security --offline=true --threshold=25 quoll.service | tail -n 1
   grep -P '^Seccomp:\t2' "/proc/$(property MainPID)/status"
   quoll create /kept yes
-  touch /root/rebooted
-  trap - EXIT
-  exit $reboot_code
+  reboot_machine
 }
 
 after_reboot() {
@@ -210,35 +216,6 @@ scenario_s3() {
   quoll create /kept yes
   systemctl start quoll-backup
   env "${settings[@]}" quoll get /kept --at 0x2 --data s3://bucket/quoll | shows yes
-}
-
-scenario_takeover() {
-  follow install
-  NEEDRESTART_SUSPEND=1 apt-get install /debs/*.deb
-  sed -i 's#^dataDir=.*#dataDir=/var/lib/zookeeper#' /etc/zookeeper/conf/zoo.cfg
-  echo 1 > /etc/zookeeper/conf/myid
-  systemctl restart zookeeper
-  start_writer localhost
-  run 'apt install' 2>&1 | shows 'The service is disabled'
-  fails systemctl start quoll
-  eventually has_logged '^Quoll does not start' --priority=err
-
-  run take-over
-  run 'quoll ls'
-  fails pgrep -x java
-  await_writes
-  run before-quoll
-  run 'start zookeeper'
-  await_writes
-  fails pgrep -x quoll
-
-  rm -r /var/lib/quoll/version-2
-  /usr/share/quoll/take-over
-  await_writes
-  apt-get purge zookeeper zookeeperd
-  systemctl restart quoll
-  systemctl start quoll-backup
-  check_writer
 }
 
 # Usage: share_package FOLDER. Installs the package for all machines, and starts none of its servers.
