@@ -6,6 +6,7 @@ import sys
 import time
 
 from kazoo.client import KazooState
+from kazoo.retry import KazooRetry
 
 from steps import PATIENCE, close, connect, equal, holds, ok, say, until
 
@@ -18,12 +19,13 @@ def sleeper(address, name):
     states = []
     zk.add_listener(states.append)
     zk.create("/living/" + name, b"", ephemeral=True)
-    session = zk.client_id[0]
+    # With this short timeout, kazoo drops its connection if a ping takes 0.25 s, and has no client_id until the next.
+    session = until("a session", lambda: zk.client_id)[0]
     say("holding")
     until("the session is lost", lambda: KazooState.LOST in states, 2 * PATIENCE)
-    until("a new session", lambda: states[-1] == KazooState.CONNECTED)
-    holds(zk.client_id[0] != session, "the lost session came back")
-    equal(None, zk.exists("/living/" + name), "the lost session's ephemeral")
+    holds(until("a new session", lambda: zk.client_id)[0] != session, "the lost session came back")
+    across_reconnects = KazooRetry(max_tries=-1, deadline=PATIENCE)
+    equal(None, across_reconnects(zk.exists, "/living/" + name), "the lost session's ephemeral")
     say("was lost")
     close(zk)
 
@@ -60,8 +62,8 @@ def main(address):
     try:
         watch_go(zk, "slept", lambda: os.kill(slept.pid, signal.SIGSTOP))
         os.kill(slept.pid, signal.SIGCONT)
-        equal("was lost\n", slept.stdout.readline(), "what the sleeper says")
-        equal(0, slept.wait(PATIENCE), "how the sleeper ended")
+        ending = (slept.stdout.readline(), slept.wait(PATIENCE))
+        equal(("was lost\n", 0), ending, "what the sleeper says, and its exit status")
     finally:
         slept.kill()
     ok("slept")
