@@ -1,9 +1,12 @@
+using Quoll.Client.Requests;
 using Quoll.Protocol;
 
 namespace Quoll.Client;
 
 /// <summary>Retries changes whose answer was lost. Before a change is repeated, the client reads whether it was made.</summary>
-/// <remarks>They are repeated until a server answers, the client is disposed of or the caller cancels.</remarks>
+/// <remarks>They are repeated until a server answers, the client is disposed of or the caller cancels. A write
+/// that loses its connection ten times without being applied, or three times if it exceeds 1 MB, throws
+/// <see cref="ConnectionLossException"/>: it is probably too large for the servers.</remarks>
 public static class ConfirmedChanges
 {
     /// <summary>Creates a znode, and retries this when the connection is lost. If the answer is lost, the znode counts as created by this
@@ -23,20 +26,16 @@ public static class ConfirmedChanges
                 "The client can't find a sequential znode after a lost reply. Use another mode.", nameof(options));
         }
 
-        while (true)
+        return await new ConfirmedWrite<CreateResult>(client, path)
+            .RunAsync(() => client.CreateAsync(path, data, options, cancellationToken), FindAsync, cancellationToken)
+            .ConfigureAwait(false);
+
+        async ValueTask<CreateResult?> FindAsync()
         {
-            try
-            {
-                return await client.CreateAsync(path, data, options, cancellationToken).ConfigureAwait(false);
-            }
-            catch (ZooKeeperException e) when (IsLost(e))
-            {
-                if (e.Outcome == RequestOutcome.Unknown
-                    && await ReadAsync(client, path, cancellationToken).ConfigureAwait(false) is { } found
-                    && found.Data.AsSpan().SequenceEqual(data.Span)
-                    && (options.Mode != CreateMode.Ephemeral || found.Stat.EphemeralOwner == client.Session?.Id))
-                    return new CreateResult(path, found.Stat);
-            }
+            if (await client.TryGetAsync(path, cancellationToken).ConfigureAwait(false) is not { } found)
+                return null;
+            var mayBeOurs = options.Mode != CreateMode.Ephemeral || found.Stat.EphemeralOwner == client.Session?.Id;
+            return mayBeOurs && data.Span.SequenceEqual(found.Data) ? new CreateResult(path, found.Stat) : null;
         }
     }
 
@@ -52,41 +51,18 @@ public static class ConfirmedChanges
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentOutOfRangeException.ThrowIfNegative(version);
-        while (true)
-        {
-            try
-            {
-                return await client.SetAsync(path, data, version, cancellationToken).ConfigureAwait(false);
-            }
-            catch (ZooKeeperException e) when (IsLost(e))
-            {
-                if (e.Outcome != RequestOutcome.Unknown
-                    || await ReadAsync(client, path, cancellationToken).ConfigureAwait(false) is not { } found)
-                    continue;
-                if (found.Stat.Version == version + 1 && found.Data.AsSpan().SequenceEqual(data.Span))
-                    return found.Stat;
-                if (found.Stat.Version > version + 1)
-                    throw;
-            }
-        }
-    }
+        var write = new ConfirmedWrite<Protocol.Records.Stat>(client, path);
+        return await write
+            .RunAsync(() => client.SetAsync(path, data, version, cancellationToken), FindAsync, cancellationToken)
+            .ConfigureAwait(false);
 
-    private static bool IsLost(ZooKeeperException e) => e is ConnectionLossException or RequestTimeoutException;
-
-    // After the sync, the lost request cannot arrive any more.
-    private static async ValueTask<Znode?> ReadAsync(ZooKeeperClient client, string path, CancellationToken cancellationToken)
-    {
-        while (true)
+        async ValueTask<Protocol.Records.Stat?> FindAsync()
         {
-            try
-            {
-                await client.SyncAsync(path, cancellationToken).ConfigureAwait(false);
-                return await client.TryGetAsync(path, cancellationToken).ConfigureAwait(false);
-            }
-            catch (ZooKeeperException e) when (IsLost(e))
-            {
-                // The client waits for the next connection.
-            }
+            if (await client.TryGetAsync(path, cancellationToken).ConfigureAwait(false) is not { } found)
+                return null;
+            if (found.Stat.Version > version + 1)
+                write.ThrowIfReplyWasLost();
+            return found.Stat.Version == version + 1 && data.Span.SequenceEqual(found.Data) ? found.Stat : null;
         }
     }
 }

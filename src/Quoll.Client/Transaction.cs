@@ -15,6 +15,9 @@ public sealed class Transaction
 
     internal IReadOnlyList<Operation> Operations => _operations;
 
+    /// <summary>True if a recipe added the first operation, which messages therefore do not count.</summary>
+    internal bool IsFenced { get; init; }
+
     /// <summary>Requires that a znode exists and that its version is <paramref name="version"/>; -1 stands for any version.</summary>
     public Transaction Check(string path, int version = -1) => Add(new(OpCode.Check, path, default, version, default));
 

@@ -22,6 +22,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     private const string ConfigPath = "/zookeeper/config";
     private readonly SessionHost _host;
     private readonly ZooKeeperSession? _boundTo;
+    private readonly ContainerPaths _containers;
     private readonly bool _isOwner;
 
     /// <summary>Creates a client, which starts to connect at once.</summary>
@@ -31,6 +32,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
         ArgumentNullException.ThrowIfNull(options);
         _host = new SessionHost(options);
         Root = _host.Root;
+        _containers = new ContainerPaths(Root, options.ContainersBelow);
         _isOwner = true;
         if (options.FollowsConfiguration)
             _host.Schedule(new ConfigFollower(this, _host));
@@ -42,7 +44,8 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     {
     }
 
-    private ZooKeeperClient(SessionHost host, string root, ZooKeeperSession? boundTo) => (_host, Root, _boundTo) = (host, root, boundTo);
+    private ZooKeeperClient(SessionHost host, string root, ZooKeeperSession? boundTo, ContainerPaths containers) =>
+        (_host, Root, _boundTo, _containers) = (host, root, boundTo, containers);
 
     /// <summary>The options that the client was created with.</summary>
     public ZooKeeperClientOptions Options => _host.Options;
@@ -108,7 +111,15 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     /// <summary>The prefix of all paths, from the connection string and <see cref="WithRoot"/>; empty if there is none.</summary>
     public string Root { get; }
 
-    internal ZooKeeperClient WithoutRoot => new(_host, "", _boundTo);
+    internal ZooKeeperClient WithoutRoot => new(_host, "", _boundTo, _containers);
+
+    /// <summary>Returns this client with other <see cref="ZooKeeperClientOptions.ContainersBelow"/>.</summary>
+    internal ZooKeeperClient WithContainersBelow(IEnumerable<string> paths) =>
+        new(_host, Root, _boundTo, new ContainerPaths(Root, paths));
+
+    /// <summary>The mode in which a recipe creates a znode above its own.</summary>
+    internal CreateMode ModeOfAncestor(string path) =>
+        _containers.Covers(Paths.Join(Root, path)) ? CreateMode.Container : CreateMode.Persistent;
 
     /// <summary>Creates the client's root znode (<see cref="Root"/>) and its parents, if they do not exist.</summary>
     public ValueTask CreateRootAsync(CancellationToken cancellationToken = default) =>
@@ -124,7 +135,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     public ZooKeeperClient WithRoot(string path)
     {
         Paths.Validate(path);
-        return new ZooKeeperClient(_host, path.Length == 1 ? Root : Root + path, _boundTo);
+        return new ZooKeeperClient(_host, path.Length == 1 ? Root : Root + path, _boundTo, _containers);
     }
 
     /// <summary>Returns this client bound to a session: once that has ended, requests fail with <see cref="SessionExpiredException"/> and
@@ -132,7 +143,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     public ZooKeeperClient InSession(ZooKeeperSession session)
     {
         ArgumentNullException.ThrowIfNull(session);
-        return new ZooKeeperClient(_host, Root, session);
+        return new ZooKeeperClient(_host, Root, session, _containers);
     }
 
     /// <summary>Replaces the servers. If the current server is not in the new connection string, the client connects to another

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Security;
 using Microsoft.Extensions.Logging;
+using Quoll.Client.Requests;
 using Quoll.Client.Session;
 
 namespace Quoll.Client;
@@ -70,6 +71,15 @@ public sealed record ZooKeeperClientOptions
     /// <see cref="AclEntry.Creator"/>, only clients with the same credentials can delete locks and the like.</summary>
     public IReadOnlyList<AclEntry>? DefaultAcl { get; init; }
 
+    /// <summary>
+    /// Recipes create missing ancestors strictly below these paths as containers, which the server deletes after their
+    /// last child, with any data and ACL. With <c>/jobs</c>, the lock <c>/jobs/7/lock</c> leaves only <c>/jobs</c>.
+    /// The paths are relative to the root in the connection string. The default is the comma-separated list in the
+    /// environment variable <c>QUOLL_CONTAINERS_BELOW</c>, or none.
+    /// </summary>
+    public IReadOnlyList<string> ContainersBelow { get; init; } =
+        ContainerPaths.Parse(Environment.GetEnvironmentVariable(ContainerPaths.Variable));
+
     /// <summary>A session of another client to take over, in place of a new one.</summary>
     public (long Id, ReadOnlyMemory<byte> Password)? ResumeSession { get; init; }
 
@@ -130,6 +140,10 @@ public sealed record ZooKeeperClientOptions
         Require(MaxPendingRequests > 0, nameof(MaxPendingRequests), MaxPendingRequests, "1 or more");
         Require(MaxResponse > 1024, nameof(MaxResponse), MaxResponse, "more than 1024 bytes");
         Require(WatchBuffer > 0, nameof(WatchBuffer), WatchBuffer, "1 or more");
+        var invalid = ContainerPaths.FirstInvalid(ContainersBelow);
+        Require(
+            invalid is null, $"An entry of {nameof(ContainersBelow)} or {ContainerPaths.Variable}", $"'{invalid}'",
+            "a path such as /jobs");
         if (Credentials.Count(credential => credential.IsSasl) > 1)
             throw new ArgumentException($"{nameof(Credentials)} has several SASL credentials. A client can log in as one user.");
         if (Credentials.Any(credential => credential is { IsSasl: true, Kerberos: null } && credential.ToUser() is null))

@@ -60,7 +60,11 @@ public sealed class NoAuthException(ErrorCode error, string? path, string messag
 /// <summary>The connection was lost before the answer arrived; or the request waited behind a change whose answer was lost. The session may
 /// still exist.</summary>
 public sealed class ConnectionLossException(RequestOutcome outcome, string? path, string message)
-    : ZooKeeperException(ErrorCode.ConnectionLoss, outcome, path, message);
+    : ZooKeeperException(ErrorCode.ConnectionLoss, outcome, path, message)
+{
+    /// <summary>True if the request was longer than servers accept by default.</summary>
+    internal bool IsOversized { get; init; }
+}
 
 /// <summary>The request's session has ended. Its ephemeral znodes are deleted, or soon will be. If the client was disposed of, the inner
 /// exception is an <see cref="ObjectDisposedException"/>.</summary>

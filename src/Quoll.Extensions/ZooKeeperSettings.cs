@@ -35,6 +35,10 @@ public sealed class ZooKeeperSettings
     /// <summary>The ACL of new znodes, such as <c>auth::cdrwa,world:anyone:r</c>; null for an open one.</summary>
     public string? DefaultAcl { get; set; }
 
+    /// <summary>The paths of <see cref="ZooKeeperClientOptions.ContainersBelow"/>, separated by commas; null for that
+    /// option's default.</summary>
+    public string? ContainersBelow { get; set; }
+
     /// <summary>True to connect with TLS. The client verifies the names of the servers.</summary>
     public bool Tls { get; set; }
 
@@ -84,6 +88,8 @@ public sealed class ZooKeeperSettings
             DefaultAcl = DefaultAcl?.Split(',', StringSplitOptions.TrimEntries).Select(ToAclEntry).ToArray(),
             Tls = TlsFiles.Of(this),
         };
+        var paths = ContainersBelow?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        options = options with { ContainersBelow = paths ?? options.ContainersBelow };
         return Adjust is null ? options : Adjust(options);
     }
 

@@ -9,4 +9,10 @@ internal static partial class RecipeLogMessages
     [LoggerMessage(
         1, LogLevel.Warning, "{Path} holds a lock whose handle was garbage-collected: it stays locked until session {Session} ends")]
     public static partial void HandleForgotten(this ILogger logger, string path, ZooKeeperSession session);
+
+    [LoggerMessage(
+        2, LogLevel.Warning,
+        "The election {Path} waits for {Blocker}, an ephemeral znode with an unfamiliar name. "
+        + "Unless it is another library's candidate, move it out of the election's path")]
+    public static partial void UnknownBlocker(this ILogger logger, string path, string blocker);
 }

@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Protocol.Platform;
 using Quoll.Recipes;
 
@@ -21,14 +23,31 @@ internal static class RunCommands
             "After --, the program and its arguments. The program receives the fencing token in QUOLL_FENCING_TOKEN.",
     };
 
+    private static Option<string> ContainersBelow() => new("--containers-below")
+    {
+        HelpName = "paths",
+        Description = "Create missing ancestors below these comma-separated paths as containers, which are deleted "
+            + $"after their last child. Default: {ContainerPaths.Variable}.",
+    };
+
+    private static async Task<ZooKeeperClient> ConnectAsync(Invocation invocation, Option<string> containers)
+    {
+        if (invocation.Get(containers) is not { } text)
+            return await invocation.ConnectAsync();
+        var paths = ContainerPaths.Parse(text);
+        if (ContainerPaths.FirstInvalid(paths) is { } invalid)
+            throw new UsageException($"{containers.Name}: expected a path such as /jobs, but got '{invalid}'.");
+        return (await invocation.ConnectAsync()).WithContainersBelow(paths);
+    }
+
     private static Command Lock(ShellContext shell)
     {
-        var (path, program) = (ShellCommands.Path(shell), Program());
+        var (path, program, containers) = (ShellCommands.Path(shell), Program(), ContainersBelow());
         var wait = ShellCommands.Time("--wait", "Stop waiting for the lock after this time.");
         var help = "Run a program while holding a lock; end it if the lock is lost.\nquoll lock /locks/backup -- ./backup.sh";
         return shell.Define("lock", help, async invocation =>
         {
-            var theLock = new DistributedLock(await invocation.ConnectAsync(), invocation.Get(path));
+            var theLock = new DistributedLock(await ConnectAsync(invocation, containers), invocation.Get(path));
             var held = invocation.Get(wait) is { } timeout
                 ? await theLock.TryAcquireAsync(timeout, invocation.Stop)
                 : await theLock.AcquireAsync(invocation.Stop);
@@ -39,17 +58,17 @@ internal static class RunCommands
                 invocation.ExitCode = await RunAsync(held, invocation.Get(program), invocation.Stop)
                     ?? throw new ShellException(Ended(held, invocation.Get(program)));
             }
-        }, path, program, wait);
+        }, path, program, wait, containers);
     }
 
     private static Command Elect(ShellContext shell)
     {
-        var (path, program) = (ShellCommands.Path(shell), Program());
+        var (path, program, containers) = (ShellCommands.Path(shell), Program(), ContainersBelow());
         var help =
             "Run a program as the elected leader; end it if leadership is lost, and wait again.\nquoll elect /leaders/cron -- ./cron.sh";
         return shell.Define("elect", help, async invocation =>
         {
-            var election = new LeaderElection(await invocation.ConnectAsync(), invocation.Get(path));
+            var election = new LeaderElection(await ConnectAsync(invocation, containers), invocation.Get(path));
             while (true)
             {
                 await using var leadership = await election.CampaignAsync(invocation.Stop);
@@ -61,7 +80,7 @@ internal static class RunCommands
 
                 invocation.Console.Error(Ended(leadership, invocation.Get(program)));
             }
-        }, path, program);
+        }, path, program, containers);
     }
 
     private static string Ended(LockHandle lost, string[] command) =>

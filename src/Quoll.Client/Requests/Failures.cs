@@ -19,7 +19,10 @@ internal static class Failures
             ErrorCode.BadVersion => new BadVersionException(request.Path, message),
             ErrorCode.NotEmpty => new NotEmptyException(request.Path, message),
             ErrorCode.NoAuth or ErrorCode.AuthFailed => new NoAuthException(failure.Error, request.Path, message),
-            ErrorCode.ConnectionLoss => new ConnectionLossException(failure.Outcome, request.Path, message),
+            ErrorCode.ConnectionLoss => new ConnectionLossException(failure.Outcome, request.Path, message)
+            {
+                IsOversized = failure.IsOversized,
+            },
             ErrorCode.SessionExpired => new SessionExpiredException(
                 failure.Outcome, request.Path, message,
                 request.Host is { IsClosing: true } ? new ObjectDisposedException(nameof(ZooKeeperClient)) : null),
@@ -30,7 +33,12 @@ internal static class Failures
 
     /// <summary>The server's reason to refuse one operation of several.</summary>
     public static string Describe(ErrorCode error, OpCode opCode, string root, string path) =>
-        $"{Names.Of(opCode)} {path}: {Meaning(error, opCode, root, path)}";
+        $"{Names.Of(opCode)} {path}: " + error switch
+        {
+            // The advice for a single create does not apply to a transaction.
+            ErrorCode.NodeExists => "the znode exists already",
+            _ => Meaning(error, opCode, root, path),
+        };
 
     private static string Describe(Failure failure, Request request)
     {

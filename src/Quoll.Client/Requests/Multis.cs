@@ -11,6 +11,7 @@ internal sealed class TransactionRequest(string root, Transaction transaction, I
 
     // A copy, because the caller may modify the transaction before the client sends it.
     private readonly Transaction.Operation[] _operations = [.. transaction.Operations];
+    private readonly bool _isFenced = transaction.IsFenced;
 
     public override void WriteBody(scoped ref JuteWriter writer, Span<byte> room)
     {
@@ -83,7 +84,11 @@ internal sealed class TransactionRequest(string root, Transaction transaction, I
     private Failure ToFailure(ErrorCode error, int index)
     {
         var (opCode, path, _, _, _) = _operations[index];
-        var detail = $"operation {index} of {_operations.Length}, {Failures.Describe(error, opCode, Root, path)}";
+        var detail = Failures.Describe(error, opCode, Root, path);
+        if (!_isFenced)
+            detail = $"operation {index} of {_operations.Length}, {detail}";
+        else if (index > 0 && _operations.Length > 2)
+            detail = $"operation {index - 1} of {_operations.Length - 1}, {detail}";
         return new Failure(error, RequestOutcome.Refused, null, detail) { FailedIndex = index };
     }
 }

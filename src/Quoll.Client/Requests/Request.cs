@@ -12,6 +12,9 @@ internal sealed record Failure(ErrorCode Error, RequestOutcome Outcome, string? 
     /// <summary>The caller's token, if the caller cancelled the request.</summary>
     public CancellationToken Canceled { get; init; }
 
+    /// <inheritdoc cref="ConnectionLossException.IsOversized"/>
+    public bool IsOversized { get; init; }
+
     /// <summary>For a transaction, the index of the failed operation.</summary>
     public int FailedIndex { get; init; } = -1;
 }

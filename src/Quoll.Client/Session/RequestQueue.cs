@@ -165,7 +165,7 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
 
         var kept = new Queue<Request>(repeated.Where(request => !request.IsDone));
         foreach (var request in _sent.Where(request => !request.IsDone).Except(kept))
-            Finish(request, new Failure(ErrorCode.ConnectionLoss, RequestOutcome.Unknown, server, Reason(request, why)));
+            Finish(request, LossOf(request, server, why));
         foreach (var request in _waiting)
         {
             if (request.IsDone)
@@ -200,10 +200,17 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
     }
 
     // The server closes the connection without an answer if a request is too long.
-    private static string Reason(Request request, string why) => request.Length <= MaxTaken
-        ? why
-        : $"{why}, probably because the request has {request.Length} bytes: "
-            + $"servers accept at most {MaxTaken} unless their jute.maxbuffer is larger";
+    private static Failure LossOf(Request request, string server, string why)
+    {
+        var isOversized = request.Length > MaxTaken;
+        if (isOversized)
+        {
+            why += $", probably because the request has {request.Length} bytes: "
+                + $"servers accept at most {MaxTaken} unless their jute.maxbuffer is larger";
+        }
+
+        return new Failure(ErrorCode.ConnectionLoss, RequestOutcome.Unknown, server, why) { IsOversized = isOversized };
+    }
 
     private static Request? FirstLive(Queue<Request> requests)
     {

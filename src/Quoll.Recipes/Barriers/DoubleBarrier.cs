@@ -27,7 +27,8 @@ public sealed class DoubleBarrier
     /// <param name="client">The client whose session owns the member.</param>
     /// <param name="path">The parent of the members' znodes; the same for all.
     /// The recipe owns this znode: if the recipe creates it, the server deletes it after
-    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes.</param>
+    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes, unless
+    /// <see cref="ZooKeeperClientOptions.ContainersBelow"/> covers them.</param>
     /// <param name="members">The number of members that must arrive, up to 5000; the same for all.</param>
     /// <param name="identity">Identifies the member to people who inspect the barrier; by default, machine name and process id.</param>
     public DoubleBarrier(ZooKeeperClient client, string path, int members, string? identity = null)

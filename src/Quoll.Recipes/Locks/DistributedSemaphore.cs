@@ -24,7 +24,8 @@ public sealed class DistributedSemaphore
     /// <param name="client">The client whose session holds the leases.</param>
     /// <param name="path">The semaphore's znode; the same for all.
     /// The recipe owns this znode: if the recipe creates it, the server deletes it after
-    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes.</param>
+    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes, unless
+    /// <see cref="ZooKeeperClientOptions.ContainersBelow"/> covers them.</param>
     /// <param name="leases">The number of leases, at least one; the same for all.</param>
     /// <param name="options">The contender's identity.</param>
     public DistributedSemaphore(ZooKeeperClient client, string path, int leases, LockOptions? options = null)

@@ -1,5 +1,5 @@
-using System.Runtime.ExceptionServices;
 using Quoll.Client;
+using Quoll.Client.Requests;
 using Quoll.Protocol;
 using Quoll.Recipes.Queueing;
 
@@ -19,7 +19,8 @@ public sealed class FencedClient
 
     /// <summary>Creates a znode, and returns its path.</summary>
     /// <exception cref="LockLostException">The lock is no longer held.</exception>
-    /// <exception cref="TransactionFailedException">The server rejected the change.</exception>
+    /// <exception cref="TransactionFailedException">The server rejected the change. The reason, such as
+    /// <see cref="ErrorCode.NodeExists"/>, is in <see cref="ZooKeeperException.Error"/>.</exception>
     public async ValueTask<string> CreateAsync(
         string path, ReadOnlyMemory<byte> data = default, CreateOptions options = default, CancellationToken cancellationToken = default)
     {
@@ -48,7 +49,7 @@ public sealed class FencedClient
     {
         try
         {
-            var fenced = new Transaction().Check(_node).Append(transaction);
+            var fenced = new Transaction { IsFenced = true }.Check(_node).Append(transaction);
             return (await _client.CommitAsync(fenced, cancellationToken).ConfigureAwait(false))[1..];
         }
         catch (TransactionFailedException e) when (e is { FailedIndex: 0, Error: ErrorCode.NoNode })
@@ -61,13 +62,14 @@ public sealed class FencedClient
         }
         catch (SessionExpiredException e) when (e.Outcome == RequestOutcome.NotSent)
         {
-            throw new LockLostException($"The lock is not held any more: its session has ended. Nothing was changed. Acquire it again.");
+            throw SessionEnded();
         }
     }
 
     /// <summary>
     /// Creates a znode, and retries when the connection is lost. After a lost reply, the znode counts as created by
-    /// this call if it has the same data and, if it is ephemeral, the lock's session.
+    /// this call if it did not exist before, has the same data and, if it is ephemeral, the lock's session. The call
+    /// begins with a read, so await it before you send requests that need the znode.
     /// </summary>
     /// <exception cref="ArgumentException">The znode is sequential, so only the reply has its name.</exception>
     /// <inheritdoc cref="SetConfirmedAsync" path="/exception"/>
@@ -82,15 +84,25 @@ public sealed class FencedClient
                 "A sequential znode cannot be found after a lost reply. Use another mode.", nameof(options));
         }
 
-        await ConfirmAsync(new Transaction().Create(path, data, options), FindAsync, cancellationToken)
-            .ConfigureAwait(false);
+        var create = new Transaction().Create(path, data, options);
+        var earlier = await CzxidOfAsync(path, cancellationToken).ConfigureAwait(false);
+        var result = await ConfirmAsync(create, _ => FindAsync(), cancellationToken).ConfigureAwait(false);
+        if (result.Stat is { } stat && stat.Czxid == earlier)
+        {
+            var message = Failures.Describe(ErrorCode.NodeExists, OpCode.Create, _client.Root, path);
+            throw new TransactionFailedException(ErrorCode.NodeExists, 0, null, message);
+        }
+
         return path;
 
+        // If the earlier znode is still there, that also settles the outcome.
         async ValueTask<TransactionResult?> FindAsync()
         {
+            if (await _client.TryGetAsync(path, cancellationToken).ConfigureAwait(false) is not { } found)
+                return null;
             var owner = options.Mode == CreateMode.Ephemeral ? _client.Session?.Id : 0;
-            var stat = await StatWithDataAsync(path, data, cancellationToken).ConfigureAwait(false);
-            return stat is { } found && found.EphemeralOwner == owner ? new TransactionResult(path, found) : null;
+            var matches = found.Stat.EphemeralOwner == owner && data.Span.SequenceEqual(found.Data);
+            return matches || found.Stat.Czxid == earlier ? new TransactionResult(path, found.Stat) : null;
         }
     }
 
@@ -101,6 +113,8 @@ public sealed class FencedClient
     /// </summary>
     /// <exception cref="LockLostException">The lock is no longer held. Nothing was changed.</exception>
     /// <exception cref="TransactionFailedException">The server rejected the change.</exception>
+    /// <exception cref="ConnectionLossException">The write lost its connection ten times, or three times if it exceeds
+    /// 1 MB, and the znode does not show it. It is probably too large for the servers.</exception>
     /// <exception cref="ZooKeeperException">A reply was lost, and then the lock was lost or another client changed the
     /// znode. The <see cref="ZooKeeperException.Outcome"/> is unknown.</exception>
     public async ValueTask<Protocol.Records.Stat> SetConfirmedAsync(
@@ -110,12 +124,15 @@ public sealed class FencedClient
             .ConfigureAwait(false);
         return result.Stat!.Value;
 
-        async ValueTask<TransactionResult?> FindAsync()
+        async ValueTask<TransactionResult?> FindAsync(bool isLastAttempt)
         {
-            if (version == -1)
+            // Without a version, writing again is harmless, and needs no permission to read.
+            if (version == -1 && !isLastAttempt)
                 return null;
-            var stat = await StatWithDataAsync(path, data, cancellationToken).ConfigureAwait(false);
-            return stat?.Version == unchecked(version + 1) ? new TransactionResult(path, stat) : null;
+            if (await _client.TryGetAsync(path, cancellationToken).ConfigureAwait(false) is not { } found)
+                return null;
+            var mayBeOurs = version == -1 || found.Stat.Version == unchecked(version + 1);
+            return mayBeOurs && data.Span.SequenceEqual(found.Data) ? new TransactionResult(path, found.Stat) : null;
         }
     }
 
@@ -127,7 +144,8 @@ public sealed class FencedClient
     public async ValueTask DeleteConfirmedAsync(
         string path, int version = -1, CancellationToken cancellationToken = default)
     {
-        await ConfirmAsync(new Transaction().Delete(path, version), FindAsync, cancellationToken).ConfigureAwait(false);
+        await ConfirmAsync(new Transaction().Delete(path, version), _ => FindAsync(), cancellationToken)
+            .ConfigureAwait(false);
 
         async ValueTask<TransactionResult?> FindAsync()
         {
@@ -136,49 +154,61 @@ public sealed class FencedClient
         }
     }
 
-    private async ValueTask<Protocol.Records.Stat?> StatWithDataAsync(
-        string path, ReadOnlyMemory<byte> data, CancellationToken cancellation)
+    private static LockLostException SessionEnded() =>
+        new("The lock is not held any more: its session has ended. Nothing was changed. Acquire it again.");
+
+    // This needs no sync: the server that granted the lock has all writes of its earlier holders.
+    private async ValueTask<long?> CzxidOfAsync(string path, CancellationToken cancellation)
     {
-        var read = await _client.TryGetAsync(path, cancellation).ConfigureAwait(false);
-        return read is { } znode && data.Span.SequenceEqual(znode.Data) ? znode.Stat : null;
+        try
+        {
+            var stat = await _client.RepeatAsync(token => _client.ExistsAsync(path, token), cancellation)
+                .ConfigureAwait(false);
+            return stat?.Czxid;
+        }
+        catch (NoAuthException e) when (e.Error == ErrorCode.NoAuth)
+        {
+            // A znode that this client may not read is never taken for its own.
+            return null;
+        }
+        catch (SessionExpiredException)
+        {
+            throw SessionEnded();
+        }
     }
 
-    // Commits one change. After a lost reply, findResult returns null unless the tree shows that the change was made.
+    // Commits one change. After a lost reply, findResult learns whether that was the last attempt, and returns null
+    // unless the tree shows the outcome.
     private async ValueTask<TransactionResult> ConfirmAsync(
-        Transaction change, Func<ValueTask<TransactionResult?>> findResult, CancellationToken cancellation)
+        Transaction change, Func<bool, ValueTask<TransactionResult?>> findResult, CancellationToken cancellation)
     {
-        var attempts = new RetryPauses(_client);
-        ZooKeeperException? lostReply = null;
-        while (true)
+        var write = new ConfirmedWrite<TransactionResult>(_client, _node)
         {
-            try
-            {
-                if (lostReply is not null)
-                {
-                    // After the sync, the lost request cannot arrive any more.
-                    await _client.SyncAsync(_node, cancellation).ConfigureAwait(false);
-                    if (await findResult().ConfigureAwait(false) is { } found)
-                    {
-                        // If the lock is gone, the change that was found may be the next holder's.
-                        await CommitAsync(new Transaction(), cancellation).ConfigureAwait(false);
-                        return found;
-                    }
-                }
+            IsTemporary = Retry.Passes,
+            Pause = new RetryPauses(_client).PauseAsync,
+        };
+        try
+        {
+            return await write.RunAsync(WriteAsync, FindAsync, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is LockLostException or ZooKeeperException)
+        {
+            // This exception may say that nothing was changed, which may be untrue of an earlier attempt.
+            write.ThrowIfReplyWasLost();
+            throw;
+        }
 
-                return (await CommitAsync(change, cancellation).ConfigureAwait(false))[0];
-            }
-            catch (ZooKeeperException e) when (Retry.Passes(e))
-            {
-                if (e.Outcome == RequestOutcome.Unknown)
-                    lostReply ??= e;
-            }
-            catch (Exception e) when (lostReply is not null && e is LockLostException or ZooKeeperException)
-            {
-                // This exception says that nothing was changed, which may be untrue of the earlier attempt.
-                ExceptionDispatchInfo.Throw(lostReply);
-            }
+        async ValueTask<TransactionResult> WriteAsync() =>
+            (await CommitAsync(change, cancellation).ConfigureAwait(false))[0];
 
-            await attempts.PauseAsync(cancellation).ConfigureAwait(false);
+        async ValueTask<TransactionResult?> FindAsync()
+        {
+            var found = await findResult(write.IsExhausted).ConfigureAwait(false);
+
+            // If the lock is gone, the change that was found may be the next holder's.
+            if (found is not null)
+                await CommitAsync(new Transaction(), cancellation).ConfigureAwait(false);
+            return found;
         }
     }
 }

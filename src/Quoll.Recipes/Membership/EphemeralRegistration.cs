@@ -36,13 +36,13 @@ public sealed class EphemeralRegistration : IAsyncDisposable
     /// <param name="acl">The znode's ACL; by default <see cref="AclEntry.Open"/>.</param>
     public EphemeralRegistration(
         ZooKeeperClient client, string path, ReadOnlyMemory<byte> data = default, IReadOnlyList<AclEntry>? acl = null)
-        : this(client, path, data, acl, CreateMode.Persistent)
+        : this(client, path, data, acl, parentMode: null)
     {
     }
 
     private EphemeralRegistration(
         ZooKeeperClient client, string path, ReadOnlyMemory<byte> data, IReadOnlyList<AclEntry>? acl,
-        CreateMode parentMode)
+        CreateMode? parentMode)
     {
         ArgumentNullException.ThrowIfNull(client);
         ZnodePaths.Validate(path);
@@ -52,7 +52,8 @@ public sealed class EphemeralRegistration : IAsyncDisposable
         _pulse = new Pulse(client.NewPromise<bool>);
         _wish = new Wish(data.ToArray(), _pulse);
         _registrar = new Registrar(
-            client, path, new CreateOptions { Mode = CreateMode.Ephemeral, Acl = acl }, parentMode);
+            client, path, new CreateOptions { Mode = CreateMode.Ephemeral, Acl = acl },
+            parentMode ?? client.ModeOfAncestor(ZnodePaths.ParentOf(path)));
         _running = Background.Begin(RunAsync);
     }
 

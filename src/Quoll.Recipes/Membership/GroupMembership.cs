@@ -22,7 +22,8 @@ public sealed class GroupMembership
     /// <param name="client">The client whose sessions own the members that join here.</param>
     /// <param name="path">The group's path; the same for all.
     /// The recipe owns this znode: if the recipe creates it, the server deletes it after
-    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes.</param>
+    /// its last use, with any data and ACL. Missing ancestors are created as persistent znodes, unless
+    /// <see cref="ZooKeeperClientOptions.ContainersBelow"/> covers them.</param>
     /// <param name="style">The style of the znodes' names, for other clients in the same group.</param>
     public GroupMembership(ZooKeeperClient client, string path, NameStyle style = default)
     {

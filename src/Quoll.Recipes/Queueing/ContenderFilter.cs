@@ -27,7 +27,7 @@ internal sealed class ContenderFilter(ZooKeeperClient client, string path)
         return [.. children.Except(others)];
     }
 
-    private static bool IsUnknown(string name) =>
+    public static bool IsUnknown(string name) =>
         QueueEntry.TryParse(name, out var entry) && entry.Kind == QueueKind.Unknown;
 
     private async Task<bool> IsEphemeralAsync(string name, CancellationToken cancellation)

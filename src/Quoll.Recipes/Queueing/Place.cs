@@ -16,6 +16,7 @@ internal sealed class Place
     private Task<Znode?>? _storedCount;
     private Watch? _own;
     private bool _hasSeenOthers;
+    private bool _hasLoggedBlocker;
     private int _left;
 
     private Place(ZooKeeperClient client, ZooKeeperSession session, QueuePlan plan)
@@ -143,6 +144,7 @@ internal sealed class Place
             if (standing.Blocker is null || !_plan.WaitsForTurn)
                 return standing.IsTurn;
             _hasSeenOthers = true;
+            LogIfUnknown(standing.Blocker);
             either.ThrowIfCancellationRequested();
 
             // If only one contender is ahead, its deletion event means that we hold the lock, as long as our own znode exists.
@@ -156,6 +158,15 @@ internal sealed class Place
             if (isArmed && change.Kind == WatchEventKind.Deleted && _own is { IsOver: false })
                 return true;
         }
+    }
+
+    // Only for elections: a lock that is shared with another library would log at each acquisition.
+    private void LogIfUnknown(string blocker)
+    {
+        if (_hasLoggedBlocker || _plan.Kind != QueueKind.Latch || !ContenderFilter.IsUnknown(blocker))
+            return;
+        _hasLoggedBlocker = true;
+        Client.Logger.UnknownBlocker(_plan.Path, blocker);
     }
 
     // As long as this watch has not fired, our znode existed when the znode ahead was deleted.

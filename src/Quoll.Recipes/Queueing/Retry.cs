@@ -136,16 +136,15 @@ internal static class Retry
     }
 
     /// <summary>
-    /// Creates a persistent znode and its ancestors if they do not exist, and also the client's root. A program may
-    /// store data or an ACL above a recipe's path, so these znodes are never containers.
+    /// Creates a znode above a recipe's path, its ancestors and the client's root, if they do not exist. A program may
+    /// store data or an ACL there, so they are containers only by <see cref="ZooKeeperClientOptions.ContainersBelow"/>.
     /// </summary>
     public static ValueTask CreateParentsAsync(
         this ZooKeeperClient client, string path, CancellationToken cancellation = default) =>
-        client.CreatePathAsync(path, CreateMode.Persistent, cancellation);
+        client.CreatePathAsync(path, client.ModeOfAncestor(path), cancellation);
 
     /// <summary>
-    /// Creates a znode in the given mode if it does not exist, with persistent ancestors. Only a znode that belongs to
-    /// the recipe may be a container, because the server deletes an empty container together with its data and ACL.
+    /// Creates a znode in the given mode if it does not exist, with ancestors as <see cref="CreateParentsAsync"/> does.
     /// </summary>
     public static async ValueTask CreatePathAsync(
         this ZooKeeperClient client, string path, CreateMode mode, CancellationToken cancellation = default)
@@ -212,7 +211,7 @@ internal static class Retry
             await client.RepeatAsync(client.CreateRootAsync, cancellation).ConfigureAwait(false);
         while (missing.TryPop(out var absent))
         {
-            var kind = absent == path ? mode : CreateMode.Persistent;
+            var kind = absent == path ? mode : client.ModeOfAncestor(absent);
             await client.RepeatAsync(token => client.TryCreateAsync(absent, default, kind, token), cancellation)
                 .ConfigureAwait(false);
         }

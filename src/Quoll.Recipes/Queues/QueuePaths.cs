@@ -21,7 +21,7 @@ internal sealed record QueuePaths(string Root)
 
     public async ValueTask CreateAsync(ZooKeeperClient client, CancellationToken cancellation)
     {
-        await client.CreateParentsAsync(Root, cancellation).ConfigureAwait(false);
+        await client.CreatePathAsync(Root, CreateMode.Persistent, cancellation).ConfigureAwait(false);
         foreach (var path in (string[])[Items, Taken])
         {
             await client.RepeatAsync(token => client.TryCreateAsync(path, default, CreateMode.Persistent, token), cancellation)

@@ -5,7 +5,7 @@ using Quoll.Recipes;
 
 namespace Quoll.Interop.Recipes;
 
-/// <summary>Servers delete the znode of an unused recipe, and keep the znodes above it.</summary>
+/// <summary>Servers delete the znode of an unused recipe, and by default keep the znodes above it.</summary>
 public sealed class AncestorTests
 {
     private const string Often = "znode.container.checkIntervalMs=100";
@@ -14,10 +14,7 @@ public sealed class AncestorTests
     [EachServer]
     public async Task Data_and_acls_above_a_recipe_outlive_it(ServerKind kind)
     {
-        await using var server = kind == ServerKind.Quoll
-            ? await ServerProcess.StartAsync(kind, Often)
-            : await ServerProcess.StartAsync(
-                kind, new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = $"-D{Often}" });
+        await using var server = await StartAsync(kind);
         await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
         AclEntry[] acl = [new(Permissions.All & ~Permissions.Write, "world", "anyone")];
         var uses = Uses(client);
@@ -37,6 +34,33 @@ public sealed class AncestorTests
             Assert.Equal(acl, (await client.GetAclAsync($"/{name}")).Entries);
         }
     }
+
+    [Theory]
+    [EachServer]
+    public async Task No_recipe_leaves_ancestors_below_a_chosen_path(ServerKind kind)
+    {
+        await using var server = await StartAsync(kind);
+        await using var client = await ZooKeeperClient.ConnectAsync(
+            new ZooKeeperClientOptions { ConnectionString = server.Address, ContainersBelow = ["/orders", "/jobs"] });
+        await client.CreateAsync("/orders/7", "mine", new CreateOptions { CreatesParents = true });
+        foreach (var (name, use) in Uses(client))
+        {
+            await use($"/jobs/{name}/7/own");
+            await use($"/orders/7/{name}/own");
+            await use($"/tenants/{name}/own");
+        }
+
+        await UntilContainersAreDeletedAsync(client);
+
+        Assert.Empty((await client.GetChildrenAsync("/jobs")).Names);
+        var order = await client.GetAsync("/orders/7");
+        Assert.Equal(("mine", 0), (order.Text, order.Stat.NumChildren));
+        Assert.Equal(Uses(client).Keys.Order(), (await client.GetChildrenAsync("/tenants")).Names.Order());
+    }
+
+    private static async Task<ServerProcess> StartAsync(ServerKind kind) => kind == ServerKind.Quoll
+        ? await ServerProcess.StartAsync(kind, Often)
+        : await ServerProcess.StartAsync(kind, new Dictionary<string, string> { ["JAVA_TOOL_OPTIONS"] = $"-D{Often}" });
 
     private static Dictionary<string, Func<string, Task>> Uses(ZooKeeperClient client) => new()
     {

@@ -1,4 +1,5 @@
 using Quoll.Client;
+using Quoll.Interop.Clients;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
 
@@ -137,6 +138,30 @@ public sealed class ShellCommandTests(RecipeServers servers)
         Assert.Equal(["{\"path\":\"/x\"}"], await File.ReadAllLinesAsync(file, TestContext.Current.CancellationToken));
         Assert.Equal([file], Directory.GetFiles(directory.Path));
         Assert.Equal(1, (await shell.RunAsync("export", "/app", "-f", Path.Combine(directory.Path, "nowhere", "file"))).Code);
+    }
+
+    [Theory]
+    [InlineData("lock")]
+    [InlineData("elect")]
+    public async Task Ancestors_below_the_chosen_paths_are_containers(string command)
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "znode.container.checkIntervalMs=50");
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+
+        Assert.Equal(2, await RunAsync("jobs"));
+        Assert.Equal(0, await RunAsync("/orders,/jobs"));
+
+        await Deadline.UntilAsync(
+            TimeSpan.FromMinutes(1), "/jobs is empty",
+            async () => (await client.GetChildrenAsync("/jobs")).Names is []);
+
+        async Task<int> RunAsync(string paths)
+        {
+            using var program = ClientProgram.Start(
+                ServerCommand.QuollProgram, command, "--server", server.Address, "--containers-below", paths,
+                "/jobs/7/lock", "--", "true");
+            return await program.EndAsync();
+        }
     }
 
     [Theory]

@@ -1,4 +1,8 @@
+using Quoll.Client;
+using Quoll.Protocol;
 using Quoll.Recipes;
+using Quoll.Testing;
+using Quoll.Tests.Testing;
 
 namespace Quoll.Tests.Docs;
 
@@ -34,6 +38,43 @@ public sealed class LockSnippets : SnippetHost
             await held.Fenced.CreateConfirmedAsync($"/invoice-{number}", "open", cancellationToken: held.Lost);
 
         Assert.Equal("open", (await client.GetAsync("/invoice-8", Token)).Text);
+    }
+
+    [Fact]
+    public async Task A_lock_for_each_job_leaves_nothing_behind()
+    {
+        var clock = new TestClock();
+        await using var zk = await Ensembles.StartAsync(new TestEnsembleOptions { TimeProvider = clock });
+        await using var other = zk.CreateClient();
+        var (options, id, stop) = (other.Options, 7, Token);
+
+        await using var client = new ZooKeeperClient(options with { ContainersBelow = ["/jobs"] });
+        await using (LockHandle held = await new DistributedLock(client, $"/jobs/{id}/lock").AcquireAsync(stop))
+            await WorkAsync(held.Lost);                            // afterwards, the server deletes all but /jobs
+
+        clock.Advance(TimeSpan.FromMinutes(5));
+        Assert.Empty((await other.GetChildrenAsync("/jobs", Token)).Names);
+    }
+
+    [Fact]
+    public async Task A_rejected_fenced_create_is_caught_by_its_error()
+    {
+        var lines = new List<string>();
+        await using var held = await new DistributedLock(Connect(), "/locks/invoices").AcquireAsync(Token);
+        await held.Fenced.CreateAsync("/invoice-7", "open");
+
+        try
+        {
+            await held.Fenced.CreateConfirmedAsync("/invoice-7", "open", cancellationToken: held.Lost);
+        }
+        catch (TransactionFailedException e) when (e.Error == ErrorCode.NodeExists)
+        {
+            Log("The invoice already exists.");
+        }
+
+        Assert.Single(lines);
+
+        void Log(string line) => lines.Add(line);
     }
 
     [Fact]

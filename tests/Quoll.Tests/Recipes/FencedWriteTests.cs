@@ -77,6 +77,76 @@ public sealed class FencedWriteTests : IAsyncLifetime
         Assert.Equal(RequestOutcome.Unknown, (await Assert.ThrowsAnyAsync<ZooKeeperException>(() => writing)).Outcome);
     }
 
+    [Theory]
+    [InlineData("open")]
+    [InlineData("paid")]
+    public async Task A_create_does_not_claim_an_earlier_znode_after_a_lost_reply(string data)
+    {
+        await _client.CreateAsync("/a", data);
+        _zk.Faults.DropNextReply(OpCode.Multi);
+
+        var refusal = await Assert.ThrowsAsync<TransactionFailedException>(
+            () => _held.Fenced.CreateConfirmedAsync("/a", "open").AsTask());
+
+        Assert.Equal((ErrorCode.NodeExists, 0), (refusal.Error, refusal.FailedIndex));
+    }
+
+    [Fact]
+    public async Task The_read_before_a_create_adds_no_exceptions()
+    {
+        var hidden = new CreateOptions { Acl = [new(Permissions.Write, "world", "anyone")] };
+        _zk.Faults.DropNextReply(OpCode.Exists);
+        await _held.Fenced.CreateConfirmedAsync("/a", "", hidden);
+        await Assert.ThrowsAsync<TransactionFailedException>(() => _held.Fenced.CreateConfirmedAsync("/a").AsTask());
+
+        await _client.DisposeAsync();
+        await Assert.ThrowsAsync<LockLostException>(() => _held.Fenced.CreateConfirmedAsync("/b").AsTask());
+    }
+
+    [Fact]
+    public async Task A_refusal_describes_only_the_callers_operations()
+    {
+        await _client.CreateAsync("/a");
+
+        var one = await Assert.ThrowsAsync<TransactionFailedException>(() => _held.Fenced.CreateAsync("/a").AsTask());
+        var two = await Assert.ThrowsAsync<TransactionFailedException>(
+            () => _held.Fenced.CommitAsync(new Transaction().Create("/b").Create("/a")).AsTask());
+
+        Assert.EndsWith(": create /a: the znode exists already", one.Message, StringComparison.Ordinal);
+        Assert.Contains("operation 1 of 2, create /a", two.Message, StringComparison.Ordinal);
+        Assert.Equal(1, two.FailedIndex);
+    }
+
+    [Theory]
+    [InlineData(9, true)]
+    [InlineData(10, false)]
+    public async Task A_small_write_has_ten_attempts(int breaks, bool succeeds)
+    {
+        for (var i = 0; i < breaks; i++)
+            _line.HoldRequest(OpCode.Multi).Break();
+
+        var failure = await Record.ExceptionAsync(() => _held.Fenced.CreateConfirmedAsync("/a").AsTask());
+
+        Assert.Equal(succeeds ? null : typeof(ConnectionLossException), failure?.GetType());
+        Assert.Equal(succeeds, await _client.ExistsAsync("/a") is not null);
+    }
+
+    [Fact]
+    public async Task An_unfenced_set_has_an_unknown_outcome_if_it_is_overwritten_before_its_check()
+    {
+        await using var other = _zk.CreateClient();
+        await other.CreateAsync("/a");
+        var check = _line.HoldRequest(OpCode.Sync);
+        _zk.Faults.DropNextReply(OpCode.SetData);
+        var writing = _client.SetConfirmedAsync("/a", new byte[1], 0).AsTask();
+        await check.UntilReachedAsync();
+
+        await other.SetAsync("/a", "two");
+        check.Release();
+
+        Assert.Equal(RequestOutcome.Unknown, (await Assert.ThrowsAnyAsync<ZooKeeperException>(() => writing)).Outcome);
+    }
+
     [Fact]
     public async Task A_refused_write_changes_nothing()
     {

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
 using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Recipes;
@@ -56,6 +58,29 @@ public sealed class ForeignContenderTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("member-", 1)]
+    [InlineData("_c_5f0c-latch-", 0)]
+    public async Task A_candidate_logs_an_unknown_blocker_once(string prefix, int warnings)
+    {
+        using var log = new Warnings();
+        await using var client = _zk.CreateClient(options => options with { LoggerFactory = log });
+        var first = await _other.CreateAsync($"/a/{prefix}", default, CreateMode.EphemeralSequential);
+        var second = await _other.CreateAsync($"/a/{prefix}", default, CreateMode.EphemeralSequential);
+
+        var waiting = new LeaderElection(client, "/a").CampaignAsync().AsTask();
+        foreach (var blocker in new[] { second, first })
+        {
+            _clock.Advance(TimeSpan.FromSeconds(1));
+            await _other.DeleteAsync(blocker.Path);
+        }
+
+        await using var leadership = await waiting.WaitAsync(TimeSpan.FromSeconds(30));
+        _clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(warnings, log.Lines.Count);
+        Assert.All(log.Lines, line => Assert.Contains("member-0000000001", line, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_leader_can_take_a_lock_on_its_elections_path()
     {
@@ -105,4 +130,28 @@ public sealed class ForeignContenderTests : IAsyncLifetime
         ("/leader", new LeaderElection(_client, "/leader").CampaignAsync),
         ("/a/leases", new DistributedSemaphore(_client, "/a", 1).AcquireAsync),
     ];
+
+    private sealed class Warnings : ILoggerFactory, ILogger
+    {
+        public ConcurrentQueue<string> Lines { get; } = new();
+
+        public ILogger CreateLogger(string categoryName) => this;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public void Dispose() => Lines.Clear();
+
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Warning;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
+            Func<TState, Exception?, string> formatter)
+        {
+            if (IsEnabled(logLevel))
+                Lines.Enqueue(formatter(state, exception));
+        }
+    }
 }
