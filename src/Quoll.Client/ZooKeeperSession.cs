@@ -22,6 +22,7 @@ public sealed class ZooKeeperSession
     private volatile bool _hasLapsed;
     private volatile bool _isOver;
     private long _acknowledged;
+    private long _knownZxid;
 
     internal ZooKeeperSession(long id, byte[] password, TimeSpan timeout, TimeSpan margin, TimeProvider time, long start)
     {
@@ -96,6 +97,11 @@ public sealed class ZooKeeperSession
     internal TimeSpan Acknowledged => new(Volatile.Read(ref _acknowledged));
 
     internal bool IsOver => _isOver;
+
+    /// <summary>The highest zxid in the replies and events so far. A write sent later gets a higher one.</summary>
+    internal long KnownZxid => Volatile.Read(ref _knownZxid);
+
+    internal void OnZxid(long zxid) => Volatile.Write(ref _knownZxid, Math.Max(_knownZxid, zxid));
 
     private TimeSpan Now => _time.GetElapsedTime(_start);
 

@@ -26,8 +26,10 @@ internal sealed class ReplyReader(
         {
             case ReservedXid.Notification:
                 var fired = WatcherEvent.Read(ref reader);
-                if (!reader.Malformed)
-                    watches.OnEvent((EventType)fired.Type, fired.Path.ToString(), header.Zxid);
+                if (reader.Malformed)
+                    break;
+                life.Session?.OnZxid(header.Zxid);
+                watches.OnEvent((EventType)fired.Type, fired.Path.ToString(), header.Zxid);
                 break;
             case ReservedXid.Ping when header.Zxid == Farewell.Zxid:
                 requests.OnFarewell();
@@ -61,6 +63,7 @@ internal sealed class ReplyReader(
     private void OnAnswer(Request request, in ReplyHeader header, ref JuteReader reader, int length, ServerAddress server)
     {
         seen.UpTo(header.Zxid);
+        life.Session?.OnZxid(header.Zxid);
         watches.OnReply(header.Zxid);
         life.OnAnswered(request.SentAt);
         if (request.Watch is { } watch)

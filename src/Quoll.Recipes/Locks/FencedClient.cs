@@ -68,8 +68,8 @@ public sealed class FencedClient
 
     /// <summary>
     /// Creates a znode, and retries when the connection is lost. After a lost reply, the znode counts as created by
-    /// this call if it did not exist before, has the same data and, if it is ephemeral, the lock's session. The call
-    /// begins with a read, so await it before you send requests that need the znode.
+    /// this call if it is newer than all that the session had seen before the call, has the same data and, if it is
+    /// ephemeral, the lock's session.
     /// </summary>
     /// <exception cref="ArgumentException">The znode is sequential, so only the reply has its name.</exception>
     /// <inheritdoc cref="SetConfirmedAsync" path="/exception"/>
@@ -85,9 +85,11 @@ public sealed class FencedClient
         }
 
         var create = new Transaction().Create(path, data, options);
-        var earlier = await CzxidOfAsync(path, cancellationToken).ConfigureAwait(false);
+
+        // A read before the create would let the caller's next requests overtake it.
+        var knownZxid = _client.Session?.KnownZxid;
         var result = await ConfirmAsync(create, _ => FindAsync(), cancellationToken).ConfigureAwait(false);
-        if (result.Stat is { } stat && stat.Czxid == earlier)
+        if (result.Path is null)
         {
             var message = Failures.Describe(ErrorCode.NodeExists, OpCode.Create, _client.Root, path);
             throw new TransactionFailedException(ErrorCode.NodeExists, 0, null, message);
@@ -95,14 +97,16 @@ public sealed class FencedClient
 
         return path;
 
-        // If the earlier znode is still there, that also settles the outcome.
+        // An earlier znode also settles the outcome. The result then has no path.
         async ValueTask<TransactionResult?> FindAsync()
         {
             if (await _client.TryGetAsync(path, cancellationToken).ConfigureAwait(false) is not { } found)
                 return null;
+            if (found.Stat.Czxid <= knownZxid)
+                return new TransactionResult(null, null);
             var owner = options.Mode == CreateMode.Ephemeral ? _client.Session?.Id : 0;
             var matches = found.Stat.EphemeralOwner == owner && data.Span.SequenceEqual(found.Data);
-            return matches || found.Stat.Czxid == earlier ? new TransactionResult(path, found.Stat) : null;
+            return matches ? new TransactionResult(path, found.Stat) : null;
         }
     }
 
@@ -156,26 +160,6 @@ public sealed class FencedClient
 
     private static LockLostException SessionEnded() =>
         new("The lock is not held any more: its session has ended. Nothing was changed. Acquire it again.");
-
-    // This needs no sync: the server that granted the lock has all writes of its earlier holders.
-    private async ValueTask<long?> CzxidOfAsync(string path, CancellationToken cancellation)
-    {
-        try
-        {
-            var stat = await _client.RepeatAsync(token => _client.ExistsAsync(path, token), cancellation)
-                .ConfigureAwait(false);
-            return stat?.Czxid;
-        }
-        catch (NoAuthException e) when (e.Error == ErrorCode.NoAuth)
-        {
-            // A znode that this client may not read is never taken for its own.
-            return null;
-        }
-        catch (SessionExpiredException)
-        {
-            throw SessionEnded();
-        }
-    }
 
     // Commits one change. After a lost reply, findResult learns whether that was the last attempt, and returns null
     // unless the tree shows the outcome.

@@ -92,10 +92,43 @@ public sealed class FencedWriteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_read_before_a_create_adds_no_exceptions()
+    public async Task Later_requests_do_not_overtake_a_create()
+    {
+        var answers = _line.HoldAnswers(OpCode.Sync);
+        Task[] requests =
+        [
+            _client.SyncAsync("/").AsTask(),
+            _held.Fenced.CreateConfirmedAsync("/a", "zero").AsTask(),
+            _held.Fenced.SetConfirmedAsync("/a", "one").AsTask(),
+            _client.CreateAsync("/a/b").AsTask(),
+        ];
+        answers.Release();
+
+        await Task.WhenAll(requests);
+
+        Assert.Equal("one", (await _client.GetAsync("/a")).Text);
+    }
+
+    [Fact]
+    public async Task A_create_does_not_claim_a_znode_from_before_the_last_event()
+    {
+        // A contender that is next in line also learns of its turn only by an event.
+        await using var other = _zk.CreateClient();
+        await _client.CreateAsync("/turn");
+        using var watch = (await _client.GetAndWatchAsync("/turn")).Watch;
+        await other.CreateAsync("/a", "open");
+        await other.DeleteAsync("/turn");
+        await watch.Changed;
+        _zk.Faults.DropNextReply(OpCode.Multi);
+
+        await Assert.ThrowsAsync<TransactionFailedException>(
+            () => _held.Fenced.CreateConfirmedAsync("/a", "open").AsTask());
+    }
+
+    [Fact]
+    public async Task A_create_reports_an_unreadable_znode_and_an_ended_session()
     {
         var hidden = new CreateOptions { Acl = [new(Permissions.Write, "world", "anyone")] };
-        _zk.Faults.DropNextReply(OpCode.Exists);
         await _held.Fenced.CreateConfirmedAsync("/a", "", hidden);
         await Assert.ThrowsAsync<TransactionFailedException>(() => _held.Fenced.CreateConfirmedAsync("/a").AsTask());
 
