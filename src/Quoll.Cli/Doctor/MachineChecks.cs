@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
 using System.Net.Sockets;
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 using Quoll.Protocol.Platform;
 using Quoll.Server.Config;
 using Quoll.Server.Files;
@@ -23,6 +23,8 @@ internal static class MachineChecks
             yield return Finding.Fault($"{error}", "");
         foreach (var warning in report.Warnings)
             yield return Finding.Warn($"{warning}", "");
+        foreach (var loosened in FlagChecks.Run(report))
+            yield return loosened;
         if (report.Config is not { } config)
             yield break;
         if (report is { Errors.Count: 0, Warnings.Count: 0 })
@@ -115,7 +117,7 @@ internal static class MachineChecks
         end.CancelAfter(Timeout);
         try
         {
-            var addresses = await Dns.GetHostAddressesAsync(address.Host, end.Token);
+            var addresses = await HostAddresses.OfAsync(address.Host, end.Token);
             if (isOwn)
                 return null;
             using var connection = new TcpClient();

@@ -6,7 +6,7 @@ namespace Quoll.Server.Config;
 /// <summary>The keys of the admin server and of the port for metrics.</summary>
 internal static class AdminKeys
 {
-    private const string Prometheus = "PrometheusMetricsProvider";
+    public const string Prometheus = "PrometheusMetricsProvider";
 
     public static IReadOnlyList<ConfigKey> All { get; } =
     [

@@ -20,7 +20,7 @@ internal sealed partial class AuthToLocal
         var matches = Syntax().Matches(text);
         var rules = matches.Select(Rule.Of).OfType<Rule>().ToList();
         var isWhole = rules.Count == matches.Count && matches.Sum(match => match.Length) == text.TrimEnd().Length;
-        return isWhole && rules.Count > 0 ? new AuthToLocal { _rules = rules } : null;
+        return isWhole ? new AuthToLocal { _rules = rules } : null;
     }
 
     /// <summary>The short name by the first rule that fits; null if none does, or if the result still has a host or a realm.</summary>

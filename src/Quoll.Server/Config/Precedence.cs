@@ -33,11 +33,30 @@ internal sealed class Precedence(ConfigReport report, bool isTool)
                 chosen[setting.Key] = setting;
         }
 
+        PreferLargerBuffer(chosen);
         var surprises = report.Stated.Where(each => each.Reason is not null)
             .Where(each => Surprises(each, chosen.GetValueOrDefault(each.Key)));
         foreach (var setting in surprises.DistinctBy(each => (each.Key, each.Value, each.Standing)))
             Explain(setting, chosen.GetValueOrDefault(setting.Key));
         return [.. report.Stated.Where(setting => ReferenceEquals(chosen.GetValueOrDefault(setting.Key), setting))];
+    }
+
+    // A member keeps the flag's limit: it must not commit what Apache's servers with the same files cannot read.
+    private void PreferLargerBuffer(Dictionary<string, Setting> chosen)
+    {
+        const string Key = "jute.maxbuffer";
+        var mayHaveOthers = chosen.Keys.Count(key => key.StartsWith("server.", StringComparison.Ordinal)) > 1
+            || chosen.ContainsKey("dynamicConfigFile") || chosen.GetValueOrDefault("reconfigEnabled")?.Value == "true";
+        if (mayHaveOthers || chosen.GetValueOrDefault(Key) is not { IsJavaProperty: true } flag)
+            return;
+        var line = report.Stated.LastOrDefault(each => each is { Key: Key, IsJavaProperty: false } && CanApply(each));
+        if (line is not null && SizeOf(line) > SizeOf(flag))
+        {
+            chosen[Key] = line;
+            report.Warn(flag, $"{Key} has no effect: a standalone server uses the larger value in {line.File}");
+        }
+
+        static int? SizeOf(Setting at) => ConfigKeys.Find(Key)!.Apply(new ServerConfig(), at.Value)?.Limits.MaxFrame;
     }
 
     private static bool IsInvalidFlag(Setting at) =>
@@ -50,7 +69,7 @@ internal sealed class Precedence(ConfigReport report, bool isTool)
     {
         { Standing: Standing.Certain } => true,
         { Standing: < Standing.Fallback } or { Key: "skipACL" or "forceSync" } => false,
-        { Standing: not Standing.Doubtful } => true,
+        { Standing: not Standing.Doubtful } => !EmptyValues.IsIgnored(setting),
         _ when setting.Value.AsSpan().ContainsAny(ShellWords.Unknown, '$') => false,
         _ => isTool || !KeyTraits.IsProtective(setting.Key),
     };

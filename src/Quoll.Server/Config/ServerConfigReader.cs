@@ -44,7 +44,7 @@ internal static class ServerConfigReader
             settings.Add(new Setting(ConfigKeys.Canonical(key.Trim()), value.Trim(), null, null) { FromCommandLine = true });
 
         report.Stated = [.. settings.Select(InStandardSpelling)];
-        report.Given = new Precedence(report, isTool).Choose();
+        report.Given = [.. EmptyValues.Interpret(new Precedence(report, isTool).Choose(), report)];
         var config = Defaults(path);
         var members = new List<Setting>();
         foreach (var setting in report.Given)

@@ -100,7 +100,6 @@ public sealed class JvmFlagsTests : ConfigScratch
     [InlineData("", "jute.maxbuffer=5000000", "applies, but .* write -Djute.maxbuffer=")]
     [InlineData("JVMFLAGS=-Djute.maxbuffer=5M", "jute.maxbuffer=5000000", "applies, but")]
     [InlineData("JVMFLAGS=-Djute.maxbuffer=5000000", "jute.maxbuffer=1048575", "no effect .*java.env applies")]
-    [InlineData("JVMFLAGS=-Djute.maxbuffer=5000000", "jute.maxbuffer=9000000", "no effect .*java.env applies")]
     public void The_value_that_Apache_would_use_wins_and_others_are_warnings(string script, string line, string warning)
     {
         var read = Read("java.env", script, line);
@@ -124,8 +123,10 @@ public sealed class JvmFlagsTests : ConfigScratch
     [Fact]
     public void A_smaller_buffer_in_a_flag_does_not_make_stored_transactions_too_long()
     {
-        var overridden = Read("java.env", "JVMFLAGS=-Djute.maxbuffer=4096", "jute.maxbuffer=9000000").Config!;
+        const string Lines = "jute.maxbuffer=9000000\nreconfigEnabled=true";
+        var overridden = Read("java.env", "JVMFLAGS=-Djute.maxbuffer=4096", Lines).Config!;
 
+        Assert.Equal(4096, overridden.Limits.MaxFrame);
         Assert.Equal(18_000_000, overridden.Limits.MaxTxn);
         Assert.Equal(1048575, Read("java.env", "CLIENT_JVMFLAGS=-Djute.maxbuffer=4096").Config!.Limits.MaxFrame);
     }

@@ -34,6 +34,7 @@ public sealed class PrincipalNamesTests
     [InlineData(@"RULE:[1:$1]s/(ab)*+(.)/$2$1/", "ababc@HOME", "cab")]
     [InlineData(@"RULE:[1:$1](a*+a)s/a/b/", "aa@HOME", "aa@HOME")]
     [InlineData(@"RULE:[1:$1](\w+)s/.*/admin/", "zoë@HOME", "zoë@HOME")]
+    [InlineData("", "alice@HOME", "alice@HOME")]
     public void Rules_shorten_names(string rules, string principal, string expected)
     {
         var names = new PrincipalNames { RemovesHost = true, RemovesRealm = true, Rules = AuthToLocal.Parse(rules)! };
@@ -42,7 +43,6 @@ public sealed class PrincipalNamesTests
     }
 
     [Theory]
-    [InlineData("")]
     [InlineData("default")]
     [InlineData("RULE:[1]")]
     [InlineData("RULE:[1:$2]")]
