@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Quoll.Protocol;
 
 namespace Quoll.Server;
 
@@ -16,7 +17,7 @@ internal static class HostLookups
     {
         try
         {
-            var found = Dns.GetHostAddresses(host);
+            var found = HostAddresses.OfAsync(host, CancellationToken.None).GetAwaiter().GetResult();
             return Array.Find(found, at => at.AddressFamily == AddressFamily.InterNetwork) ?? found.FirstOrDefault();
         }
         catch (SocketException e)

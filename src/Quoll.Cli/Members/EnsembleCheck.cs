@@ -1,3 +1,4 @@
+using Quoll.Core.Quorum;
 using Quoll.Protocol;
 using Quoll.Tools.StatusClient;
 
@@ -29,14 +30,14 @@ internal static class EnsembleCheck
         : server.HasOthers ? null
         : $"{server.Server} runs alone ({server.Mode}): its configuration has no server.N entries";
 
-    /// <summary>Returns a fault that leaves no healthy majority during a restart; null if there is none.</summary>
-    public static string? FaultOfOthers(IEnumerable<AskedServer> servers, string restarting)
+    /// <summary>Returns a fault that leaves no healthy quorum during a restart; null if there is none.</summary>
+    public static string? FaultOfOthers(
+        EnsembleConfig list, IReadOnlyDictionary<long, AskedServer> members, string restarting)
     {
-        var voters = servers.Where(server => server.Role != ServerRole.Observer).ToList();
-        var others = voters.FindAll(server => server.Server != restarting);
-        var faulty = others.FindAll(server => ServerFault.Of(server.Health) is not null);
-        return faulty is [var first, ..] && others.Count - faulty.Count <= voters.Count / 2
-            ? $"{first.Server} {ServerFault.Of(first.Health)!.Summary}"
+        var others = members.Keys.Intersect(list.Voters).Where(id => members[id].Server != restarting).ToList();
+        var faulty = others.FindAll(id => ServerFault.Of(members[id].Health) is not null);
+        return faulty is [var first, ..] && !list.Verifier.IsQuorum([.. others.Except(faulty)])
+            ? $"{members[first].Server} {ServerFault.Of(members[first].Health)!.Summary}"
             : null;
     }
 

@@ -23,8 +23,7 @@ internal static class LeaderCommand
         {
             var requests = new MemberRequests(invocation);
             var config = await requests.ReadConfigAsync(invocation.Get(wanted));
-            var found = await requests.States.FindAsync(config);
-            var members = found.ToDictionary(member => member.Key, member => member.Value.Asked);
+            var members = await requests.States.AskAsync(config);
             var leader = LeaderIn(members, config);
             if (invocation.Get(wanted) is { } next && next != leader)
             {

@@ -2,6 +2,7 @@ using System.Text;
 using Quoll.Cli.Shell;
 using Quoll.Client;
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 
 namespace Quoll.Cli.Members;
 
@@ -34,44 +35,53 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
 
         var member = MemberExchange.MemberOf(line);
         var after = new EnsembleConfig([.. before.Members.Values.Where(other => other != old), member]);
-        string[] servers = [.. after.Members.Keys.Select(id => guide.States.AddressOf(id, after))];
-        var address = guide.States.AddressOf(number, after);
+        var found = await guide.States.AskAsync(before, after);
+        var others = after.Members.Keys.Except([number]).Select(id => MemberStates.AddressOf(id, found.New)).ToList();
 
         // The checks need a connection with the ensemble, also if --server names only the server that stops.
-        if (servers.Where(server => server != address).ToArray() is { Length: > 0 } others)
+        if (others.Count > 0)
             client.SetServers(string.Join(',', others) + client.Root);
-        await StartAsync(before, after, number, address);
-        await guide.RequireWholeAsync(servers);
-        await RestartOthersAsync(servers, address, member);
+        await StartAsync(before, after, number, found);
+        var servers = await guide.RequireWholeAsync(after);
+        var address = MemberStates.AddressOf(number, await guide.States.AskAsync(after));
+        await RestartOthersAsync(after, servers, address, member);
         guide.Say($"Server {number} has moved to {address}, and all servers have its new address.");
     }
 
-    private async Task StartAsync(EnsembleConfig before, EnsembleConfig after, long number, string address)
+    private async Task StartAsync(EnsembleConfig before, EnsembleConfig after, long number, ChangedMembers found)
     {
-        var old = guide.States.AddressOf(number, before);
+        var (old, address) = (MemberStates.AddressOf(number, found.Old), MemberStates.AddressOf(number, found.New));
         if (await ProblemAsync() is null)
             return;
-        await guide.RequireWholeAsync(await guide.States.WithoutStoppedAsync(before, number));
+        await guide.RequireWholeAsync(before, mayHaveStopped: number);
         guide.Say($"""
             Stop server {number} at {old}: two servers must never have the same id.
             Then start the new one, with an empty data directory, {number} in its file myid, and this list:
             {string.Join('\n', after.Members.Values.OrderBy(member => member.Id).Select(member => $"  server.{member.Id}={member}"))}
             """);
+        foreach (var (id, other) in after.Members.Where(each => each.Key != number))
+        {
+            if (HostAddresses.IsWildcard(other.Addresses[0].Host))
+                guide.Say($"In the entry server.{id}, write that server's host in place of {other.Addresses[0].Host}.");
+        }
+
         if (await guide.States.UntilAsync(guide.Timeout, ProblemAsync) is { } problem)
             throw RestartGuide.Stop(problem);
 
         async Task<string?> ProblemAsync()
         {
-            var answers = await guide.States.AskAsync([old, address]);
-            return old != address && answers[0].Answers ? $"{old} still runs"
-                : answers[1].Serves ? null
-                : answers[1].Answers ? $"{address} does not serve yet{IfRefused}"
-                : $"{address} does not serve yet";
+            var now = await guide.States.AskAsync(before, after);
+            return now.IfOldRuns(number) ?? now.New.GetValueOrDefault(number) switch
+            {
+                { Serves: true } => null,
+                { Answers: true } started => $"{started.Server} does not serve yet{IfRefused}",
+                _ => $"{address} does not serve yet",
+            };
         }
     }
 
     // The leader is the last, so that there is only one election.
-    private async Task RestartOthersAsync(string[] servers, string moved, Member member)
+    private async Task RestartOthersAsync(EnsembleConfig list, string[] servers, string moved, Member member)
     {
         var left = servers.Where(server => server != moved).ToList();
         while (left.Count > 0)
@@ -81,7 +91,7 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
             await using var own = new ZooKeeperClient(client.Options with { ConnectionString = next.Server });
             if (await HasAsync(own, member, invocation.Stop) == true)
                 continue;
-            await guide.RequireOthersHealthyAsync(next.Server, servers);
+            await guide.RequireOthersHealthyAsync(next.Server, list);
             guide.Say($"Write the new entry of server {member.Id} into the configuration of {next.Server} "
                 + $"({next.Mode}), and restart it.");
             await guide.AwaitRestartAsync(next.Server, servers, _ => HasAsync(own, member, invocation.Stop));

@@ -60,9 +60,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     {
         if (Parse(await client.GetConfigAsync(invocation.Stop)) is not { } before || Wanted(before, change) is not { } after)
             return null;
-        var asked = await Task.WhenAll(
-            _states.AskAsync([.. before.Members.Values]), _states.AskAsync([.. after.Members.Values]));
-        var (now, then) = (asked[0], asked[1]);
+        var (now, then) = await _states.AskAsync(before, after);
         var answers = now.UnionBy(then, each => each.Key).ToDictionary();
         var lags = await _states.LagsAsync(from server in answers.Values where server.Serves select server.Server);
         var silent = answers.Keys.Where(id => !answers[id].Serves || lags.ContainsKey(answers[id].Server));
@@ -198,7 +196,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     {
         if (plan.NewVoters.Count == 0)
             return [];
-        var answers = await _states.AskAsync([.. plan.After.Members.Values]);
+        var (_, answers) = await _states.AskAsync(plan.Before, plan.After);
         var voters = plan.NewVoters.Where(member => answers.ContainsKey(member.Id)).ToArray();
         var lags = await _states.LagsAsync(
             from member in voters where answers[member.Id].Serves select answers[member.Id].Server);

@@ -26,14 +26,14 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
             var keepsNumber = NumberOf(line) == old;
             if (keepsNumber)
                 await AwaitSuccessorAsync(list, old, line);
-            await guide.RequireWholeAsync(await guide.States.WithoutStoppedAsync(list, old));
+            await guide.RequireWholeAsync(list, mayHaveStopped: old);
             guide.Say($"replacing server {old} by {line}");
             var change = new Reconfiguration { Leaving = [old], Joining = [line], Version = list.Version };
             var plan = await _changes.PlanAsync(change);
             list = MemberChange.Parse(await _changes.MakeAsync(change, plan, isForced: false)) ?? await _changes.ReadAsync();
-            var servers = guide.States.AddressesOf(list.Members.Values.ToArray());
-            client.SetServers(string.Join(',', servers) + client.Root);
-            await guide.RequireWholeAsync(servers);
+            if ((await guide.States.AskAsync(list)).Values is { Count: > 0 } servers)
+                client.SetServers(string.Join(',', servers.Select(server => server.Server)) + client.Root);
+            await guide.RequireWholeAsync(list);
             guide.Say(keepsNumber
                 ? $"Server {old} has moved, and all servers are in sync."
                 : $"Server {old} has no vote any more, and all others are in sync. You can stop server {old}.");
@@ -75,10 +75,11 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
     private async Task AwaitSuccessorAsync(EnsembleConfig list, long number, string line)
     {
         var after = new EnsembleConfig([.. list.Members.Values.Where(other => other.Id != number), MemberOf(line)]);
-        var (old, address) = (guide.States.AddressOf(number, list), guide.States.AddressOf(number, after));
+        var found = await guide.States.AskAsync(list, after);
+        var (old, address) = (MemberStates.AddressOf(number, found.Old), MemberStates.AddressOf(number, found.New));
         if (await ProblemAsync() is null)
             return;
-        await guide.RequireWholeAsync(await guide.States.WithoutStoppedAsync(list, number));
+        await guide.RequireWholeAsync(list, mayHaveStopped: number);
         guide.Say($"Stop server {number} at {old} if it still runs, and then start the new one: "
             + "two servers must never have the same id.");
         if (await guide.States.UntilAsync(guide.Timeout, ProblemAsync) is { } problem)
@@ -86,17 +87,16 @@ internal sealed class MemberExchange(Invocation invocation, ZooKeeperClient clie
 
         async Task<string?> ProblemAsync()
         {
-            var answers = await guide.States.AskAsync([old, address]);
-            return old != address && answers[0].Answers ? $"{old} still runs"
-                : answers[1].Answers ? null
-                : $"{address} does not answer yet";
+            var now = await guide.States.AskAsync(list, after);
+            return now.IfOldRuns(number)
+                ?? (now.New.GetValueOrDefault(number) is { Answers: true } ? null : $"{address} does not answer yet");
         }
     }
 
     // The leader is the last, so that leadership moves only once.
     private async Task<(long Old, string New)> NextAsync(EnsembleConfig list, IEnumerable<(long Old, string New)> left)
     {
-        var answers = await guide.States.AskAsync(list.Members.Values.ToArray());
+        var answers = await guide.States.AskAsync(list);
         return left.MinBy(pair => answers.GetValueOrDefault(pair.Old)?.Leads == true);
     }
 }

@@ -14,73 +14,48 @@ internal sealed class MemberStates(Invocation invocation)
     private const int MaxAttempts = 3;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(50);
-    private readonly string[] _named = [.. StatusCommands.Servers(invocation)];
 
-    /// <summary>Returns the addresses of all members, without one member if it has stopped.</summary>
-    public async Task<string[]> WithoutStoppedAsync(EnsembleConfig list, long mayHaveStopped)
-    {
-        Member[] members = [.. list.Members.Values];
-        var answers = await AskAsync(members);
-        return AddressesOf(answers.GetValueOrDefault(mayHaveStopped) is { Answers: false }
-            ? [.. members.Where(member => member.Id != mayHaveStopped)]
-            : members);
-    }
-
-    /// <summary>Returns the address at which this program reaches a member.</summary>
+    /// <summary>Returns the address at which this program has asked a member.</summary>
     /// <exception cref="UsageException">It is unknown.</exception>
-    public string AddressOf(long id, EnsembleConfig list) =>
-        Stated(list.Members[id], list.Members.Values)
+    public static string AddressOf(long id, IReadOnlyDictionary<long, AskedServer> members) =>
+        members.GetValueOrDefault(id)?.Server
         ?? throw new UsageException(
             $"The client address of server {id} is unknown. "
             + "Name it in --server, or append the port to its server.N entry, as in ;2181.");
 
-    /// <summary>
-    /// Returns the addresses at which this program reaches all members: those in their lines, or else those of <c>--server</c>.
-    /// </summary>
-    /// <exception cref="UsageException">Some are unknown.</exception>
-    public string[] AddressesOf(IReadOnlyCollection<Member> members) => Stated(members) ?? throw new UsageException(
-        $"The ensemble has {MemberPlan.Of(members.Select(member => member.Id))}: name each of them in --server.");
+    /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig)"/>
+    public Task<Dictionary<long, SurveyedServer>> FindAsync(EnsembleConfig list) =>
+        SearchAsync(list, search => search.FindAsync(list));
 
-    /// <summary>As <see cref="AddressesOf"/>, but a survey finds the members that nobody has named.</summary>
-    public async Task<string[]> FindAddressesAsync(EnsembleConfig config)
-    {
-        Member[] members = [.. config.Members.Values];
-        var found = Stated(members) ?? [.. (await FindAsync(config)).Values.Select(server => server.Asked.Server)];
-        return found.Length == members.Length ? found : AddressesOf(members);
-    }
+    /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig)"/>
+    public async Task<Dictionary<long, AskedServer>> AskAsync(EnsembleConfig list) =>
+        MemberSearch.AnswersOf(await FindAsync(list));
 
-    /// <summary>Surveys the ensemble, and returns the state of each member that it could ask.</summary>
-    public async Task<Dictionary<long, SurveyedServer>> FindAsync(EnsembleConfig config)
-    {
-        await using var survey = new ShellSurvey(invocation) { Ensemble = config };
-        var state = await survey.RunAsync(_named);
-        var found = new Dictionary<long, SurveyedServer>();
-        foreach (var server in state.Servers)
+    /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig, EnsembleConfig)"/>
+    public Task<ChangedMembers> AskAsync(EnsembleConfig before, EnsembleConfig after) =>
+        SearchAsync(before, search => search.FindAsync(before, after));
+
+    /// <summary>Returns the addresses of all members, or why a named server cannot be recognized as one yet.</summary>
+    /// <param name="list">The members.</param>
+    /// <param name="mayHaveStopped">A member that is left out unless it answers.</param>
+    /// <exception cref="UsageException">Some addresses are unknown.</exception>
+    public Task<(string[] Addresses, string? Problem)> FindAllAsync(EnsembleConfig list, long? mayHaveStopped) =>
+        SearchAsync<(string[], string?)>(list, async search =>
         {
-            if (server is { HasAddress: true, Answer: { IsAsked: true, Id: { } id } } && config.Members.ContainsKey(id))
-                found.TryAdd(id, server);
-        }
+            var found = await search.FindAsync(list);
+            var ids = list.Members.Keys.Order()
+                .Where(id => id != mayHaveStopped || found.GetValueOrDefault(id) is { Asked.Answers: true }).ToList();
+            if (ids.TrueForAll(found.ContainsKey))
+                return ([.. ids.Select(id => found[id].Asked.Server)], null);
+            var unknown = search.Named.FirstOrDefault(server => server.Answer.Id is null)?.Asked;
+            if (unknown is null || search.Named.Count < ids.Count)
+                throw new UsageException($"The ensemble has {MemberPlan.Of(ids)}: name each of them in --server.");
+            return ([], EnsembleCheck.ProblemOf(unknown) ?? $"{unknown.Server} does not report its id");
+        });
 
-        return found;
-    }
-
-    /// <summary>Returns the answers of these members, without those whose address for clients is unknown.</summary>
-    public async Task<IReadOnlyDictionary<long, AskedServer>> AskAsync(IReadOnlyCollection<Member> members)
-    {
-        var answers = await Task.WhenAll(
-            from member in members
-            let address = Stated(member, members)
-            where address is not null
-            select AskAsync(member.Id, address));
-        return answers.ToDictionary();
-    }
-
-    /// <summary>Waits until one of these servers leads, and all others are in sync with it.</summary>
-    /// <param name="timeout">The longest time to wait.</param>
-    /// <param name="servers">The addresses of all servers.</param>
-    /// <returns>The fault, if the time is over; otherwise null.</returns>
-    public Task<string?> UntilWholeAsync(TimeSpan timeout, IReadOnlyCollection<string> servers) => UntilAsync(timeout, async () =>
-        EnsembleCheck.Problem(await AskAsync(servers)) ?? (await LagsAsync(servers)).Values.FirstOrDefault());
+    /// <summary>Returns null if one of these servers leads, and all others are in sync; otherwise the fault.</summary>
+    public async Task<string?> ProblemAsync(IReadOnlyCollection<string> servers) =>
+        EnsembleCheck.Problem(await AskAsync(servers)) ?? (await LagsAsync(servers)).Values.FirstOrDefault();
 
     /// <inheritdoc cref="SyncProof.LagsAsync"/>
     public Task<IReadOnlyDictionary<string, string>> LagsAsync(IEnumerable<string> servers) =>
@@ -111,19 +86,14 @@ internal sealed class MemberStates(Invocation invocation)
         return null;
     }
 
-    private string? Stated(Member member, IEnumerable<Member> all) =>
-        ClientAddresses.Stated(member, all, _named, invocation.Tls is not null);
-
-    private string[]? Stated(IReadOnlyCollection<Member> members)
+    private async Task<T> SearchAsync<T>(EnsembleConfig list, Func<MemberSearch, Task<T>> find)
     {
-        string[] known = [.. members.Select(member => Stated(member, members)).OfType<string>()];
-        return Array.Find([known, _named], addresses => addresses.Length == members.Count);
+        await using var survey = new ShellSurvey(invocation) { Ensemble = list };
+        var state = await survey.RunAsync(StatusCommands.Servers(invocation));
+        return await find(new MemberSearch(state.Servers, survey.Questions, invocation.Stop));
     }
 
     private Task<AskedServer> AskAsync(string server) => AskedServer.AskAsync(server, invocation.Tls, invocation.Stop);
-
-    private async Task<KeyValuePair<long, AskedServer>> AskAsync(long id, string address) =>
-        new(id, await AskAsync(address));
 
     // The client's server may change or restart at any time while the servers of an ensemble are changed.
     private async Task<long> TransactAsync()

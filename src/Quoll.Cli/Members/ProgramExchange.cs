@@ -12,12 +12,11 @@ internal sealed class ProgramExchange(RestartGuide guide, bool toQuoll)
 
     public async Task RunAsync(EnsembleConfig config)
     {
-        var servers = await guide.States.FindAddressesAsync(config);
-        await guide.RequireWholeAsync(servers);
+        var servers = await guide.RequireWholeAsync(config);
         for (var left = Left(await guide.States.AskAsync(servers)); left.Count > 0; left = Left(await guide.States.AskAsync(servers)))
         {
             var next = left[0];
-            await guide.RequireOthersHealthyAsync(next.Server, servers);
+            await guide.RequireOthersHealthyAsync(next.Server, config);
             var program = next.IsQuoll ? "Quoll" : next.Version;
             guide.Say($"{servers.Length - left.Count + 1} of {servers.Length}: stop {next.Server} "
                 + $"({next.Mode}, {program}). "

@@ -45,7 +45,8 @@ internal static class RejoinCommand
                 await FollowAsync(invocation, rejoining, folder, invocation.Get(wait) ?? TimeSpan.FromMinutes(1));
             else
                 invocation.Console.Line(
-                    $"The server is not running. At its next start, it moves its history to {folder}.");
+                    $"The server is not running. At its next start, it moves its history to {folder}. "
+                    + "Start it with Quoll: Apache's server ignores the request.");
         }, file, from, wait);
     }
 
@@ -64,10 +65,17 @@ internal static class RejoinCommand
         var rejoining = new Rejoining(config.Storage);
         if (!rejoining.IsServerRunning)
             RefuseApache(config);
-        return Directory.Exists(rejoining.Directory)
-            ? rejoining
-            : throw new ShellException(
+        if (!Directory.Exists(rejoining.Directory))
+        {
+            throw new ShellException(
                 $"{rejoining.Directory} does not exist, so this server has no history to replace.");
+        }
+
+        var isOfQuoll = File.Exists(Path.Combine(config.Storage.DataDir, DataDirectory.LockName))
+            || Directory.EnumerateFiles(rejoining.Directory, "quoll.*").Any();
+        return isOfQuoll ? rejoining : throw new ShellException(
+            $"Nothing was changed: Quoll has never run on {rejoining.Directory}, and Apache's server ignores a rejoin. "
+            + "Move the version-2 directories away instead; see docs/operate/recovery.md.");
     }
 
     // Apache's server ignores the request. It would stay, and set the history aside at some later start of Quoll.
@@ -101,7 +109,8 @@ internal static class RejoinCommand
 
     private static ShellException StillWaits() => new(
         "The server still waits for the new history. That needs a leader, and so a quorum.\nWith TLS or Kerberos "
-        + "between the servers, the leader also needs this server's entry in its configuration: add it.");
+        + "between the servers, the leader also needs this server's entry in its configuration: add it.\n"
+        + "If this server has run alone, and the leader is Apache's server, restart the leader.");
 
     private static async Task<bool> ReachesAsync(Rejoining rejoining, RejoinProgress step, TimeSpan wait, CancellationToken stop)
     {

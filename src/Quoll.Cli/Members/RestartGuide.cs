@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Quoll.Cli.Shell;
+using Quoll.Core.Quorum;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Cli.Members;
@@ -21,18 +22,26 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
 
     public void Say(string text) => invocation.Console.Note(text);
 
+    /// <summary>Checks that one member leads, and that the others are in sync. Returns their addresses.</summary>
+    /// <param name="list">The members.</param>
+    /// <param name="mayHaveStopped">A member that is left out unless it answers.</param>
     /// <exception cref="ShellException">The ensemble is not whole, so that one more stopped server could stop it.</exception>
-    public async Task RequireWholeAsync(IReadOnlyCollection<string> servers)
+    public async Task<string[]> RequireWholeAsync(EnsembleConfig list, long? mayHaveStopped = null)
     {
-        if (await States.UntilWholeAsync(ForElections, servers) is { } problem)
-            throw Stop(problem);
+        string[] servers = [];
+        var problem = await States.UntilAsync(ForElections, async () =>
+        {
+            (servers, var unknown) = await States.FindAllAsync(list, mayHaveStopped);
+            return unknown ?? await States.ProblemAsync(servers);
+        });
+        return problem is null ? servers : throw Stop(problem);
     }
 
     /// <exception cref="ShellException">Another voter has a fault, so the restart could stop the ensemble.</exception>
-    public async Task RequireOthersHealthyAsync(string restarting, IReadOnlyCollection<string> all)
+    public async Task RequireOthersHealthyAsync(string restarting, EnsembleConfig list)
     {
         var problem = await States.UntilAsync(
-            ForElections, async () => EnsembleCheck.FaultOfOthers(await States.AskAsync(all), restarting));
+            ForElections, async () => EnsembleCheck.FaultOfOthers(list, await States.AskAsync(list), restarting));
         if (problem is not null)
             throw Stop(problem);
     }
@@ -67,7 +76,7 @@ internal sealed class RestartGuide(Invocation invocation, TimeSpan timeout)
             await Task.Delay(Pause, invocation.Stop);
         }
 
-        if (await States.UntilWholeAsync(timeout, all) is { } problem)
+        if (await States.UntilAsync(timeout, () => States.ProblemAsync(all)) is { } problem)
             throw Stop(problem);
     }
 

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Authentication;
+using Quoll.Protocol;
 
 namespace Quoll.Client.Session;
 
@@ -86,7 +87,7 @@ internal sealed class Connection
     private static async ValueTask<Stream> DialTcpAsync(string host, int port, CancellationToken cancellation)
     {
         // A name may resolve to several servers. Not all clients of a program should choose the same one.
-        var addresses = await Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false);
+        var addresses = await HostAddresses.OfAsync(host, cancellation).ConfigureAwait(false);
         Random.Shared.Shuffle(addresses);
         for (var i = 0; ; i++)
         {

@@ -39,7 +39,7 @@ internal sealed class ServerContext(ServerConfig config, ILoggerFactory loggers)
         if (!Config.Quorum.ReconfigEnabled)
             return;
         Config = EnsembleLines.WithSaved(Config, saved);
-        if (configured is not null && !saved.IsFromFile && EnsembleLines.Unused(configured, saved) is { } unused)
+        if (configured is not null && EnsembleLines.Unused(configured, Config.Quorum.Ensemble!) is { } unused)
             Logger.ConfigNotUsed(unused, file);
     }
 

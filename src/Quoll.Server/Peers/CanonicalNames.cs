@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Quoll.Protocol;
 
 namespace Quoll.Server.Peers;
 
@@ -19,7 +20,7 @@ internal sealed class CanonicalNames
             return known;
         try
         {
-            var addresses = await Dns.GetHostAddressesAsync(host, end).WaitAsync(end);
+            var addresses = await HostAddresses.OfAsync(host, end).WaitAsync(end);
             if (addresses.OrderBy(one => one.AddressFamily != AddressFamily.InterNetwork).FirstOrDefault() is not { } address)
                 return host;
             var entry = await Dns.GetHostEntryAsync(address).WaitAsync(end);

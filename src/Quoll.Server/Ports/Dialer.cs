@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
+using Quoll.Protocol;
 
 namespace Quoll.Server.Ports;
 
@@ -10,7 +11,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive, Func<Socket, Sock
     /// <summary>The time after which names are tried although the preferred address may still answer.</summary>
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(100);
 
-    public NameMemory Names { get; } = new(Dns.GetHostAddressesAsync);
+    public NameMemory Names { get; } = new(host => HostAddresses.OfAsync(host, CancellationToken.None));
 
     /// <summary>The connection, or why there is none.</summary>
     public async Task<(ConnectionContext? Connection, string Why)> ConnectAsync(

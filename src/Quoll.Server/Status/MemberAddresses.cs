@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 
 namespace Quoll.Server.Status;
 
@@ -40,7 +41,8 @@ internal sealed class MemberAddresses(Func<EnsembleConfig?> ensemble)
     {
         try
         {
-            return (await Dns.GetHostAddressesAsync(member.Host)).Select(address => address.MapToIPv6());
+            var found = await HostAddresses.OfAsync(member.Host, CancellationToken.None);
+            return found.Select(address => address.MapToIPv6());
         }
         catch (SocketException)
         {

@@ -26,7 +26,9 @@ internal sealed class Measurement(ServerStatus status, Reading[] copied, Func<Op
     public IReadOnlyList<Reading> ForCollectors() => Read(metric => metric.Kind != MetricKind.Text, OpenFiles.Count());
 
     /// <summary>The values for <c>mntr</c>, by their keys there.</summary>
-    public IEnumerable<Reading> ForMntr(OpenFiles files) => MonitorReport.Flatten(Read(metric => metric.InMntr, files));
+    /// <remarks>The plain gauges come first, because collectd reads only the first 4 KB.</remarks>
+    public IEnumerable<Reading> ForMntr(OpenFiles files) => MonitorReport.Flatten(Read(metric => metric.InMntr, files)
+        .OrderBy(reading => reading is not { Label: null, Metric.Kind: MetricKind.Text or MetricKind.Gauge }));
 
     private Reading[] Read(Func<Metric, bool> isWanted, OpenFiles files)
     {

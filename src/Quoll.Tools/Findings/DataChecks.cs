@@ -81,10 +81,19 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
     }
 
-    private Finding CheckEmpty() =>
-        Directory.Exists(config.Storage.DataDir) && DiskSpace.Of(config.Storage.DataDir) is (Free: 0, Size: > 0)
-            ? throw checks.Unusable("No space left for the first snapshot")
-            : Finding.Ok($"{_files.Snapshots} has no data yet");
+    private Finding CheckEmpty()
+    {
+        if (Directory.Exists(config.Storage.DataDir) && DiskSpace.Of(config.Storage.DataDir) is (Free: 0, Size: > 0))
+            throw checks.Unusable("No space left for the first snapshot");
+        if (!isInUse || checks.Locked is not null)
+            return Finding.Ok($"{_files.Snapshots} has no data yet");
+
+        // A member would copy the data from its leader. A standalone server would serve an empty tree.
+        return new Finding(
+            config.Quorum.HasOthers ? Weight.Warning : Weight.Fault,
+            $"{_files.Snapshots} has no data: the running server keeps its data elsewhere.",
+            "Set dataDir to the absolute path of that server's directory.");
+    }
 
     private static Finding CheckDigest(RecoveredState state)
     {

@@ -12,6 +12,7 @@ internal sealed record Headline(
     public const string Unconfirmed =
         "A server reports a quorum, but too few voters are reachable from here to confirm it.";
 
+    private const string Partial = "Serving with a quorum. Not all members can be queried, so this view is partial.";
     private const int MaxCounted = 12;
 
     /// <summary>Says in a sentence whether the ensemble works, and how many more voters may fail.</summary>
@@ -45,13 +46,16 @@ internal sealed record Headline(
         if (ensemble is null)
             return Ok("Serving with a quorum. The members are unknown, so this view may be partial.");
         if (servers.Any(IsUnknown) || VotersIn(servers, ensemble) is not { } voters)
-            return Ok("Serving with a quorum. Not all members can be queried, so this view is partial.");
+            return Ok(Partial);
         return CountSpare(ensemble, voters, links) switch
         {
             < 0 => Fault(Unconfirmed),
             _ when servers.All(server => server.Role != ServerRole.Leader) =>
                 Warn("The leader is not reachable from here. Other servers still follow it."),
             0 => Warn("Serving. If one more voter fails, the quorum is lost."),
+
+            // The leader counts such a follower as in sync, but its disk may be full.
+            _ when servers.Any(server => server is { IsAsked: false, Role: ServerRole.Follower }) => Ok(Partial),
             1 => Ok("Serving with a quorum, and can lose one more server."),
             var spare => Ok($"Serving with a quorum, and can lose {spare} more servers."),
         };

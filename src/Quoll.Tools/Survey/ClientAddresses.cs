@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 
 namespace Quoll.Tools.Survey;
 
@@ -35,10 +36,13 @@ internal sealed class ClientAddresses(EnsembleConfig ensemble, bool usesTls, int
     {
         if ((isTls || member.ClientPort is null) && member.SecureClient is { } secure)
             return Join(member, secure.Host, secure.Port);
-        if (member.ClientPort is { } port)
-            return Join(member, member.ClientHost, port);
         var there = named.Where(each => each[..each.LastIndexOf(':')] == Member.InBrackets(member.Addresses[0].Host));
-        return there.ToArray() is [var only] && !SharesHost(member, all) ? only : null;
+        var given = there.ToArray() is [var only] && !SharesHost(member, all) ? only : null;
+
+        // The port in the line takes TLS only with client.portUnification.
+        if (isTls && given is not null)
+            return given;
+        return member.ClientPort is { } port ? Join(member, member.ClientHost, port) : given;
     }
 
     private static bool SharesHost(Member member, IEnumerable<Member> all) =>
@@ -48,7 +52,7 @@ internal sealed class ClientAddresses(EnsembleConfig ensemble, bool usesTls, int
     private static string? Join(Member member, string? clientHost, int port)
     {
         var own = member.Addresses[0].Host;
-        var host = clientHost is null or "0.0.0.0" or "::" or "0:0:0:0:0:0:0:0" ? own : clientHost;
+        var host = clientHost is null || HostAddresses.IsWildcard(clientHost) ? own : clientHost;
         return IsLoopback(host) && !IsLoopback(own) ? null : $"{Member.InBrackets(host)}:{port}";
     }
 
@@ -64,9 +68,9 @@ internal sealed class ClientAddresses(EnsembleConfig ensemble, bool usesTls, int
         try
         {
             var host = address[..address.LastIndexOf(':')].Trim('[', ']');
-            return await Dns.GetHostAddressesAsync(host).WaitAsync(Timeout);
+            return await HostAddresses.OfAsync(host, CancellationToken.None).WaitAsync(Timeout);
         }
-        catch (Exception e) when (e is SocketException or TimeoutException or ArgumentException)
+        catch (Exception e) when (e is SocketException or TimeoutException)
         {
             return [];
         }

@@ -1,4 +1,5 @@
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 using Quoll.Tools.StatusClient;
 
 namespace Quoll.Tools.Survey;
@@ -58,6 +59,11 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
                 : await questions.IdentifyAsync(server);
             if (IsStranger(server, member))
                 return Unknown(member, $"a server of another ensemble answers at {address}");
+        }
+        else if (HostAddresses.IsWildcard(member.Addresses[0].Host))
+        {
+            // This address reaches the caller's machine, where another member may run.
+            server = await questions.IdentifyAsync(server);
         }
 
         return (server.Answer.Id ?? member.Id) == member.Id

@@ -44,6 +44,7 @@ public sealed class RunningApacheTests
             Assert.Matches("warning +With snapshotSizeFactor=1", string.Join('\n', report));
             Assert.Matches(@"Apache 3\.\d", string.Join('\n', report));
         });
+        await AssertRefusedAsync(shell, "Quoll has never run on", "rejoin", apache.ConfigFile, "--from", "2");
     }
 
     [Fact]

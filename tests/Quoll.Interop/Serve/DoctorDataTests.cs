@@ -10,6 +10,19 @@ namespace Quoll.Interop.Serve;
 public sealed class DoctorDataTests
 {
     [Fact]
+    public async Task An_empty_directory_is_a_fault_only_while_a_server_with_other_data_runs()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        using var empty = new TempDirectory();
+        string[] elsewhere = ["--set", $"dataDir={empty.Path}"];
+
+        await AssertReportAsync(server, 0, "would start");
+        await AssertReportAsync(server, 1, "fault .*keeps its data elsewhere", elsewhere);
+        await server.StopAsync();
+        await AssertReportAsync(server, 0, "ok .*has no data yet", elsewhere);
+    }
+
+    [Fact]
     public async Task A_missing_log_is_a_fault()
     {
         await using var server = await WriteLogsAsync(["/a", "/b", "/c"]);

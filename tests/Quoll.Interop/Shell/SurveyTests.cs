@@ -52,7 +52,12 @@ public sealed class SurveyTests
             new EnsemblePlan(ServerKind.Quoll, ServerKind.Quoll, ServerKind.Quoll) { Leader = 3 });
         var (follower, leader) = (ensemble.Servers[0], ensemble.Servers[2]);
         await UntilAsync(follower.Address, ["status"], "this view is partial", "server 2 +unknown");
-        await UntilAsync(leader.Address, ["status"], "can lose one more", "server 1 +follower");
+        await UntilAsync(leader.Address, ["status"], "this view is partial", "server 1 +follower");
+
+        // collectd reads only this much.
+        var seen = (await leader.AskAsync("mntr"))[..4095];
+        foreach (var key in (string[])["synced_followers", "min_proposal_size", "max_file_descriptor_count"])
+            Assert.Matches($@"\nzk_{key}\t.+\n", seen);
 
         var shell = new QuollShell(leader.Address);
         Assert.Equal(1, JsonElement.Parse((await shell.DoAsync("status", "-o", "json"))[0]).GetArrayLength());

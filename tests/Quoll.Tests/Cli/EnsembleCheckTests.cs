@@ -44,7 +44,7 @@ public sealed class EnsembleCheckTests
     {
         AskedServer[] servers = [Leader, Server("b", $"{mode}\nDisk: full", 0x200000005)];
 
-        Assert.Equal(problem, EnsembleCheck.FaultOfOthers(servers, restarting));
+        Assert.Equal(problem, FaultOfOthers(servers, restarting));
         Assert.Null(EnsembleCheck.Problem(servers));
     }
 
@@ -57,7 +57,7 @@ public sealed class EnsembleCheckTests
         var healthy = Enumerable.Range(3, voters - 2).Select(id => Server($"{id}", "follower", 0x200000005));
         AskedServer[] servers = [Leader, Server("b", "follower\nDisk: full", 0x200000005), .. healthy];
 
-        Assert.Equal(problem, EnsembleCheck.FaultOfOthers(servers, "a"));
+        Assert.Equal(problem, FaultOfOthers(servers, "a"));
     }
 
     [Theory]
@@ -75,6 +75,26 @@ public sealed class EnsembleCheckTests
 
         Assert.Equal(
             expected, ClientAddresses.Stated(member, [member], ["zk1:2181", "zk1:2182", "zk9:2199"], isTls: false));
+    }
+
+    [Theory]
+    [InlineData(3, "group.1=1:2:3\nweight.1=1\nweight.2=1\nweight.3=3", null)]
+    [InlineData(5, "group.1=1:2:3:4:5\nweight.2=3", "b has a full disk")]
+    public void Weights_decide_whether_a_healthy_quorum_remains(int voters, string weights, string? problem)
+    {
+        var healthy = Enumerable.Range(3, voters - 2).Select(id => Server($"{id}", "follower", 0x200000005));
+        AskedServer[] servers = [Leader, Server("b", "follower\nDisk: full", 0x200000005), .. healthy];
+
+        Assert.Equal(problem, FaultOfOthers(servers, "a", weights));
+    }
+
+    private static string? FaultOfOthers(AskedServer[] servers, string restarting, params string[] weights)
+    {
+        var members = servers.Index().ToDictionary(each => each.Index + 1L, each => each.Item);
+        var lines = members.Select(each =>
+            $"server.{each.Key}=zk{each.Key}:2888:3888{(each.Value.Role == ServerRole.Observer ? ":observer" : "")}");
+        var list = EnsembleConfig.Parse(string.Join('\n', lines.Concat(weights)))!;
+        return EnsembleCheck.FaultOfOthers(list, members, restarting);
     }
 
     private static AskedServer Server(string name, string mode, long zxid) => AskedServer.Parse(

@@ -1,0 +1,96 @@
+using Quoll.Core.Quorum;
+using Quoll.Tools.StatusClient;
+using Quoll.Tools.Survey;
+
+namespace Quoll.Cli.Members;
+
+/// <summary>The answers of the members before and after a change, by their ids.</summary>
+internal sealed record ChangedMembers(Dictionary<long, AskedServer> Old, Dictionary<long, AskedServer> New)
+{
+    /// <summary>Returns a problem if a server still runs whose id another one is to take; otherwise null.</summary>
+    public string? IfOldRuns(long id) =>
+        Old.GetValueOrDefault(id) is { Answers: true } old && old.Server != New.GetValueOrDefault(id)?.Server
+            ? $"{old.Server} still runs"
+            : null;
+}
+
+/// <summary>
+/// Picks the server of each member from a survey. A line's address counts only if the survey has not reached the
+/// member, because the line may have 0.0.0.0, a port without TLS, or a name that only the servers resolve.
+/// </summary>
+/// <param name="surveyed">The servers of the survey.</param>
+/// <param name="questions">Asks further servers.</param>
+/// <param name="stop">Cancels the search.</param>
+internal sealed class MemberSearch(
+    IReadOnlyList<SurveyedServer> surveyed, ServerQuestions questions, CancellationToken stop)
+{
+    /// <summary>The servers of <c>--server</c>.</summary>
+    public IReadOnlyList<SurveyedServer> Named { get; } = [.. surveyed.Where(server => server.IsNamed)];
+
+    /// <summary>Returns the members by their ids, without those whose address for clients is unknown.</summary>
+    public Task<Dictionary<long, SurveyedServer>> FindAsync(EnsembleConfig list) =>
+        ByIdAsync(list.Members.Values, member => FindAsync(member, list, successor: null));
+
+    /// <summary>Returns the members before and after a change, in which a new server may take an old id.</summary>
+    public async Task<ChangedMembers> FindAsync(EnsembleConfig before, EnsembleConfig after)
+    {
+        var staying = after.Members.Values.Where(Stays).Select(member => member.Id).ToHashSet();
+        var added = await ByIdAsync(
+            after.Members.Values.ExceptBy(staying, member => member.Id), member => FindNewAsync(member, after));
+        var old = await ByIdAsync(
+            before.Members.Values, member => FindAsync(member, before, added.GetValueOrDefault(member.Id)));
+        return new(AnswersOf(old), AnswersOf(old.IntersectBy(staying, each => each.Key).Concat(added)));
+
+        bool Stays(Member member) => before.Members.TryGetValue(member.Id, out var was) && Stated(member, after) switch
+        {
+            null => was.Addresses.SequenceEqual(member.Addresses),
+            var address => address == Stated(was, before),
+        };
+    }
+
+    public static Dictionary<long, AskedServer> AnswersOf(IEnumerable<KeyValuePair<long, SurveyedServer>> members) =>
+        members.ToDictionary(each => each.Key, each => each.Value.Asked);
+
+    private static async Task<Dictionary<long, SurveyedServer>> ByIdAsync(
+        IEnumerable<Member> members, Func<Member, Task<SurveyedServer?>> find)
+    {
+        var found = await Task.WhenAll(members.Select(async member => (member.Id, Server: await find(member))));
+        return found.Where(each => each.Server is not null).ToDictionary(each => each.Id, each => each.Server!);
+    }
+
+    private async Task<SurveyedServer?> FindAsync(Member member, EnsembleConfig list, SurveyedServer? successor)
+    {
+        var found = WithIdOf(member).FirstOrDefault(server => !ReferenceEquals(server, successor));
+        if (found is { Asked.Answers: true } || Stated(member, list) is not { } address)
+            return found;
+        var stated = await questions.IdentifyAsync(await AskAsync(address));
+        if ((stated.Answer.Id ?? member.Id) != member.Id)
+            return found;
+        return stated.Asked.Answers ? stated : found ?? stated;
+    }
+
+    // The id is not enough: the old server may have it, too, and a mistake in the new line must not go unnoticed.
+    private async Task<SurveyedServer?> FindNewAsync(Member member, EnsembleConfig list)
+    {
+        var address = Stated(member, list);
+        foreach (var server in WithIdOf(member))
+        {
+            var hasLine = server.Ensemble?.Members.GetValueOrDefault(member.Id) is { } own
+                && own.Addresses.SequenceEqual(member.Addresses) && own.ClientPort == member.ClientPort;
+            if (hasLine || (address is not null && await ClientAddresses.AreSameAsync(address, server.Answer.Name)))
+                return server;
+        }
+
+        return address is null ? null : await AskAsync(address);
+    }
+
+    private IEnumerable<SurveyedServer> WithIdOf(Member member) => surveyed
+        .Where(server => server is { HasAddress: true, Answer.IsAsked: true } && server.Answer.Id == member.Id)
+        .OrderByDescending(server => server.Asked.Answers);
+
+    private async Task<SurveyedServer> AskAsync(string address) =>
+        surveyed.FirstOrDefault(server => server.Answer.Name == address) ?? await questions.AskAsync(address, stop);
+
+    private string? Stated(Member member, EnsembleConfig list) => ClientAddresses.Stated(
+        member, list.Members.Values, Named.Select(server => server.Answer.Name), questions.UsesTls);
+}
