@@ -90,6 +90,10 @@ send() { http "$2" -X "$1" -H 'Authorization: digest super:secret' -H 'Content-T
 # Prints each value of a JSON field.
 field() { grep -oP "\"$1\" ?: ?\"?\\K[^\",}]*"; }
 
+# Usage: if_offered COMMAND OPTION VALUE
+# Prints the option, unless the command is too old to have it.
+if_offered() { if options "$1" | grep -x -e "$2" > /dev/null; then echo "$2=$3"; fi; }
+
 # Prints the options in the help of a command.
 options() { quoll "$@" --help | grep -oP '^ +\K-\S+(?: -\S+)*' | tr -d , | tr ' ' '\n'; }
 

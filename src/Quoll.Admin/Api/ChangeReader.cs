@@ -19,28 +19,28 @@ namespace Quoll.Admin.Api;
 internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, OtherServers others, RightsReader rights)
 {
     private const int MaxFiles = 8;
+    private const int MaxAttempts = 5;
     private static readonly SemaphoreSlim One = new(1);
 
     /// <summary>Returns the newest changes below a path and before a zxid.</summary>
-    public async Task<ChangesAnswer> ReadAsync(
-        string below, PageEnd before, int limit, ProvedIdentity[] identities, CancellationToken stop)
+    public Task<ChangesAnswer> ReadAsync(
+        string below, PageEnd before, int limit, ProvedIdentity[] identities, CancellationToken stop) =>
+        RepeatIfPurgedAsync(() => ReadOnceAsync(below, before, limit, identities, stop));
+
+    /// <summary>Starts a reader again if a file that it has listed is gone.</summary>
+    public static async Task<T> RepeatIfPurgedAsync<T>(Func<Task<T>> read)
     {
-        // The end of the newest file may be half written: read only what the server has confirmed.
-        var last = await loop.AskAsync(peer => peer.LastProcessed);
-        var clients = (await ConnectedClients.ReadAsync(loop)).ToLookup(
-            client => $"0x{client.SessionId:x}", ClientReport.AddressOf);
-        var end = before.Last > last.Value ? new PageEnd(last.Next.Value) : before;
-        var (found, reachesBack, next) = await ReadFilesAsync(() => Read(below, end, limit, stop), stop);
-        var shown = (await ShownAsync(found, below, identities, stop)).ConvertAll(Describe);
-        var read = new ChangesAnswer(reachesBack, next is not null, next?.ToString(), shown, found.Count - shown.Count);
-        var elsewhere = await others.FindSessionsAsync(read.Changes.Select(each => each.Session).Where(id => !clients.Contains(id)), stop);
-        return read with
+        for (var attempt = 1; ; attempt++)
         {
-            Changes = [.. read.Changes.Select(each => each with
+            try
             {
-                Client = clients[each.Session].FirstOrDefault() ?? elsewhere[each.Session].FirstOrDefault()?.Client,
-            })],
-        };
+                return await read();
+            }
+            catch (FileNotFoundException) when (attempt < MaxAttempts)
+            {
+                // The next attempt lists only the files that the purge has left.
+            }
+        }
     }
 
     /// <summary>Runs one reader of whole files at a time, so that all consoles together use at most one processor for that.</summary>
@@ -65,6 +65,28 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
     private static ChangeAnswer Describe(LoggedChange change) => new(
         $"0x{change.Header.Zxid:x}", change.Header.Time, change.Kind, change.Path, $"0x{change.Header.ClientId:x}",
         null, change.Detail);
+
+    private async Task<ChangesAnswer> ReadOnceAsync(
+        string below, PageEnd before, int limit, ProvedIdentity[] identities, CancellationToken stop)
+    {
+        // The end of the newest file may be half written: read only what the server has confirmed.
+        var last = await loop.AskAsync(peer => peer.LastProcessed);
+        var clients = (await ConnectedClients.ReadAsync(loop)).ToLookup(
+            client => $"0x{client.SessionId:x}", ClientReport.AddressOf);
+        var end = before.Last > last.Value ? new PageEnd(last.Next.Value) : before;
+        var (found, reachesBack, next) = await ReadFilesAsync(() => Read(below, end, limit, stop), stop);
+        var shown = (await ShownAsync(found, below, identities, stop)).ConvertAll(Describe);
+        var read = new ChangesAnswer(reachesBack, next is not null, next?.ToString(), shown, found.Count - shown.Count);
+        var elsewhere = await others.FindSessionsAsync(
+            read.Changes.Select(each => each.Session).Where(id => !clients.Contains(id)), stop);
+        return read with
+        {
+            Changes = [.. read.Changes.Select(each => each with
+            {
+                Client = clients[each.Session].FirstOrDefault() ?? elsewhere[each.Session].FirstOrDefault()?.Client,
+            })],
+        };
+    }
 
     private async Task<List<LoggedChange>> ShownAsync(
         List<LoggedChange> changes, string below, ProvedIdentity[] identities, CancellationToken stop)

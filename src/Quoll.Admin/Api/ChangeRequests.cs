@@ -91,6 +91,15 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         var existing = request.Query["existing"].ToString();
         if (existing is not ("skip" or "replace" or "plan"))
             throw ApiException.BadRequest("existing: expected skip, replace or plan.");
+        var overwrite = (existing, request.Query["acls"].ToString()) switch
+        {
+            ("skip", "") => Overwrite.Nothing,
+            ("skip", _) => throw ApiException.BadRequest("acls: needs existing=replace or existing=plan."),
+            (_, "") => Overwrite.DataAndNarrowerAcl,
+            (_, "keep") => Overwrite.Data,
+            (_, "replace") => Overwrite.DataAndAcl,
+            _ => throw ApiException.BadRequest("acls: expected keep or replace."),
+        };
         request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = MaxImport;
         loop.Memory.ReserveBody(request);
         using var lines = StrictText.Open(request.Body);
@@ -98,7 +107,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         {
             var archive = await ArchiveLine.ReadAllAsync(lines, path, request.HttpContext.RequestAborted);
             return await writer.ImportAsync(
-                caller, archive, replaces: existing == "replace", isPlan: existing == "plan", request.HttpContext.RequestAborted);
+                caller, archive, overwrite, isPlan: existing == "plan", request.HttpContext.RequestAborted);
         }
         catch (CopyException e)
         {

@@ -19,7 +19,16 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     private const int MaxShown = 20;
     private const int MaxData = 256 * 1024;
 
-    public async Task<DifferenceAnswer> ReadAsync(string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop)
+    public Task<DifferenceAnswer> ReadAsync(
+        string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop) =>
+        ChangeReader.RepeatIfPurgedAsync(() => ReadOnceAsync(below, since, identities, stop));
+
+    /// <summary>Finds the writes that bring back an earlier state. The caller must be allowed to see it all.</summary>
+    public Task<Undo> PlanAsync(UndoRequest asked, ProvedIdentity[] identities, CancellationToken stop) =>
+        ChangeReader.RepeatIfPurgedAsync(() => PlanOnceAsync(asked, identities, stop));
+
+    private async Task<DifferenceAnswer> ReadOnceAsync(
+        string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop)
     {
         var past = await ReadPastAsync(below, since, stop);
         var named = await NamedAsync(past.All.Values, since, below, identities, stop);
@@ -31,8 +40,7 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         return new DifferenceAnswer(past.From, named.Count, compared, past.All.Count - named.Count, $"{past.Last}");
     }
 
-    /// <summary>Finds the writes that bring back an earlier state. The caller must be allowed to see all of it.</summary>
-    public async Task<Undo> PlanAsync(UndoRequest asked, ProvedIdentity[] identities, CancellationToken stop)
+    private async Task<Undo> PlanOnceAsync(UndoRequest asked, ProvedIdentity[] identities, CancellationToken stop)
     {
         var (below, since) = (await znodes.AskAsync(about => asked.TopIn(about.Tree)), new Zxid(asked.Since));
         var past = await ReadPastAsync(below, since, stop);

@@ -36,7 +36,11 @@ internal sealed class Undo(UndoRequest asked)
     public IEnumerable<ZnodePair> Pairs => _pairs.Values;
 
     /// <summary>A caller of the API need not have looked at the plan, so no ACL becomes wider.</summary>
-    public RestoreRules Rules => new(RestoreKind.Undo, Overwrite.DataAndNarrowerAcl) { Deletes = asked.Deletes };
+    public RestoreRules Rules => new(RestoreKind.Undo, Overwrite.DataAndNarrowerAcl)
+    {
+        Deletes = asked.Deletes,
+        Remedy = "To complete it, compare with the same change again, and restore the remaining difference.",
+    };
 
     /// <summary>Adds a znode that has changed; false if the request does not affect it.</summary>
     /// <param name="tree">The znodes as they are now.</param>

@@ -91,19 +91,19 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
 
     /// <summary>Creates the znodes of an export, as far as they do not exist.</summary>
     public async Task<ImportedAnswer> ImportAsync(
-        Caller caller, IReadOnlyList<ArchivedZnode> archive, bool replaces, bool isPlan, CancellationToken stop)
+        Caller caller, IReadOnlyList<ArchivedZnode> archive, Overwrite overwrite, bool isPlan, CancellationToken stop)
     {
         var pairs = new List<ZnodePair>();
-        foreach (var (znode, _) in archive)
+        foreach (var (znode, hasAcl) in archive)
         {
-            // An existing znode keeps its ACL, unless that would expose the new data.
+            // By default, an existing znode keeps its ACL, unless that would expose the new data.
             var now = await znodes.CompareAsync(znode, caller.Identities);
-            var keepsAcl = now is not null && !now.WouldExpose(znode);
-            pairs.Add(new ZnodePair(znode.Path, keepsAcl ? znode with { Acl = now!.Acl! } : znode, now));
+            var keepsAcl = overwrite != Overwrite.DataAndAcl && now?.WouldExpose(znode) == false;
+            var then = keepsAcl ? znode with { Acl = now!.Acl! } : znode;
+            pairs.Add(new ZnodePair(znode.Path, then, now) { HasAcl = hasAcl });
         }
 
-        var overwrite = replaces || isPlan ? Overwrite.DataAndNarrowerAcl : Overwrite.Nothing;
-        var rules = new RestoreRules(RestoreKind.Import, overwrite);
+        var rules = new RestoreRules(RestoreKind.Import, overwrite) { OmittedUsers = OmittedUsers.KeepNamed };
         var missing = pairs.Count(pair => pair.Now is null);
         var different = pairs.Count(pair => pair.Now is { HasOtherData: true });
         var replaced = overwrite == Overwrite.Nothing ? 0 : different;
@@ -129,9 +129,10 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         {
             var plan = await RestorePlan.MakeAsync(client, pairs.ToAsyncEnumerable(), rules, stop);
             var count = isDryRun ? 0 : await plan.ApplyAsync(plan.Notices.Add);
-            return isDryRun || !plan.Counters.HasFailed
-                ? new RestoredAnswer(count, [.. plan.Lines])
-                : throw ApiException.Changed($"All znodes were written. {string.Join(' ', plan.Counters.Warnings)}");
+            var warnings = plan.Counters.Warnings.Concat(plan.KeptAcls.Warnings);
+            return isDryRun || !plan.HasFailed
+                ? new RestoredAnswer(count, [.. plan.Lines, .. plan.KeptAcls.Warnings])
+                : throw ApiException.Changed($"All znodes were written. {string.Join(' ', warnings)}");
         }
         catch (CopyException e) when (e.InnerException is ZooKeeperException cause)
         {

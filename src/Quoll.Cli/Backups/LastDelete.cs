@@ -3,6 +3,13 @@ using Quoll.Tools.Transactions;
 
 namespace Quoll.Cli.Backups;
 
+/// <summary>The deletes of persistent znodes below a path, up to some point of the log.</summary>
+/// <param name="Count">Their number.</param>
+/// <param name="LastTime">The time of the last one.</param>
+/// <param name="RunBegan">The first transaction of the run of deletes to which the last one belongs.</param>
+/// <param name="RunCount">The number of those in that run.</param>
+internal readonly record struct EarlierDeletes(long Count, long LastTime, Zxid RunBegan, long RunCount);
+
 /// <summary>
 /// Finds where the last deletion of a znode began. A recursive delete takes several transactions, so the deletion
 /// includes the deletes below the znode that the same session made directly before it.
@@ -11,12 +18,17 @@ internal sealed class LastDelete(string path)
 {
     private const long MaxPauseMs = 10_000;
 
-    private readonly Dictionary<long, (Zxid First, long LastTime)> _runsBySession = [];
+    private readonly Dictionary<long, Run> _runsBySession = [];
+    private readonly HashSet<string?> _ephemerals = [];
+    private EarlierDeletes _soFar;
     private long? _logBegan;
     private Zxid? _afterFirstPause;
 
     /// <summary>The first transaction of the deletion; null if the znode was not deleted.</summary>
     public Zxid? First { get; private set; }
+
+    /// <summary>The deletes before <see cref="First"/>: an earlier attempt, or an application's own work.</summary>
+    public EarlierDeletes Earlier { get; private set; }
 
     /// <summary>True if the log has at most one pause before the deletion, so that it may have begun earlier.</summary>
     public bool IsAtStartOfLog => First < _afterFirstPause || _afterFirstPause is null;
@@ -30,14 +42,28 @@ internal sealed class LastDelete(string path)
         if (!change.IsBelow(path))
             return;
         var continues = _runsBySession.Remove(header.ClientId, out var run) && header.Time - run.LastTime <= MaxPauseMs;
+        if (change.Kind == "create" && change.Owner == header.ClientId)
+            _ephemerals.Add(change.Path);
         if (change.Kind != "delete")
             return;
-        var first = continues ? run.First : new Zxid(header.Zxid);
-        _runsBySession[header.ClientId] = (first, header.Time);
+        if (!continues)
+            run = new Run(new Zxid(header.Zxid), header.Time, 0, _soFar);
+
+        // The server's own deletes are those of ended sessions, containers and znodes with a TTL.
+        var isByClient = (OpCode)header.Type is not (OpCode.CloseSession or OpCode.DeleteContainer);
+        if (!_ephemerals.Remove(change.Path) && isByClient)
+        {
+            run = run with { Count = run.Count + 1 };
+            _soFar = new EarlierDeletes(_soFar.Count + 1, header.Time, run.First, run.Count);
+        }
+
+        _runsBySession[header.ClientId] = run with { LastTime = header.Time };
         if (change.Path == path)
         {
-            First = first;
+            (First, Earlier) = (run.First, run.Before);
             _runsBySession.Clear();
         }
     }
+
+    private readonly record struct Run(Zxid First, long LastTime, long Count, EarlierDeletes Before);
 }

@@ -10,7 +10,7 @@ using Quoll.Tools.Transactions;
 
 namespace Quoll.Cli.Backups;
 
-/// <summary>Shows earlier versions of a znode, from a server's files: <c>history</c>, and <c>get --at</c>.</summary>
+/// <summary>Shows earlier versions of a znode, from a server's files: <c>history</c>, and <c>--at</c>.</summary>
 internal sealed class PastCommands
 {
     private const int MaxShown = 60;
@@ -44,12 +44,30 @@ internal sealed class PastCommands
     /// <summary>Reads a znode as it was at a point, and says which moment that is.</summary>
     public async Task<Znode> GetAsync(Invocation invocation, string path, BackupPoint point)
     {
+        var then = (await WalkAsync(invocation, path, point)).First();
+        return new Znode(then.Data, then.Stat) { IsDataNull = then.IsDataNull };
+    }
+
+    /// <summary>The same for a znode and all below it.</summary>
+    public async Task<IEnumerable<Visited>> WalkAsync(Invocation invocation, string path, BackupPoint point)
+    {
         var source = await SourceOfAsync(invocation, path);
         var restored = await Sources.LoadAsync(invocation, source, invocation.Get(Logs), point, ignoresDigests: false);
         invocation.Console.Note($"The state of {Sources.MomentOf(restored)}");
-        var then = new SavedTree(restored.State.Database.Tree).Find(RealPath(invocation, path))
-            ?? throw new ShellException($"There was no {path} at that moment.");
-        return new Znode(then.Data, then.Stat) { IsDataNull = then.IsDataNull };
+        var (tree, real) = (new SavedTree(restored.State.Database.Tree), RealPath(invocation, path));
+        return tree.Contains(real)
+            ? tree.Walk(real)
+                .Select(then => then with { Path = ZnodeCopy.PathIn(path, Subtree.Below(real, then.Path)) })
+            : throw new ShellException($"There was no {path} at that moment.");
+    }
+
+    /// <summary>The configuration of this machine's server, whose files say nothing about another server.</summary>
+    /// <exception cref="UsageException">There is none, or the command names a server.</exception>
+    public static string LocalSource(Invocation invocation)
+    {
+        var usual = LocalConfigFile.Find();
+        var isOwn = !invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && File.Exists(usual);
+        return isOwn ? usual : throw TrialData.NotFound("in --data");
     }
 
     /// <summary>The path with the chroot of <c>--server</c>.</summary>
@@ -68,10 +86,7 @@ internal sealed class PastCommands
             return found;
         }
 
-        // The files of this machine's server say nothing about another server.
-        var usual = LocalConfigFile.Find();
-        var isOwn = !invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && File.Exists(usual);
-        return isOwn ? usual : throw TrialData.NotFound("in --data");
+        return LocalSource(invocation);
     }
 
     private async Task ListAsync(Invocation invocation, string source, string path)

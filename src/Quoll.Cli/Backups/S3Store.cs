@@ -83,7 +83,7 @@ internal sealed class S3Store : IBackupStore
     public async Task WriteAsync(string name, Func<Stream, Task> write, CancellationToken stop)
     {
         var path = Path.Combine(Path.GetTempPath(), $"quoll-backup-{Guid.NewGuid():N}");
-        await using var file = PrivateFiles.Create(path, FileOptions.DeleteOnClose);
+        await using var file = TemporarySpace.Create(() => PrivateFiles.Create(path, FileOptions.DeleteOnClose));
         await write(file);
         file.Position = 0;
         await AskAsync($"write {name}", async client =>

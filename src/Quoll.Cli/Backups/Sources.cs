@@ -152,7 +152,7 @@ internal static partial class Sources
     private static bool IsDataDirectory(string source) => Directory.Exists(source) && BackupSource.IsIn(source)
         && !Directory.EnumerateFiles(source).Any(file => BackupRun.IsOfBackup(Path.GetFileName(file)));
 
-    private static bool IsSnapshot(string source)
+    public static bool IsSnapshot(string source)
     {
         if (!File.Exists(source))
             return false;

@@ -42,12 +42,22 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
             Deletes = Deletes,
             RefusesExposedNames = RefusesExposedNames,
             Parent = await FindParentAsync(client, top),
+            Remedy = Copying.CompleteWith(CommandFor(source, logs, earlier.State.LastZxid)),
         };
         var isThere = await client.ExistsAsync(into, invocation.Stop) is not null;
         var pairs = parents.ToAsyncEnumerable().Concat(PairAsync(client, isThere));
         var done = await Copying.RunAsync(invocation, pairs, rules, top, plan => Confirm(plan, client));
         invocation.Show(() => $"{done} znodes were restored", () => done);
     }
+
+    /// <summary>The command that restores this subtree from the state of a zxid.</summary>
+    public string CommandFor(string source, string? logs, Zxid at) =>
+        $"quoll restore {Copying.Quote(source)}{(Sources.IsSnapshot(source) ? "" : $" --at {at}")}"
+        + $" --subtree {Copying.Quote(from)}"
+        + (into == from && RestoreCommand.ChrootOf(invocation) is null ? "" : $" --into {Copying.Quote(into)}")
+        + (logs is null ? "" : $" --data-log {Copying.Quote(logs)}")
+        + (Overwrites ? " --overwrite" : "")
+        + (Deletes ? " --delete" : "");
 
     // Numbers that were given out between the chosen moment and the deletion must not repeat either.
     private async Task ReadLaterCountersAsync(string source, string? logs)

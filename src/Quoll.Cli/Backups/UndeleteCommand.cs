@@ -15,7 +15,7 @@ internal static class UndeleteCommand
         var (path, logs) = (ShellCommands.Path(shell), BackupCommand.DataLog());
         var data = ShellCommands.Value<string?>(
             "--data", "The server's configuration file or data directory. "
-                + "Not needed if the server uses ./quoll-data.", "path");
+                + $"Not needed if the server uses ./quoll-data or {LocalConfigFile.Packaged}.", "path");
         const string Help = "Restore a deleted znode and its subtree, from a server's files.\n"
             + "quoll undelete /app --data /etc/quoll/zoo.cfg";
         return shell.Define("undelete", Help, async invocation =>
@@ -23,17 +23,38 @@ internal static class UndeleteCommand
             var real = PastCommands.RealPath(invocation, invocation.Get(path));
             if (Subtree.IsOfServer(real))
                 throw new UsageException($"{real} is reserved for the servers. To restore a quota, use setquota.");
-            var source = invocation.Get(data) ?? await TrialData.RequireAsync(invocation, "in --data");
-            var point = BeforeDelete(Sources.OpenWholeServer(source, invocation.Get(logs)), real, invocation);
+            var source = invocation.Get(data) ?? await TrialData.FindAsync(invocation) ?? LocalSource(invocation);
+            var files = Sources.OpenWholeServer(source, invocation.Get(logs));
+            var (point, earlier) = BeforeDelete(files, real, invocation);
             var then = await Sources.LoadAsync(invocation, source, invocation.Get(logs), point, ignoresDigests: false);
             invocation.Console.Note($"The state of {Sources.MomentOf(then)}");
             var into = invocation.Get(path).TrimEnd('/').PadLeft(1, '/');
-            await new SubtreeRestore(invocation, then, real, into) { RefusesExposedNames = true }
-                .RunAsync(source, invocation.Get(logs));
+            var restore = new SubtreeRestore(invocation, then, real, into) { RefusesExposedNames = true };
+            await restore.RunAsync(source, invocation.Get(logs));
+            if (earlier.Count == 0)
+                return;
+            var time = BackupPoint.TextOf(DateTimeOffset.FromUnixTimeMilliseconds(earlier.LastTime));
+            invocation.Console.Error(
+                $"{Plural.Of(earlier.Count, "earlier delete")} below {real} "
+                + $"{(earlier.Count == 1 ? "was" : "were")} not undone. The last was at {time}, "
+                + $"in a series of {earlier.RunCount} by one session. To undo that series too, run: "
+                + restore.CommandFor(source, invocation.Get(logs), new Zxid(earlier.RunBegan.Value - 1)));
         }, path, data, logs);
     }
 
-    private static BackupPoint BeforeDelete(BackupSource source, string path, Invocation invocation)
+    // QUOLL_SERVER may name another ensemble, which must not get the znodes of this machine's server.
+    private static string LocalSource(Invocation invocation)
+    {
+        var source = PastCommands.LocalSource(invocation);
+        var servers = invocation.Shell.Settings.Client(invocation.Parsed).ConnectionString.Split('/')[0];
+        var address = servers.Replace("localhost:", "127.0.0.1:", StringComparison.Ordinal);
+        return address == Sources.OpenServer(source, null).Server
+            ? source
+            : throw new UsageException($"{source} may not belong to {servers}. Name the server's zoo.cfg in --data.");
+    }
+
+    private static (BackupPoint Point, EarlierDeletes Earlier) BeforeDelete(
+        BackupSource source, string path, Invocation invocation)
     {
         var deletion = new LastDelete(path);
         var spans = DirectoryPast.ReadAll(source, txn =>
@@ -49,7 +70,7 @@ internal static class UndeleteCommand
         }
 
         return deletion.First is { } first
-            ? new BackupPoint(null, new Zxid(first.Value - 1))
+            ? (new BackupPoint(null, new Zxid(first.Value - 1)), deletion.Earlier)
             : throw new ShellException(
                 $"The server's logs contain no delete of {path}. For an older one, use quoll restore with a backup.");
     }

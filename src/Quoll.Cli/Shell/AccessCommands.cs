@@ -62,8 +62,9 @@ internal static class AccessCommands
                     "A SASL login is possible only when connecting: use the option --auth sasl:user:password.");
             }
 
-            await (await invocation.ConnectAsync()).AddAuthAsync(
-                new Credential(invocation.Get(scheme), Encoding.UTF8.GetBytes(invocation.Get(secret))), invocation.Stop);
+            var login = new Credential(invocation.Get(scheme), Encoding.UTF8.GetBytes(invocation.Get(secret)));
+            await (await invocation.ConnectAsync()).AddAuthAsync(login, invocation.Stop);
+            shell.Logins.Add(login);
         }, scheme, secret);
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Quoll.Cli.Backups;
 using Quoll.Client;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
@@ -20,13 +21,20 @@ internal static class ArchiveCommands
         {
             Description = "Include ephemeral znodes; import makes them persistent.",
         };
+        var past = new PastCommands();
+        var moment = MomentText.Option("Export the state of this moment, from a server's files or from backups.");
         var help = "Export a znode and all below it as lines of JSON.\nquoll export /app -f app.jsonl";
         return shell.Define("export", help, async invocation =>
         {
-            var (client, root) = (await invocation.ConnectAsync(), invocation.Get(path));
+            var (root, point) = (invocation.Get(path), invocation.Get(moment));
+            var znodes = point != default || invocation.Get(past.Data) is not null
+                ? (await past.WalkAsync(invocation, root, point)).ToAsyncEnumerable()
+                : Subtree.WalkAsync(
+                    await invocation.ConnectAsync(), root, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop);
+            var all = invocation.Get(ephemerals);
             var (count, left) = invocation.Get(file) is { } target
-                ? await WriteFileAsync(target, lines => WriteAsync(client, root, lines, invocation.Get(ephemerals), invocation))
-                : await WriteAsync(client, root, null, invocation.Get(ephemerals), invocation);
+                ? await WriteFileAsync(target, lines => WriteAsync(znodes, root, lines, all, invocation))
+                : await WriteAsync(znodes, root, null, all, invocation);
             if (left > 0)
             {
                 invocation.Console.Error($"{Plural.Of(left, "ephemeral znode was", "ephemeral znodes were")} not "
@@ -35,7 +43,7 @@ internal static class ArchiveCommands
 
             if (invocation.Get(file) is { } written)
                 invocation.Show(() => $"{count} znodes were written to {written}", () => count);
-        }, path, file, ephemerals);
+        }, path, file, ephemerals, moment, past.Data, past.Logs);
     }
 
     // Replace an existing file only when the export is complete.
@@ -67,12 +75,13 @@ internal static class ArchiveCommands
     }
 
     private static async Task<(int Count, int Left)> WriteAsync(
-        ZooKeeperClient client, string root, TextWriter? lines, bool withEphemerals, Invocation invocation)
+        IAsyncEnumerable<Visited> znodes, string root, TextWriter? lines, bool withEphemerals, Invocation invocation)
     {
         var (count, left, hidden) = (0, 0, 0);
         var archive = new ArchiveWriter();
-        await foreach (var visited in Subtree.WalkAsync(client, root, SubtreeParts.Data | SubtreeParts.Acl, invocation.Stop))
+        await foreach (var visited in znodes)
         {
+            invocation.Stop.ThrowIfCancellationRequested();
             if (Subtree.IsOfServer(visited.Path))
                 continue;
             if (visited.IsEphemeral && !withEphemerals)

@@ -14,6 +14,7 @@ internal static class CopyCommands
     {
         var (from, to) = (ShellCommands.Path(shell, "from"), ShellCommands.Path(shell, "to"));
         var recursive = new Option<bool>("-r", "-R") { Description = "Recursive: with all znodes below." };
+        var counters = Copying.CountersOption();
         return shell.Define("cp", "Copy a znode to a new path.\nquoll cp -r /app /backup/app", async invocation =>
         {
             var (client, source, target) = (await invocation.ConnectAsync(), invocation.Get(from), invocation.Get(to));
@@ -23,14 +24,22 @@ internal static class CopyCommands
                 .Take(invocation.Get(recursive) ? int.MaxValue : 1)
                 .Where(visited => !IsEphemeral(visited, reported, invocation))
                 .Select(visited => PairOf(visited, source, target));
-            var count = await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Copy));
+            var ignores = invocation.Get(counters) == Copying.Children;
+            var count = await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Copy)
+            {
+                IgnoresSourceCounters = ignores,
+                Remedy = Copying.CompleteWith(
+                    $"quoll export {Copying.Quote(source)}{(invocation.Get(recursive) ? "" : " | head -n 1")} | "
+                    + $"quoll import {Copying.Quote(target)} --skip{(ignores ? " --counters children" : "")}"),
+            });
             invocation.Show(() => $"{count} znodes were copied", () => count);
-        }, from, to, recursive);
+        }, from, to, recursive, counters);
     }
 
     private static Command Move(ShellContext shell)
     {
         var (from, to) = (ShellCommands.Path(shell, "from"), ShellCommands.Path(shell, "to"));
+        var counters = Copying.CountersOption();
         return shell.Define("mv", "Move a znode and all below it, in one transaction.\nquoll mv /app /old/app", async invocation =>
         {
             var (client, source, target) = (await invocation.ConnectAsync(), invocation.Get(from), invocation.Get(to));
@@ -47,9 +56,15 @@ internal static class CopyCommands
 
             var pairs = found.Select(visited => PairOf(visited, source, target)).ToAsyncEnumerable();
             var originals = found.ConvertAll(visited => (visited.Path, visited.Stat.Version));
-            await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Move) { Originals = originals });
+            await Copying.RunAsync(invocation, pairs, new RestoreRules(RestoreKind.Move)
+            {
+                Originals = originals,
+                IgnoresSourceCounters = invocation.Get(counters) == Copying.Children,
+                Remedy = $"If {source} still exists, run the same command again. Otherwise all znodes were moved, "
+                    + "but their sequence counters may be too low.",
+            });
             invocation.Show(() => $"{found.Count} znodes were moved", () => found.Count);
-        }, from, to);
+        }, from, to, counters);
     }
 
     private static bool IsEphemeral(Visited visited, HashSet<string> reported, Invocation invocation)

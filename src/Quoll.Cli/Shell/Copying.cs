@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Quoll.Client;
 using Quoll.Tools.Subtrees;
 
@@ -6,6 +7,26 @@ namespace Quoll.Cli.Shell;
 /// <summary>Shows and applies a <see cref="RestorePlan"/> for a command. The plan goes to standard error.</summary>
 internal static class Copying
 {
+    /// <summary>The value of <see cref="CountersOption"/> that ignores the source's counters.</summary>
+    public const string Children = "children";
+
+    private const int MaxUnaskedSteps = 1000;
+
+    public static Option<string?> CountersOption() => ShellCommands.Value<string?>(
+        "--counters",
+        "Continue sequence numbers from the source's counters (the default), or only after the copied children.",
+        "source|children").AcceptOnlyFromAmong("source", Children);
+
+    /// <summary>Quotes a word of a suggested command, if a shell needs that.</summary>
+    public static string Quote(string word) =>
+        word.All(letter => char.IsLetterOrDigit(letter) || "/._-:".Contains(letter, StringComparison.Ordinal))
+            ? word
+            : $"'{word.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+
+    /// <summary>The <see cref="RestoreRules.Remedy"/> that names a command.</summary>
+    public static string CompleteWith(string command) =>
+        $"To complete it, run this with the same servers, and a login that the znodes' ACLs admit: {command}";
+
     /// <param name="invocation">The command.</param>
     /// <param name="pairs">The source and the present state.</param>
     /// <param name="rules">The user's choices.</param>
@@ -18,6 +39,7 @@ internal static class Copying
     {
         var (client, console) = (await invocation.ConnectAsync(), invocation.Console);
         console.Progress("planning");
+        rules = rules with { Logins = invocation.Shell.Logins };
         var plan = await RestorePlan.MakeAsync(client, pairs, rules, invocation.Stop);
         var parents = await MissingParentsAsync(client, root ?? "/", invocation.Stop);
         plan.Notices.AddRange(parents.Select(path => $"The missing parent {path} is created, open to everybody."));
@@ -26,6 +48,14 @@ internal static class Copying
         var isWhole = confirm is not null || console.IsTerminal;
         foreach (var line in isWhole ? plan.Lines : plan.Notices.Concat(plan.Counters.Warnings))
             console.Note(line);
+        if (confirm is null && plan.Counters.Steps > MaxUnaskedSteps)
+        {
+            if (!rules.IgnoresSourceCounters)
+                console.Note("With --counters children, counters are raised only as far as the copied znodes need.");
+            if (console.IsTerminal)
+                invocation.Confirm($"Create and delete {plan.Counters.Steps} temporary znodes?");
+        }
+
         var (count, warned) = (0, plan.Counters.Warnings.Count);
         if (confirm?.Invoke(plan) != false)
         {
@@ -34,9 +64,9 @@ internal static class Copying
             count = await plan.ApplyAsync(console.Note, done => console.Progress(done, "znodes written"));
         }
 
-        foreach (var warning in plan.Counters.Warnings.Skip(warned))
+        foreach (var warning in plan.Counters.Warnings.Skip(warned).Concat(plan.KeptAcls.Warnings))
             console.Error(warning);
-        if (plan.Counters.HasFailed)
+        if (plan.HasFailed)
             invocation.ExitCode = ExitCode.Refused;
         return count;
     }

@@ -23,6 +23,7 @@ internal static class ImportCommand
         var maxGap = ShellCommands.Value<int?>(
             "--max-gap", "The largest gap to fill with temporary znodes, "
                 + "so that sequence numbers continue after the imported ones.", "number");
+        var counters = Copying.CountersOption();
         return shell.Define("import", "Create the znodes of an exported file.\nquoll import /copy -f app.jsonl", async invocation =>
         {
             var existing = (invocation.Get(overwrite), invocation.Get(acls)) switch
@@ -41,10 +42,18 @@ internal static class ImportCommand
                 await archive.LoadAsync(source, invocation.Stop);
             else
                 await archive.LoadAsync(invocation.Console.Input, invocation.Stop);
-            var rules = new RestoreRules(RestoreKind.Import, existing) { MaxGap = invocation.Get(maxGap) };
             var refusesExisting = existing == Overwrite.Nothing && !invocation.Get(skip);
+            var rules = new RestoreRules(RestoreKind.Import, existing)
+            {
+                MaxGap = invocation.Get(maxGap),
+                IgnoresSourceCounters = invocation.Get(counters) == Copying.Children,
+                OmittedUsers =
+                    existing == Overwrite.DataAndNarrowerAcl ? OmittedUsers.ReportWriters : OmittedUsers.Ignore,
+                Remedy = $"To complete it, repeat the import{(refusesExisting ? " with --skip" : "")}, "
+                    + "using a login that the znodes' ACLs admit.",
+            };
             var count = await new ArchiveImport(invocation, client, archive).RunAsync(root, rules, refusesExisting);
             invocation.Show(() => $"{count} znodes were read", () => count);
-        }, path, file, overwrite, acls, skip, maxGap);
+        }, path, file, overwrite, acls, skip, maxGap, counters);
     }
 }

@@ -37,6 +37,9 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
     /// <summary>The watches that continue in the background of the prompt.</summary>
     public WatchBoard Watches { get; } = new(console);
 
+    /// <summary>The logins that <c>addauth</c> has given to the current client.</summary>
+    public List<Credential> Logins { get; } = [];
+
     public WorkingPath WorkingPath { get; } = new();
 
     /// <summary>Returns a client with a session.</summary>
@@ -57,6 +60,7 @@ internal sealed class ShellContext(ShellSettings settings, ShellConsole console)
         if (_client is { } client)
             await client.DisposeAsync();
         _client = null;
+        Logins.Clear();
     }
 
     /// <summary>Creates a command, and maps the exceptions of its action to messages and exit codes.</summary>

@@ -12,7 +12,9 @@ namespace Quoll.Tools.Backups;
 /// <param name="remark">Is told of each file that is passed over.</param>
 internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Action<string> remark) : IDisposable
 {
-    private readonly DirectoryInfo _desk = Directory.CreateTempSubdirectory("quoll-restore-");
+    private readonly DirectoryInfo _desk =
+        TemporarySpace.Create(() => Directory.CreateTempSubdirectory("quoll-restore-"));
+
     private readonly FileDisk _disk = new();
 
     /// <summary>Loads the state at a point.</summary>

@@ -15,10 +15,12 @@ namespace Quoll.Tools.Backups;
 /// <param name="remark">Is told why the backup can't build on the last one, and what it can't prove.</param>
 internal sealed class BackupWriter(IBackupStore store, BackupSource source, TimeProvider clock, Action<string> remark)
 {
+    private const int MaxAttempts = 3;
+
     /// <summary>Lifecycle rules archive or delete old files, so new backups must not depend on them.</summary>
     private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromDays(7);
 
-    private readonly LogProof _log = new(source, clock);
+    private LogProof _log = new(source, clock);
 
     /// <summary>A new snapshot is saved when the log since the last one has more bytes than this, and than that snapshot.</summary>
     public long MuchLog { get; init; } = 1 << 20;
@@ -26,6 +28,26 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
     /// <exception cref="StorageException">The server's files lack a part of its history.</exception>
     /// <exception cref="InvalidDataException">The store does not return what was written.</exception>
     public async Task<BackupRun> RunAsync(CancellationToken stop)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            var files = DataFiles.Snapshots(source.Disk, source.Snapshots)
+                .Concat(DataFiles.Logs(source.Disk, source.Logs));
+            try
+            {
+                return await SaveAsync(stop);
+            }
+            catch (Exception e) when (e is StorageException or FileNotFoundException && attempt < MaxAttempts)
+            {
+                if (files.All(file => File.Exists(file.Path)))
+                    throw;
+                remark("The server has purged files during the backup, so the backup starts again.");
+                _log = new LogProof(source, clock);
+            }
+        }
+    }
+
+    private async Task<BackupRun> SaveAsync(CancellationToken stop)
     {
         var list = await BackupList.ReadAsync(store, remark, stop);
 

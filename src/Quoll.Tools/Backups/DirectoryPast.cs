@@ -58,7 +58,9 @@ internal static class DirectoryPast
     public static List<(Zxid After, Zxid Last)> ReadAll(BackupSource source, Action<ReadOnlySpan<byte>> take)
     {
         var spans = new List<(Zxid After, Zxid Last)>();
-        foreach (var snapshot in source.Usable.NewestFirst(_ => true).Reverse().Where(next => spans is [] || next.Zxid > spans[^1].Last))
+
+        // After a gap, the snapshots are listed again, because a purge may just have caused it.
+        while (source.Usable.NewestFirst(name => spans is [] || name > spans[^1].Last).LastOrDefault() is { } snapshot)
         {
             var last = snapshot.Zxid;
             ReadOn(source, last, (zxid, txn) =>
@@ -121,9 +123,10 @@ internal static class DirectoryPast
                 source.Read(after, Endless, (zxid, txn) => take(after = zxid, txn));
                 return;
             }
-            catch (StorageException) when (failedAfter != after)
+            catch (Exception e) when (e is StorageException or FileNotFoundException && failedAfter != after)
             {
                 // A record that the server is just writing can look like damage. Real damage is there a second time.
+                // A log that was just purged is a gap the second time.
                 failedAfter = after;
             }
         }

@@ -15,6 +15,11 @@ internal static class AclSets
         IReadOnlyList<AclEntry> acl, IReadOnlyList<AclEntry> other, Permissions permissions) =>
         acl.Any(entry => !GrantedBy(other, entry).HasFlag(entry.Permissions & permissions));
 
+    /// <summary>The entries that give one of these permissions to somebody to whom the other ACL does not.</summary>
+    public static List<AclEntry> Surplus(
+        IReadOnlyList<AclEntry> acl, IReadOnlyList<AclEntry> other, Permissions permissions) =>
+        [.. acl.Where(entry => GrantsMore([entry], other, permissions))];
+
     /// <summary>The permissions that both ACLs grant.</summary>
     public static IEnumerable<AclEntry> Intersect(IReadOnlyList<AclEntry> one, IReadOnlyList<AclEntry> two) => one
         .Concat(two)

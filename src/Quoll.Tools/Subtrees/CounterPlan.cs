@@ -37,7 +37,8 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
         if (now is null)
             await AddChildAsync(then);
         long? present = now is null ? null : ZnodeCopy.CounterOf(now.Stat ?? default);
-        _ancestors.Push(new Parent(then.Path, then.Counter, present));
+        var least = rules.IgnoresSourceCounters ? 0 : then.Counter ?? 0;
+        _ancestors.Push(new Parent(then.Path, then.Counter, present) { Least = least });
     }
 
     /// <summary>Decides how each counter is raised.</summary>
@@ -57,6 +58,19 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
             var start = isInUse && CanJump ? Math.Min(target, int.MaxValue - parent.Created) : target - parent.Created;
             if (start > (parent.Present ?? 0))
                 Raises[parent.Path] = new(parent.Present, start, target, parent.AfterChildren > parent.Unaided);
+        }
+    }
+
+    /// <summary>Raises the targets for the znodes that were really written: a source in use gets new ones.</summary>
+    public void Include(CounterPlan written)
+    {
+        while (written._ancestors.Count > 0)
+            written.Leave();
+        foreach (var parent in written._numbered)
+        {
+            var target = CanJump ? parent.Target : parent.AfterChildren;
+            if (target > Math.Max(parent.Unaided, Raises.GetValueOrDefault(parent.Path)?.Target ?? 0))
+                Raises[parent.Path] = new(parent.Present, 0, target, parent.AfterChildren > parent.Unaided);
         }
     }
 
@@ -133,6 +147,7 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
             Warnings.Add(
                 $"New sequential znodes below {parent.Path} will sort before the copied ones: "
                 + "their numbers are too far above its counter.");
+            HasFailed |= parent.OfSource is not null && rules.Kind != RestoreKind.Import;
         }
 
         if (parent.Target > parent.Unaided || parent.AfterChildren > (parent.Present ?? 0))
@@ -141,6 +156,9 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
 
     private sealed record Parent(string Path, long? OfSource, long? Present)
     {
+        /// <summary>The value that the counter must reach even without children.</summary>
+        public long Least { get; init; }
+
         public int Created { get; set; }
 
         /// <summary>The number after that of the highest restored child that steps may reach.</summary>
@@ -152,6 +170,6 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
         /// <summary>The counter that results from creating the children alone.</summary>
         public long Unaided => (Present ?? 0) + Created;
 
-        public long Target => Math.Min(Math.Max(OfSource ?? 0, AfterChildren), int.MaxValue);
+        public long Target => Math.Min(Math.Max(Least, AfterChildren), int.MaxValue);
     }
 }

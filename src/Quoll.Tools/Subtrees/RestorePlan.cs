@@ -5,31 +5,40 @@ namespace Quoll.Tools.Subtrees;
 
 /// <summary>
 /// Decides the writes of an undo, import, copy or move from the source and the present state. It reads the pairs once
-/// to describe the writes, and again to make them, so that a large subtree need not fit into memory.
+/// to describe the writes, and again to make them, so that a large subtree need not fit into memory. An undo
+/// writes only the paths of the first reading, but in their latest versions, so that a busy znode does not stop it.
 /// </summary>
 internal sealed class RestorePlan
 {
     private const int MaxListed = 40;
+    private const string ChooseAcls = "Choose to keep or to replace the ACLs (acls=keep or acls=replace).";
     private readonly ZooKeeperClient _client;
     private readonly IAsyncEnumerable<ZnodePair> _pairs;
     private readonly CancellationToken _stop;
     private readonly HashSet<string> _aclChanges = [];
     private readonly Dictionary<string, int> _newerVersions = [];
+    private readonly HashSet<string> _undoPaths = [];
     private readonly TemporaryAcls _acls;
     private int _ephemerals;
     private long _bytes;
-    private bool _hasProtectedZnodes;
+    private bool _changesProtectedZnodes;
 
     private RestorePlan(
         ZooKeeperClient client, IAsyncEnumerable<ZnodePair> pairs, RestoreRules rules, CancellationToken stop)
     {
         (_client, _pairs, Rules, _stop) = (client, pairs, rules, stop);
-        (Counters, _acls) = (new CounterPlan(client, rules, stop), new TemporaryAcls(client));
+        (Counters, _acls) = (new CounterPlan(client, rules, stop), new TemporaryAcls(client, rules.Logins));
+        KeptAcls = new KeptAcls(rules);
     }
 
     public RestoreRules Rules { get; }
 
     public CounterPlan Counters { get; }
+
+    public KeptAcls KeptAcls { get; }
+
+    /// <summary>A counter or an ACL makes the restore a failure, even if all znodes are written.</summary>
+    public bool HasFailed => Counters.HasFailed || KeptAcls.HasFailed;
 
     public int Missing { get; private set; }
 
@@ -79,12 +88,20 @@ internal sealed class RestorePlan
         var writer = new SubtreeWriter(_client, Counters, _acls, isAtomic, _stop)
         {
             DefersCounters = isAtomic && (!Counters.CanJump || _bytes > WriteBatches.MaxAtomicBytes),
+            Remedy = Rules.Remedy,
         };
         if (Rules is { Kind: RestoreKind.Import, Overwrite: Overwrite.DataAndNarrowerAcl })
-            writer.OnAclRefused = path => note(KeptAcl(path, "you may not change it."));
+        {
+            writer.OnAclRefused = (then, now) =>
+            {
+                note(KeptAcl(then.Path, "you may not change it."));
+                KeptAcls.Add(then, now);
+            };
+        }
+
         await writer.RunAsync(async () =>
         {
-            await foreach (var pair in ReadLastingAsync())
+            await foreach (var pair in ReadAgainAsync(note))
             {
                 if (pair.Then is null)
                 {
@@ -114,6 +131,10 @@ internal sealed class RestorePlan
 
     private static bool HasOtherAcl(ZnodeCopy then, LiveZnode now) =>
         now.Acl is null || !AclSets.IsSame(then.Acl, now.Acl);
+
+    private static List<AclEntry> NamedLosers(IReadOnlyList<AclEntry> now, ZnodeCopy then) =>
+        AclSets.Surplus(now, then.Acl, Permissions.All)
+            .FindAll(entry => entry.Scheme != "world" && !TemporaryAcls.IsRandom(entry));
 
     // Children come first. A znode stays if one of its children does.
     private static IEnumerable<string> Deletable(IEnumerable<ZnodePair> newer)
@@ -145,6 +166,29 @@ internal sealed class RestorePlan
                 yield return pair with { Then = null };
             else
                 onLostEphemeral?.Invoke();
+        }
+    }
+
+    private async IAsyncEnumerable<ZnodePair> ReadAgainAsync(Action<string> note)
+    {
+        var (written, skipped, first) = (new CounterPlan(_client, Rules, _stop), 0, default(string));
+        var overwrites = Rules.Overwrite != Overwrite.Nothing;
+        await foreach (var pair in ReadLastingAsync())
+        {
+            var isPlanned = Rules.Kind != RestoreKind.Undo || _undoPaths.Contains(pair.Path);
+            if (pair.Then is { } then && (isPlanned || pair.Now is not null))
+                await written.AddAsync(then, pair.Now);
+            if (isPlanned || pair.Then is null)
+                yield return pair;
+            else if (pair.Now is null || (overwrites && pair.Now.HasOtherData))
+                (skipped, first) = (skipped + 1, first ?? pair.Path);
+        }
+
+        Counters.Include(written);
+        if (skipped > 0)
+        {
+            note($"{Plural.Of(skipped, "znode was", "znodes were")} changed or deleted after the plan was made, "
+                + $"and not restored. The first is {first}.");
         }
     }
 
@@ -183,14 +227,15 @@ internal sealed class RestorePlan
                 + "Numbers that clients take meanwhile may repeat.");
         }
 
-        if (_hasProtectedZnodes)
+        if (_changesProtectedZnodes)
             await _acls.FindOwnAsync();
     }
 
     private void DescribeCreate(ZnodeCopy then, bool isAncestor)
     {
         ZnodeCopy.RefuseHidden(then.Path, then.Acl);
-        Measure(then);
+        Plan(then);
+        _acls.Expect(then.Acl);
         if (isAncestor)
         {
             Notices.Add($"The missing parent {then.Path} is restored, with the ACL {AclSets.Describe(then.Acl)}");
@@ -210,9 +255,12 @@ internal sealed class RestorePlan
         var acl = setsAcl ? "ACL" : HasOtherAcl(then, now) ? "ACL (not restored)" : "";
         List($"~ {pair.Path}: {$"{data}, {acl}".Trim(',', ' ')}");
         if (overwrites)
-            Measure(then);
+            Plan(then);
+        if (!setsAcl)
+            KeptAcls.Add(then, now.Acl);
         if (setsAcl && _aclChanges.Add(pair.Path))
         {
+            _changesProtectedZnodes |= AclSets.GrantsMore(AclEntry.Open, then.Acl, Permissions.Read);
             Notices.Add(
                 $"The ACL of {pair.Path} changes from {AclSets.Describe(now.Acl)} to {AclSets.Describe(then.Acl)}");
         }
@@ -251,8 +299,11 @@ internal sealed class RestorePlan
         _ when Rules.Overwrite == Overwrite.DataAndAcl => null,
         null => "you may not read it.",
         var now when now.Any(ZnodeCopy.IsHidden) => "you may not change it.",
+        var now when Rules.OmittedUsers == OmittedUsers.KeepNamed && NamedLosers(now, pair.Then!) is [_, ..] losers =>
+            $"the one in the file would take permissions from {AclSets.Describe(losers)}. {ChooseAcls}",
         var now when !AclSets.GrantsMore(pair.Then!.Acl, now, Permissions.All) => null,
         _ when Rules.Kind == RestoreKind.Undo => "the earlier one grants more. Use quoll restore --overwrite.",
+        _ when Rules.OmittedUsers == OmittedUsers.KeepNamed => $"the one in the file grants more. {ChooseAcls}",
         _ => "the one in the file grants more. Use quoll import --acls replace to set it.",
     };
 
@@ -276,10 +327,12 @@ internal sealed class RestorePlan
     }
 
     // The size is an upper bound, with room for a temporary ACL entry and for a jump of the counter.
-    private void Measure(ZnodeCopy znode)
+    private void Plan(ZnodeCopy znode)
     {
         _bytes += SubtreeWriter.BytesOf(znode.Data, znode.Acl) + (5 * znode.Path.Length) + 300;
-        _hasProtectedZnodes |= AclSets.GrantsMore(AclEntry.Open, znode.Acl, Permissions.Read);
+        _bytes += TemporaryAcls.IsClosed(znode.Acl) ? TemporaryLogin.MaxEntryBytes : 0;
+        if (Rules.Kind == RestoreKind.Undo)
+            _undoPaths.Add(znode.Path);
     }
 
     private void List(string line)

@@ -1,3 +1,5 @@
+using Quoll.Client;
+
 namespace Quoll.Tools.Subtrees;
 
 internal enum RestoreKind
@@ -26,6 +28,18 @@ internal enum Overwrite
     DataAndAcl,
 }
 
+/// <summary>What an import does about users whom a present ACL admits, and the file's ACL does not.</summary>
+internal enum OmittedUsers
+{
+    Ignore,
+
+    /// <summary>If the ACL stays and lets them write, the import is completed, but counts as a failure.</summary>
+    ReportWriters,
+
+    /// <summary>An ACL is narrowed only if nobody but <c>world</c> loses a permission.</summary>
+    KeepNamed,
+}
+
 /// <summary>The user's choices for a restore.</summary>
 internal sealed record RestoreRules(RestoreKind Kind, Overwrite Overwrite = Overwrite.Nothing)
 {
@@ -40,6 +54,17 @@ internal sealed record RestoreRules(RestoreKind Kind, Overwrite Overwrite = Over
 
     /// <summary>Replaces <see cref="ZnodeCopy.MaxGap"/> and <see cref="SequenceCounters.MaxSteps"/>.</summary>
     public int? MaxGap { get; init; }
+
+    /// <summary>Raise each counter only past the copied children, and not to that of the source.</summary>
+    public bool IgnoresSourceCounters { get; init; }
+
+    public OmittedUsers OmittedUsers { get; init; }
+
+    /// <summary>The client's logins that are not in its options.</summary>
+    public IReadOnlyList<Credential> Logins { get; init; } = [];
+
+    /// <summary>Tells the user how to complete a partial result.</summary>
+    public string Remedy { get; init; } = "To complete it, send the request again.";
 
     /// <summary>The znodes that a move deletes, in the order of a walk.</summary>
     public IReadOnlyList<(string Path, int Version)> Originals { get; init; } = [];

@@ -14,19 +14,27 @@ internal sealed class SubtreeWriter(
     private readonly WriteBatches _batches = new(client, stop) { IsAtomic = isAtomic };
 
     /// <summary>ACLs that exclude no present reader. They are set last, when the present data is gone.</summary>
-    private readonly List<(string Path, IReadOnlyList<AclEntry> Acl)> _acls = [];
+    private readonly List<(string Path, IReadOnlyList<AclEntry> Acl, IReadOnlyList<AclEntry>? Present)> _acls = [];
 
     private ZnodeCopy? _held;
+    private bool _hasCreated;
     private (int Count, string? Last) _aclsSet;
 
     /// <summary>If set, such an ACL that this client may not change is reported here, and is not an error.</summary>
-    public Action<string>? OnAclRefused { get; set; }
+    public Action<ZnodeCopy, IReadOnlyList<AclEntry>?>? OnAclRefused { get; set; }
+
+    /// <inheritdoc cref="RestoreRules.Remedy"/>
+    public required string Remedy { get; init; }
 
     /// <summary>The only transaction of a move has no room for counters, so the check at the end raises them.</summary>
     public bool DefersCounters { get; init; }
 
     public static int BytesOf(byte[]? data, IReadOnlyList<AclEntry> acl) =>
         (data?.Length ?? 0) + acl.Sum(entry => 12 + entry.Scheme.Length + (3 * entry.Id.Length));
+
+    /// <summary>A transaction does not name the znode at which it has failed.</summary>
+    public static ZooKeeperException RefusalOf(string path, TransactionFailedException failed) =>
+        new(failed.Error, failed.Outcome, path, $"The server has refused the write of {path} ({failed.Error}).");
 
     /// <summary>Lets a function write, and returns when the server has confirmed everything.</summary>
     /// <exception cref="CopyException">The message says what was done. The inner exception is the cause.</exception>
@@ -48,11 +56,20 @@ internal sealed class SubtreeWriter(
         {
             throw new CopyException(await GiveUpAsync(), CauseOf(e));
         }
+        finally
+        {
+            await temporary.LogOutAsync();
+        }
     }
 
     public async ValueTask CreateAsync(ZnodeCopy znode)
     {
         ZnodeCopy.RefuseHidden(znode.Path, znode.Acl);
+        if (!_hasCreated)
+        {
+            await temporary.LogInAsync(znode.Path, stop);
+            (_hasCreated, _batches.Client) = (true, temporary.Writer);
+        }
 
         // Only the next znode shows whether this one has children.
         await ReleaseAsync(isParent: znode.Parent == _held?.Path);
@@ -98,9 +115,13 @@ internal sealed class SubtreeWriter(
         }
 
         // Neighbors usually have the same ACL, and can share its memory.
-        _acls.Add((then.Path, _acls is [.., var last] && last.Acl.SequenceEqual(then.Acl) ? last.Acl : then.Acl));
+        var (_, acl, present) = _acls.LastOrDefault();
+        _acls.Add((then.Path, Shared(then.Acl, acl), now.Acl is null ? null : Shared(now.Acl, present)));
         return false;
     }
+
+    private static IReadOnlyList<AclEntry> Shared(IReadOnlyList<AclEntry> acl, IReadOnlyList<AclEntry>? known) =>
+        known?.SequenceEqual(acl) == true ? known : acl;
 
     // A user with the admin permission can give itself the permission to read.
     private static bool MayTakeRead(IReadOnlyList<AclEntry> now, IReadOnlyList<AclEntry> then) =>
@@ -116,7 +137,7 @@ internal sealed class SubtreeWriter(
             counters.Miss(fault);
 
         await temporary.CloseAsync();
-        foreach (var (path, acl) in _acls)
+        foreach (var (path, acl, present) in _acls)
         {
             try
             {
@@ -125,13 +146,18 @@ internal sealed class SubtreeWriter(
             }
             catch (NoAuthException) when (OnAclRefused is not null)
             {
-                OnAclRefused(path);
+                OnAclRefused(new ZnodeCopy(path, null, acl), present);
             }
         }
+
+        // The next command at the prompt must see what the other session has written.
+        if (temporary.Writer != client)
+            await client.SyncAsync("/", stop);
     }
 
     private Task<List<CounterFault>> EnsureAsync(IEnumerable<(string Path, long Target)> targets) =>
-        SequenceCounters.EnsureAsync(client, targets, Math.Max(counters.Steps, SequenceCounters.MaxSteps), stop);
+        SequenceCounters.EnsureAsync(
+            temporary.Writer, targets, Math.Max(counters.Steps, SequenceCounters.MaxSteps), stop);
 
     private async ValueTask ReleaseAsync(bool isParent)
     {
@@ -139,13 +165,12 @@ internal sealed class SubtreeWriter(
             return;
         _held = null;
         var start = counters.Raises.GetValueOrDefault(znode.Path)?.Start ?? 0;
-        var opened = isParent || start > 0 ? await temporary.OpenAsync(znode.Acl) : null;
+        var opened = isParent || start > 0 ? await temporary.OpenAsync(znode) : null;
         var options = znode.Kind with { Acl = opened ?? znode.Acl, IsDataNull = znode.Data is null };
         var bytes = BytesOf(znode.Data, options.Acl);
         var create = new Write(znode.Path, bytes, next => next.Create(znode.Path, znode.Data, options))
         {
-            Alone = () => client.CreateAsync(znode.Path, znode.Data, options).AsTask(),
-            OnDone = opened is null ? null : () => temporary.OnWritten(znode),
+            Alone = () => temporary.Writer.CreateAsync(znode.Path, znode.Data, options).AsTask(),
         };
         foreach (var write in start > 0 && !DefersCounters ? WithCounter(create, start) : [create])
             await _batches.AddAsync(write);
@@ -171,10 +196,8 @@ internal sealed class SubtreeWriter(
         return both.Bytes < WriteBatches.MaxAtomicBytes ? [both] : [create, jump];
     }
 
-    // A transaction does not name the znode at which it has failed.
-    private Exception CauseOf(Exception e) => e is TransactionFailedException failed && _batches.Failed is { } path
-        ? new ZooKeeperException(failed.Error, failed.Outcome, path, $"The server has refused the write of {path} ({failed.Error}).")
-        : e;
+    private Exception CauseOf(Exception e) =>
+        e is TransactionFailedException failed && _batches.Failed is { } path ? RefusalOf(path, failed) : e;
 
     private async Task<string> GiveUpAsync()
     {
@@ -189,10 +212,7 @@ internal sealed class SubtreeWriter(
                 + $"from {_batches.Failed} on.";
         }
 
-        var waiting = temporary.Waiting.ToList();
-        return waiting.Count == 0
-            ? done
-            : $"{done} {Plural.Of(waiting.Count, "znode")} may still have a temporary ACL: "
-                + $"{string.Join(", ", waiting.Take(20))}";
+        var left = temporary.DescribeLeftovers().ToList();
+        return count + _batches.Doubtful + left.Count == 0 ? done : string.Join('\n', [done, .. left, Remedy]);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Quoll.Client;
+using Quoll.Core.Access;
 using Quoll.Protocol;
 
 namespace Quoll.Tools.Subtrees;
@@ -8,21 +9,68 @@ namespace Quoll.Tools.Subtrees;
 /// A znode's own ACL may forbid the writes that restore it, and no transaction can set an ACL together with data. Such
 /// a znode has a temporary ACL with an entry for the writer, and gets its own at the end.
 /// </summary>
-internal sealed class TemporaryAcls(ZooKeeperClient client)
+/// <remarks>
+/// The entry of a new znode names a <see cref="TemporaryLogin"/>. That of an existing znode names the writer, who is
+/// its administrator already, and must remain so after a crash. Each entry is recorded before its request is sent.
+/// </remarks>
+internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Credential> logins)
 {
     public const Permissions ForChildren = Permissions.Create | Permissions.Delete;
     public const int MaxAtOnce = 256;
+    private const Permissions Needed = ForChildren | Permissions.Admin;
     private readonly ConcurrentDictionary<string, FinalAcl> _waiting = new();
     private readonly ConcurrentDictionary<string, int> _openedVersions = new();
+    private TemporaryLogin? _login;
+    private bool _expectsClosedZnodes;
+    private bool _expectsAuthScheme;
 
-    /// <summary>The writer's entry; null until it is needed.</summary>
+    /// <summary>The entry for the writer's own identity; null until it is needed.</summary>
     public AclEntry? Own { get; private set; }
 
-    /// <summary>The znodes that do not have their own ACL yet.</summary>
-    public IEnumerable<string> Waiting => _waiting.Keys.Order(ZnodeCopy.WalkOrder);
+    /// <summary>The session that all temporary entries admit.</summary>
+    public ZooKeeperClient Writer => _login?.Client ?? client;
 
     /// <summary>The existing parents that need an entry for the writer.</summary>
     public List<ZnodePair> ClosedParents { get; } = [];
+
+    /// <summary>True unless everybody may create and delete children.</summary>
+    public static bool IsClosed(IReadOnlyList<AclEntry> acl) =>
+        !acl.Any(entry => entry is { Scheme: "world" } && entry.Permissions.HasFlag(ForChildren));
+
+    /// <summary>True for the entry of a <see cref="TemporaryLogin"/>.</summary>
+    public static bool IsRandom(AclEntry entry) => TemporaryUser.Is(entry.Scheme, entry.Id);
+
+    /// <summary>The entries that an interrupted run seems to have left. Real administrators may also read.</summary>
+    public static List<AclEntry> LeftoversIn(IReadOnlyList<AclEntry> now, IReadOnlyList<AclEntry> then) =>
+        AclSets.Surplus(now, then, Permissions.All)
+            .FindAll(entry => entry.Permissions is Needed or (Needed | Permissions.Write));
+
+    /// <summary>Takes the ACL of each znode that the plan creates.</summary>
+    public void Expect(IReadOnlyList<AclEntry> acl)
+    {
+        _expectsClosedZnodes |= IsClosed(acl);
+        _expectsAuthScheme |= acl.Any(entry => entry.Scheme == "auth");
+    }
+
+    /// <summary>Chooses the <see cref="Writer"/>, before the first znode is created.</summary>
+    public async Task LogInAsync(string firstPath, CancellationToken stop)
+    {
+        // The server would replace "auth" in an imported ACL with the random user.
+        if (!_expectsClosedZnodes || _expectsAuthScheme)
+            return;
+        var options = client.Options with { Credentials = [.. client.Options.Credentials, .. logins] };
+        _login = await TemporaryLogin.OpenAsync(options, firstPath, stop);
+    }
+
+    public ValueTask LogOutAsync() => _login?.Client.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    /// <summary>A sentence for each entry that <see cref="CloseAsync"/> has not removed.</summary>
+    public IEnumerable<string> DescribeLeftovers() =>
+        from znode in _waiting
+        group znode.Key by znode.Value.Temporary into paths
+        let whom = IsRandom(paths.Key) ? ", which admits nobody" : paths.Key.Scheme == "auth" ? " (your login)" : ""
+        select $"{Plural.Of(paths.Count(), "znode")} may still have the temporary ACL entry "
+            + $"{AclSets.Describe([paths.Key])}{whom}: {string.Join(", ", paths.Order(ZnodeCopy.WalkOrder).Take(20))}.";
 
     /// <summary>Adds the writer's entry to those <see cref="ClosedParents"/> that it administers.</summary>
     public async Task OpenExistingAsync(CancellationToken stop)
@@ -40,11 +88,13 @@ internal sealed class TemporaryAcls(ZooKeeperClient client)
         _openedVersions.TryGetValue(pair.Path, out var version) && version == pair.Now?.Stat?.Aversion;
 
     /// <summary>The ACL with which a parent is created; null if its own lets everybody add children.</summary>
-    public async ValueTask<IReadOnlyList<AclEntry>?> OpenAsync(IReadOnlyList<AclEntry> acl)
+    public async ValueTask<IReadOnlyList<AclEntry>?> OpenAsync(ZnodeCopy znode)
     {
-        if (acl.Any(entry => entry is { Scheme: "world" } && entry.Permissions.HasFlag(ForChildren)))
+        if (!IsClosed(znode.Acl))
             return null;
-        return [.. acl, await FindOwnAsync()];
+        var entry = _login is null ? await FindOwnAsync() : new AclEntry(Needed, "digest", _login.Id);
+        _waiting[znode.Path] = new FinalAcl(znode.Acl, entry, IsRollback: false);
+        return [.. znode.Acl, entry];
     }
 
     /// <summary>Restricts an existing znode to the users who may read both its present and its restored data.</summary>
@@ -55,23 +105,26 @@ internal sealed class TemporaryAcls(ZooKeeperClient client)
 
         // Other clients may share the writer's address, so only a login may read.
         var more = own.Scheme == "auth" ? Permissions.Write | Permissions.Read : Permissions.Write;
-        AclEntry[] both = [.. AclSets.Intersect(present, then.Acl), own with { Permissions = own.Permissions | more }];
-        await client.SetAclAsync(then.Path, both, now.Stat?.Aversion ?? -1);
-        _waiting[then.Path] = new FinalAcl(present, IsRollback: true);
+        var former = new FinalAcl(present, own with { Permissions = own.Permissions | more }, IsRollback: true);
+        await SetAsync(then.Path, AclSets.Intersect(present, then.Acl), now.Stat?.Aversion ?? -1, former);
     }
 
-    /// <summary>The server has confirmed the data of a znode with a temporary ACL.</summary>
-    public void OnWritten(ZnodeCopy znode) => _waiting[znode.Path] = new FinalAcl(znode.Acl, IsRollback: false);
+    /// <summary>The server has confirmed the data of a restricted znode.</summary>
+    public void OnWritten(ZnodeCopy znode) =>
+        _waiting[znode.Path] = _waiting[znode.Path] with { Entries = znode.Acl, IsRollback = false };
 
-    /// <summary>Gives each znode the ACL of its data. If that fails, it stays in <see cref="Waiting"/>.</summary>
+    /// <summary>Gives each znode that has a temporary entry the ACL of its data.</summary>
     /// <param name="isInDoubt">Unconfirmed data may have been written, so no znode gets its former ACL back.</param>
     public async Task CloseAsync(bool isInDoubt = false)
     {
+        // After a lost reply, the session may be at a server that has not applied that write yet.
+        if (!_waiting.IsEmpty)
+            await Writer.SyncAsync("/");
         foreach (var some in _waiting.ToArray().Where(each => !(isInDoubt && each.Value.IsRollback)).Chunk(MaxAtOnce))
         {
             await Task.WhenAll(some.Select(async znode =>
             {
-                await client.SetAclAsync(znode.Key, znode.Value.Entries);
+                await RemoveEntryAsync(znode.Key, znode.Value);
                 _waiting.TryRemove(znode);
             }));
         }
@@ -82,7 +135,6 @@ internal sealed class TemporaryAcls(ZooKeeperClient client)
     // The narrowest identity that the session has. Apache's servers match only addresses of IPv4.
     private static AclEntry EntryFor(Identity[] identities)
     {
-        const Permissions Needed = ForChildren | Permissions.Admin;
         if (identities.Any(identity => identity.Scheme is "digest" or "sasl" or "x509"))
             return new AclEntry(Needed, "auth", "");
         var address = Array.Find(identities, identity => identity.Scheme == "ip").User;
@@ -91,13 +143,44 @@ internal sealed class TemporaryAcls(ZooKeeperClient client)
             : new AclEntry(Needed, "ip", address);
     }
 
+    private async Task RemoveEntryAsync(string path, FinalAcl final)
+    {
+        var isRead = false;
+        try
+        {
+            var acl = await Writer.GetAclAsync(path);
+            isRead = true;
+            var owner = IsRandom(final.Temporary) ? Writer : client;
+            if (acl.Entries.Any(final.IsTemporary))
+                await owner.SetAclAsync(path, final.Entries, acl.Stat.Aversion);
+        }
+        catch (ZooKeeperException e) when (e is NoNodeException || (e.Error == ErrorCode.NoAuth && !isRead))
+        {
+            // The znode is gone, or does not have the entry, which would let the writer read its ACL.
+        }
+    }
+
+    // Returns the new version of the ACL.
+    private async Task<int> SetAsync(string path, IEnumerable<AclEntry> others, int version, FinalAcl final)
+    {
+        _waiting[path] = final;
+        try
+        {
+            return (await client.SetAclAsync(path, [.. others, final.Temporary], version)).Aversion;
+        }
+        catch (ZooKeeperException e) when (e.Outcome != RequestOutcome.Unknown)
+        {
+            _waiting.TryRemove(path, out _);
+            throw;
+        }
+    }
+
     private async Task AddEntryAsync(string path, LiveZnode now, AclEntry own)
     {
         try
         {
-            var stat = await client.SetAclAsync(path, [.. now.Acl!, own], now.Stat!.Value.Aversion);
-            _openedVersions[path] = stat.Aversion;
-            _waiting[path] = new FinalAcl(now.Acl!, IsRollback: false);
+            var final = new FinalAcl(now.Acl!, own, IsRollback: false);
+            _openedVersions[path] = await SetAsync(path, now.Acl!, now.Stat!.Value.Aversion, final);
         }
         catch (NoAuthException)
         {
@@ -118,5 +201,11 @@ internal sealed class TemporaryAcls(ZooKeeperClient client)
         }
     }
 
-    private sealed record FinalAcl(IReadOnlyList<AclEntry> Entries, bool IsRollback);
+    private sealed record FinalAcl(IReadOnlyList<AclEntry> Entries, AclEntry Temporary, bool IsRollback)
+    {
+        // The server has replaced "auth" with the writer's logins.
+        public bool IsTemporary(AclEntry entry) => Temporary.Scheme == "auth"
+            ? entry.Permissions == Temporary.Permissions && entry.Scheme is not ("world" or "ip")
+            : entry == Temporary;
+    }
 }

@@ -18,6 +18,8 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
     private int _nextBytes;
     private Task _sent = Task.CompletedTask;
 
+    public ZooKeeperClient Client { get; set; } = client;
+
     public int MaxBytes { get; init; } = UsualBytes;
 
     public int MaxWrites { get; init; } = int.MaxValue;
@@ -61,7 +63,7 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
     {
         foreach (var (path, version) in walk.Reverse())
         {
-            await AddAsync(new Write(path, Encoding.UTF8.GetByteCount(client.Root), all => all.Delete(path, version)));
+            await AddAsync(new Write(path, Encoding.UTF8.GetByteCount(Client.Root), all => all.Delete(path, version)));
             if (_next.Count == 1)
                 onBatch?.Invoke();
         }
@@ -99,7 +101,7 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
             if (writes is [{ Alone: { } alone }])
                 await alone();
             else
-                await client.CommitAsync(transaction, CancellationToken.None);
+                await Client.CommitAsync(transaction, CancellationToken.None);
         }
         catch (TransactionFailedException) when (Repeat is not null)
         {

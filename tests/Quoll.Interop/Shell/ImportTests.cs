@@ -9,25 +9,29 @@ namespace Quoll.Interop.Shell;
 public sealed class ImportTests(RecipeServers servers)
 {
     [Theory]
-    [InlineData("ip:127.0.0.1:rwa", "world:anyone:r", "", false, "grants more")]
-    [InlineData("world:anyone:rwa", "world:anyone:cr", "", false, "grants more")]
+    [InlineData("ip:127.0.0.1:rwa", "world:anyone:r", "", false, "grants more", 1)]
+    [InlineData("world:anyone:rwa", "world:anyone:cr", "", false, "grants more", 1)]
     [InlineData("world:anyone:rwa", "world:anyone:cdrwa", "--acls replace", false, "has none")]
-    [InlineData("world:anyone:rw", "world:anyone:r", "", false, "may not change")]
+    [InlineData("world:anyone:rw", "world:anyone:r", "", false, "may not change", 1)]
+    [InlineData("ip:127.0.0.1:rwa", "ip:127.0.0.1:rwa,ip:127.0.0.2:w", "", false, "grants more")]
+    [InlineData("ip:127.0.0.1:rwa", "world:anyone:cdrwa", "", false, "has none")]
     [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "", true, "changes from")]
     [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "--acls keep", false, "may admit readers")]
     [InlineData("ip:127.0.0.1:rwa", "world:anyone:r", "--acls replace", true, "changes from")]
     public async Task Overwriting_widens_an_ACL_only_on_request_and_names_those_that_it_leaves(
-        string present, string exported, string options, bool isSet, string why)
+        string present, string exported, string options, bool isSet, string why, int code = 0)
     {
         var run = await RunAsync($"""
             q create /to old {present}
             q create /from new {exported}
             q create /expected new {(isSet ? exported : present)}
-            q export /from | q import /to --overwrite {options}
+            q export /from | q import /to --overwrite {options} && code=0 || code=$?
+            test $code = {code}
             q diff /to /expected
             """);
 
         Assert.Matches($"(?m)^The ACL of /to .*{why}", run.Errors);
+        Assert.Equal(code == 1, run.Errors.Contains($"{present} can still change /to", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -75,6 +79,14 @@ public sealed class ImportTests(RecipeServers servers)
             """);
 
         Assert.EndsWith("1000", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_missing_temporary_directory_is_named()
+    {
+        var run = await RunAsync("""folder=$TMPDIR; ! TMPDIR=$folder/missing q backup verify $folder""");
+
+        Assert.Contains("Set TMPDIR", run.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -75,7 +75,8 @@ internal static class OpenApiRoutes
             Required(Hex("zxid", "The zxid that delete-plan returned."))),
         Post<Stream, ImportedAnswer>(
             "import", "Import a subtree. The body is an exported file, with one JSON record per line.", Znode,
-            Required(Choice("existing", "The rule for conflicts; plan is a dry run.", "skip", "replace", "plan"))),
+            Required(Choice("existing", "The rule for conflicts; plan is a dry run.", "skip", "replace", "plan")),
+            Choice("acls", "The rule for the ACLs of existing znodes.", "keep", "replace")),
         Post<RestoreBody, RestoredAnswer>(
             "restore", "Undo a difference. The body needs since and until; dryRun only returns the plan.", Znode),
         new("delete", "sessions", "End a session.", [typeof(EndedAnswer)], InPath(Hex("id", "The session's id."))),

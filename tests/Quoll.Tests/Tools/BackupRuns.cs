@@ -98,7 +98,12 @@ internal sealed class BackupRuns : IDisposable
     private async Task BackUpAsync(IBackupStore store, bool isStopped = false, TimeSpan? keep = null)
     {
         var (time, digest) = (_clock.Step(), _server.Digest);
-        var writer = new BackupWriter(store, _server.Source(isStopped), _clock, _ => { }) { MuchLog = _random.Next(2000) };
+        var writer = new BackupWriter(store, _server.Source(isStopped), _clock, remark =>
+        {
+            if (remark.Contains("starts again", StringComparison.Ordinal))
+                (time, digest) = (_clock.Step(), _server.Digest);
+        })
+        { MuchLog = _random.Next(2000) };
         BackupRun run;
         try
         {

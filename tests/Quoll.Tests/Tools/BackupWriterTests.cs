@@ -78,10 +78,55 @@ public sealed class BackupWriterTests : IDisposable
         Assert.Equal(2, _remarks.Count(remark => remark.Contains("archived", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_backup_that_meets_a_purge_starts_again(int upload)
+    {
+        _store.BeforeWrite = () =>
+        {
+            if (--upload == 0)
+                PurgeAll();
+        };
+
+        await BackUpAsync();
+
+        using var reader = new BackupReader(_store, _clock, Assert.Fail);
+        Assert.Equal(_server.Digest, (await reader.LoadAsync(default, Stop)).State.Digest);
+        Assert.Contains("purged", Assert.Single(_remarks), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_list_of_changes_that_meets_a_purge_continues_after_the_gap()
+    {
+        _server.WriteSnapshot();
+        _server.Write(3);
+        var count = 0;
+
+        var spans = DirectoryPast.ReadAll(_server.Source(isStopped: false), _ =>
+        {
+            if (++count == 1)
+                PurgeAll();
+        });
+
+        Assert.Equal((2, _server.History[^1].Zxid), (spans.Count, spans[^1].Last));
+    }
+
     public void Dispose()
     {
         _store.Dispose();
         _home.Delete(recursive: true);
+    }
+
+    private void PurgeAll()
+    {
+        for (var count = 0; count < 3; count++)
+        {
+            _server.WriteSnapshot();
+            _server.Write(2);
+        }
+
+        _server.Purge(1);
     }
 
     private Task<BackupRun> BackUpAsync()
@@ -94,6 +139,8 @@ public sealed class BackupWriterTests : IDisposable
     {
         public int Requests { get; set; }
 
+        public Action? BeforeWrite { get; set; }
+
         /// <summary>The name of the backup whose files are listed as archived.</summary>
         public string? Archived { get; set; }
 
@@ -105,7 +152,11 @@ public sealed class BackupWriterTests : IDisposable
 
         public Task ReadAsync(string name, Stream to, CancellationToken stop) => Counted().ReadAsync(name, to, stop);
 
-        public Task WriteAsync(string name, Func<Stream, Task> write, CancellationToken stop) => Counted().WriteAsync(name, write, stop);
+        public Task WriteAsync(string name, Func<Stream, Task> write, CancellationToken stop)
+        {
+            BeforeWrite?.Invoke();
+            return Counted().WriteAsync(name, write, stop);
+        }
 
         public Task DeleteAsync(string name, CancellationToken stop) => Counted().DeleteAsync(name, stop);
 

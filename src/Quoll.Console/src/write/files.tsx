@@ -60,8 +60,10 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
   const [into, type] = useState(path),
     [lines, read] = useState<File | null>(null),
     [plan, set] = useState<Imported | null>(null),
-    [replaces, choose] = useState(false);
-  const send = (existing: string) => change<Imported>('POST', `import${encodePath(into)}?existing=${existing}`, lines!);
+    [replaces, choose] = useState(false),
+    [acls, chooseAcls] = useState('');
+  const send = (existing: string) =>
+    change<Imported>('POST', `import${encodePath(into)}?existing=${existing}${acls && existing !== 'skip' ? `&acls=${acls}` : ''}`, lines!);
   const pick = (event: Event) => {
     const [file] = (event.target as HTMLInputElement).files!;
     set(null);
@@ -77,7 +79,7 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
       set(await send('plan'));
       return false;
     }
-    await send(replaces ? 'replace' : 'skip');
+    await send(replaces || (acls === 'replace' && !plan.replaced) ? 'replace' : 'skip');
     imported(into);
   };
   const differ = plan ? plan.replaced + plan.skipped : 0;
@@ -99,6 +101,20 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
             set(null);
           }}
         />
+      </label>
+      <label class="field">
+        ACLs of existing znodes
+        <select
+          value={acls}
+          onChange={event => {
+            chooseAcls(event.currentTarget.value);
+            set(null);
+          }}
+        >
+          <option value="">Restrict open ones if the data needs it</option>
+          <option value="keep">Keep them, even if they have more readers</option>
+          <option value="replace">Use those in the file</option>
+        </select>
       </label>
       {plan && (
         <p role="status">

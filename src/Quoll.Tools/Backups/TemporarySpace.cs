@@ -1,0 +1,19 @@
+namespace Quoll.Tools.Backups;
+
+internal static class TemporarySpace
+{
+    /// <summary>Creates something in the temporary directory. A failure says how to choose another one.</summary>
+    public static T Create<T>(Func<T> create)
+    {
+        try
+        {
+            return create();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            var variable = OperatingSystem.IsWindows() ? "TMP" : "TMPDIR";
+            throw new IOException(
+                $"Cannot write to {Path.GetTempPath()}. Set {variable} to a writable directory: {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using Quoll.Client;
+using Quoll.Protocol;
+
+namespace Quoll.Tools.Subtrees;
+
+/// <summary>The part of a <see cref="RestorePlan"/> that finds unwanted entries in the ACLs that stay.</summary>
+internal sealed class KeptAcls(RestoreRules rules)
+{
+    private const int MaxListed = 40;
+
+    public List<string> Warnings { get; } = [];
+
+    /// <summary>One of these entries makes the restore a failure.</summary>
+    public bool HasFailed { get; private set; }
+
+    public void Add(ZnodeCopy then, IReadOnlyList<AclEntry>? now)
+    {
+        var writers = AclSets.Surplus(now ?? [], then.Acl, Permissions.All & ~Permissions.Read);
+        writers.RemoveAll(TemporaryAcls.IsRandom);
+        if (rules.OmittedUsers == OmittedUsers.ReportWriters && writers.Count > 0)
+        {
+            Warn(
+                $"{AclSets.Describe(writers)} can still change {then.Path}, which the ACL in the file does not allow. "
+                + "Repeat the import with --acls replace to set that ACL, or with --acls keep to accept this.",
+                isFailure: true);
+        }
+        else if (TemporaryAcls.LeftoversIn(now ?? [], then.Acl) is [_, ..] left)
+        {
+            var isHarmless = left.TrueForAll(TemporaryAcls.IsRandom);
+            var command = rules.Kind == RestoreKind.Undo ? "restore" : "import";
+            Warn(
+                $"{then.Path} has the ACL entry {AclSets.Describe(left)}, probably from an interrupted run. "
+                + (isHarmless ? "It admits nobody. " : "")
+                + $"An administrator of the znode can remove it with setAcl, or with quoll {command} --overwrite.",
+                isFailure: !isHarmless && rules.Overwrite != Overwrite.Data);
+        }
+    }
+
+    // The first failure is always listed.
+    private void Warn(string warning, bool isFailure)
+    {
+        if (Warnings.Count < MaxListed || (isFailure && !HasFailed))
+            Warnings.Add(warning);
+        else if (Warnings.Count == MaxListed)
+            Warnings.Add("More ACLs have such entries.");
+        HasFailed |= isFailure;
+    }
+}
