@@ -40,7 +40,11 @@ internal static class EmptyValues
     /// <summary>True for an empty value that would be an error, in a place where Apache's server ignores it.</summary>
     public static bool IsIgnored(Setting setting) =>
         setting is { Value: "", Standing: Standing.IgnoredByApache } && KeyTraits.IsProtective(setting.Key)
-        && ConfigKeys.Find(setting.Key)?.Apply(new ServerConfig(), "") is null;
+        && IsUnusable(setting);
+
+    /// <summary>True for a value that is invalid as written, and for empty rules, which would rename users.</summary>
+    public static bool IsUnusable(Setting setting) => setting is { Key: "security.auth_to_local", Value: "" }
+        || ConfigKeys.Find(setting.Key)?.Apply(new ServerConfig(), setting.Value) is null;
 
     /// <summary>Replaces or removes the empty values among the chosen settings, and warns of each.</summary>
     public static IEnumerable<Setting> Interpret(List<Setting> chosen, ConfigReport report)

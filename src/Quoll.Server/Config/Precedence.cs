@@ -59,8 +59,7 @@ internal sealed class Precedence(ConfigReport report, bool isTool)
         static int? SizeOf(Setting at) => ConfigKeys.Find(Key)!.Apply(new ServerConfig(), at.Value)?.Limits.MaxFrame;
     }
 
-    private static bool IsInvalidFlag(Setting at) =>
-        at.IsJavaProperty && ConfigKeys.Find(at.Key)?.Apply(new ServerConfig(), at.Value) is null;
+    private static bool IsInvalidFlag(Setting at) => at.IsJavaProperty && EmptyValues.IsUnusable(at);
 
     // An assumed flag keeps its place among the other flags.
     private static Standing RankOf(Setting at) => at.Standing is Standing.Doubtful ? Standing.Certain : at.Standing;

@@ -51,6 +51,16 @@ public sealed class EmptyValueTests : ConfigScratch
     }
 
     [Fact]
+    public void Empty_rules_in_an_ignored_line_or_beside_a_line_rename_nobody()
+    {
+        const string Key = "security.auth_to_local";
+        Assert.Null(ReadWith($"zookeeper.{Key}=").Find(Key));
+
+        File.WriteAllText(Path.Combine(Root, "java.env"), $"JVMFLAGS=-Dzookeeper.{Key}=");
+        Assert.Equal("RULE:[1:$1]", ReadWith($"zookeeper.{Key}=RULE:[1:$1]").Find(Key)?.Value);
+    }
+
+    [Fact]
     public void An_empty_value_that_Apache_ignores_has_no_effect() =>
         Assert.Null(Good("zookeeper.clientPortAddress=").Listen.Address);
 }
