@@ -23,7 +23,7 @@ internal static class LeaderCommand
         {
             var requests = new MemberRequests(invocation);
             var config = await requests.ReadConfigAsync(invocation.Get(wanted));
-            var members = await requests.States.AskAsync(config);
+            var members = MemberSearch.AnswersOf(await requests.States.FindAsync(config));
             var leader = LeaderIn(members, config);
             if (invocation.Get(wanted) is { } next && next != leader)
             {

@@ -60,7 +60,8 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
     {
         if (Parse(await client.GetConfigAsync(invocation.Stop)) is not { } before || Wanted(before, change) is not { } after)
             return null;
-        var (now, then) = await _states.AskAsync(before, after);
+        var found = await _states.AskAsync(before, after);
+        var (now, then) = found;
         var answers = now.UnionBy(then, each => each.Key).ToDictionary();
         var lags = await _states.LagsAsync(from server in answers.Values where server.Serves select server.Server);
         var silent = answers.Keys.Where(id => !answers[id].Serves || lags.ContainsKey(answers[id].Server));
@@ -69,9 +70,7 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
             where now.GetValueOrDefault(member.Id) is { Answers: true }
             select NewPorts.TakenAsync(member, before, invocation.Stop));
 
-        // If this machine reaches none of them, it knows nothing about them.
-        var isBlind = !answers.Values.Any(server => server.Serves);
-        return new MemberPlan(before, after, silent.Where(_ => !isBlind).ToHashSet())
+        return new MemberPlan(before, after, silent.Where(_ => !found.IsBlind).ToHashSet())
         {
             Replaced = [.. now.Keys.Where(id => !now[id].Answers && then.GetValueOrDefault(id) is { Answers: true })],
             TakenPorts = [.. taken.SelectMany(ports => ports)],

@@ -1,4 +1,5 @@
 using Quoll.Core.Quorum;
+using Quoll.Protocol;
 using Quoll.Tools.StatusClient;
 using Quoll.Tools.Survey;
 
@@ -7,6 +8,9 @@ namespace Quoll.Cli.Members;
 /// <summary>The answers of the members before and after a change, by their ids.</summary>
 internal sealed record ChangedMembers(Dictionary<long, AskedServer> Old, Dictionary<long, AskedServer> New)
 {
+    /// <summary>This machine may have no route to the members, so their silence proves nothing.</summary>
+    public bool IsBlind { get; init; }
+
     /// <summary>Returns a problem if a server still runs whose id another one is to take; otherwise null.</summary>
     public string? IfOldRuns(long id) =>
         Old.GetValueOrDefault(id) is { Answers: true } old && old.Server != New.GetValueOrDefault(id)?.Server
@@ -15,8 +19,8 @@ internal sealed record ChangedMembers(Dictionary<long, AskedServer> Old, Diction
 }
 
 /// <summary>
-/// Picks the server of each member from a survey. A line's address counts only if the survey has not reached the
-/// member, because the line may have 0.0.0.0, a port without TLS, or a name that only the servers resolve.
+/// Picks the server of each member from a survey. A line's address alone is not enough, because the line may have
+/// 0.0.0.0, a port without TLS, or a name that only the servers resolve.
 /// </summary>
 /// <param name="surveyed">The servers of the survey.</param>
 /// <param name="questions">Asks further servers.</param>
@@ -31,6 +35,10 @@ internal sealed class MemberSearch(
     public Task<Dictionary<long, SurveyedServer>> FindAsync(EnsembleConfig list) =>
         ByIdAsync(list.Members.Values, member => FindAsync(member, list, successor: null));
 
+    /// <summary>Returns the members that the survey has asked. Those in <c>--server</c> keep their addresses.</summary>
+    public Task<Dictionary<long, SurveyedServer>> AsSurveyedAsync(EnsembleConfig list) =>
+        ByIdAsync(list.Members.Values, member => Task.FromResult(WithIdOf(member).FirstOrDefault()));
+
     /// <summary>Returns the members before and after a change, in which a new server may take an old id.</summary>
     public async Task<ChangedMembers> FindAsync(EnsembleConfig before, EnsembleConfig after)
     {
@@ -39,7 +47,11 @@ internal sealed class MemberSearch(
             after.Members.Values.ExceptBy(staying, member => member.Id), member => FindNewAsync(member, after));
         var old = await ByIdAsync(
             before.Members.Values, member => FindAsync(member, before, added.GetValueOrDefault(member.Id)));
-        return new(AnswersOf(old), AnswersOf(old.IntersectBy(staying, each => each.Key).Concat(added)));
+        return new(AnswersOf(old), AnswersOf(old.IntersectBy(staying, each => each.Key).Concat(added)))
+        {
+            IsBlind = old.All(each => !each.Value.Asked.Serves
+                || MayBeProxy(each.Value, before.Members[each.Key], before)),
+        };
 
         bool Stays(Member member) => before.Members.TryGetValue(member.Id, out var was) && Stated(member, after) switch
         {
@@ -61,13 +73,19 @@ internal sealed class MemberSearch(
     private async Task<SurveyedServer?> FindAsync(Member member, EnsembleConfig list, SurveyedServer? successor)
     {
         var found = WithIdOf(member).FirstOrDefault(server => !ReferenceEquals(server, successor));
-        if (found is { Asked.Answers: true } || Stated(member, list) is not { } address)
+        var isSettled = found is { Asked.Answers: true }
+            && (!MayBeProxy(found, member, list) || HostAddresses.IsWildcard(member.Addresses[0].Host));
+        if (isSettled || Stated(member, list) is not { } address)
             return found;
         var stated = await questions.IdentifyAsync(await AskAsync(address));
         if ((stated.Answer.Id ?? member.Id) != member.Id)
             return found;
         return stated.Asked.Answers ? stated : found ?? stated;
     }
+
+    // Unless each member is named, such an address may be a tunnel, or a load balancer that picks another server later.
+    private bool MayBeProxy(SurveyedServer server, Member member, EnsembleConfig list) =>
+        server.IsNamed && Named.Count < list.Members.Count && server.Answer.Name != Stated(member, list);
 
     // The id is not enough: the old server may have it, too, and a mistake in the new line must not go unnoticed.
     private async Task<SurveyedServer?> FindNewAsync(Member member, EnsembleConfig list)

@@ -23,13 +23,13 @@ internal sealed class MemberStates(Invocation invocation)
             $"The client address of server {id} is unknown. "
             + "Name it in --server, or append the port to its server.N entry, as in ;2181.");
 
-    /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig)"/>
+    /// <inheritdoc cref="MemberSearch.AsSurveyedAsync"/>
     public Task<Dictionary<long, SurveyedServer>> FindAsync(EnsembleConfig list) =>
-        SearchAsync(list, search => search.FindAsync(list));
+        SearchAsync(list, search => search.AsSurveyedAsync(list));
 
     /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig)"/>
     public async Task<Dictionary<long, AskedServer>> AskAsync(EnsembleConfig list) =>
-        MemberSearch.AnswersOf(await FindAsync(list));
+        MemberSearch.AnswersOf(await SearchAsync(list, search => search.FindAsync(list)));
 
     /// <inheritdoc cref="MemberSearch.FindAsync(EnsembleConfig, EnsembleConfig)"/>
     public Task<ChangedMembers> AskAsync(EnsembleConfig before, EnsembleConfig after) =>

@@ -65,17 +65,10 @@ internal static class RejoinCommand
         var rejoining = new Rejoining(config.Storage);
         if (!rejoining.IsServerRunning)
             RefuseApache(config);
-        if (!Directory.Exists(rejoining.Directory))
-        {
-            throw new ShellException(
+        return Directory.Exists(rejoining.Directory)
+            ? rejoining
+            : throw new ShellException(
                 $"{rejoining.Directory} does not exist, so this server has no history to replace.");
-        }
-
-        var isOfQuoll = File.Exists(Path.Combine(config.Storage.DataDir, DataDirectory.LockName))
-            || Directory.EnumerateFiles(rejoining.Directory, "quoll.*").Any();
-        return isOfQuoll ? rejoining : throw new ShellException(
-            $"Nothing was changed: Quoll has never run on {rejoining.Directory}, and Apache's server ignores a rejoin. "
-            + "Move the version-2 directories away instead; see docs/operate/recovery.md.");
     }
 
     // Apache's server ignores the request. It would stay, and set the history aside at some later start of Quoll.

@@ -44,7 +44,10 @@ public sealed class RunningApacheTests
             Assert.Matches("warning +With snapshotSizeFactor=1", string.Join('\n', report));
             Assert.Matches(@"Apache 3\.\d", string.Join('\n', report));
         });
-        await AssertRefusedAsync(shell, "Quoll has never run on", "rejoin", apache.ConfigFile, "--from", "2");
+
+        // The server has stopped, and Quoll may be about to take its place.
+        var printed = await shell.DoAsync("rejoin", apache.ConfigFile, "--from", "2");
+        Assert.Matches("Start it with Quoll", string.Join('\n', printed));
     }
 
     [Fact]

@@ -80,6 +80,26 @@ public sealed class MemberListTests : IAsyncDisposable
         Assert.Contains("Server 1 has moved, and all servers are in sync.", await guide.FinishAsync());
     });
 
+    [Fact]
+    public Task Reconfig_works_with_a_route_to_only_one_member() => _servers.ExplainAsync(async () =>
+    {
+        await StartAsync(MemberListForm.PrivateNames, "reconfigEnabled=true");
+
+        await RunAsync(AddressesOf(2), "reconfig", "-remove", "1");
+
+        Assert.DoesNotMatch(@"server\.1=", string.Join('\n', await RunAsync(AddressesOf(2), "config")));
+    });
+
+    [Fact]
+    public Task The_guide_prefers_an_entry_to_what_may_be_a_load_balancer() => _servers.ExplainAsync(async () =>
+    {
+        await StartAsync(MemberListForm.PortInLine);
+
+        using var guide = Start("127.0.0.1:2181", "replace", "-add", LineOf(1, place: 4));
+
+        Assert.Matches($"^Stop server 1 at {AddressesOf(1)}:", await guide.ExpectAsync(IsRequestToStop));
+    });
+
     private static bool IsRequestToStop(string line) => line.StartsWith("Stop server", StringComparison.Ordinal);
 
     private string HostOf(int place) => $"{_lan.PlaceOf(place).Address}";
