@@ -127,6 +127,12 @@ internal abstract class ClientChannel(ClientScheduler scheduler) : IReplyOutput
     /// <summary>The bytes of the unsent events that follow the client's last reply.</summary>
     public long UnsentEvents => Math.Min(Replies.Waiting, Client!.BytesAfterReply);
 
+    /// <summary>The client has sent bytes that no turn has seen yet. On a busy server, that can take seconds.</summary>
+    public virtual bool HasUnseenBytes => false;
+
+    /// <summary>The same for room that the client has made for its replies.</summary>
+    public virtual bool HasUnseenRoom => false;
+
     public bool IsClosing => State is ChannelState.Closing or ChannelState.Lingering;
 
     public bool IsClosed => State >= ChannelState.Closed;

@@ -59,12 +59,13 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         foreach (var holder in large.InTheWay)
         {
             var standsStill = now - large.MovedAt(holder) > Patience;
-            if (holder.Awaits == Awaiting.Reader && standsStill && now - holder.StalledSince > Patience)
+            if (holder.Awaits == Awaiting.Reader && standsStill && HasStalled(holder, now, Patience))
             {
                 holder.Abort(CloseReason.StalledReader);
             }
             else if (holder is { Awaits: Awaiting.Bytes, IsClosed: false }
-                && ((standsStill && now - holder.ReceivedAt > Patience) || now - holder.FrameBeganAt > MaxUpload))
+                && ((standsStill && now - holder.ReceivedAt > Patience && !holder.HasUnseenBytes)
+                    || now - holder.FrameBeganAt > MaxUpload))
             {
                 holder.Abort(CloseReason.UnfinishedRequest);
             }
@@ -103,6 +104,9 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
             channel.Abort(CloseReason.RepliesOverLimit);
     }
 
+    private static bool HasStalled(ClientChannel channel, Instant now, int patience) =>
+        now - channel.StalledSince > patience && !channel.HasUnseenRoom;
+
     // New readers on a busy link can fill the whole budget. The queue then waits for seconds while they read.
     private bool ReadsStandStill(Instant now)
     {
@@ -117,7 +121,7 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
 
     // A watcher that reads more slowly than its events arrive never stalls, but frees no memory either.
     private bool BlocksReads(ClientChannel channel, Instant now, int patience) =>
-        (channel.Replies.Waiting > 0 && now - channel.StalledSince > patience)
+        (channel.Replies.Waiting > 0 && HasStalled(channel, now, patience))
         || channel.UnsentEvents > Budget.Limit / 2;
 
     // False if it is too early to tell whether the client has logged in.

@@ -41,6 +41,11 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
 
     public override long CountedBytes => base.CountedBytes + (Buffers?.Bytes ?? 0);
 
+    public override bool HasUnseenBytes =>
+        !IsClosed && (socket.Socket.Poll(0, SelectMode.SelectRead) || _reading != Reading.Polling);
+
+    public override bool HasUnseenRoom => !IsClosed && socket.Socket.Poll(0, SelectMode.SelectWrite);
+
     /// <summary>Serves the connection until it ends.</summary>
     /// <param name="first">With TLS: the bytes that were read from its pipe.</param>
     public Task RunAsync(ReadOnlySequence<byte> first = default)

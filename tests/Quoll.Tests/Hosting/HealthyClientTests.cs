@@ -103,6 +103,21 @@ public sealed class HealthyClientTests
         Assert.All(writers, writer => Assert.Equal(ErrorCode.Ok, Assert.Single(writer.Read()).Error));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_busy_server_does_not_take_its_own_delay_for_a_stall_of_its_clients(bool areWriters)
+    {
+        var (clients, read) = (_server.Connect(30), Socket.Frames(Ask.MultiRead(Store(1, Large))));
+        var request = areWriters ? Socket.Frames(Ask.SetData("/", new byte[Large]))[..40_000] : read;
+        clients.ForEach(client => client.Send(request));
+
+        clients.ForEach(client => client.MoveUnseen([0]));
+        _server.Pass(3_000);
+
+        Assert.Empty(_server.Closes);
+    }
+
     [Fact]
     public void Fast_uploads_do_not_hide_that_the_queue_of_slow_ones_stands_still()
     {

@@ -84,6 +84,10 @@ internal sealed class ScheduledServer
         private readonly FrameBuffer _received = new();
         private int _room;
 
+        public override bool HasUnseenBytes => !_sent.Bytes.IsEmpty;
+
+        public override bool HasUnseenRoom => _room > 0;
+
         public static byte[] Frames(params IEnumerable<Ask> asks) =>
             asks.Aggregate(new Bytes(), (frames, ask) => frames.Buffer(ask.WithXid(1).ToArray())).ToArray();
 
@@ -94,6 +98,13 @@ internal sealed class ScheduledServer
             _sent.Append(bytes);
             ResumeReceiving();
             server.Run();
+        }
+
+        /// <summary>Sends bytes and makes room for replies, while the server is too busy to notice.</summary>
+        public void MoveUnseen(ReadOnlySpan<byte> bytes)
+        {
+            _sent.Append(bytes);
+            _room = 1;
         }
 
         /// <summary>Sends a request, which must succeed before any time passes.</summary>
