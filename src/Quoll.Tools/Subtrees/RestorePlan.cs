@@ -99,6 +99,9 @@ internal sealed class RestorePlan
             };
         }
 
+        _acls.OnSharedEntry = entry => note(
+            $"No temporary user is available, so {entry.Scheme}:{entry.Id} gets the admin permission on new parents, "
+            + "until all znodes are written.");
         await writer.RunAsync(async () =>
         {
             await foreach (var pair in ReadAgainAsync(note))

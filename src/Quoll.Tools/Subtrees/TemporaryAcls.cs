@@ -27,6 +27,9 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
     /// <summary>The entry for the writer's own identity; null until it is needed.</summary>
     public AclEntry? Own { get; private set; }
 
+    /// <summary>Is called before the first new parent gets an entry that other clients may match.</summary>
+    public Action<AclEntry>? OnSharedEntry { get; set; }
+
     /// <summary>The session that all temporary entries admit.</summary>
     public ZooKeeperClient Writer => _login?.Client ?? client;
 
@@ -40,10 +43,17 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
     /// <summary>True for the entry of a <see cref="TemporaryLogin"/>.</summary>
     public static bool IsRandom(AclEntry entry) => TemporaryUser.Is(entry.Scheme, entry.Id);
 
-    /// <summary>The entries that an interrupted run seems to have left. Real administrators may also read.</summary>
+    /// <summary>The entries that an interrupted run seems to have left.</summary>
     public static List<AclEntry> LeftoversIn(IReadOnlyList<AclEntry> now, IReadOnlyList<AclEntry> then) =>
-        AclSets.Surplus(now, then, Permissions.All)
-            .FindAll(entry => entry.Permissions is Needed or (Needed | Permissions.Write));
+        AclSets.Surplus(now, then, Permissions.All).FindAll(entry => entry.Permissions switch
+        {
+            // OpenAsync adds an entry, whereas a change of password replaces one.
+            Needed => IsRandom(entry) || now.Count > then.Distinct().Count(),
+
+            // RestrictAsync never gives a login exactly these permissions.
+            Needed | Permissions.Write => entry.Scheme is "ip" or "world",
+            _ => false,
+        });
 
     /// <summary>Takes the ACL of each znode that the plan creates.</summary>
     public void Expect(IReadOnlyList<AclEntry> acl)
@@ -93,6 +103,12 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
         if (!IsClosed(znode.Acl))
             return null;
         var entry = _login is null ? await FindOwnAsync() : new AclEntry(Needed, "digest", _login.Id);
+        if (entry.Scheme is "ip" or "world")
+        {
+            OnSharedEntry?.Invoke(entry);
+            OnSharedEntry = null;
+        }
+
         _waiting[znode.Path] = new FinalAcl(znode.Acl, entry, IsRollback: false);
         return [.. znode.Acl, entry];
     }

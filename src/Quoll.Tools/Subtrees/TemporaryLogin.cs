@@ -17,7 +17,7 @@ internal sealed record TemporaryLogin(ZooKeeperClient Client, string Id)
     /// <summary>The most that <see cref="SubtreeWriter.BytesOf"/> counts for this user's entry.</summary>
     public const int MaxEntryBytes = 360;
 
-    /// <summary>Returns null if the servers accept no such user.</summary>
+    /// <summary>Returns null if the servers accept no such user, or no further connection.</summary>
     /// <param name="options">The writer's servers and logins.</param>
     /// <param name="path">A missing znode that the writer may create. It is not created.</param>
     /// <param name="stop">Cancels the requests.</param>
@@ -26,7 +26,9 @@ internal sealed record TemporaryLogin(ZooKeeperClient Client, string Id)
     {
         var user = TemporaryUser.Prefix + RandomNumberGenerator.GetHexString(8, lowercase: true);
         var password = RandomNumberGenerator.GetHexString(32);
-        var (client, login) = (new ZooKeeperClient(options), default(TemporaryLogin));
+        if (await TryConnectAsync(options, stop) is not { } client)
+            return null;
+        TemporaryLogin? login = null;
         try
         {
             await client.AddAuthAsync(Credential.Digest(user, password), stop);
@@ -48,6 +50,18 @@ internal sealed record TemporaryLogin(ZooKeeperClient Client, string Id)
         {
             if (login is null)
                 await client.DisposeAsync();
+        }
+    }
+
+    private static async Task<ZooKeeperClient?> TryConnectAsync(ZooKeeperClientOptions options, CancellationToken stop)
+    {
+        try
+        {
+            return await ZooKeeperClient.ConnectAsync(options, stop);
+        }
+        catch (ConnectionLossException)
+        {
+            return null;   // a limit such as maxClientCnxns; if the servers are down, the next request reports that
         }
     }
 

@@ -36,6 +36,36 @@ public sealed class TemporaryAclTests
     }
 
     [Fact]
+    public async Task Without_room_for_a_second_session_the_command_uses_its_own_and_says_so()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "maxClientCnxns=1");
+        var shell = new InProcessShell(server.Address) { Input = ReadOnlyTree };
+
+        var (_, errors) = await shell.DoAsync("import /a");
+
+        Assert.Contains("ip:127.0.0.1 gets the admin permission", errors, StringComparison.Ordinal);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        Assert.NotNull(await client.ExistsAsync("/a/child"));
+        Assert.Single((await client.GetAclAsync("/a")).Entries);
+    }
+
+    [Theory]
+    [InlineData("cda")]
+    [InlineData("cdwa")]
+    public async Task An_administrators_new_password_is_not_taken_for_a_remaining_entry(string permissions)
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var shell = new InProcessShell(server.Address);
+        await shell.DoAsync($"create /old x world:anyone:r,auth::{permissions} --auth digest:ann:old");
+        await shell.DoAsync($"create /new x world:anyone:r,auth::{permissions} --auth digest:ann:new");
+        var (file, _) = await shell.DoAsync("export /old --auth digest:ann:old");
+
+        var (_, errors) = await (shell with { Input = file }).DoAsync("import /new --skip --auth digest:ann:new");
+
+        Assert.DoesNotContain("interrupted", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_existing_znode_keeps_an_administrator_if_the_command_is_killed()
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
