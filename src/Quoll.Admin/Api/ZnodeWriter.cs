@@ -110,7 +110,8 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         var answer = new ImportedAnswer(missing, replaced, pairs.Count - missing - different, different - replaced, []);
         try
         {
-            return answer with { Plan = (await RestoreAsync(caller, pairs, rules, isPlan, stop)).Plan };
+            var restored = await RestoreAsync(caller, pairs, rules, isPlan, stop);
+            return answer with { Plan = [.. restored.Plan, .. DescribeKeptWriters(archive, pairs)] };
         }
         catch (ApiException e) when (isPlan && different > 0)
         {
@@ -142,6 +143,18 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         {
             throw ApiException.BadRequest($"{e.InnerException.Message} {e.Message}");
         }
+    }
+
+    private static string[] DescribeKeptWriters(IReadOnlyList<ArchivedZnode> archive, List<ZnodePair> pairs)
+    {
+        const Permissions Changes = Permissions.All & ~Permissions.Read;
+        var kept = pairs
+            .Where((pair, i) => pair.HasAcl && AclSets.GrantsMore(pair.Then!.Acl, archive[i].Znode.Acl, Changes))
+            .ToList();
+        return kept is [var first, ..]
+            ? [$"{Plural.Of(kept.Count, "znode keeps", "znodes keep")} an ACL that may admit writers whom the file "
+                + $"omits. The first is {first.Path}. To set the file's ACLs, use acls=replace."]
+            : [];
     }
 
     private async Task<HttpAnswer> ChangeAsync(Caller caller, string path, Func<ZooKeeperClient, Task<string>> change)

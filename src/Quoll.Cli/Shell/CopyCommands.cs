@@ -29,8 +29,9 @@ internal static class CopyCommands
             {
                 IgnoresSourceCounters = ignores,
                 Remedy = Copying.CompleteWith(
-                    $"quoll export {Copying.Quote(source)}{(invocation.Get(recursive) ? "" : " | head -n 1")} | "
-                    + $"quoll import {Copying.Quote(target)} --skip{(ignores ? " --counters children" : "")}"),
+                    $"(set -o pipefail; quoll export {Copying.Quote(source)} | "
+                    + (invocation.Get(recursive) ? "" : "sed -n 1p | ")
+                    + $"quoll import {Copying.Quote(target)} --skip{(ignores ? " --counters children" : "")})"),
             });
             invocation.Show(() => $"{count} znodes were copied", () => count);
         }, from, to, recursive, counters);

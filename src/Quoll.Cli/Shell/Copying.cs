@@ -25,7 +25,8 @@ internal static class Copying
 
     /// <summary>The <see cref="RestoreRules.Remedy"/> that names a command.</summary>
     public static string CompleteWith(string command) =>
-        $"To complete it, run this with the same servers, and a login that the znodes' ACLs admit: {command}";
+        "To complete it, run the following. Give each quoll command in it the same servers, and the login of the "
+        + $"superuser or of a user whom the ACLs admit: {command}";
 
     /// <param name="invocation">The command.</param>
     /// <param name="pairs">The source and the present state.</param>

@@ -13,7 +13,7 @@ internal sealed class KeptAcls(RestoreRules rules)
     /// <summary>One of these entries makes the restore a failure.</summary>
     public bool HasFailed { get; private set; }
 
-    public void Add(ZnodeCopy then, IReadOnlyList<AclEntry>? now)
+    public void Add(ZnodeCopy then, IReadOnlyList<AclEntry>? now, List<AclEntry> left)
     {
         var writers = AclSets.Surplus(now ?? [], then.Acl, Permissions.All & ~Permissions.Read);
         writers.RemoveAll(TemporaryAcls.IsRandom);
@@ -24,7 +24,7 @@ internal sealed class KeptAcls(RestoreRules rules)
                 + "Repeat the import with --acls replace to set that ACL, or with --acls keep to accept this.",
                 isFailure: true);
         }
-        else if (TemporaryAcls.LeftoversIn(now ?? [], then.Acl) is [_, ..] left)
+        else if (left.Count > 0)
         {
             var isHarmless = left.TrueForAll(TemporaryAcls.IsRandom);
             var command = rules.Kind == RestoreKind.Undo ? "restore" : "import";

@@ -95,7 +95,7 @@ internal sealed class RestorePlan
             writer.OnAclRefused = (then, now) =>
             {
                 note(KeptAcl(then.Path, "you may not change it."));
-                KeptAcls.Add(then, now);
+                KeptAcls.Add(then, now, left: []);
             };
         }
 
@@ -212,7 +212,7 @@ internal sealed class RestorePlan
             if (pair.Now is null)
                 DescribeCreate(then, pair.IsAncestor);
             else if (pair.Now.HasOtherData || HasOtherAcl(then, pair.Now))
-                DescribeChange(pair, then, pair.Now);
+                await DescribeChangeAsync(pair, then, pair.Now);
             if (!_aclChanges.Contains(pair.Path))
                 parents.Add(pair);
         }
@@ -249,7 +249,7 @@ internal sealed class RestorePlan
         List($"+ {then.Path}");
     }
 
-    private void DescribeChange(ZnodePair pair, ZnodeCopy then, LiveZnode now)
+    private async ValueTask DescribeChangeAsync(ZnodePair pair, ZnodeCopy then, LiveZnode now)
     {
         Changed++;
         var data = now.HasOtherData ? $"data ({then.Data?.Length ?? 0} and {now.Stat?.DataLength ?? 0} bytes)" : "";
@@ -260,7 +260,7 @@ internal sealed class RestorePlan
         if (overwrites)
             Plan(then);
         if (!setsAcl)
-            KeptAcls.Add(then, now.Acl);
+            KeptAcls.Add(then, now.Acl, await _acls.LeftoversAsync(now.Acl ?? [], then.Acl));
         if (setsAcl && _aclChanges.Add(pair.Path))
         {
             _changesProtectedZnodes |= AclSets.GrantsMore(AclEntry.Open, then.Acl, Permissions.Read);

@@ -21,6 +21,7 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
     private readonly ConcurrentDictionary<string, FinalAcl> _waiting = new();
     private readonly ConcurrentDictionary<string, int> _openedVersions = new();
     private TemporaryLogin? _login;
+    private Identity[]? _identities;
     private bool _expectsClosedZnodes;
     private bool _expectsAuthScheme;
 
@@ -43,9 +44,10 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
     /// <summary>True for the entry of a <see cref="TemporaryLogin"/>.</summary>
     public static bool IsRandom(AclEntry entry) => TemporaryUser.Is(entry.Scheme, entry.Id);
 
-    /// <summary>The entries that an interrupted run seems to have left.</summary>
-    public static List<AclEntry> LeftoversIn(IReadOnlyList<AclEntry> now, IReadOnlyList<AclEntry> then) =>
-        AclSets.Surplus(now, then, Permissions.All).FindAll(entry => entry.Permissions switch
+    /// <summary>The entries that an interrupted run of this user seems to have left.</summary>
+    public async ValueTask<List<AclEntry>> LeftoversAsync(IReadOnlyList<AclEntry> now, IReadOnlyList<AclEntry> then)
+    {
+        var entries = AclSets.Surplus(now, then, Permissions.All).FindAll(entry => entry.Permissions switch
         {
             // OpenAsync adds an entry, whereas a change of password replaces one.
             Needed => IsRandom(entry) || now.Count > then.Distinct().Count(),
@@ -54,6 +56,11 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
             Needed | Permissions.Write => entry.Scheme is "ip" or "world",
             _ => false,
         });
+        var own = entries.Count > 0 ? _identities ??= await AskAsync() : [];
+        return entries.FindAll(entry => IsRandom(entry) || entry.Scheme == "world" || own.Any(identity =>
+            identity.Scheme == entry.Scheme
+            && identity.User == (entry.Scheme == "digest" ? entry.Id.Split(':')[0] : entry.Id)));
+    }
 
     /// <summary>Takes the ACL of each znode that the plan creates.</summary>
     public void Expect(IReadOnlyList<AclEntry> acl)

@@ -87,7 +87,8 @@ public sealed class CopyTests(RecipeServers servers)
         var (code, printed) = await shell.RunAsync("cp", "-r", "/a", "/to/a");
 
         Assert.Equal((1, "3 writes were made, up to /to/a/c."), (code, printed[^2]));
-        Assert.EndsWith("quoll export /a | quoll import /to/a --skip", printed[^1], StringComparison.Ordinal);
+        Assert.EndsWith(
+            "(set -o pipefail; quoll export /a | quoll import /to/a --skip)", printed[^1], StringComparison.Ordinal);
         Assert.StartsWith("Quota has exceeded : /to/a/d", printed[0], StringComparison.Ordinal);
         Assert.Equal([Readers], (await client.GetAclAsync("/to/a")).Entries);
     }

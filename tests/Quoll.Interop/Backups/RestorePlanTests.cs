@@ -150,8 +150,10 @@ public sealed class RestorePlanTests(RecipeServers servers)
             await shell.DoAsync($"create /{index} old {present}");
             using var body = new StringContent(Line("new", Ops) + "}", Encoding.UTF8, "application/json");
 
-            await api.SendTextAsync(HttpMethod.Post, $"import/{index}?existing=replace&acls={option}", body, status);
+            var answer = await api.SendTextAsync(
+                HttpMethod.Post, $"import/{index}?existing=replace&acls={option}", body, status);
 
+            Assert.Equal(present == Writer, answer.Contains("may admit writers", StringComparison.Ordinal));
             var (exported, _) = await shell.DoAsync($"export /{index}");
             Assert.StartsWith(Line(status == 200 ? "new" : "old", acl), exported, StringComparison.Ordinal);
         }

@@ -65,6 +65,19 @@ public sealed class TemporaryAclTests
         Assert.DoesNotContain("interrupted", errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("digest:ops:hash", 0)]
+    [InlineData("ip:192.0.2.1", 0)]
+    [InlineData("auth:", 1)]
+    public async Task Only_an_added_entry_that_admits_the_caller_counts_as_remaining(string whom, int code)
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var shell = new InProcessShell(server.Address) { Input = ReadOnlyTree.Split('\n')[0] };
+        await shell.DoAsync($"create /a x world:anyone:r,{whom}:cda --auth digest:ann:secret");
+
+        Assert.Equal(code, (await shell.RunAsync("import /a --skip --auth digest:ann:secret")).Code);
+    }
+
     [Fact]
     public async Task An_existing_znode_keeps_an_administrator_if_the_command_is_killed()
     {
