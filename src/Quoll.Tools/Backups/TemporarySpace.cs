@@ -11,9 +11,9 @@ internal static class TemporarySpace
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            var variable = OperatingSystem.IsWindows() ? "TMP" : "TMPDIR";
             throw new IOException(
-                $"Cannot write to {Path.GetTempPath()}. Set {variable} to a writable directory: {e.Message}", e);
+                $"Cannot write to {Path.GetTempPath()}. Set TMPDIR (TMP on Windows) to a writable directory: "
+                + e.Message, e);
         }
     }
 }
