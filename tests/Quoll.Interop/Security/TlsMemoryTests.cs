@@ -96,7 +96,7 @@ public sealed class TlsMemoryTests : IDisposable
         await using var server = await StartAsync("ssl.clientAuth=none");
         var modest = await OpenAsync(key: null);
 
-        await BeginRecordsAsync(400);
+        await BeginRecordsAsync(460);
 
         await server.UntilSaidAsync("its request needs a buffer");
         await modest.DoAsync(Ask.SetData("/", new byte[1_000]));
