@@ -150,7 +150,7 @@ public sealed class SeededInterruptionTests
             Assert.Contains("To complete it", errors, StringComparison.Ordinal);
             line = errors.Contains("repeat the import with --skip", StringComparison.Ordinal)
                 ? $"{line} --skip"
-                : errors.Split("admit: quoll ")[1].Trim();
+                : errors.Split("admit: ")[1].Split("quoll ", 2)[1].Trim().TrimEnd(')');
         }
 
         var piped = _export;

@@ -66,7 +66,7 @@ public sealed class TemporaryAclTests
     }
 
     [Theory]
-    [InlineData("digest:ops:hash", 0)]
+    [InlineData("digest:ops:joQc6Pf17lF/rEAk/csEUS320b4=", 0)]
     [InlineData("ip:192.0.2.1", 0)]
     [InlineData("auth:", 1)]
     public async Task Only_an_added_entry_that_admits_the_caller_counts_as_remaining(string whom, int code)
