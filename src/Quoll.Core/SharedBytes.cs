@@ -28,7 +28,7 @@ internal sealed class SharedBytes(ReadOnlyMemory<byte> memory)
     /// <summary>The bytes are an <see cref="EventBlock"/>, of which each client needs only some ranges.</summary>
     public bool HasEvents { get; init; }
 
-    /// <summary>The total length of the ranges that have had to wait. An update that gets lost costs one copy.</summary>
+    /// <summary>The total length of the ranges that have had to wait. A lost update costs one copy.</summary>
     public long Awaited { get; set; }
 
     public ReadOnlyMemory<byte> Memory => memory;
