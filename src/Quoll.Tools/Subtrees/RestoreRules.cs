@@ -28,7 +28,7 @@ internal enum Overwrite
     DataAndAcl,
 }
 
-/// <summary>What an import does about users whom a present ACL admits, and the file's ACL does not.</summary>
+/// <summary>Selects how an import treats users who are in the current ACL, but not in the file's.</summary>
 internal enum OmittedUsers
 {
     Ignore,
