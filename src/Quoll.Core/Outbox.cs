@@ -276,6 +276,9 @@ public enum NoticeKind
 
     /// <summary>A read was refused, because its reply would need as many bytes as the value says.</summary>
     ReplyTooLarge,
+
+    /// <summary><c>inheritAcls</c> has refused a create, because the znode in the text is or would be open.</summary>
+    NoAclToInherit,
 }
 
 /// <summary>A state change for the host to log.</summary>

@@ -24,6 +24,7 @@ public sealed record PeerOptions
     private ThrottleOptions _throttle = new();
     private RateLimitOptions _rateLimit;
     private SaslOptions _sasl = new();
+    private AclInheritance? _inheritAcls;
 
     /// <summary>The seed of all random numbers in the peer.</summary>
     public ulong Seed { get; init; } = 1;
@@ -128,6 +129,9 @@ public sealed record PeerOptions
 
     public bool SkipAcl { get; init; }
 
+    /// <summary>The subtrees in which ACLs are inherited (<c>inheritAcls</c>); null for none.</summary>
+    internal AclInheritance? InheritAcls { get => _inheritAcls; init => _inheritAcls = value; }
+
     public bool EnforceQuota { get; init; }
 
     /// <summary><c>super:&lt;base64&gt;</c>: the digest identity that may do everything; null for none.</summary>
@@ -200,5 +204,6 @@ public sealed record PeerOptions
         _throttle = next.Throttle;
         _rateLimit = next.RateLimit;
         _sasl = next.Sasl;
+        _inheritAcls = next.InheritAcls;
     }
 }

@@ -1,4 +1,5 @@
 using Quoll.Core;
+using Quoll.Core.Access;
 using Quoll.Core.Quorum;
 
 namespace Quoll.Testing;
@@ -34,6 +35,12 @@ public sealed record TestEnsembleOptions
 
     /// <summary>The digest identity of the superuser, <c>super:</c> and a hash in base64; null, the default, for none.</summary>
     public string? SuperDigest { get; init; }
+
+    /// <summary>
+    /// The server's key <c>inheritAcls</c>: comma-separated paths below which a create with an open ACL gets the ACL of
+    /// its parent. The default is empty.
+    /// </summary>
+    public string InheritAcls { get; init; } = "";
 
     /// <summary>True if each server also listens on a port of 127.0.0.1, for clients that cannot use a stream. The system chooses the
     /// ports: see <see cref="TestServer.EndPoint"/>. The default is false.</summary>
@@ -96,6 +103,7 @@ public sealed record TestEnsembleOptions
         KeepsConnections = KeepConnections,
         ExtendedTypesEnabled = ExtendedTypes,
         SuperDigest = SuperDigest,
+        InheritAcls = ReadInheritance(InheritAcls),
     };
 
     internal void Check()
@@ -110,5 +118,11 @@ public sealed record TestEnsembleOptions
             ArgumentOutOfRangeException.ThrowIfLessThan(LeaderTimeout, TimeSpan.FromMilliseconds(100));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(LeaderTimeout, TimeSpan.FromMinutes(1));
         ArgumentNullException.ThrowIfNull(TimeProvider);
+        ArgumentNullException.ThrowIfNull(InheritAcls);
+        _ = ReadInheritance(InheritAcls);
     }
+
+    private static AclInheritance? ReadInheritance(string paths) => AclInheritance.TryParse(paths, out var inheritance)
+        ? inheritance
+        : throw new ArgumentException($"{nameof(InheritAcls)} is {paths}: expected {AclInheritance.Expected}.");
 }

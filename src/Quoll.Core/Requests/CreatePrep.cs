@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Quoll.Core.Access;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
@@ -14,6 +15,7 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
     private readonly PeerOptions _options = database.Options;
     private readonly AclTable _acls = database.Tree.Acls;
     private readonly List<int> _held = [];
+    private readonly HashSet<string> _loggedRoots = [];
     private byte[] _path = new byte[256];
 
     /// <summary>The next create is one of <see cref="CounterJump.PartsIn"/>.</summary>
@@ -54,6 +56,8 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
             return ErrorCode.BadArguments;
         if (_options.OwnerTypes.KindOf(parent.Stat.EphemeralOwner) == OwnerKind.Session)
             return ErrorCode.NoChildrenForEphemerals;
+        if (_options.InheritAcls is { } inheritance && !TryInherit(inheritance, path, mode, parent.Acl, ref acl))
+            return ErrorCode.InvalidAcl;
         error = CheckQuota(path, request.Data.Length, 1);
         if (error != ErrorCode.Ok)
             return error;
@@ -102,6 +106,30 @@ internal sealed class CreatePrep(Database database, AccessControl access, Pendin
         if (exceeded is not null)
             notices.Add(new Notice(NoticeKind.QuotaExceeded, 0, (long)error, exceeded.ToString()) { Quota = exceeded });
         return error;
+    }
+
+    // Returns false if the ACL must be replaced, but there is no closed one to inherit.
+    private bool TryInherit(AclInheritance rule, ReadOnlySpan<byte> path, CreateMode mode, int parentAcl, ref int acl)
+    {
+        // No client ever sees the child that raises a counter.
+        if (IsDeletedLater && !IsSequential(mode))
+            return true;
+        if (rule.RootOf(path) is not { } root || !AclInheritance.IsOpen(_acls[acl].Entries))
+            return true;
+        var isRoot = rule.RootOf(ZnodePath.Parent(path)) != root;
+        var inherited = AclInheritance.Lasting(_acls[parentAcl].Entries);
+        if (isRoot || AclInheritance.IsOpen(inherited))
+        {
+            var open = isRoot ? path : path[..Math.Max(ZnodePath.Parent(path).Length, 1)];
+            if (_loggedRoots.Add(root))
+                notices.Add(new Notice(NoticeKind.NoAclToInherit, 0, 0, Encoding.UTF8.GetString(open)));
+            return false;
+        }
+
+        acl = inherited == _acls[parentAcl].Entries ? parentAcl : _acls.Intern(inherited);
+        _acls.AddReference(acl);
+        _held.Add(acl);
+        return true;
     }
 
     // A jump can use up all numbers, which only recreating the parent repairs. So it is for the parent's creator and

@@ -23,7 +23,7 @@ internal static class KeyTraits
         "nio.epoll", "logLevel", "leaderTimeout", "keepConnections", "clickHouseExtensions", "preferredLeader",
         "maxClientCnxnsPerCertificate", "treeSizeLimitInKb", "rateLimit.", "sessionSecret", "admin.console",
         "admin.hosts", "metricsProvider.counterSuffix", "audit.file", "audit.whenFull", "audit.format", "audit.add",
-        "tlsConnectionSizeInKb",
+        "tlsConnectionSizeInKb", "inheritAcls",
     ];
 
     private static readonly string[] Guards =
@@ -32,7 +32,7 @@ internal static class KeyTraits
         "audit.enable", "DigestAuthenticationProvider.enabled", "clientPortAddress", "secureClientPortAddress",
         "admin.enableServer", "admin.serverAddress", "admin.forceHttps", "admin.needClientAuth", "admin.snapshot.",
         "admin.console", "admin.rateLimiter", "admin.restore.", "metricsProvider.ssl.", "metricsProvider.httpsPort",
-        "metricsProvider.httpHost", "sessionSecret",
+        "metricsProvider.httpHost", "sessionSecret", "inheritAcls",
     ];
 
     private static readonly string[] Protective =

@@ -13,7 +13,7 @@ internal static class ReloadableKeys
         .. Derived, "maxClientCnxns", "maxClientCnxnsPerCertificate", "maxCnxns", "treeSizeLimitInKb",
         "globalOutstandingLimit", "request_throttle_max_requests", "throttled_op_wait_time", "logLevel",
         SuperDigest, "X509AuthenticationProvider.superUser", "superUser", "SASLAuthenticationProvider.superPassword",
-        SaslKeys.LoginFile, SaslKeys.Section,
+        SaslKeys.LoginFile, SaslKeys.Section, "inheritAcls",
     ];
 
     private static readonly string[] Prefixes = ["connection_throttle_", "rateLimit.", "autopurge.", "superUser."];

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Quoll.Core.Access;
 using Quoll.Protocol.Platform;
 
 namespace Quoll.Server.Config;
@@ -54,7 +55,7 @@ internal static class ServerConfigReader
             else if (EnsembleLines.IsOne(setting.Key))
                 members.Add(setting);
             else
-                WarnUnknown(setting, report);
+                ReportUnknown(setting, report, isTool);
         }
 
         report.Given = [.. report.Given.Where(setting => !config.InvalidKeys.ContainsKey(setting.Key))];
@@ -205,10 +206,14 @@ internal static class ServerConfigReader
         return isError ? config : config with { InvalidKeys = config.InvalidKeys.Add(setting.Key, problem) };
     }
 
-    private static void WarnUnknown(Setting setting, ConfigReport report)
+    private static void ReportUnknown(Setting setting, ConfigReport report, bool isTool)
     {
-        var question = ConfigKeys.Nearest(setting.Key) is { } near ? $"; did you mean {near}?" : "";
-        report.Warn(setting, $"{setting.Key} is not a key of ZooKeeper or Quoll and has no effect{question}");
+        var near = ConfigKeys.Nearest(setting.Key);
+        var question = near is null ? "" : $"; did you mean {near}?";
+
+        // With this key misspelled, all applications would work, and their znodes would be open.
+        var isError = near == AclInheritance.Key && !isTool;
+        report.Add(setting, $"{setting.Key} is not a key of ZooKeeper or Quoll and has no effect{question}", isError);
     }
 
     private static string Shown(ConfigKey key, Setting setting) => key.Secret ? setting.Key : $"{setting.Key}={setting.Value}";

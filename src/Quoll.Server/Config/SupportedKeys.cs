@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Quoll.Core;
+using Quoll.Core.Access;
 using Quoll.Core.Election;
 using Quoll.Core.Sessions;
 using Quoll.Storage;
@@ -243,6 +244,10 @@ internal static class SupportedKeys
             .Means("Read TTL znodes as 3.5.3 wrote them."),
         Word("skipACL", "no", unless: "yes", (c, v) => c with { Peer = c.Peer with { SkipAcl = v } })
             .Means("`yes` turns off all ACL checks. The server then warns at each start."),
+        Text(AclInheritance.Key, "", AclInheritance.Expected, (c, v) =>
+            AclInheritance.TryParse(v, out var roots) ? c with { Peer = c.Peer with { InheritAcls = roots } } : null)
+            .Means("A list of paths below which a create with an open ACL gets the ACL of its parent. "
+                + "All voters need the same list."),
         Flag("enforceQuota", "false", (c, v) => c with { Peer = c.Peer with { EnforceQuota = v } })
             .Means("Refuse changes that exceed a hard quota."),
         Flag("closeSessionTxn.enabled", "true", (c, v) => c with { Peer = c.Peer with { CloseSessionTxnEnabled = v } })

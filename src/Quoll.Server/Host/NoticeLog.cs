@@ -26,6 +26,9 @@ internal static class NoticeLog
             NoticeKind.ReplyTooLarge => new(720, Warning,
                 $"refused a read of {text} (session 0x{id:x}): its reply needs {value} bytes, and the limit is "
                 + $"{notice.LargestReply}; see docs/operate/memory.md (logged once a minute)"),
+            NoticeKind.NoAclToInherit => new(870, Warning,
+                $"inheritAcls: refused a create with an open ACL. First give {text} an ACL that lets only its owners "
+                + $"change it, with quoll create or quoll setAcl -R (logged once for each path of the key)"),
             NoticeKind.QuotaExceeded => new(27, Warning, $"quota exceeded for {text}"),
             NoticeKind.DigestMismatch => new(28, Error,
                 $"the digest of the tree after 0x{id:x} differs from the transaction's ({value} so far; logged "

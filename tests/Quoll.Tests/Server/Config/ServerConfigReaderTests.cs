@@ -169,6 +169,27 @@ public class ServerConfigReaderTests : ConfigScratch
     }
 
     [Theory]
+    [InlineData("inheritAcls=app")]
+    [InlineData("inheritAcls=true")]
+    [InlineData("inheritAcls=/app/")]
+    [InlineData("inheritAcls=/app/*")]
+    [InlineData("inheritAcls=/app /other")]
+    [InlineData("inheritAcls=/app;/other")]
+    [InlineData("inheritAcls=/app,,/other")]
+    [InlineData("inheritAcls=/app # ours")]
+    [InlineData("inheritACLs=/app")]
+    [InlineData("inheritAcl=/app")]
+    public void A_typing_error_in_inherited_acls_is_refused(string line) =>
+        Assert.Contains("inheritAcls", OnlyError(line).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void The_paths_of_inherited_acls_are_a_set_that_may_be_empty()
+    {
+        Assert.Equal(["/", "/a", "/b"], Good("inheritAcls=/b, /a,/,/b").Peer.InheritAcls!.Roots);
+        Assert.Null(Good("inheritAcls=").Peer.InheritAcls);
+    }
+
+    [Theory]
     [InlineData("maxClientCnxns=-1")]
     [InlineData("maxCnxns=-1")]
     [InlineData("globalOutstandingLimit=0")]

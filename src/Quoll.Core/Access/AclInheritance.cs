@@ -1,0 +1,73 @@
+using System.Text;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+
+namespace Quoll.Core.Access;
+
+/// <summary>The key <c>inheritAcls</c>: below its roots, a create with an open ACL gets its parent's.</summary>
+internal sealed class AclInheritance
+{
+    public const string Key = "inheritAcls";
+    public const string Expected = "paths such as /app,/other, without a final slash, blanks, quotes or any of ;#*$";
+
+    private const Permissions Changes = Permissions.All & ~Permissions.Read;
+    private readonly byte[][] _encoded;
+
+    private AclInheritance(IEnumerable<string> roots)
+    {
+        Roots = [.. roots.Distinct().Order(StringComparer.Ordinal)];
+        _encoded = [.. Roots.Select(Encoding.UTF8.GetBytes)];
+    }
+
+    /// <summary>Grants nothing. An undo puts it before a temporary entry that names the writer itself.</summary>
+    public static AclRow TemporaryMark { get; } = new(Permissions.None, "ip", "0.0.0.0/32");
+
+    /// <summary>Sorted, so that a root comes before those below it.</summary>
+    public IReadOnlyList<string> Roots { get; }
+
+    /// <summary>Reads the key's value. An empty one is valid, and gives null.</summary>
+    public static bool TryParse(string text, out AclInheritance? inheritance)
+    {
+        var roots = text.Split(',', StringSplitOptions.TrimEntries);
+        inheritance = Array.TrueForAll(roots, IsValidRoot) ? new AclInheritance(roots) : null;
+        return inheritance is not null || text.Length == 0;
+    }
+
+    /// <summary>True if anybody may change something. An empty list, which only files can have, allows all.</summary>
+    public static bool IsOpen(AclRow[] acl) =>
+        acl.Length == 0 || Array.Exists(acl, entry => (entry.Permissions & Changes) != 0 && IsForAnybody(entry));
+
+    /// <summary>The entries that children inherit: all but an undo's. Returns the same array if it has none.</summary>
+    public static AclRow[] Lasting(AclRow[] acl) => Array.Exists(acl, IsTemporary)
+        ? [.. acl.TakeWhile(entry => entry != TemporaryMark).Where(entry => !IsTemporary(entry))]
+        : acl;
+
+    /// <summary>The highest root that is this path or above it; null if there is none.</summary>
+    public string? RootOf(ReadOnlySpan<byte> path)
+    {
+        for (var i = 0; i < _encoded.Length; i++)
+        {
+            // The servers' own znodes are open by default, and quotas are created below them.
+            if (Roots[i] == "/" ? !IsWithin(path, "/zookeeper"u8) : IsWithin(path, _encoded[i]))
+                return Roots[i];
+        }
+
+        return null;
+    }
+
+    public override string ToString() => string.Join(',', Roots);
+
+    // A znode's name may have these characters, but here they are more likely a wrong separator, comment or pattern.
+    private static bool IsValidRoot(string path) =>
+        ZnodePath.IsValid(Encoding.UTF8.GetBytes(path)) && !path.AsSpan().ContainsAny(" \"';#*$");
+
+    private static bool IsWithin(ReadOnlySpan<byte> path, ReadOnlySpan<byte> root) =>
+        path.StartsWith(root) && (path.Length == root.Length || path[root.Length] == '/');
+
+    private static bool IsTemporary(AclRow entry) =>
+        entry == TemporaryMark || TemporaryUser.Is(entry.Scheme, entry.Name);
+
+    private static bool IsForAnybody(AclRow entry) => entry is { Scheme: "ip", Name: { } network }
+        ? IpAddressText.TrySplit(network, out _, out var bits) && bits == 0
+        : entry is { Scheme: "world", Name: "anyone" };
+}
