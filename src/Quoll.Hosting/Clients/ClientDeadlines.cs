@@ -59,7 +59,7 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         foreach (var holder in large.InTheWay)
         {
             var standsStill = now - large.MovedAt(holder) > Patience;
-            if (holder.Awaits == Awaiting.Reader && standsStill && HasStalled(holder, now, Patience))
+            if (holder.Awaits == Awaiting.Reader && standsStill && HasStalled(holder, now))
             {
                 holder.Abort(CloseReason.StalledReader);
             }
@@ -71,19 +71,13 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
             }
         }
 
-        var readsStandStill = ReadsStandStill(now);
-
-        // A client that loses packets on a busy link stalls, too, and any read fits beside a few of them. They get only
-        // more time, because the short rest of a long reply keeps all of it in memory.
-        var blocking = readsStandStill ? _watched.Where(channel => BlocksReads(channel, now, Patience)) : [];
-        var patience = blocking.Sum(channel => channel.Replies.Waiting) > Budget.Negligible ? Patience : SlowFor;
+        if (ReadsStandStill(now))
+            MakeRoomForReads(now);
         _watched.RemoveWhere(channel => channel is { LoginDeadline: null, StalledSince: null });
         foreach (var channel in _watched.ToArray())
         {
             if (channel.IsClosing && now - channel.StalledSince > options.Timeout)
                 channel.Abort(CloseReason.HalfClosed);   // unless the peer has closed it, and has given a reason
-            else if (readsStandStill && BlocksReads(channel, now, patience))
-                channel.Abort(CloseReason.StalledReader);
             else if (now > channel.LoginDeadline && EndLogin(channel))
                 channel.LoginDeadline = null;
         }
@@ -104,8 +98,8 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
             channel.Abort(CloseReason.RepliesOverLimit);
     }
 
-    private static bool HasStalled(ClientChannel channel, Instant now, int patience) =>
-        now - channel.StalledSince > patience && !channel.HasUnseenRoom;
+    private static bool HasStalled(ClientChannel channel, Instant now) =>
+        now - channel.StalledSince > Patience && !channel.HasUnseenRoom;
 
     // New readers on a busy link can fill the whole budget. The queue then waits for seconds while they read.
     private bool ReadsStandStill(Instant now)
@@ -119,10 +113,21 @@ internal sealed class ClientDeadlines(QuorumPeer peer, ReplyMemory memory, Large
         return isStuck && now - _drainedAt > Patience;
     }
 
-    // A watcher that reads more slowly than its events arrive never stalls, but frees no memory either.
-    private bool BlocksReads(ClientChannel channel, Instant now, int patience) =>
-        (channel.Replies.Waiting > 0 && HasStalled(channel, now, patience))
-        || channel.UnsentEvents > Budget.Limit / 2;
+    // A client that loses packets or reads very slowly seems to stall, too. So this closes only those that hold more
+    // than their part of the amount beside which any read fits.
+    private void MakeRoomForReads(Instant now)
+    {
+        // A watcher that reads more slowly than its events arrive never stalls, but frees no memory either.
+        var holders = _watched
+            .Where(channel => channel.Replies.IsBlocked)
+            .Where(channel => HasStalled(channel, now) || channel.UnsentEvents > Budget.Limit / 2)
+            .Select(channel => (Channel: channel, Bytes: channel.Replies.MeasureHeld()))
+            .ToList();
+        if (holders.Sum(holder => holder.Bytes) <= Budget.Negligible)
+            return;
+        foreach (var holder in holders.Where(holder => holder.Bytes > Budget.Negligible / holders.Count))
+            holder.Channel.Abort(CloseReason.StalledReader);
+    }
 
     // False if it is too early to tell whether the client has logged in.
     private bool EndLogin(ClientChannel channel)

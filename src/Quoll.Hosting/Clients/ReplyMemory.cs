@@ -37,6 +37,13 @@ internal sealed class ReplyMemory(ReplyBudget budget)
 
     private long HardLimit => budget.HardLimit + Math.Min(Volatile.Read(ref _replaced), RoomForReplaced);
 
+    /// <summary>
+    /// Divides shared bytes among their holders. A value in the tree counts nothing, while the short rest of a long
+    /// reply keeps all of that reply in memory.
+    /// </summary>
+    public static long ShareOf(in ReplyPart part) =>
+        part.Owner is { } owner ? OverheadOf(part) + ((Overhead + (long)owner.Length) / owner.Holders) : 0;
+
     public void Hold(in ReplyPart part)
     {
         if (part.Owner is not { } owner)

@@ -59,6 +59,15 @@ internal sealed class ReplyQueue(ReplyMemory memory)
         return count > 1 && length > count * MinAverage ? Parts[..count] : [];
     }
 
+    /// <summary>Returns this queue's share of <see cref="ReplyMemory.Bytes"/>.</summary>
+    public long MeasureHeld()
+    {
+        var held = 0L;
+        foreach (ref readonly var part in Parts)
+            held += ReplyMemory.ShareOf(part);
+        return held;
+    }
+
     public void Add(in ReplyPart part)
     {
         Length += part.Length;

@@ -71,6 +71,9 @@ internal sealed class ReplySender(IReplyOutput output, ReplyMemory memory)
 
     private State Current { get => (State)_state; set => _state = (int)value; }
 
+    /// <summary>On the turn, while <see cref="IsBlocked"/>: this client's share of the replies' memory.</summary>
+    public long MeasureHeld() => _sending.MeasureHeld() + (_waiting?.MeasureHeld() ?? 0);
+
     /// <summary>On the turn: adds bytes behind the earlier ones. False if there is no memory for them.</summary>
     public bool TryAdd(in ReplyPart part)
     {

@@ -51,8 +51,39 @@ public sealed class HealthyClientTests
         var (stalled, healthy) = (StartEach([read])[0], StartEach([read]));
         stalled.Read(10 * Large);
 
-        Assert.Single(ReadFor(12, healthy, Budget));
+        Assert.Single(ReadFor(4, healthy, Budget));
         Assert.Equal([CloseReason.StalledReader], _server.Closes);
+    }
+
+    [Theory]
+    [InlineData(0, 18)]
+    [InlineData(2_000, 0)]
+    public void Stalled_readers_of_values_in_the_tree_stay_because_they_hold_no_memory(int othersRead, int closed)
+    {
+        var reads = Store(30, Large);
+        var (sharing, copy) = (StartEach(reads), Ask.MultiRead(reads[0]));
+        var others = StartEach([.. Enumerable.Repeat(copy, Budget / Large)]);
+        StartEach([copy]);
+        Assert.True(_server.Peer.AwaitsBudget);
+
+        ReadFor(4, othersRead > 0 ? others : [], othersRead);
+
+        Assert.Equal(closed, _server.Closes.Count);
+        Assert.All(sharing, reader => Assert.Single(reader.Read()));
+    }
+
+    [Fact]
+    public void Stalled_readers_that_share_replaced_values_are_closed_together()
+    {
+        var reads = Store(18, Large);
+        var stalled = StartEach([.. Enumerable.Repeat(reads, 10).SelectMany(each => each)]);
+        var healthy = _server.Connect();
+        for (var i = 0; i < reads.Length; i++)
+            healthy.Do(Ask.SetData($"/{i}", new byte[Large]));
+        healthy.Send(Ask.MultiRead(reads[0]));
+
+        Assert.Single(ReadFor(4, [healthy], Budget));
+        Assert.Equal(stalled.Count, _server.Closes.Count);
     }
 
     [Fact]
