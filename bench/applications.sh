@@ -1,6 +1,6 @@
 #!/bin/bash
 # Compares the speed of Quoll with Apache ZooKeeper and with the floor. The servers of a part run at once, and get short
-# loads in turn. Prints the medians of all rounds as Markdown.
+# loads in random order. Prints the medians of all rounds, and of each round's ratios, as Markdown.
 #   bench/applications.sh [options of lib.sh] [part...] [load...]
 # Parts, all by default:
 #   one     one server
@@ -48,7 +48,9 @@ measure() { # the function that loads a kind, then the loads: runs them on $kind
   for what in "${@:2}"; do
     if is_among apache "${kinds[@]}"; then warm_up "${what/-/ }" "$(pids_of apache)" run_load "$1" apache "$what"; fi
     for _ in $(seq "$rounds"); do
-      for kind in "${kinds[@]}"; do run_load "$1" "$kind" "$what" "$seconds" | note "$kind" "$what"; done
+      for kind in $(shuf --echo "${kinds[@]}"); do
+        run_load "$1" "$kind" "$what" "$seconds" | note "$kind" "$what"
+      done
     done
   done
 }
@@ -57,9 +59,15 @@ measure() { # the function that loads a kind, then the loads: runs them on $kind
 
 rate() { calc "$(of "$1" "$2" rounds_per_s)" %.0f; } # kind load
 
-ratio() { calc "$(of "$1" "$3" "$4") / $(of "$2" "$3" "$4")" "%.2f ×"; } # kind kind load field
+# The median of the rounds' ratios. A slow period of the machine affects both servers of a round alike.
+paired() { # kind kind load field
+  paste <(field "$(cat "$work/$1.$3.lines")" "$4") <(field "$(cat "$work/$2.$3.lines")" "$4") |
+    awk '{ printf "%f\n", $1 / $2 }' | median
+}
 
-share() { calc "100 * $(of "$1" "$3" rounds_per_s) / $(of "$2" "$3" rounds_per_s)" "%.0f%%"; } # kind kind load
+ratio() { calc "$(paired "$@")" "%.1f ×"; } # kind kind load field
+
+share() { calc "$(paired "$@" rounds_per_s)"; } # kind kind load
 
 rate_table() {
   local kind what cells=()
