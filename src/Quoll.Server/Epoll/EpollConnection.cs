@@ -133,7 +133,7 @@ internal sealed class EpollConnection(ConnectionContext context, PolledSocket so
 
     private void Read(bool endFollows)
     {
-        var scratch = socket.Poller.Scratch.AsMemory(0, Window);
+        var scratch = socket.Poller.Scratch.AsMemory(0, Buffers?.ReadLengthFor(Window, _tls!.Pending) ?? Window);
         var count = _tls is { HasEnded: true } ? 0 : socket.Receive(scratch.Span);
         if (count > 0 && Buffers?.TryReceive(_tls!.Pending + count) == false)
         {

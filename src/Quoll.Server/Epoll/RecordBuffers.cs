@@ -44,6 +44,22 @@ internal sealed class RecordBuffers(MemoryAccount account, RequestMemory request
     private bool IsExhausted => requests.RecordBytes - requests.Limit
         > Math.Max(account.SheddingLimit - account.UseOf(MemoryPart.Connections), 0);
 
+    /// <summary>The first comparison spares the reads of a server with few clients the calculation.</summary>
+    private bool IsFull => account.UseOf(MemoryPart.Connections) >= account.Limits.GuaranteeOf(MemoryPart.Connections)
+        && account.ExcessOf(MemoryPart.Connections) >= 0;
+
+    /// <summary>
+    /// Many small records at once grow the buffers like a large one. So a full server reads in small pieces, until a
+    /// record turns out to be large.
+    /// </summary>
+    /// <param name="window">The most bytes that the connection may read.</param>
+    /// <param name="pending">See <see cref="MemoryTls.Pending"/>.</param>
+    public int ReadLengthFor(int window, int pending)
+    {
+        var room = SmallRecord - 1 - pending;
+        return _ofRequest == 0 && room > 0 && IsFull ? Math.Min(window, room) : window;
+    }
+
     public int RecordLengthFor(int bytes)
     {
         if (_sending.Bytes == 0 && bytes > SmallRecord && HasRoomToSpare)

@@ -64,17 +64,32 @@ public sealed class TlsMemoryTests : IDisposable
     public async Task A_server_that_refuses_new_clients_takes_large_requests_from_those_that_it_has()
     {
         await using var server = await StartAsync("ssl.clientAuth=none", "tlsConnectionSizeInKb=500");
-        await Assert.ThrowsAnyAsync<IOException>(async () =>
-        {
-            while (_clients.Count < 200)
-                await OpenAsync(key: null);
-        });
-        await server.UntilSaidAsync("the memory for connections is used up");
+        await FillAsync(server);
 
         var replies = await Task.WhenAll(_clients.Select(one => one.CallAsync(Ask.SetData("/", new byte[20_000]))));
 
         Assert.NotEmpty(replies);
         Assert.All(replies, reply => Assert.Equal(ErrorCode.Ok, reply.Error));
+    }
+
+    [Fact]
+    public async Task Pipelined_small_records_do_not_grow_the_connections_of_a_full_server()
+    {
+        const int Requests = 150, Tcp = 6, Cork = 3;
+        await using var server = await StartAsync("ssl.clientAuth=none", "tlsConnectionSizeInKb=500");
+        using var plain = await RawClient.DialAsync(_port);
+        var tls = await TlsSocket.SecureAsync(new NetworkStream(plain.Socket), key: null);
+        _clients.Add(await RawClient.OpenAsync(tls, timeout: 600_000));
+        await FillAsync(server);
+
+        plain.Socket.SetRawSocketOption(Tcp, Cork, BitConverter.GetBytes(1));
+        for (var i = 0; i < Requests; i++)
+            await _clients[0].SendAsync(Ask.GetData("/" + new string('x', 80)));
+        plain.Socket.SetRawSocketOption(Tcp, Cork, BitConverter.GetBytes(0));
+        for (var i = 0; i < Requests; i++)
+            Assert.Equal(ErrorCode.NoNode, (await _clients[0].ReadReplyAsync()).Error);
+
+        await UntilUsedAsync("connections", _clients.Count * 500);
     }
 
     /// <summary>The buffers of these clients' records exceed the 4 MB for received requests.</summary>
@@ -100,6 +115,16 @@ public sealed class TlsMemoryTests : IDisposable
 
         await server.UntilSaidAsync("its request needs a buffer");
         await modest.DoAsync(Ask.SetData("/", new byte[1_000]));
+    }
+
+    private async Task FillAsync(ServerProcess server)
+    {
+        await Assert.ThrowsAnyAsync<IOException>(async () =>
+        {
+            while (_clients.Count < 200)
+                await OpenAsync(key: null);
+        });
+        await server.UntilSaidAsync("the memory for connections is used up");
     }
 
     private async Task BeginRecordsAsync(int clients)
