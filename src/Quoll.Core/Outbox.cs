@@ -274,9 +274,6 @@ public enum NoticeKind
     /// <summary>A client's connection has ended. The id is its session, and the text its address.</summary>
     ConnectionClosed,
 
-    /// <summary>A read was refused, because its reply would need as many bytes as the value says.</summary>
-    ReplyTooLarge,
-
     /// <summary><c>inheritAcls</c> has refused a create, because the znode in the text is or would be open.</summary>
     NoAclToInherit,
 }
@@ -288,7 +285,7 @@ public readonly record struct Notice(NoticeKind Kind, long Id, long Value, strin
     /// <summary>The details of <see cref="NoticeKind.QuotaExceeded"/>.</summary>
     internal QuotaExcess? Quota { get; init; }
 
-    /// <summary>For <see cref="NoticeKind.ReplyTooLarge"/>: the limit.</summary>
+    /// <summary>Set if <see cref="NoticeKind.QuotaExceeded"/> reports an oversized reply: the limit.</summary>
     internal long? LargestReply { get; init; }
 
     /// <summary>Set if the notice reports the end of a client's connection.</summary>

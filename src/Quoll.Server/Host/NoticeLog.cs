@@ -23,9 +23,9 @@ internal static class NoticeLog
                 $"session 0x{id:x} expired: its client sent nothing for {value} ms"),
             NoticeKind.SessionReattached => new(23, Debug,
                 $"session 0x{id:x} reconnected, timeout {value} ms, from {text}"),
-            NoticeKind.ReplyTooLarge => new(720, Warning,
+            NoticeKind.QuotaExceeded when notice.LargestReply is { } largest => new(720, Warning,
                 $"refused a read of {text} (session 0x{id:x}): its reply needs {value} bytes, and the limit is "
-                + $"{notice.LargestReply}; see docs/operate/memory.md (logged once a minute)"),
+                + $"{largest}; see docs/operate/memory.md (logged once a minute)"),
             NoticeKind.NoAclToInherit => new(870, Warning,
                 $"inheritAcls: refused a create with an open ACL. First give {text} an ACL that lets only its owners "
                 + $"change it, with quoll create or quoll setAcl -R (logged once for each path of the key)"),

@@ -99,7 +99,8 @@ public sealed class ReplyBudgetTests
         Assert.All(
             [Ask.GetChildren("/large", watch: true), .. LargeReads[2..]],
             read => Assert.Equal(ErrorCode.MarshallingError, _client.ErrorOf(read)));
-        Assert.Single(_server.Notices, notice => notice.Value > notice.LargestReply);
+        var refusal = Assert.Single(_server.Notices, notice => notice.Value > notice.LargestReply);
+        Assert.Equal(NoticeKind.QuotaExceeded, refusal.Kind);
         Assert.Equal(0, _server.Peer.Introspection.WatchCount);
     }
 
