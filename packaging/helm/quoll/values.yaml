@@ -23,6 +23,8 @@ config:
   tickTime: 2000
   initLimit: 10
   syncLimit: 5
+  # Below these paths, a create with an open ACL gets its parent's: see docs/operate/security.md.
+  # inheritAcls: /app,/other
 
 # A secret with the keys super-password and session-secret. By default the chart creates one.
 # Required with Argo CD and helm template, which would generate new values at each rendering.

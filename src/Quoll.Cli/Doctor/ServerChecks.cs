@@ -41,6 +41,8 @@ internal static class ServerChecks
             findings.Add(Finding.Warn("The servers have different versions.", "This is expected during an upgrade."));
         if (names.Length > 0 && await CheckClockAsync(invocation, names) is { } clock)
             findings.Add(clock);
+        findings.AddRange(
+            await InheritanceChecks.RunAsync(survey, state.Servers.Select(server => server.Answer), invocation.Stop));
         if (!findings.Exists(finding => finding.Weight != Weight.Good))
             findings.Add(Finding.Ok($"{string.Join(", ", names)}: all is well"));
         return findings;

@@ -43,7 +43,8 @@ internal static class Copying
         rules = rules with { Logins = invocation.Shell.Logins };
         var plan = await RestorePlan.MakeAsync(client, pairs, rules, invocation.Stop);
         var parents = await MissingParentsAsync(client, root ?? "/", invocation.Stop);
-        plan.Notices.AddRange(parents.Select(path => $"The missing parent {path} is created, open to everybody."));
+        plan.Notices.AddRange(parents.Select(path => $"The missing parent {path} is created, "
+            + (plan.Inherits(path) ? "with its parent's ACL." : "open to everybody.")));
 
         // A script that copies gets only the lines that need attention.
         var isWhole = confirm is not null || console.IsTerminal;

@@ -59,6 +59,10 @@ internal sealed class ShellSurvey : IAsyncDisposable
     /// <summary>The sessions that this survey has opened, as 0x….</summary>
     public string[] Sessions => [.. _clients.Values.Select(client => $"0x{client.Value.Session?.Id:x}")];
 
+    /// <summary>The survey's session at a server, which ends with the survey.</summary>
+    public ZooKeeperClient ClientAt(string server) =>
+        _clients.GetOrAdd(server, _ => new(() => new(_options with { ConnectionString = server }))).Value;
+
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_clients.Values.Select(client => client.Value.DisposeAsync().AsTask()));
 
@@ -103,7 +107,7 @@ internal sealed class ShellSurvey : IAsyncDisposable
     private async Task<T?> TryAsync<T>(string server, Func<ZooKeeperClient, Task<T?>> request)
         where T : class
     {
-        var client = _clients.GetOrAdd(server, _ => new(() => new(_options with { ConnectionString = server }))).Value;
+        var client = ClientAt(server);
         try
         {
             return Failures.ContainsKey(server) ? null : await request(client);

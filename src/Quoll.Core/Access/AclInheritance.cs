@@ -22,6 +22,9 @@ internal sealed class AclInheritance
     /// <summary>Grants nothing. An undo puts it before a temporary entry that names the writer itself.</summary>
     public static AclRow TemporaryMark { get; } = new(Permissions.None, "ip", "0.0.0.0/32");
 
+    /// <summary>A server with the key answers <c>getACL</c> of this path with an entry that has the value.</summary>
+    public static ReadOnlySpan<byte> ReportPath => "/zookeeper/inheritAcls"u8;
+
     /// <summary>Sorted, so that a root comes before those below it.</summary>
     public IReadOnlyList<string> Roots { get; }
 

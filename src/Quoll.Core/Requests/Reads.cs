@@ -217,14 +217,21 @@ internal sealed class Reads(Database database, AccessControl access, WatchManage
     private ErrorCode GetAcl(in ClientRequest read, ref JuteReader reader)
     {
         var request = PathRequest.Read(ref reader);
+        if (database.Options.InheritAcls is { } rule && request.Path.Span.SequenceEqual(AclInheritance.ReportPath))
+            return WriteAcl(read, new AclList([new AclRow(Permissions.None, AclInheritance.Key, $"{rule}")]), default);
         var error = Find(read, request.Path, reader.Malformed, Permissions.Read | Permissions.Admin, out var node);
         if (error != ErrorCode.Ok)
             return error;
         var acl = _tree.Acls[_tree[node].Acl];
         if (!Allows(node, Permissions.Admin, read.Identities))
             acl = new AclList(AccessControl.Redact(acl.Entries));
+        return WriteAcl(read, acl, _tree.StatOf(node));
+    }
+
+    private ErrorCode WriteAcl(in ClientRequest read, AclList acl, Stat stat)
+    {
         var writer = Begin(read);
-        writer.Write(new GetAclResponse(acl.Vector, _tree.StatOf(node)));
+        writer.Write(new GetAclResponse(acl.Vector, stat));
         lane.EndFrame(ref writer, read.Client);
         return ErrorCode.Ok;
     }

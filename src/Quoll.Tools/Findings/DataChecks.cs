@@ -1,4 +1,7 @@
+using System.Text;
 using Quoll.Core;
+using Quoll.Core.Access;
+using Quoll.Core.Tree;
 using Quoll.Hosting;
 using Quoll.Protocol;
 using Quoll.Protocol.Platform;
@@ -61,7 +64,9 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             return [.. findings, CheckEmpty()];
         var source = $"{report.Snapshot ?? "The log"} and {Plural.Of(report.Transactions, "later transaction")}";
         findings.Add(Finding.Ok($"{source} can be read, up to {report.LastZxid}"));
-        return depth == DataDepth.Replay ? [.. findings, CheckDigest(state), CheckMemory(state)] : findings;
+        return depth == DataDepth.Replay
+            ? [.. findings, CheckDigest(state), CheckMemory(state), .. CheckAcls(state.Database.Tree)]
+            : findings;
     }
 
     // A running server takes snapshots and purges files during the reading. Real damage is there each time.
@@ -118,6 +123,26 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         return size < limit * TreeWatch.WarnsAt && !state.Database.IsOversized
             ? Finding.Ok(what)
             : Finding.Warn($"{what}.", "Give the server more memory; see docs/operate/memory.md.");
+    }
+
+    private static IEnumerable<Finding> CheckAcls(DataTree tree)
+    {
+        const int MaxNamed = 5;
+        var closed = tree.Acls.All().Where(acl => !AclInheritance.IsOpen(acl.List.Entries))
+            .Select(acl => acl.Key).ToHashSet();
+
+        // Every server creates this znode with an open ACL.
+        var own = tree.Find("/zookeeper"u8);
+        var open = Enumerable.Range(0, tree.End).Where(node => node > DataTree.Root && node != own && tree.InUse(node))
+            .Where(node => closed.Contains(tree[tree[node].Parent].Acl) && !closed.Contains(tree[node].Acl)).ToList();
+        if (open.Count == 0)
+            yield break;
+        var paths = open.Take(MaxNamed).Select(node => Encoding.UTF8.GetString(tree.PathOf(node)));
+        yield return Finding.Warn(
+            $"{Plural.Of(open.Count, "znode that anybody may change has", "znodes that anybody may change have")} "
+            + $"a closed parent{(open.Count > MaxNamed ? ", such as" : ":")} {string.Join(", ", paths)}.",
+            "A parent's ACL does not protect its children. Close them with quoll setAcl -R, and set inheritAcls on all "
+            + "voters to protect new ones. See docs/operate/security.md.");
     }
 
     private List<Finding> CheckHistory(CancellationToken stop)

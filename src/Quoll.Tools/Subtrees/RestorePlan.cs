@@ -19,6 +19,7 @@ internal sealed class RestorePlan
     private readonly Dictionary<string, int> _newerVersions = [];
     private readonly HashSet<string> _undoPaths = [];
     private readonly TemporaryAcls _acls;
+    private InheritedAcls? _inherited;
     private int _ephemerals;
     private long _bytes;
     private bool _changesProtectedZnodes;
@@ -130,6 +131,9 @@ internal sealed class RestorePlan
         return count;
     }
 
+    /// <summary>True if the server's <c>inheritAcls</c> applies to a path.</summary>
+    public bool Inherits(string path) => _inherited?.Covers(path) == true;
+
     private static string KeptAcl(string path, string why) => $"The ACL of {path} was left unchanged: {why}";
 
     private static bool HasOtherAcl(ZnodeCopy then, LiveZnode now) =>
@@ -172,11 +176,14 @@ internal sealed class RestorePlan
         }
     }
 
+    private IAsyncEnumerable<ZnodePair> WithInheritance(IAsyncEnumerable<ZnodePair> pairs) =>
+        _inherited?.ApplyAsync(pairs, _aclChanges) ?? pairs;
+
     private async IAsyncEnumerable<ZnodePair> ReadAgainAsync(Action<string> note)
     {
         var (written, skipped, first) = (new CounterPlan(_client, Rules, _stop), 0, default(string));
         var overwrites = Rules.Overwrite != Overwrite.Nothing;
-        await foreach (var pair in ReadLastingAsync())
+        await foreach (var pair in WithInheritance(ReadLastingAsync()))
         {
             var isPlanned = Rules.Kind != RestoreKind.Undo || _undoPaths.Contains(pair.Path);
             if (pair.Then is { } then && (isPlanned || pair.Now is not null))
@@ -197,8 +204,10 @@ internal sealed class RestorePlan
 
     private async Task DescribeAsync()
     {
+        if (await InheritedAcls.AskAsync(_client, _stop) is { } rule)
+            (_inherited, _acls.MarksOwnEntry) = (new InheritedAcls(_client, rule, _stop), true);
         var (newer, parents) = (new List<ZnodePair>(), new KeptParents(Rules, Notices.Add));
-        await foreach (var pair in ReadLastingAsync(() => _ephemerals++))
+        await foreach (var pair in WithInheritance(ReadLastingAsync(() => _ephemerals++)))
         {
             if (pair.Then is not { } then)
             {
@@ -217,6 +226,7 @@ internal sealed class RestorePlan
                 parents.Add(pair);
         }
 
+        Notices.AddRange(_inherited?.Describe() ?? []);
         Newer = Deletable(newer).Count();
         await Counters.CompleteAsync(isInUse: Rules.Kind == RestoreKind.Undo && _bytes > WriteBatches.UsualBytes);
         _acls.ClosedParents.AddRange(await parents.FindClosedAsync(_client, Counters, _stop));

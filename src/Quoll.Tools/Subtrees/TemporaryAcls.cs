@@ -31,6 +31,9 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
     /// <summary>Is called before the first new parent gets an entry that other clients may match.</summary>
     public Action<AclEntry>? OnSharedEntry { get; set; }
 
+    /// <summary>The servers have <c>inheritAcls</c>, so they must be able to recognize the writer's entry.</summary>
+    public bool MarksOwnEntry { get; set; }
+
     /// <summary>The session that all temporary entries admit.</summary>
     public ZooKeeperClient Writer => _login?.Client ?? client;
 
@@ -117,7 +120,7 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
         }
 
         _waiting[znode.Path] = new FinalAcl(znode.Acl, entry, IsRollback: false);
-        return [.. znode.Acl, entry];
+        return WithEntry(znode.Acl, entry);
     }
 
     /// <summary>Restricts an existing znode to the users who may read both its present and its restored data.</summary>
@@ -166,6 +169,10 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
             : new AclEntry(Needed, "ip", address);
     }
 
+    private AclEntry[] WithEntry(IEnumerable<AclEntry> acl, AclEntry temporary) => MarksOwnEntry && !IsRandom(temporary)
+        ? [.. acl, .. ZnodeCopy.AclOf([AclInheritance.TemporaryMark]), temporary]
+        : [.. acl, temporary];
+
     private async Task RemoveEntryAsync(string path, FinalAcl final)
     {
         var isRead = false;
@@ -189,7 +196,7 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
         _waiting[path] = final;
         try
         {
-            return (await client.SetAclAsync(path, [.. others, final.Temporary], version)).Aversion;
+            return (await client.SetAclAsync(path, WithEntry(others, final.Temporary), version)).Aversion;
         }
         catch (ZooKeeperException e) when (e.Outcome != RequestOutcome.Unknown)
         {

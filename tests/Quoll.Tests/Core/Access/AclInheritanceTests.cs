@@ -1,6 +1,9 @@
+using Quoll.Client;
 using Quoll.Core;
 using Quoll.Core.Access;
 using Quoll.Protocol;
+using Quoll.Testing;
+using Quoll.Tools.Subtrees;
 
 namespace Quoll.Tests.Core.Access;
 
@@ -46,7 +49,7 @@ public sealed class AclInheritanceTests
     [InlineData(2, "ip", "::/0", true)]
     [InlineData(1, "ip", "0.0.0.0/0", false)]
     [InlineData(31, "ip", "10.0.0.0/8", false)]
-    public void An_acl_is_replaced_if_it_lets_anybody_change_something(int rights, string scheme, string id, bool isOpen)
+    public void An_acl_that_lets_anybody_change_something_is_replaced(int rights, string scheme, string id, bool isOpen)
     {
         AclLine[] asked = [Readers, new(rights, scheme, id)];
         _client.Do(Create("/app/a", asked));
@@ -156,6 +159,48 @@ public sealed class AclInheritanceTests
         var client = new PeerDriver(With("/app") with { SkipAcl = true }).Connect();
         client.Do(Ask.Multi(Create("/app", Readers), Create("/app/a")));
         Assert.Equal([Readers], AclOf("/app/a", client));
+    }
+
+    [Fact]
+    public void Children_share_the_list_of_their_parent_and_a_full_tree_leaks_none()
+    {
+        var tree = _driver.Peer.Introspection.Tree;
+        _client.Do(Create("/app/undo", Owner, Readers, Temporary));
+        var size = tree.Acls.Size;
+        _client.Do(Create("/app/a"));
+        _driver.Peer.ChangeOptions(With("/app") with { Memory = new() { TreeSize = tree.Size } });
+
+        Assert.Equal(ErrorCode.SystemError, _client.ErrorOf(Create("/app/undo/a")));
+        Assert.Equal(size, tree.Acls.Size);
+    }
+
+    [Fact]
+    public async Task Test_servers_take_the_key_and_refuse_a_bad_path()
+    {
+        await Assert.ThrowsAsync<ArgumentException>(() => TestEnsemble.StartAsync(new() { InheritAcls = "app" }));
+        await using var ensemble = await TestEnsemble.StartAsync(new() { InheritAcls = "/" });
+        await using var client = ensemble.CreateClient();
+        await client.AddAuthAsync(Credential.Digest("ann", "secret"));
+        await client.SetAclAsync("/", AclEntry.Creator);
+        await client.CreateAsync("/a");
+
+        Assert.Equal("digest", Assert.Single((await client.GetAclAsync("/a")).Entries).Scheme);
+    }
+
+    [Fact]
+    public async Task A_create_during_an_undo_without_a_temporary_user_does_not_inherit_the_writers_entry()
+    {
+        await using var ensemble = await TestEnsemble.StartAsync(new() { InheritAcls = "/app" });
+        await using var client = ensemble.CreateClient();
+        AclEntry[] acl = [new(Permissions.Read, "world", "anyone")];
+        var temporary = new TemporaryAcls(client, []) { MarksOwnEntry = true };
+        var opened = await temporary.OpenAsync(new ZnodeCopy("/app", null, acl));
+        await client.CreateAsync("/app", "", new CreateOptions { Acl = opened! });
+        await client.CreateAsync("/app/a");
+        await temporary.CloseAsync();
+
+        Assert.Equal(acl, (await client.GetAclAsync("/app")).Entries);
+        Assert.Equal(acl, (await client.GetAclAsync("/app/a")).Entries);
     }
 
     private static PeerOptions With(string roots)

@@ -1,0 +1,125 @@
+using System.Text;
+using Quoll.Client;
+using Quoll.Core.Access;
+using Quoll.Core.Tree;
+using Quoll.Protocol;
+
+namespace Quoll.Tools.Subtrees;
+
+/// <summary>
+/// The part of a <see cref="RestorePlan"/> that applies the server's <c>inheritAcls</c> to the source. The plan then
+/// compares, measures and writes the ACLs that the znodes really get, and never sets an open one afterwards.
+/// </summary>
+internal sealed class InheritedAcls(ZooKeeperClient client, AclInheritance rule, CancellationToken stop)
+{
+    /// <summary>The ACL that each ancestor passes on; null if the caller may not see it.</summary>
+    private readonly Stack<(string Path, IReadOnlyList<AclEntry>? Acl)> _ancestors = [];
+
+    private int _created;
+    private int _kept;
+
+    /// <summary>Returns the key of the client's server; null if it has none.</summary>
+    public static async Task<AclInheritance?> AskAsync(ZooKeeperClient client, CancellationToken stop)
+    {
+        try
+        {
+            // Without the key, any client may have created a real znode of this name.
+            var answer = await client.WithoutRoot.GetAclAsync(Encoding.UTF8.GetString(AclInheritance.ReportPath), stop);
+            return answer.Entries is [{ Scheme: AclInheritance.Key } entry]
+                && AclInheritance.TryParse(entry.Id, out var rule) ? rule : null;
+        }
+        catch (ZooKeeperException e) when (e is NoNodeException or NoAuthException)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc cref="AclInheritance.IsOpen"/>
+    public static bool IsOpen(IReadOnlyList<AclEntry> acl) => AclInheritance.IsOpen(RowsOf(acl));
+
+    /// <summary>True for a root of the key, and for all paths below it.</summary>
+    public bool Covers(string path) =>
+        rule.RootOf(Encoding.UTF8.GetBytes((client.Root + path).TrimEnd('/'))) is not null;
+
+    /// <param name="pairs">The pairs in the order of a walk.</param>
+    /// <param name="aclChanges">The znodes that get the source's ACL. The caller adds each when it reads it.</param>
+    /// <exception cref="CopyException">The server would refuse a create.</exception>
+    public async IAsyncEnumerable<ZnodePair> ApplyAsync(IAsyncEnumerable<ZnodePair> pairs, HashSet<string> aclChanges)
+    {
+        _ancestors.Clear();
+        await foreach (var pair in pairs)
+        {
+            if (pair.Then is not { } then || !Covers(pair.Path))
+            {
+                yield return pair;
+                continue;
+            }
+
+            while (_ancestors.TryPeek(out var last) && !ZnodeCopy.IsWithin(pair.Path, last.Path))
+                _ancestors.Pop();
+            var acl = !IsOpen(then.Acl) ? then.Acl : pair.Now is { } now ? Keep(then, now) : await InheritAsync(then);
+
+            // The server fills in an ACL that the caller may not see.
+            yield return pair with { Then = then with { Acl = acl ?? AclEntry.Open } };
+            var final = pair.Now is null || aclChanges.Contains(pair.Path) ? acl : pair.Now.Acl;
+            _ancestors.Push((pair.Path, Lasting(final)));
+        }
+    }
+
+    /// <summary>The lines for the plan, after the first reading.</summary>
+    public IEnumerable<string> Describe()
+    {
+        if (_created > 0)
+        {
+            yield return $"Because of inheritAcls, {Plural.Of(_created, "new znode gets", "new znodes get")} "
+                + "the parent's ACL instead of the source's open one.";
+        }
+
+        if (_kept > 0)
+        {
+            yield return $"Because of inheritAcls, {Plural.Of(_kept, "existing znode keeps", "existing znodes keep")} "
+                + "the present ACL instead of the source's open one.";
+        }
+    }
+
+    private static AclRow[] RowsOf(IReadOnlyList<AclEntry> acl) =>
+        [.. acl.Select(entry => new AclRow(entry.Permissions, entry.Scheme, entry.Id))];
+
+    private static List<AclEntry>? Lasting(IReadOnlyList<AclEntry>? acl) =>
+        acl is null ? null : ZnodeCopy.AclOf(AclInheritance.Lasting(RowsOf(acl)));
+
+    private static CopyException Refusal(string path, string remedy) =>
+        new($"Because of inheritAcls, {path} cannot be created with its open ACL. First {remedy}.");
+
+    private IReadOnlyList<AclEntry> Keep(ZnodeCopy then, LiveZnode now)
+    {
+        if (Lasting(now.Acl) is not { } present || IsOpen(present))
+            return then.Acl;
+        _kept++;
+        return present;
+    }
+
+    private async ValueTask<IReadOnlyList<AclEntry>?> InheritAsync(ZnodeCopy then)
+    {
+        if (!Covers(then.Parent))
+            throw Refusal(then.Path, "create it with a closed ACL");
+        if (!_ancestors.TryPeek(out var parent) || parent.Path != then.Parent)
+            _ancestors.Push(parent = (then.Parent, Lasting(await ReadAsync(then.Parent))));
+        if (parent.Acl is not null && IsOpen(parent.Acl))
+            throw Refusal(then.Path, $"close {then.Parent} with setAcl -R");
+        _created++;
+        return parent.Acl?.Any(ZnodeCopy.IsHidden) == false ? parent.Acl : null;
+    }
+
+    private async Task<IReadOnlyList<AclEntry>?> ReadAsync(string path)
+    {
+        try
+        {
+            return (await client.GetAclAsync(path, stop)).Entries;
+        }
+        catch (ZooKeeperException e) when (e is NoNodeException or NoAuthException)
+        {
+            return null;
+        }
+    }
+}

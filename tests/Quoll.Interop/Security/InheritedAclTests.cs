@@ -1,0 +1,158 @@
+using Quoll.Client;
+using Quoll.Interop.Admin;
+using Quoll.Interop.Backups;
+using Quoll.Interop.Ensembles;
+using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
+using Quoll.Protocol;
+using static Quoll.Interop.Config.Observations;
+
+namespace Quoll.Interop.Security;
+
+/// <summary>The key <c>inheritAcls</c> in ensembles, and with the tools.</summary>
+public sealed class InheritedAclTests
+{
+    private const string Key = "inheritAcls=/app";
+    private const StringComparison Ordinal = StringComparison.Ordinal;
+    private static readonly AclEntry Owner = new(Permissions.All, "ip", "127.0.0.0/8");
+    private static readonly AclEntry Readers = new(Permissions.Read, "world", "anyone");
+    private static readonly CreateOptions Closed = new() { Acl = [Owner] };
+
+    [Fact]
+    [Keys("inheritAcls")]
+    public async Task Clients_of_all_members_inherit_and_doctor_fails_until_the_voters_agree()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(
+            EnsemblePlan.Quick(2) with { Observers = [ServerKind.Quoll], NamesClientPorts = true });
+        var leader = await ensemble.LeaderAsync();
+        var shell = new QuollShell(leader.Address);
+        await ReloadAsync(leader, Key);
+        await shell.ScriptAsync("create /app x ip:127.0.0.0/8:cdrwa", "setAcl / ip:127.0.0.0/8:cdrwa");
+        foreach (var server in ensemble.Servers)
+        {
+            await using var client = await ZooKeeperClient.ConnectAsync($"{server.Address}/app");
+            var created = await client.CreateAsync("/lock-", default, CreateMode.EphemeralSequential);
+            Assert.Equal([Owner], (await client.GetAclAsync(created.Path)).Entries);
+        }
+
+        await AssertSaysAsync(shell, "doctor", 1, "voters differ in inheritAcls");
+        await ReloadAsync(ensemble.Servers.First(server => server != leader), Key);
+        await AssertSaysAsync(shell, "doctor", 0, "/app is closed");
+    }
+
+    [Fact]
+    public async Task A_client_of_Apaches_follower_inherits_but_doctor_fails()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(
+            new EnsemblePlan(ServerKind.Apache, ServerKind.Quoll) { Settings = [Key], Leader = 2 });
+        await using var client = await ZooKeeperClient.ConnectAsync(ensemble.Servers[0].Address);
+        await client.CommitAsync(new Transaction().Create("/app", default, Closed).Create("/app/a"));
+
+        Assert.Equal([Owner], (await client.GetAclAsync("/app/a")).Entries);
+        await AssertSaysAsync(new(ensemble.Addresses), "doctor", 1, $"{ensemble.Servers[0].Address} (not set)");
+    }
+
+    [Fact]
+    public async Task Doctor_finds_open_znodes_and_missing_roots()
+    {
+        await using var server = await StartAsync();
+        var shell = new QuollShell(server.Address);
+        await shell.ScriptAsync("create /app", "create /zookeeper/inheritAcls", "setAcl / ip:127.0.0.0/8:cdrwa");
+        var replay = $"doctor {server.ConfigFile} --replay";
+        await AssertSaysAsync(shell, replay, 0, "1 znode that anybody may change has a closed parent: /app.");
+
+        await shell.DoAsync("setAcl", "/", "world:anyone:cdrwa");
+        await ReloadAsync(server, "inheritAcls=/app,/gone");
+        await AssertSaysAsync(shell, "doctor", 1, "may change /.", "setAcl -R /app", "quoll create /gone");
+        await AssertSaysAsync(shell, "cp /app /gone", 1, "First create it", "Nothing was written");
+        await AssertSaysAsync(shell, "cp /zookeeper/quota /app/a", 1, "First close /app", "Nothing was written");
+        await AssertSaysAsync(shell, "create /app/a", 1, "Acl is not valid");
+        await server.UntilSaidAsync("First give /app an ACL");
+    }
+
+    // Without digests, the temporary entries name the writer itself.
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Each_way_to_copy_inherits_says_so_and_opens_nothing_when_repeated(bool hasDigests)
+    {
+        await using var server = await StartAsync(Key, $"DigestAuthenticationProvider.enabled={hasDigests}");
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CommitAsync(new Transaction().Create("/app", default, Closed)
+            .Create("/old").Create("/old/a").Create("/old/a/item-0000000007").Create("/moved").Create("/moved/a")
+            .Create("/old/fixed").Create("/old/fixed/b").Create("/old/fixed/b/c"));
+        await client.SetAclAsync("/old/fixed", [Readers]);
+        await client.SetAclAsync("/old/a", [Readers with { Permissions = Permissions.Read | Permissions.Write }]);
+        var shell = new InProcessShell(server.Address);
+        var (export, _) = await shell.DoAsync("export /old");
+        var inApp = new InProcessShell($"{server.Address}/app") { Input = export };
+        var undo = $"restore {server.ConfigFile} --subtree /old --into /app/undo --overwrite";
+
+        await AssertNotesAsync(shell, "cp -r /old /app/cp", "5 new znodes get the parent's ACL");
+        await AssertNotesAsync(shell, "mv /moved /app/mv", "2 new znodes get");
+        await AssertNotesAsync(shell, undo, "5 new znodes get");
+        await AssertNotesAsync(shell, undo, "0 have changed");
+        await AssertNotesAsync(inApp, "import /new/import", "/new is created, with its parent's ACL");
+        await AssertNotesAsync(inApp, "import /new/import --overwrite --acls replace", "5 existing znodes keep");
+
+        Assert.Equal([Owner], (await client.GetAclAsync("/app/mv/a")).Entries);
+        foreach (var copy in (string[])["/app/cp", "/app/undo", "/app/new/import"])
+        {
+            foreach (var below in (string[])["", "/a", "/a/item-0000000007", "/fixed", "/fixed/b", "/fixed/b/c"])
+            {
+                var expected = below.StartsWith("/fixed", Ordinal) ? Readers : Owner;
+                Assert.Equal([expected], (await client.GetAclAsync(copy + below)).Entries);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_writer_who_may_not_see_the_parents_hashes_can_copy()
+    {
+        await using var server = await StartAsync(Key);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        var shell = new InProcessShell(server.Address);
+        await shell.DoAsync("create /app x ip:127.0.0.0/8:cdrw,auth::cdrwa --auth digest:ann:pw");
+        await client.CommitAsync(new Transaction().Create("/old").Create("/old/a"));
+
+        await AssertNotesAsync(shell, "cp -r /old /app/cp", "2 new znodes get");
+
+        await client.AddAuthAsync(Credential.Digest("ann", "pw"));
+        Assert.Equal((await client.GetAclAsync("/app")).Entries, (await client.GetAclAsync("/app/cp/a")).Entries);
+    }
+
+    [Fact]
+    public async Task The_API_inherits_when_it_creates_and_when_it_undoes_a_delete_from_before_the_key()
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await StartAsync(
+            "admin.enableServer=true", $"admin.serverPort={port}", "admin.console=write");
+        using var api = new ApiPort(port) { User = $"digest super:{ServerProcess.SuperPassword}" };
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        await client.CommitAsync(new Transaction().Create("/app", default, Closed).Create("/app/a").Create("/app/a/b"));
+        var since = $"0x{(await client.CreateAsync("/mark")).Stat.Czxid:x}";
+        await client.CommitAsync(new Transaction().Delete("/app/a/b").Delete("/app/a"));
+        await ReloadAsync(server, Key);
+        var until = (await api.GetAsync($"difference?below=/app&since={since}")).GetProperty("until").GetString();
+
+        var answer = await api.SendAsync(HttpMethod.Post, "restore/app", new { since, until });
+        await api.SendAsync(HttpMethod.Post, "znodes/app/new", new { data = "" });
+
+        Assert.Contains("2 new znodes get", answer.GetRawText(), Ordinal);
+        foreach (var path in (string[])["/app/a", "/app/a/b", "/app/new"])
+            Assert.Equal([Owner], (await client.GetAclAsync(path)).Entries);
+    }
+
+    private static async Task AssertNotesAsync(InProcessShell shell, string command, string text)
+    {
+        var (_, errors) = await shell.DoAsync(command);
+        Assert.Contains(text, errors, Ordinal);
+    }
+
+    private static async Task AssertSaysAsync(QuollShell shell, string command, int code, params string[] texts)
+    {
+        var (ended, lines) = await shell.RunAsync(command.Split(' '));
+        var printed = string.Join('\n', lines);
+        Assert.True(ended == code && texts.All(text => printed.Contains(text, Ordinal)), $"{ended}: {printed}");
+    }
+}
