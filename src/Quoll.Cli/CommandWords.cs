@@ -48,6 +48,12 @@ internal static class CommandWords
         return parsed.Errors.Count > 0 ? null : Unknown(parsed);
     }
 
+    /// <summary>Names the help of the command. After an unknown command, a known word is only an argument.</summary>
+    public static string HelpHint(ParseResult parsed) =>
+        parsed.CommandResult.Command is RootCommand || WordForCommand(parsed) is not null
+            ? "For help, use --help."
+            : $"For help, use {parsed.CommandResult.Command.Name} --help.";
+
     // The unknown word in the place of the command. A line that a shell wants completed begins with a directive.
     private static string? WordForCommand(ParseResult parsed)
     {

@@ -30,8 +30,7 @@ internal static class QuollCommand
                 return code;
         }
 
-        var command = parsed.CommandResult.Command is RootCommand ? "" : $"{parsed.CommandResult.Command.Name} ";
-        await Console.Error.WriteLineAsync($"For help, use {command}--help.");
+        await Console.Error.WriteLineAsync(CommandWords.HelpHint(parsed));
         return ExitCode.Usage;
     }
 

@@ -111,10 +111,11 @@ internal sealed class PastCommands
                 $"Up to zxid {unknown}, this list may omit ephemeral znodes deleted at the end of their session.");
         }
 
-        var known = string.Join(", and ", spans.Select(span => $"after zxid {span.After} up to {span.Last}"));
+        var known = string.Join(", and ", spans.Select(span =>
+            span.After == default ? $"up to zxid {span.Last}" : $"after zxid {span.After} up to {span.Last}"));
         var rest = end == LogEnd.MissingFile ? " A later log file is missing." : "";
         invocation.Console.Note(
-            $"{Plural.Of(count, "change")}. The logs have only the transactions {known}.{rest} "
+            $"{Plural.Of(count, "change")}. The logs cover the transactions {known}.{rest} "
             + "To see a full value, run get --at ZXID.");
     }
 
@@ -124,7 +125,9 @@ internal sealed class PastCommands
         {
             var (zxid, session) = (new Zxid(change.Header.Zxid), $"0x{change.Header.ClientId:x}");
             var time = BackupPoint.TextOf(DateTimeOffset.FromUnixTimeMilliseconds(change.Header.Time));
-            var what = $"{change.Kind} {change.Detail}".TrimEnd();
+            var what = change.Kind == "acl"
+                ? $"acl version {change.Version}"
+                : $"{change.Kind} {change.Detail}".TrimEnd();
             invocation.Show(
                 () => $"{time}  {zxid}  session {session}  {what}{Beginning(change.Data, invocation.Bytes)}",
                 () =>

@@ -142,8 +142,9 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
         if (plan.Writes + counters == 0)
             return false;
         var canConfirm = invocation.Console.IsTerminal || invocation.Shell.Settings.Yes(invocation.Parsed);
+        var verb = Deletes && plan.Newer > 0 ? "Restore or delete" : "Restore";
         if (plan.Writes > 0)
-            invocation.Confirm($"Create, change or delete {Plural.Of(plan.Writes, "znode")} at {servers}?");
+            invocation.Confirm($"{verb} {Plural.Of(plan.Writes, "znode")} at {servers}?");
         else if (canConfirm)
             invocation.Confirm($"Raise {Plural.Of(counters, "sequence counter")} at {servers}?");
         else

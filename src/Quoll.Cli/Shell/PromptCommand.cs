@@ -160,6 +160,7 @@ internal sealed class Prompt : IAsyncDisposable
             foreach (var (number, line) in _history.Last(11))
                 _shell.Console.Line($"{number} - {line}");
         });
+        yield return UndeleteCommand.Create(_shell);
         var which = new Argument<int>("number");
         yield return _shell.Define("redo", "Run a command of the history again.\nredo 3", async invocation =>
         {

@@ -62,7 +62,7 @@ internal sealed class TrialEnsemble(TrialPlan plan)
         }
         catch (SocketException e)
         {
-            return $"the port {address.Port} can't be opened: {e.Message.TrimEnd('.')}";
+            return $"cannot listen on port {address.Port}: {e.Message.TrimEnd('.')}";
         }
     }
 

@@ -90,7 +90,7 @@ internal sealed class StartChecks(ServerConfig config, ILogger logger)
             ? $". This machine does not have that address. Check server.{config.Quorum.ServerId} in the configuration, "
                 + "and myid. If the address is translated (NAT), set quorumListenOnAllIPs=true"
             : "";
-        return $"a port can't be opened: {e.Message}{hint}";
+        return e is SocketException ? $"cannot listen on {e.Message}{hint}" : $"cannot open a port: {e.Message}";
     }
 
     private void CheckDirectories()

@@ -58,7 +58,7 @@ public sealed class ServeTests
         var run = await QuollRun.OfAsync(config);
 
         Assert.Equal(4, run.ExitCode);
-        Assert.Contains("can't be opened", run.Output, StringComparison.Ordinal);
+        Assert.Contains("cannot listen on", run.Output, StringComparison.Ordinal);
     }
 
     [Fact]

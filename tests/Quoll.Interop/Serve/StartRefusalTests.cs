@@ -77,7 +77,7 @@ public sealed class StartRefusalTests : IDisposable
         // An address for documentation (RFC 5737), which no machine has.
         var config = Config($"dataDir={_home.File("data")}", "clientPort=0", "clientPortAddress=192.0.2.1");
 
-        AssertRefused(await QuollRun.OfAsync(config), WrongPort, "192.0.2.1", "can't be opened");
+        AssertRefused(await QuollRun.OfAsync(config), WrongPort, "192.0.2.1", "cannot listen on");
     }
 
     [Theory]

@@ -80,6 +80,16 @@ public sealed class CommandLineTests
     }
 
     [Theory]
+    [InlineData("cat config", "For help, use --help.")]
+    [InlineData("get /a b c", "For help, use get --help.")]
+    public void A_usage_error_names_the_help_of_the_command_that_was_typed(string line, string expected)
+    {
+        using var signals = new EndSignals();
+
+        Assert.Equal(expected, CommandWords.HelpHint(QuollCommand.Create(signals).Parse(line.Split(' '))));
+    }
+
+    [Theory]
     [InlineData("100", 100L)]
     [InlineData("-1", -1L)]
     [InlineData("1k", 1024L)]

@@ -20,6 +20,16 @@ public sealed class RecentEventsTests
             _events.Read().Select(each => (each.Text, each.Count, each.At)));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_handover_is_no_warning_on_the_leader_or_on_a_follower(long self)
+    {
+        _events.Add(new Notice(NoticeKind.RoleEnded, 1, 0, "why") { Cause = EndCause.Handover }, self, now: 0);
+
+        Assert.Equal("ok", Assert.Single(_events.Read()).Weight);
+    }
+
     [Fact]
     public void Only_the_newest_twenty_events_are_kept()
     {
