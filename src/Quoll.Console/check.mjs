@@ -13,7 +13,7 @@ const given = process.argv[2],
   address = (given ?? mock.address).replace(/\/$/, ''),
   pictures = process.env.PICTURES;
 const screens = {
-  light: { viewport: { width: 1440, height: 900 } },
+  light: { viewport: { width: 1280, height: 800 } },
   dark: { viewport: { width: 1440, height: 900 }, colorScheme: 'dark' },
   phone: { viewport: { width: 390, height: 844 } },
 };

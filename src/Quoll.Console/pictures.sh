@@ -21,6 +21,7 @@ for id in 1 2 3; do
   cat > "$home/$id.cfg" << END
 dataDir=$home/$id
 admin.serverAddress=127.0.0.$id
+admin.console=write
 tickTime=2000
 initLimit=10
 syncLimit=5
@@ -41,7 +42,8 @@ as() {
   sleep 2
 }
 "$program" create -p /app/checkout/config '{"currency":"EUR","timeout":30,"retries":3}' > /dev/null
-"$program" create /app/search hello > /dev/null
+"$program" create -p /app/search/index hello > /dev/null
+"$program" create /ops '' auth::cdrwa --auth digest:ops:secret > /dev/null
 as report-7 lock /locks/report --server zk2:2181 -- sleep 600
 as report-3 lock /locks/report --server zk1:2181 -- sleep 600
 as report-9 lock /locks/report --server zk3:2181 -- sleep 600
@@ -52,5 +54,5 @@ as billing-2 elect /leaders/billing --server zk3:2181 -- sleep 600
 "$program" bench mixed --sessions 6 --rate 400 --seconds 300 > /dev/null 2>&1 &
 "$program" set /app/checkout/config '{"currency":"EUR","timeout":30,"retries":5}' > /dev/null
 "$program" create /app/checkout/flags $'new-basket=on\nexpress=off' > /dev/null
-"$program" delete /app/search > /dev/null
+"$program" deleteall /app/search --yes > /dev/null
 node "$here/picture.mjs" http://127.0.0.1:8080 "$here/../../docs/pictures"

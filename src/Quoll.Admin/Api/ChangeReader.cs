@@ -64,7 +64,7 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
 
     private static ChangeAnswer Describe(LoggedChange change) => new(
         $"0x{change.Header.Zxid:x}", change.Header.Time, change.Kind, change.Path, $"0x{change.Header.ClientId:x}",
-        null, change.Detail);
+        null, change.Detail, Ephemeral: change.Owner != 0);
 
     private async Task<ChangesAnswer> ReadOnceAsync(
         string below, PageEnd before, int limit, ProvedIdentity[] identities, CancellationToken stop)
@@ -129,6 +129,7 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
         var (source, previous) = (BackupSource.Of(directory), default(TxnHeader?));
         using var memory = new MemoryReservation(loop.Memory, MemoryPart.Admin);
         var complete = new CompleteChanges(source, below, stop) { Reserve = memory.Resize };
+        var owners = new LoggedOwners();
         using var reader = new TxnLogReader(new FileDisk { IsReadOnly = true }, path, BackupSource.MaxTxn);
         while (reader.TryRead(out var txn))
         {
@@ -140,7 +141,8 @@ internal sealed class ChangeReader(DataDirectory directory, PeerLoop loop, Other
             previous = header;
             if (header.Zxid <= end.Last)
             {
-                var changes = complete.In(txn).Where(change => change.IsBelow(below) || change.IsIncomplete);
+                var changes = complete.In(txn).Where(change => change.IsBelow(below) || change.IsIncomplete)
+                    .Select(owners.WithSession);
                 foreach (var change in changes.Take(header.Zxid == end.Zxid ? end.Changes : int.MaxValue).Index())
                     Keep(change);
             }

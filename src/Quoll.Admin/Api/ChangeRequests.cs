@@ -28,6 +28,7 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         Change("DELETE", "znodes", DeleteAsync, ApiJson.Default.DeletedAnswer),
         Change("POST", "import", ImportAsync, ApiJson.Default.ImportedAnswer),
         Change("POST", "restore", RestoreAsync, ApiJson.Default.RestoredAnswer),
+        Change("POST", "undelete", UndeleteAsync, ApiJson.Default.UndeletedAnswer),
         Change("DELETE", "sessions", (caller, path, _) => EndAsync(caller, path), ApiJson.Default.EndedAnswer),
     ];
 
@@ -122,6 +123,27 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         var stop = request.HttpContext.RequestAborted;
         var undo = await differences.PlanAsync(new UndoRequest(path, since, until, body.Alone, body.Deletes), caller.Identities, stop);
         return await writer.RestoreAsync(caller, undo.Pairs, undo.Rules, body.DryRun, stop);
+    }
+
+    private async Task<UndeletedAnswer> UndeleteAsync(Caller caller, string path, HttpRequest request)
+    {
+        var (body, stop) = (await ReadAsync(request, ApiJson.Default.UndeleteBody), request.HttpContext.RequestAborted);
+        if (ZnodeCopy.IsOfServer(path))
+            throw ApiException.BadRequest($"{path} is reserved for the servers. To restore a quota, use setquota.");
+        var deletion = await differences.FindDeletionAsync(path, Parameters.ReadHex("until", body.Until), stop);
+        var since = deletion.First ?? throw new ApiException(
+            StatusCodes.Status404NotFound, "no-history",
+            $"This server's logs contain no delete of {path}. For an older one, use quoll restore with a backup.");
+
+        // Nothing is overwritten, so later changes are no conflict.
+        var asked = new UndoRequest(path, since.Value, long.MaxValue, Alone: false, Deletes: false);
+        var undo = await differences.PlanAsync(asked with { IsUndelete = true }, caller.Identities, stop);
+        var (restored, plan, missing) = await writer.RestoreAsync(caller, undo.Pairs, undo.Rules, body.DryRun, stop);
+        if (deletion.Warning is { } warning)
+            plan = [.. plan, warning];
+        return deletion.Earlier is { Count: > 0 } earlier
+            ? new UndeletedAnswer(restored, [.. plan, earlier.Describe(path)], missing, $"{earlier.RunBegan}")
+            : new UndeletedAnswer(restored, plan, missing, null);
     }
 
     private async Task<T> ReadAsync<T>(HttpRequest request, JsonTypeInfo<T> type)

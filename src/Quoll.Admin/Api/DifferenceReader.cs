@@ -8,6 +8,7 @@ using Quoll.Protocol;
 using Quoll.Server.Files;
 using Quoll.Storage;
 using Quoll.Tools.Backups;
+using Quoll.Tools.Subtrees;
 using Quoll.Tools.Transactions;
 
 namespace Quoll.Admin.Api;
@@ -27,6 +28,10 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     public Task<Undo> PlanAsync(UndoRequest asked, ProvedIdentity[] identities, CancellationToken stop) =>
         ChangeReader.RepeatIfPurgedAsync(() => PlanOnceAsync(asked, identities, stop));
 
+    /// <summary>Finds the last deletion of a znode up to a zxid, as <c>quoll undelete</c> does.</summary>
+    public Task<LastDelete> FindDeletionAsync(string path, long? until, CancellationToken stop) =>
+        ChangeReader.ReadFilesAsync(() => LastDelete.Find(BackupSource.Of(directory), path, until, stop), stop);
+
     private async Task<DifferenceAnswer> ReadOnceAsync(
         string below, Zxid since, ProvedIdentity[] identities, CancellationToken stop)
     {
@@ -44,15 +49,24 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     {
         var (below, since) = (await znodes.AskAsync(about => asked.TopIn(about.Tree)), new Zxid(asked.Since));
         var past = await ReadPastAsync(below, since, stop);
-        var all = past.All.Values.Where(each => asked.Concerns(each.Path)).ToList();
+        var all = past.All.Values
+            .Where(each => asked.Concerns(each.Path) && (each.Existed || !asked.IsUndelete)).ToList();
         var named = await NamedAsync(all, since, below, identities, stop);
         if (named.Count < all.Count)
             throw ApiException.NoAuth($"You may not list all znodes below {asked.Path} that have changed. Nothing was restored.");
-        var (earlier, undo) = (await ReadEarlierAsync(past, all, since, stop), new Undo(asked));
+        List<Changed> above = asked.IsUndelete ? [new(ZnodeCopy.ParentOf(below), Existed: true)] : [];
+        var (earlier, undo) = (await ReadEarlierAsync(past, [.. all, .. above], since, stop), new Undo(asked));
+        if (above is [{ Path: var parent }] && earlier.Find(parent) is { } before)
+        {
+            var shown = await NamedAsync(above, since, parent.TrimEnd('/'), identities, stop);
+            await znodes.AskAsync(about => undo.AddParent(about.Tree, parent, before, shown is [{ ShowsData: true }]));
+        }
+
         foreach (var changed in named)
         {
             var then = changed.Existed ? earlier.Find(changed.Path) : null;
-            var refusal = changed is { Existed: true, HasNewAcl: true } ? "Its ACL has changed." : null;
+            var mayOverwriteAcl = !asked.IsUndelete && changed is { Existed: true, HasNewAcl: true };
+            var refusal = mayOverwriteAcl ? "Its ACL has changed." : null;
             await znodes.AskAsync(about => undo.Add(
                 about.Tree, changed.Path, then, changed.Last, Explain(about, changed, then, identities) ?? refusal));
         }
@@ -102,7 +116,10 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         var isLarge = then?.Data?.Length > MaxData || (node != 0 && about.Tree[node].DataLength > MaxData);
         if ((Explain(about, changed, then, identities) ?? (isLarge ? "It is larger than 256 kB." : null)) is { } hidden)
             return new ZnodeDifference(changed.Path, kind, null, null, hidden);
-        return new ZnodeDifference(changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null);
+        var owner = node == 0 ? then?.Owner ?? 0 : about.Tree.PersistedStatOf(node).EphemeralOwner;
+        return new ZnodeDifference(
+            changed.Path, kind, then?.Data, node == 0 ? null : about.Tree.DataOf(node).ToArray(), null,
+            Ephemeral: ZnodeCopy.KindOf(owner, about.Tree.OwnerTypes) is null);
     }
 
     // Returns the reason why a comparison has no data; null if it has.
@@ -156,7 +173,8 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         {
             throw new ApiException(
                 StatusCodes.Status503ServiceUnavailable, "too-much",
-                "More than 10,000 znodes have changed since then. Choose a deeper path or a later change, or use quoll log.");
+                "More than 10,000 znodes have changed since then. Choose a deeper path or a later change, "
+                + "or use quoll log, quoll undelete or quoll restore.");
         }
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using Quoll.Admin.Http;
 using Quoll.Client;
 using Quoll.Core.Tree;
+using Quoll.Protocol;
 using Quoll.Tools.Subtrees;
 
 namespace Quoll.Admin.Api;
@@ -14,6 +15,9 @@ namespace Quoll.Admin.Api;
 /// <param name="Deletes">Delete the znodes that are newer.</param>
 internal sealed record UndoRequest(string Path, long Since, long Until, bool Alone, bool Deletes)
 {
+    /// <summary>Only create the missing znodes, by the rules of <c>quoll undelete</c>.</summary>
+    public bool IsUndelete { get; init; }
+
     /// <summary>True for the znodes that were asked for, and for their ancestors.</summary>
     public bool Concerns(string path) => ZnodeCopy.IsWithin(Path, path)
         || (!Alone && ZnodeCopy.IsWithin(path, Path) && !ZnodeCopy.IsOfServer(path));
@@ -32,15 +36,37 @@ internal sealed record UndoRequest(string Path, long Since, long Until, bool Alo
 internal sealed class Undo(UndoRequest asked)
 {
     private readonly SortedDictionary<string, ZnodePair> _pairs = new(ZnodeCopy.WalkOrder);
+    private ZnodePair? _parent;
 
     public IEnumerable<ZnodePair> Pairs => _pairs.Values;
 
     /// <summary>A caller of the API need not have looked at the plan, so no ACL becomes wider.</summary>
-    public RestoreRules Rules => new(RestoreKind.Undo, Overwrite.DataAndNarrowerAcl)
+    public RestoreRules Rules => asked.IsUndelete
+        ? new(RestoreKind.Undo)
+        {
+            RefusesExposedNames = true,
+            Parent = _parent,
+            Remedy = "To complete it, undo the same delete again.",
+        }
+        : new(RestoreKind.Undo, Overwrite.DataAndNarrowerAcl)
+        {
+            Deletes = asked.Deletes,
+            Remedy = "To complete it, compare with the same change again, and restore the remaining difference.",
+        };
+
+    /// <summary>Sets <see cref="RestoreRules.Parent"/>; false if the plan does not get it.</summary>
+    /// <exception cref="ApiException">The plan would refuse, and quote an ACL that the caller may not see.</exception>
+    public bool AddParent(DataTree tree, string path, EarlierZnode then, bool isVisible)
     {
-        Deletes = asked.Deletes,
-        Remedy = "To complete it, compare with the same change again, and restore the remaining difference.",
-    };
+        var node = tree.Find(Encoding.UTF8.GetBytes(path));
+        if (node == 0)
+            return false;
+        var (copy, live) = (CopyOf(path, then, new CreateOptions()), ZnodeReader.Compare(tree, node, then.Data));
+        if (!isVisible && AclSets.GrantsMore(live.Acl!, copy.Acl, Permissions.Read))
+            throw ApiException.NoAuth($"More users can list {path} now than before the delete. Nothing was restored.");
+        _parent = isVisible ? new ZnodePair(path, copy, live) : null;
+        return isVisible;
+    }
 
     /// <summary>Adds a znode that has changed; false if the request does not affect it.</summary>
     /// <param name="tree">The znodes as they are now.</param>

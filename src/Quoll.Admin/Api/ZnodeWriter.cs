@@ -132,7 +132,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
             var count = isDryRun ? 0 : await plan.ApplyAsync(plan.Notices.Add);
             var warnings = plan.Counters.Warnings.Concat(plan.KeptAcls.Warnings);
             return isDryRun || !plan.HasFailed
-                ? new RestoredAnswer(count, [.. plan.Lines, .. plan.KeptAcls.Warnings])
+                ? new RestoredAnswer(count, [.. plan.Lines, .. plan.KeptAcls.Warnings], plan.Missing)
                 : throw ApiException.Changed($"All znodes were written. {string.Join(' ', warnings)}");
         }
         catch (CopyException e) when (e.InnerException is ZooKeeperException cause)
@@ -171,7 +171,7 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         catch (ZooKeeperException e) when (e is BadVersionException or NodeExistsException)
         {
             var (now, _) = await TryReadAsync(path, caller);
-            throw ApiException.Changed(e is BadVersionException ? $"Somebody has changed {path}." : $"{path} "
+            throw ApiException.Changed(e is BadVersionException ? $"Another client changed {path}." : $"{path} "
                 + "already exists.", now);
         }
         catch (ZooKeeperException e)

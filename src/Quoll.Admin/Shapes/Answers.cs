@@ -133,14 +133,15 @@ internal sealed record SearchAnswer(int Total, bool More, int Withheld, IReadOnl
 
 internal sealed record ChangesAnswer(long? ReachesBack, bool More, string? Next, IReadOnlyList<ChangeAnswer> Changes, int Withheld = 0);
 
-internal sealed record ChangeAnswer(string Zxid, long At, string Kind, string? Path, string Session, string? Client, string Detail);
+internal sealed record ChangeAnswer(
+    string Zxid, long At, string Kind, string? Path, string Session, string? Client, string Detail, bool Ephemeral);
 
 internal sealed record DifferenceAnswer(long From, int Total, IReadOnlyList<ZnodeDifference> Znodes, int Withheld, string Until);
 
 /// <summary>A znode then and now. Both data are null if <paramref name="Hidden"/> gives a reason.</summary>
 internal sealed record ZnodeDifference(
     string Path, [property: AllowedValues("created", "changed", "deleted")] string Kind,
-    byte[]? Before, byte[]? After, string? Hidden);
+    byte[]? Before, byte[]? After, string? Hidden, bool Ephemeral = false);
 
 internal sealed record EnsembleAnswer(IReadOnlyList<SettingsAnswer> Servers, IReadOnlyList<UnaskedServer> Unasked);
 
@@ -164,7 +165,12 @@ internal sealed record ImportedAnswer(int Created, int Replaced, int Same, int S
 
 internal sealed record RestoreBody(string? Since, string? Until, bool Alone, bool Deletes, bool DryRun);
 
-internal sealed record RestoredAnswer(int Restored, IReadOnlyList<string> Plan);
+internal sealed record RestoredAnswer(int Restored, IReadOnlyList<string> Plan, int Missing);
+
+internal sealed record UndeleteBody(string? Until, bool DryRun);
+
+/// <summary><paramref name="Earlier"/> is the first zxid of the previous series of deletes below the path.</summary>
+internal sealed record UndeletedAnswer(int Restored, IReadOnlyList<string> Plan, int Missing, string? Earlier);
 
 internal sealed record SignInAnswer(string Token, string User, bool IsKnown);
 
@@ -206,6 +212,8 @@ internal sealed record WritingBody(bool On);
 [JsonSerializable(typeof(ImportedAnswer))]
 [JsonSerializable(typeof(RestoreBody))]
 [JsonSerializable(typeof(RestoredAnswer))]
+[JsonSerializable(typeof(UndeleteBody))]
+[JsonSerializable(typeof(UndeletedAnswer))]
 [JsonSerializable(typeof(SignInAnswer))]
 [JsonSerializable(typeof(WritingAnswer))]
 [JsonSerializable(typeof(SetBody))]

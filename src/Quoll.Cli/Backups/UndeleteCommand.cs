@@ -3,7 +3,6 @@ using Quoll.Cli.Shell;
 using Quoll.Cli.Trial;
 using Quoll.Protocol;
 using Quoll.Tools.Backups;
-using Quoll.Tools.Transactions;
 
 namespace Quoll.Cli.Backups;
 
@@ -33,11 +32,8 @@ internal static class UndeleteCommand
             await restore.RunAsync(source, invocation.Get(logs));
             if (earlier.Count == 0)
                 return;
-            var time = BackupPoint.TextOf(DateTimeOffset.FromUnixTimeMilliseconds(earlier.LastTime));
             invocation.Console.Error(
-                $"{Plural.Of(earlier.Count, "earlier delete")} below {real} "
-                + $"{(earlier.Count == 1 ? "was" : "were")} not undone. The last was at {time}, "
-                + $"in a series of {earlier.RunCount} by one session. To undo that series too, run: "
+                $"{earlier.Describe(real)} To undo that series too, run: "
                 + restore.CommandFor(source, invocation.Get(logs), new Zxid(earlier.RunBegan.Value - 1)));
         }, path, data, logs);
     }
@@ -56,19 +52,9 @@ internal static class UndeleteCommand
     private static (BackupPoint Point, EarlierDeletes Earlier) BeforeDelete(
         BackupSource source, string path, Invocation invocation)
     {
-        var deletion = new LastDelete(path);
-        var spans = DirectoryPast.ReadAll(source, txn =>
-        {
-            invocation.Stop.ThrowIfCancellationRequested();
-            foreach (var change in LoggedChange.In(txn))
-                deletion.Add(change);
-        });
-        if (deletion is { First: not null, IsAtStartOfLog: true } && spans[0].After.Counter > 0)
-        {
-            invocation.Console.Error(
-                "The deletion may have begun before the oldest snapshot. Znodes deleted before that need a backup.");
-        }
-
+        var deletion = LastDelete.Find(source, path, until: null, invocation.Stop);
+        if (deletion.Warning is { } warning)
+            invocation.Console.Error(warning);
         return deletion.First is { } first
             ? (new BackupPoint(null, new Zxid(first.Value - 1)), deletion.Earlier)
             : throw new ShellException(

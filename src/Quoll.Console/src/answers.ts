@@ -14,6 +14,7 @@ export interface Change {
   session: string;
   client: string | null;
   detail: string;
+  ephemeral: boolean;
 }
 
 export interface Changes {
@@ -210,6 +211,7 @@ export interface Recipes {
 export interface Restored {
   restored: number;
   plan: string[];
+  missing: number;
 }
 
 export interface Route {
@@ -322,6 +324,13 @@ export interface UnaskedServer {
   why: string;
 }
 
+export interface Undeleted {
+  restored: number;
+  plan: string[];
+  missing: number;
+  earlier: string | null;
+}
+
 export interface Votes {
   voters: number[];
   needed: number;
@@ -361,4 +370,5 @@ export interface ZnodeDifference {
   before: string | null;
   after: string | null;
   hidden: string | null;
+  ephemeral: boolean;
 }

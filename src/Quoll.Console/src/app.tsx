@@ -129,17 +129,14 @@ export function App() {
           Search<kbd>/</kbd>
         </button>
         {PAGES.map(([id, title], i) => (
-          <a key={id} href={addressOf(id)} aria-current={id === page ? 'page' : undefined}>
+          <a key={id} href={addressOf(id)} title={`Shortcut: ${i + 1}`} aria-current={id === page ? 'page' : undefined}>
             {title}
-            <kbd aria-hidden="true">{i + 1}</kbd>
           </a>
         ))}
         <div class="foot">
-          <span class="second cut">
-            {user.until ? 'Changing' : 'Reading'} as {user.name || 'anyone'}
-          </span>
+          <span class="second cut">{user.name ? `${user.until ? 'Editing' : 'Signed in'} as ${user.name}` : 'Not signed in'}</span>
           <button class="link" onClick={() => (user.until ? stopWriting() : whenWriting())}>
-            {user.until ? 'Stop changes' : 'Change things…'}
+            {user.until ? 'Stop editing' : 'Enable editing…'}
           </button>
           {user.name && (
             <button class="link" onClick={signOut}>

@@ -26,13 +26,13 @@ export function Band({ server, stale }: { server: string; stale: string | null }
       )}
       {until > 0 && (
         <p>
-          You can change things as <b>{name}</b> for {Math.max(1, Math.round((until - serverNow()) / MINUTE))}&nbsp;min.{' '}
+          You can edit as <b>{name}</b> for {Math.max(1, Math.round((until - serverNow()) / MINUTE))}&nbsp;min.{' '}
           <button onClick={stopWriting}>Stop</button>
         </p>
       )}
       {wasSignedOut && (
         <p>
-          The server has ended your sign-in. You are anonymous again. <button onClick={closeNotice}>Close</button>
+          The server has signed you out. You are anonymous again. <button onClick={closeNotice}>Close</button>
         </p>
       )}
       {name && !isKnown && (

@@ -101,7 +101,7 @@ export function protobuf(bytes: Uint8Array, depth = 0): string[] {
     }
     const length = type === 2 ? Number(number()) : type === 1 ? 8 : type === 5 ? 4 : Infinity,
       part = bytes.subarray(at, at + length);
-    if (part.length !== length || depth > 8) return [...out, `${field}: not read further`];
+    if (part.length !== length || depth > 8) return [...out, `${field}: cannot be decoded`];
     at += length;
     const text = type === 2 ? textOf(part) : null;
     if (text !== null) out.push(`${field}: "${text}"`);

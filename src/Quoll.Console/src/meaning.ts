@@ -8,14 +8,11 @@ export interface Meaning {
 }
 
 const PLACES: Record<string, Meaning> = {
-  '/': {
-    what: 'Everything that programs keep in this ensemble',
-    more: 'A tree of small values. Each of them, a znode, has data, children, or both.',
-  },
-  '/brokers': { what: 'Kafka’s brokers and topics', more: 'Which brokers run, and which of them has which partition.' },
-  '/config': { what: 'Kafka’s settings', more: 'Those of topics, clients and users that differ from the defaults.' },
+  '/': { what: 'The root znode', more: 'Select a znode in the tree to see its data, stat and ACL.' },
+  '/brokers': { what: 'Kafka’s brokers and topics', more: 'The live brokers, and the assignment of partitions to them.' },
+  '/config': { what: 'Kafka’s settings', more: 'Configuration overrides for topics, clients and users.' },
   '/hbase': { what: 'HBase’s masters and region servers', more: '' },
-  '/clickhouse': { what: 'ClickHouse’s replicated tables', more: 'What each replica has to do, and how far it is.' },
+  '/clickhouse': { what: 'ClickHouse’s replicated tables', more: 'The replication queue and the progress of each replica.' },
   '/zookeeper': { what: 'ZooKeeper’s own znodes', more: 'The ensemble configuration, and quotas.' },
 };
 
@@ -42,7 +39,10 @@ const LAYOUTS: [RegExp, (parts: string[], data: Json, text: string | null) => Me
     ([name], { partitions }) => {
       const replicas = Object.values(partitions ?? {});
       return replicas.length
-        ? { what: `Kafka topic ${name}`, more: `Partitions: ${replicas.length}. Replicas of the first: ${list(replicas[0]).length}.` }
+        ? {
+            what: `Kafka topic ${name}`,
+            more: `Partitions: ${replicas.length}. Replicas of the first partition: ${list(replicas[0]).length}.`,
+          }
         : null;
     },
   ],
@@ -67,7 +67,7 @@ export function meaningOf(path: string, text: string | null): Meaning | null {
   if (data.serviceType && data.name)
     return {
       what: `Service ${data.name}, at ${data.address}:${data.port ?? data.sslPort ?? '?'}`,
-      more: 'Registered with the layout of Curator’s discovery.',
+      more: 'Registered in the format of Curator’s service discovery.',
     };
   for (const [layout, tell] of LAYOUTS) {
     const parts = layout.exec(path);

@@ -14,10 +14,10 @@ function turnTheme() {
 }
 
 const fixed = (isWriting: boolean): Entry[] => [
-  ...PAGES.map(([id, name], i) => ({ group: 'Pages', text: name, hint: String(i + 1), to: addressOf(id) })),
+  ...PAGES.map(([id, name], i) => ({ group: 'Pages', text: name, hint: `key ${i + 1}`, to: addressOf(id) })),
   isWriting
-    ? { group: 'Changes', text: 'Stop changes', hint: '', to: stopWriting }
-    : { group: 'Changes', text: 'Change things…', hint: 'for 15 minutes', to: () => whenWriting() },
+    ? { group: 'Editing', text: 'Stop editing', hint: '', to: stopWriting }
+    : { group: 'Editing', text: 'Enable editing…', hint: 'for 15 minutes', to: () => whenWriting() },
   { group: 'Settings', text: 'Switch between light and dark theme', hint: '', to: turnTheme },
   {
     group: 'Settings',
@@ -80,7 +80,7 @@ export function Palette({ start, close }: { start: string; close: () => void }) 
         }}
         onKeyDown={press}
       />
-      <ul role="listbox" id="found" aria-label="Found">
+      <ul role="listbox" id="found" aria-label="Results">
         {entries.map((entry, i) => [
           entry.group !== entries[i - 1]?.group && (
             <li key={entry.group} class="title" role="presentation">

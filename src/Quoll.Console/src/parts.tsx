@@ -53,7 +53,7 @@ export function Unasked({ servers, what, page, short }: UnaskedProps) {
     <div class="second">
       {servers.map(({ server, console, why }) => (
         <p key={server}>
-          The {what} of {short(server)} are missing: {why}.{' '}
+          The {what} of {short(server)} are not shown: {why}.{' '}
           {console && (
             <a class="link" href={`${console}/${addressOf(page)}`}>
               Open its console

@@ -31,8 +31,8 @@ export const Recovery = () => (
   <section class="note" aria-label="Recovery">
     <h2>Recover the quorum</h2>
     <p>
-      Start the missing servers with their data: then no acknowledged write is lost. If they are running, run{' '}
-      <code>quoll doctor</code> on their machines.
+      Start the missing servers with their existing data, so that no acknowledged write is lost. If they are running,
+      run <code>quoll doctor</code> on their machines.
     </p>
     <p>
       If they are lost for good, follow “Recover from a lost quorum” in <code>docs/operate/recovery.md</code>. The

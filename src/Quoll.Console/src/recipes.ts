@@ -40,7 +40,7 @@ export function soleHolderOf(recipe: Recipe): RecipeMember | undefined {
   return isCertain ? holdersOf(recipe)[0] : undefined;
 }
 
-/** The znode that "Take it away" deletes: the blocker, or that of a certain holder. */
+/** The znode that "Force release" deletes: the blocker, or that of a certain holder. */
 export function pathToTake(recipe: Recipe): string | undefined {
   const holder = soleHolderOf(recipe);
   return recipe.blocker ?? (holder && pathOfMember(recipe, holder));
@@ -49,8 +49,8 @@ export function pathToTake(recipe: Recipe): string | undefined {
 /** Says why the list may not be the whole truth. */
 export const caveatsOf = ({ stale, more, withheld }: Recipes): string[] =>
   [
-    stale ? 'This server has no quorum. The list may be stale, and names no holders.' : '',
-    more ? 'The list is partial: it has the longest queues. quoll locks lists all locks.' : '',
+    stale ? 'This server has no quorum. The list may be stale, and does not show holders.' : '',
+    more ? 'The list is partial: it shows only the longest queues. To list all locks, run quoll locks.' : '',
     withheld ? `The list omits ${plural(withheld, 'ephemeral znode')} that you may not read.` : '',
   ].filter(Boolean);
 
@@ -67,17 +67,13 @@ export function briefOf(recipe: Recipe, now: number): Brief {
     waiting = waitingIn(recipe),
     isBad = recipe.members.some(member => member.holds && isFading(member));
   if (!isQueue(recipe)) return { who: plural(recipe.count, 'member'), more: recipe.madeBy ?? recipe.kind, isBad };
-  const wait = waiting
-    ? recipe.kind === 'election'
-      ? `${waiting} on standby`
-      : `${waiting} ${waiting === 1 ? 'waits' : 'wait'}`
-    : 'nobody waits';
+  const wait = waiting ? (recipe.kind === 'election' ? `${waiting} on standby` : `${waiting} waiting`) : 'none waiting';
   if (recipe.blocker) return { who: 'stuck', more: wait, isBad: true };
   if (!first) return { who: `${nounOf(recipe)} unknown`, more: `${recipe.count} in the queue`, isBad };
   return {
     who: holders.length > 1 ? plural(holdingIn(recipe), 'holder') : nameOfMember(first),
     // The standbys of Kafka's controller have no znodes.
-    more: `joined ${time(now - first.since)} ago${first.path === recipe.path ? '' : `, ${wait}`}`,
+    more: `${nounOf(recipe)} joined ${time(now - first.since)} ago${first.path === recipe.path ? '' : `, ${wait}`}`,
     isBad,
   };
 }
@@ -112,26 +108,27 @@ function heldVerdict(recipe: Recipe, first: RecipeMember, now: number, known?: K
     waiting = waitingIn(recipe);
   const leads = recipe.kind === 'election',
     name = nameOfMember(first);
-  const rest = waiting === 0 ? '' : leads ? `, ${waiting} on standby` : `, ${waiting} ${waiting === 1 ? 'waits' : 'wait'}`;
-  const title = (holders.length > 1 ? `${holdingIn(recipe)} hold it` : `${name} ${leads ? 'leads' : 'holds it'}`) + rest;
+  const rest = waiting === 0 ? '' : leads ? `, ${waiting} on standby` : `, ${waiting} waiting`;
+  const title =
+    (holders.length > 1 ? `${holdingIn(recipe)} clients hold the lock` : `${name} ${leads ? 'is the leader' : 'holds the lock'}`) + rest;
   const fading = holders.find(isFading),
     next = recipe.members.find(isWaiting);
   if (fading) {
     const left = Math.max(0, fading.timeoutMs! - fading.silentMs!);
-    const heir = next ? ` Then it passes to ${nameOfMember(next)}.` : '';
+    const heir = next ? ` ${nameOfMember(next)} is next in the queue.` : '';
     return {
       title,
       warning: `${nameOfMember(fading)} has been silent for ${time(fading.silentMs!)}.`,
-      text: `Its session expires in ${time(left)} unless it answers.${heir}`,
+      text: `Its session expires in ${time(left)} unless the client contacts a server.${heir}`,
     };
   }
-  if (holders.length > 1) return { title, warning: '', text: `The first of them joined ${exact(now - first.since)} ago.` };
+  if (holders.length > 1) return { title, warning: '', text: `The first holder joined the queue ${exact(now - first.since)} ago.` };
   const liveness = livenessOf(first, leads, waiting);
   if (!known) return { title, warning: '', text: `${name} joined the queue ${exact(now - first.since)} ago. ${liveness}` };
   const held = now - known.from,
     times = known.usual ? held / known.usual : 0;
   return {
-    title: `${name} has ${leads ? 'led' : 'held it'} for ${exact(held)}${rest}`,
+    title: `${name} has ${leads ? 'been the leader' : 'held the lock'} for ${exact(held)}${rest}`,
     warning: !leads && times >= LONG ? `That is ${Math.round(times)} times as long as usual.` : '',
     text: liveness,
   };
@@ -174,7 +171,9 @@ export function summaryOf(recipes: Recipe[], isPartial = false): string {
   const sentences = [
     stuck && `${plural(stuck, 'queue is', 'queues are')} stuck.`,
     unknown && `${plural(unknown, 'holder is', 'holders are')} unknown.`,
-    waiting && `${plural(waiting, 'client waits', 'clients wait')} for a lock.`,
+    waiting && `${plural(waiting, 'client is waiting', 'clients are waiting')} for a lock.`,
   ];
-  return sentences.filter(Boolean).join(' ') || (isPartial ? 'Nobody waits for the listed locks.' : 'Nobody waits for a lock.');
+  return (
+    sentences.filter(Boolean).join(' ') || (isPartial ? 'No client is waiting for the listed locks.' : 'No client is waiting for a lock.')
+  );
 }

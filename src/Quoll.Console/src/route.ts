@@ -3,7 +3,7 @@
 export const PAGES = [
   ['overview', 'Overview'],
   ['znodes', 'Znodes'],
-  ['recipes', 'Recipes'],
+  ['recipes', 'Locks'],
   ['sessions', 'Sessions'],
   ['changes', 'Changes'],
   ['servers', 'Servers'],
@@ -40,6 +40,9 @@ export function placeOf(hash: string): Place {
 }
 
 export const addressOf = (page: Page, path = '') => `#/${page}${encodePath(path)}`;
+
+/** Compares a subtree just before a transaction with its current state. */
+export const comparisonOf = (path: string, since: string) => `${addressOf('changes', path === '/' ? '' : path)}?since=${since}`;
 
 export const parentOf = (path: string) => path.slice(0, path.lastIndexOf('/')) || '/';
 export const nameOf = (path: string) => path.slice(path.lastIndexOf('/') + 1) || '/';

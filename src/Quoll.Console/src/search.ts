@@ -43,7 +43,7 @@ const findPaths: Finder = async (text, stop) => {
   const found = children.filter(child => child.name.startsWith(start));
   return {
     entries: found.slice(0, MAX).map(child => znode(below(parent, child.name))),
-    notes: found.length > MAX ? [`Showing the first ${MAX} paths that begin like this.`] : [],
+    notes: found.length > MAX ? [`Showing the first ${MAX} paths with this prefix.`] : [],
   };
 };
 
@@ -67,7 +67,12 @@ const findRecipes: Finder = async (text, stop) => {
   return {
     entries: found
       .slice(0, MAX)
-      .map(({ path, kind }) => ({ group: 'Recipes', text: path, hint: kind, to: addressOf('recipes', path) })),
+      .map(({ path, kind }) => ({
+        group: 'Locks and other recipes',
+        text: path,
+        hint: kind,
+        to: addressOf('recipes', path),
+      })),
     notes: [
       ...cutNote(MAX, found.length, 'recipes'),
       ...(answer.more || answer.withheld ? ['Not all recipes were searched.'] : []),
@@ -81,7 +86,7 @@ const findSessions: Finder = async (text, stop) => {
     stop,
   );
   const notes = cutNote(sessions.length, total, 'sessions');
-  if (unasked.length) notes.push(`The sessions of ${plural(unasked.length, 'server')} are missing.`);
+  if (unasked.length) notes.push(`The sessions of ${plural(unasked.length, 'server')} were not searched.`);
   return {
     entries: sessions.map(({ id, client }) => ({
       group: 'Sessions',

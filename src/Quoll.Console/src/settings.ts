@@ -7,19 +7,19 @@ const OWN = /^peerType$|port$|address$|host$|hosts$|dir$|file$|path$|location$/i
 
 const EFFECTS: Record<string, string> = {
   tickTime: 'Timeouts are measured in ticks, so the servers disagree about when one has expired.',
-  initLimit: 'The time that a server may take to join depends on who leads.',
-  syncLimit: 'The time until a silent server is dropped depends on who leads.',
+  initLimit: 'The time that a server may take to join depends on which server is the leader.',
+  syncLimit: 'The time until a silent server is dropped depends on which server is the leader.',
   leaderTimeout: 'The servers give up on a silent leader at different times.',
   minSessionTimeout: 'A client gets a different session timeout from each server.',
   maxSessionTimeout: 'A client gets a different session timeout from each server.',
   maxClientCnxns: 'One server refuses connections that another accepts.',
   maxCnxns: 'One server refuses connections that another accepts.',
-  'jute.maxbuffer': 'A server with the lower limit may be unable to read large changes of the others.',
-  forceSync: 'A server without it acknowledges writes that a power failure can lose.',
-  skipACL: 'A server with it lets every client read everything.',
-  extendedTypesEnabled: 'Znodes with a TTL work only while a server with it leads.',
-  reconfigEnabled: 'reconfig works only while a server with it leads.',
-  'autopurge.purgeInterval': 'A server with 0 never deletes old snapshots and logs.',
+  'jute.maxbuffer': 'A server with the lower limit may be unable to read large transactions from the others.',
+  forceSync: 'A server with forceSync=no acknowledges writes that a power failure can lose.',
+  skipACL: 'A server that skips ACL checks lets every client read everything.',
+  extendedTypesEnabled: 'TTL znodes work only if the current leader has this enabled.',
+  reconfigEnabled: 'reconfig works only if the current leader has this enabled.',
+  'autopurge.purgeInterval': 'A server with an interval of 0 never deletes old snapshots and logs.',
 };
 
 export interface Row {

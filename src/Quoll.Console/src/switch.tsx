@@ -11,22 +11,28 @@ export function Switch() {
     [refusal, refuse] = useState<Refusal | null>(null);
   const start = () => startWriting().catch(refuse);
   return (
-    <Dialog title="Change things for 15 minutes" close={stayReading}>
+    <Dialog title="Enable editing for 15 minutes" close={stayReading}>
       <p class="second">
-        You get the rights that the ACLs give to {isKnown && name ? name : 'this user'}, and no others. Write access
-        expires automatically.
+        {!name && 'Sign in as a user who appears in an ACL, or as the superuser. '}You will have the same permissions as
+        a client that logs in as {isKnown && name ? name : 'that user'}.
       </p>
       {name && isKnown ? (
         <div class="tools">
           <button class="button main" autofocus onClick={start}>
-            Change things
+            Enable editing
           </button>
           <button class="button" onClick={stayReading}>
-            Only read
+            Cancel
           </button>
         </div>
       ) : (
-        <SignIn action="Change things" next={start} />
+        <SignIn action="Enable editing" next={start} />
+      )}
+      {!(name && isKnown) && (
+        <p class="third">
+          With <code>quoll serve --ensemble 3</code>, the user is <code>super</code>, and the password is in{' '}
+          <code>quoll-data/ensemble-3/superuser-password</code>.
+        </p>
       )}
       {/* The form says already that nobody knows this user. */}
       {refusal && (isKnown || refusal.code !== 'unknown-user') && (
@@ -46,10 +52,10 @@ export const ChangesAreOff = ({
   close?: () => void;
   children?: ComponentChildren;
 }) => (
-  <Dialog title="Changes are off" close={close}>
+  <Dialog title="This console is read-only" close={close}>
     <p class="second">
-      This console is read-only. To allow changes, set <code>admin.console=write</code> in the server’s configuration,
-      and restart the server.
+      To allow editing, restart the server with <code>admin.console=write</code> in its <code>zoo.cfg</code>, or add{' '}
+      <code>--set admin.console=write</code> to its <code>quoll serve</code> command.
     </p>
     {children}
     <div class="tools">

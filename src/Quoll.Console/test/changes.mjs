@@ -31,7 +31,7 @@ async function signIn(page, user = 'ann', password = 'secret') {
 }
 async function allow(page) {
   await press(page, 'Control+k');
-  await type(page, 'change things');
+  await type(page, 'enable editing');
   await press(page, 'Enter');
   await signIn(page);
 }
@@ -70,10 +70,10 @@ async function checkSwitch({ mock, open, visit, check, screens }) {
   await signIn(page);
   check('the server’s sentence says why changes are off', (await words(page, 'dialog')).includes('admin.console=write'));
   mock.signIns.isOff = false;
-  await choose(page, 'Change things');
+  await choose(page, 'Enable editing');
   check(
     'the band says who may change things, and for how long',
-    (await words(page, '.band')).replace('\u00a0', ' ').includes('You can change things as ann for 15 min. Stop'),
+    (await words(page, '.band')).replace('\u00a0', ' ').includes('You can edit as ann for 15 min. Stop'),
   );
   check('the editor opens when changes are on', await page.locator('.edit').evaluate(field => field === document.activeElement));
   check(
@@ -84,17 +84,17 @@ async function checkSwitch({ mock, open, visit, check, screens }) {
   for (const user of mock.signIns.tokens.values()) user.until = 0;
   await press(page, 'Enter');
   await page.waitForTimeout(300);
-  check('the switch comes back when the time is over', (await words(page, 'dialog')).includes('Change things for 15 minutes'));
+  check('the switch comes back when the time is over', (await words(page, 'dialog')).includes('Enable editing for 15 minutes'));
   await press(page, 'Enter');
   await page.waitForTimeout(300);
   check('nothing that was typed is lost', (await words(page, '.lines')).includes('"timeoutMs": 900'));
-  await choose(page, 'Stop changes');
+  await choose(page, 'Stop editing');
   check('changes can be stopped', (await words(page, '.band')) === '');
   mock.signIns.tokens.clear();
-  await choose(page, 'Read again');
+  await choose(page, 'Refresh');
   check(
     'after the sign-in has ended the page reads as anyone, and says so',
-    (await words(page, '.band')).includes('You are anonymous again') && (await words(page, '.foot')).includes('Reading as anyone'),
+    (await words(page, '.band')).includes('You are anonymous again') && (await words(page, '.foot')).includes('Not signed in'),
   );
   check('the draft is still there', (await words(page, '.lines')).includes('"timeoutMs": 900'));
   await visit('switch', `#/znodes${CONFIG}`, light, page => press(page, 'e'));
@@ -114,7 +114,7 @@ async function checkEditor({ open, visit, check, screens }) {
   };
   const collide = async page => {
     save(CONFIG, config);
-    await choose(page, 'Read again');
+    await choose(page, 'Refresh');
     await change(page);
     save(CONFIG, theirs);
     await press(page, 'Enter');
@@ -165,9 +165,9 @@ async function checkDialogs({ mock, open, visit, check, screens }) {
     await page.waitForTimeout(150);
     await choose(page, 'Show the plan');
   };
-  await visit('create', '#/znodes/app', light, ask('New below…'));
+  await visit('create', '#/znodes/app', light, ask('New child…'));
   let page = await open('#/znodes/app');
-  await ask('New below…')(page);
+  await ask('New child…')(page);
   await type(page, 'limits');
   await press(page, 'Tab');
   await type(page, 'none');
@@ -199,7 +199,7 @@ async function checkDialogs({ mock, open, visit, check, screens }) {
   await importFile(page);
   check(
     'the plan of an import says what it would do',
-    /creates 1 znode.*1 znode exists with other data/s.test(await words(page, 'dialog')),
+    /creates 1 znode.*1 znode exists with different data/s.test(await words(page, 'dialog')),
   );
   await choose(page, 'Import');
   check(
@@ -207,14 +207,14 @@ async function checkDialogs({ mock, open, visit, check, screens }) {
     dataOf('/app/checkout/new') === 'x' && !dataOf(CONFIG).includes('USD') && page.url().endsWith('#/znodes/app/checkout'),
   );
 
-  await visit('take', '#/recipes/locks/report', light, ask('Take it away…'));
+  await visit('take', '#/recipes/locks/report', light, ask('Force release…'));
   page = await open('#/recipes/locks/report');
-  await ask('Take it away…')(page);
+  await ask('Force release…')(page);
   check(
     'taking a lock away says first what is true',
     (await words(page, 'dialog')).includes('report-7 may continue its work until it notices'),
   );
-  await choose(page, 'Take it away');
+  await choose(page, 'Force release');
   check(
     'it deletes the znode of the holder',
     mock.asked.some(url => /znodes\/locks\/report\/_c_.*zxid=0x/.test(url)),

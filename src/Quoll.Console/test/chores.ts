@@ -13,8 +13,8 @@ interface Chore {
 const menu = (title: string) => `nav a:has-text("${title}")`;
 
 const CHORES: Record<string, Chore> = {
-  holder: { clicks: [menu('Recipes'), '.item:has-text("/locks/report")'], answer: '.one .answer' },
-  stuck: { clicks: [menu('Recipes'), '.item:has-text("/locks/copied")'], answer: '.one .answer' },
+  holder: { clicks: [menu('Locks'), '.item:has-text("/locks/report")'], answer: '.one .answer' },
+  stuck: { clicks: [menu('Locks'), '.item:has-text("/locks/copied")'], answer: '.one .answer' },
   flooder: { clicks: ['text=Busiest clients'], answer: '.load tbody tr' },
   session: { clicks: [menu('Sessions'), '[aria-label=Sessions] tbody a >> nth=0'], answer: 'aside' },
   subtree: { clicks: ['text=Largest subtrees'], answer: '[aria-label="Largest subtrees"] tbody tr' },
@@ -27,9 +27,10 @@ const CHORES: Record<string, Chore> = {
     ],
     answer: 'dialog .command',
   },
+  undelete: { clicks: [menu('Changes'), 'tr:has-text("/app") .undo >> nth=0'], answer: 'dialog .command' },
   restart: { clicks: [menu('Servers')], answer: '.restart code' },
   overview: { clicks: [], answer: 'main' },
-  stale: { clicks: [menu('Recipes')], answer: '.band' },
+  stale: { clicks: [menu('Locks')], answer: '.band' },
 };
 
 const browser = await launch();

@@ -32,6 +32,6 @@ test('protobuf is read as far as it explains itself', () => {
     '}',
     '2: 16000',
   ]);
-  expect(protobuf(Uint8Array.of(0x0a, 200, 1))).toEqual(['1: not read further']);
+  expect(protobuf(Uint8Array.of(0x0a, 200, 1))).toEqual(['1: cannot be decoded']);
   expect(viewersOf(Uint8Array.of(255, 0, 80, 66, 85, 70, 0x10, 5)).map(viewer => viewer.name)).toEqual(['Protobuf', 'Hex']);
 });

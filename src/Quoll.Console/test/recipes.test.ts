@@ -30,7 +30,7 @@ const plain = (text: string) => text.replaceAll('\u00a0', ' ');
 
 test('a lock says who holds it, how many wait, and that its holder is alive', () => {
   const { title, warning, text } = verdictOf(recipe('lock', [member(1), member(2)], { count: 31 }), NOW);
-  expect([title, warning]).toEqual(['report-1 holds it, 30 wait', '']);
+  expect([title, warning]).toEqual(['report-1 holds the lock, 30 waiting', '']);
   expect(plain(text)).toContain('joined the queue 60 s ago. Its session is alive: last contact 40 ms ago.');
 });
 
@@ -38,7 +38,7 @@ test('a silent holder is a warning, and the next one is named', () => {
   const { warning, text } = verdictOf(recipe('lock', [member(1, { silentMs: 6800 }), member(2)]), NOW);
   expect([warning, text].map(plain)).toEqual([
     'report-1 has been silent for 6.8 s.',
-    'Its session expires in 3.2 s unless it answers. Then it passes to report-2.',
+    'Its session expires in 3.2 s unless the client contacts a server. report-2 is next in the queue.',
   ]);
 });
 
@@ -51,13 +51,13 @@ test('nothing is said of the silence of a session whose connection is not known'
 
 test('the log tells since when a lock is held, and whether that is long', () => {
   const { title, warning } = verdictOf(recipe('lock', [member(1)]), NOW, { from: NOW - 252_000, usual: 36_000 });
-  expect([title, warning].map(plain)).toEqual(['report-1 has held it for 4 min 12 s', 'That is 7 times as long as usual.']);
+  expect([title, warning].map(plain)).toEqual(['report-1 has held the lock for 4 min 12 s', 'That is 7 times as long as usual.']);
 });
 
 test('members of a group wait for nothing', () => {
   const group = recipe('group', [member(1, { holds: true }), member(2, { holds: true })]);
   expect(verdictOf(group, NOW).title).toBe('2 members');
-  expect(summaryOf([group])).toBe('Nobody waits for a lock.');
+  expect(summaryOf([group])).toBe('No client is waiting for a lock.');
 });
 
 test('the recipe whose holder fades comes before the longest queue', () => {
@@ -88,7 +88,7 @@ test('a lock is taken only from a certain holder', () => {
 
 test('holders beyond the listed ones do not count as waiting', () => {
   const readers = recipe('read-write lock', [member(1), member(2, { holds: true })], { count: 31, holders: 30 });
-  expect(verdictOf(readers, NOW).title).toBe('30 hold it, 1 waits');
+  expect(verdictOf(readers, NOW).title).toBe('30 clients hold the lock, 1 waiting');
 });
 
 test('a stale, cut or filtered list says so', () => {
@@ -104,6 +104,7 @@ const change = (kind: string, n: number, at: number): Change => ({
   session: `0x${n}`,
   client: null,
   detail: '',
+  ephemeral: true,
 });
 const spans = (changes: Change[], members: RecipeMember[] = []) =>
   holdsOf(recipe('lock', members), changes).map(hold => [hold.session, hold.from, hold.until]);

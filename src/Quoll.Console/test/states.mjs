@@ -19,14 +19,19 @@ export async function checkStates({ mock, open, visit, check, screens }) {
 
   enter('read-only');
   page = await open('#/overview');
-  await page.click('text=Change things…');
+  await page.click('text=Enable editing…');
   check(
     'a read-only console asks for no password',
-    (await words(page, 'dialog')).includes('Changes are off') && !(await page.locator('[name=password]').count()),
+    (await words(page, 'dialog')).includes('This console is read-only') && !(await page.locator('[name=password]').count()),
   );
   await visit('undo', '#/changes?since=0x1c4d4f2657', screens, async page => {
     await page.click('text=Restore…');
     await page.waitForSelector('.command');
+  });
+
+  await visit('undelete', '#/changes', screens, async page => {
+    await page.click('text=Undo delete…');
+    await page.waitForSelector('.command:has-text("quoll undelete /")');
   });
 
   enter('many');
@@ -54,7 +59,7 @@ export async function checkStates({ mock, open, visit, check, screens }) {
 
   enter('empty');
   for (const [view, said] of [
-    ['#/recipes', 'No program keeps locks'],
+    ['#/recipes', 'There are no locks'],
     ['#/sessions', 'No client is connected'],
     ['#/changes', 'has no changes yet'],
   ]) {
@@ -98,11 +103,11 @@ export async function checkStates({ mock, open, visit, check, screens }) {
     'only settings that differ are shown, and a server that was not compared is named',
     /maxClientCnxns/.test(await words(page, 'table')) &&
       !/tickTime/.test(await words(page)) &&
-      /settings of zk3 are missing/.test(await words(page)),
+      /settings of zk3 are not shown/.test(await words(page)),
   );
 
   page = await open('#/changes');
-  await page.click('text=Compare >> nth=4');
+  await page.click('text=Compare or undo');
   await settle(page);
   check(
     'a change leads to the state before it, as text',
@@ -115,17 +120,18 @@ export async function checkStates({ mock, open, visit, check, screens }) {
   await checkWalks({ mock, open, check });
 
   page = await open('#/recipes/locks/report');
-  await page.click('text=Read it from the log');
+  await page.click('text=Load from the log');
   await settle(page);
   check(
     'the log tells who held a lock, and since when',
-    /report-7 has held it for .*times as long as usual/s.test(await words(page, '.one')) && (await page.locator('.lane i').count()) > 5,
+    /report-7 has held the lock for .*times as long as usual/s.test(await words(page, '.one')) &&
+      (await page.locator('.lane i').count()) > 5,
   );
   await page.evaluate(() => {
     location.hash = '#/recipes/locks/gone';
   });
   await settle(page);
-  check('a recipe that is gone says so', (await words(page)).includes('No session holds it'));
+  check('a recipe that is gone says so', (await words(page)).includes('No session holds or waits'));
 }
 
 async function checkZnodes({ open, check }) {

@@ -23,7 +23,7 @@ function signIn({ user, password }, { tokens }) {
 }
 
 function switchWriting({ on }, user, { isOff }) {
-  if (isOff) throw new Refused(403, 'writing-off', 'Changes are off here. The operator can allow them with admin.console=write.');
+  if (isOff) throw new Refused(403, 'writing-off', 'This console is read-only here. The operator can allow them with admin.console=write.');
   if (!user) throw new Refused(401, 'signed-out', 'Sign in first.');
   if (!user.isKnown) throw new Refused(403, 'unknown-user', `No ACL names ${user.user}, so this user may change nothing.`);
   user.until = on ? Date.now() + WRITING_MS : 0;
@@ -35,7 +35,7 @@ export function write({ method, topic, path, query, body, user, mock }) {
   const object = () => JSON.parse(body || '{}');
   if (topic === 'sign-in') return method === 'POST' ? signIn(object(), mock.signIns) : {};
   if (topic === 'writing') return switchWriting(object(), user, mock.signIns);
-  if (!user || user.until < Date.now()) throw new Refused(403, 'writing-ended', 'Write access has expired. Turn changes on again.');
+  if (!user || user.until < Date.now()) throw new Refused(403, 'writing-ended', 'Write access has expired. Enable editing again.');
   switch (`${method} ${topic}`) {
     case 'PUT znodes':
       return setData(path, object());

@@ -87,6 +87,12 @@ public sealed class ConsoleChoreTests(ConsoleCopy copy) : IClassFixture<ConsoleC
         await Shell.DoAsync([.. command.Split(' ')[1..], "--yes"]);
         await client.SyncAsync();
         Assert.Equal("right", (await client.GetAsync("/app/config")).Text);
+
+        await Shell.DoAsync("deleteall", "/app", "--yes");
+        command = await SeeAsync("undelete", "quoll undelete /app --data");
+        await Shell.DoAsync([.. command.Split(' ')[1..], "--yes"]);
+        await client.SyncAsync();
+        Assert.Equal("right", (await client.GetAsync("/app/config")).Text);
     }
 
     private async Task RestartLeaderAsync()

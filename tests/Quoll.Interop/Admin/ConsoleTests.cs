@@ -36,9 +36,9 @@ public sealed class ConsoleTests : IAsyncLifetime
         await using var held = await theLock.AcquireAsync(TestContext.Current.CancellationToken);
 
         Assert.Contains(
-            "without fault tolerance</h1><p>You read from", await ReadAsync("overview"), StringComparison.Ordinal);
+            "without fault tolerance</h1><p>This console runs", await ReadAsync("overview"), StringComparison.Ordinal);
         Assert.Contains("\"retries\": </span>3", await ReadAsync("znodes/app"), StringComparison.Ordinal);
-        Assert.Contains(" holds it</h2>", await ReadAsync("recipes/locks/report"), StringComparison.Ordinal);
+        Assert.Contains(" holds the lock</h2>", await ReadAsync("recipes/locks/report"), StringComparison.Ordinal);
         Assert.Contains("<h1>1 session</h1>", await ReadAsync("sessions"), StringComparison.Ordinal);
         Assert.Contains("<code>/locks/report</code>", await ReadAsync("changes/locks"), StringComparison.Ordinal);
         Assert.Contains("<code>maxClientCnxns</code>", await ReadAsync("servers"), StringComparison.Ordinal);

@@ -79,6 +79,8 @@ internal static class OpenApiRoutes
             Choice("acls", "The rule for the ACLs of existing znodes.", "keep", "replace")),
         Post<RestoreBody, RestoredAnswer>(
             "restore", "Undo a difference. The body needs since and until; dryRun only returns the plan.", Znode),
+        Post<UndeleteBody, UndeletedAnswer>(
+            "undelete", "Undo the last delete of a subtree; dryRun only returns the plan.", Znode),
         new("delete", "sessions", "End a session.", [typeof(EndedAnswer)], InPath(Hex("id", "The session's id."))),
     ];
 

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Quoll.Cli.Backups;
 using Quoll.Protocol.Records;
+using Quoll.Tools.Backups;
 using Quoll.Tools.Transactions;
 
 namespace Quoll.Tests.Cli;

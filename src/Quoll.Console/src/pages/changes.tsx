@@ -2,11 +2,14 @@ import { useState } from 'preact/hooks';
 import type { Change, Changes } from '../answers';
 import { ask, serverNow, type Refusal } from '../api';
 import { ThenAndNow } from '../comparison';
-import { PathLink, Trouble } from '../parts';
-import { addressOf } from '../route';
+import { PathLink, Trouble, ZnodeLink } from '../parts';
+import { addressOf, comparisonOf } from '../route';
+import { deletionsOf, isByServer, type Deletion } from '../undo';
 import { useAnswer } from '../useAnswer';
 import { useChanges } from '../useChanges';
 import { clock, host, plural, time } from '../words';
+import { Undelete, UndeleteByCommand } from '../write/undelete';
+import { whenWriting } from '../writing';
 
 const AT_ONCE = 100;
 const KINDS: Record<string, string> = {
@@ -51,6 +54,9 @@ export function ChangesPage({ below, since, isReadOnly }: { below: string; since
     add([]);
     answer.again();
   };
+  const { undo, dialog, done } = useUndelete(below, isReadOnly, renew),
+    deletions = deletionsOf(changes),
+    compared = [...deletions].find(([change, { path }]) => change.zxid === since && path === below)?.[1];
   return (
     <div class="drawer">
       <div class="page">
@@ -59,9 +65,9 @@ export function ChangesPage({ below, since, isReadOnly }: { below: string; since
             <h1>Recent changes{below && ` below ${below}`}</h1>
             <p>
               {last?.reachesBack
-                ? `Read from this server’s log, which was searched back to ${clock(last.reachesBack)}.`
-                : 'Read from this server’s log.'}
-              {last?.more && ' The list is truncated: the log goes further back.'}
+                ? `From this server’s transaction log, searched back to ${clock(last.reachesBack)}.`
+                : 'From this server’s transaction log.'}
+              {last?.more && ' The log also has older changes.'}
               {withheld > 0 && ` Not shown: ${plural(withheld, 'change')} to znodes that you may not list.`}
             </p>
           </div>
@@ -69,25 +75,32 @@ export function ChangesPage({ below, since, isReadOnly }: { below: string; since
             <form class="tools" onSubmit={go}>
               <input
                 type="search"
-                placeholder="Below a path"
-                aria-label="Below a path"
+                placeholder="Filter by path"
+                aria-label="Filter by path"
                 value={typed}
                 onInput={event => type(event.currentTarget.value)}
               />
-              <button class="button">Show</button>
+              <button class="button">Filter</button>
               <button class="button" type="button" onClick={renew}>
-                Read again
+                Refresh
               </button>
             </form>
           )}
         </div>
         <Trouble answer={answer} what="the log" />
+        {done && (
+          <p class="note undone" role="status">
+            <span>
+              Restored {plural(done.count, 'znode')} at <ZnodeLink path={done.path} />.
+            </span>
+          </p>
+        )}
         {data && !changes.length && !withheld && (
           <div class="note">
             <p>{below ? `Nothing below ${below} has changed in that time.` : 'The log has no changes yet.'}</p>
           </div>
         )}
-        {changes.length > 0 && <Table changes={changes} below={below} since={since} />}
+        {changes.length > 0 && <Table {...{ changes, deletions, below, since, undo }} />}
         {trouble && (
           <p class="old" role="status">
             {trouble}
@@ -96,18 +109,48 @@ export function ChangesPage({ below, since, isReadOnly }: { below: string; since
         {last?.more && (
           <p>
             <button class="button" onClick={lookBack}>
-              Look further back
+              Load older changes
             </button>
           </p>
         )}
       </div>
-      {since && <ThenAndNow key={since} {...{ below, since, isReadOnly }} />}
+      {since && (
+        <ThenAndNow key={since} {...{ below, since, isReadOnly }} undelete={compared && (() => undo(compared))} />
+      )}
+      {dialog}
     </div>
   );
 }
 
-function Table({ changes, below, since }: { changes: Change[]; below: string; since?: string }) {
-  const now = serverNow();
+// The page owns the dialog, because signing in reloads the rows.
+function useUndelete(below: string, isReadOnly: boolean, renew: () => void) {
+  const [deletion, choose] = useState<Deletion | null>(null),
+    [done, setDone] = useState<{ path: string; count: number } | null>(null);
+  const Dialog = isReadOnly ? UndeleteByCommand : Undelete;
+  const restored = (count: number) => {
+    setDone({ path: deletion!.path, count });
+    location.hash = addressOf('changes', below);
+    renew();
+  };
+  return {
+    undo: (chosen: Deletion) => (isReadOnly ? choose(chosen) : whenWriting(() => choose(chosen))),
+    dialog: deletion && <Dialog deletion={deletion} close={() => choose(null)} restored={restored} />,
+    done,
+  };
+}
+
+interface RowContext {
+  below: string;
+  since?: string;
+  undo: (deletion: Deletion) => void;
+}
+
+interface TableProps extends RowContext {
+  changes: Change[];
+  deletions: Map<Change, Deletion>;
+}
+
+function Table({ changes, deletions, below, since, undo }: TableProps) {
   return (
     <table class="changes" aria-label="Newest changes">
       <thead>
@@ -118,37 +161,58 @@ function Table({ changes, below, since }: { changes: Change[]; below: string; si
           <th scope="col" class="wide">
             Client
           </th>
-          <th scope="col">Diff</th>
+          <th scope="col">Action</th>
         </tr>
       </thead>
       <tbody>
         {changes.map((change, i) => (
-          <tr key={`${change.zxid}-${i}`} class={change.zxid === since ? 'chosen' : ''}>
-            <td class="third" title={`${clock(change.at)}, ${change.zxid}`}>
-              {time(Math.max(0, now - change.at))}
-            </td>
-            <td class="second">{KINDS[change.kind] ?? change.kind}</td>
-            <td class="cut">
-              {change.path ? <PathLink path={change.path} /> : change.kind !== 'gap' && 'a session'}
-              {change.detail && <span class="third wide"> {change.detail}</span>}
-            </td>
-            <td class="wide cut">
-              <a class="link" href={addressOf('sessions', `/${change.session}`)}>
-                {change.client ? host(change.client) : <code>{change.session}</code>}
-              </a>
-            </td>
-            <td>
-              <a
-                class="link compare"
-                href={`${addressOf('changes', below)}?since=${change.zxid}`}
-                title="Compare the state before this change with now"
-              >
-                Compare
-              </a>
-            </td>
-          </tr>
+          <Row key={`${change.zxid}-${i}`} {...{ change, below, since, undo }} deletion={deletions.get(change)} />
         ))}
       </tbody>
     </table>
+  );
+}
+
+function Row({ change, deletion, below, since, undo }: RowContext & { change: Change; deletion?: Deletion }) {
+  const { at, zxid, kind, path, detail, session, client, ephemeral } = change;
+  const start = deletion?.first.zxid ?? zxid,
+    comparison = comparisonOf(path ?? below, start),
+    remarks = [ephemeral && 'ephemeral', detail.replace(/\b1 bytes/, '1 byte')];
+  return (
+    <tr class={zxid === since || start === since ? 'chosen' : ''}>
+      <td class="third" title={`${clock(at)}, ${zxid}`}>
+        {time(Math.max(0, serverNow() - at))}
+      </td>
+      <td class="second">{KINDS[kind] ?? kind}</td>
+      <td class="cut">
+        {path ? (
+          <PathLink path={path} to={kind === 'delete' ? comparison : undefined} />
+        ) : (
+          kind !== 'gap' && 'a session'
+        )}
+        <span class="third wide"> {remarks.filter(Boolean).join(', ')}</span>
+      </td>
+      <td class="wide cut">
+        {isByServer(change) ? (
+          <span class="second">{kind === 'gap' ? '–' : 'the server'}</span>
+        ) : (
+          <a class="link" href={addressOf('sessions', `/${session}`)} title={`Session ${session}`}>
+            {client ? host(client) : <code>{session}</code>}
+          </a>
+        )}
+      </td>
+      <td>
+        {deletion?.last === change && (
+          <button class="link undo" onClick={() => undo(deletion)}>
+            Undo delete…
+          </button>
+        )}
+        {!deletion && (
+          <a class="link compare" href={comparison} title="Compare the state before this change with the current one">
+            {kind === 'set' && !ephemeral ? 'Compare or undo' : 'Compare'}
+          </a>
+        )}
+      </td>
+    </tr>
   );
 }

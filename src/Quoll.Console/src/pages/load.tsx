@@ -18,7 +18,7 @@ export function LoadPage({ servers }: { servers: Server[] }) {
           <h1>{data ? titleOf(data) : 'Load'}</h1>
           {data && (
             <p>
-              Rates of the last {time(data.seconds * 1000)}
+              Average rates over the last {time(data.seconds * 1000)}
               {data.sampled && ', estimated from a sample of the requests'}.
             </p>
           )}
@@ -62,7 +62,8 @@ const Waits = ({ servers }: { servers: Server[] }) => (
       ({ name, waits }) =>
         waits?.[0] && (
           <p key={name} class="second">
-            Waits at {name} in the last minute: {waits.map(wait => `${wait.reason} ${time(wait.ms)}`).join(', ')}
+            Time that requests waited on {name} in the last minute:{' '}
+            {waits.map(wait => `${wait.reason} ${time(wait.ms)}`).join(', ')}
           </p>
         ),
     )}

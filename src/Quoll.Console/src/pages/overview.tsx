@@ -45,12 +45,13 @@ export function OverviewPage({ answer, history, isSilent }: Props) {
           {/* An old answer must not look as if all were well now. */}
           {isSilent ? (
             <p>
-              At {clock(answer.at)} it said: {data.headline.text} The other servers may still serve. Open the console of one of them.
+              At {clock(answer.at)} it reported: {data.headline.text} The other servers may still serve. Open the console of one of them.
             </p>
           ) : (
             <p>
-              {leader && `${short(leader.name)} ${leader.leadsForMs === null ? 'leads' : `has led for ${time(leader.leadsForMs)}`}. `}You
-              read from {short(data.self)}.
+              {leader &&
+                `${short(leader.name)} ${leader.leadsForMs === null ? 'is the leader' : `has led for ${time(leader.leadsForMs)}`}. `}
+              This console runs on {short(data.self)}.
             </p>
           )}
         </div>
@@ -104,7 +105,7 @@ interface TableProps {
 }
 
 function ServerTable({ data, history, chosen, pick }: TableProps) {
-  const heads = ['Behind', 'Disk sync', 'Latency', 'Outstanding', 'Connections', 'Requests/s', 'Up for'];
+  const heads = ['Behind', 'Disk sync', 'Latency', 'Outstanding', 'Connections', 'Requests/s', 'Uptime'];
   const isAlone = data.servers.length === 1,
     shown = isAlone ? heads.slice(1) : heads;
   return (

@@ -40,22 +40,22 @@ export function RecipesPage({ path, servers }: { path: string; servers: Server[]
   if (!data && answer.error)
     return (
       <div class="page">
-        <h1>Recipes</h1>
+        <h1>Locks, elections and groups</h1>
         <Trouble answer={answer} what="the recipes" />
       </div>
     );
   if (data && !all.length && !path)
     return (
       <div class="page">
-        <h1>Recipes</h1>
+        <h1>Locks, elections and groups</h1>
         {caveats.length ? <p class="warn">{caveats.join(' ')}</p> : <Nothing />}
       </div>
     );
   return (
     <div class={`split ${path ? 'looking' : ''}`}>
       <section class="list" aria-label="Recipes">
-        <h1>Recipes</h1>
-        <p>{data?.recipes.length ? summaryOf(all, caveats.length > 0) : 'Locks, leaders and groups that programs keep here.'}</p>
+        <h1>Locks, elections and groups</h1>
+        <p>{data?.recipes.length ? summaryOf(all, caveats.length > 0) : 'The recipes that clients currently use.'}</p>
         <Trouble answer={answer} what="the recipes" />
         {caveats.length > 0 && <p class="warn">{caveats.join(' ')}</p>}
         <List recipes={all} chosen={chosen?.path} />
@@ -73,9 +73,7 @@ export function RecipesPage({ path, servers }: { path: string; servers: Server[]
 
 const Nothing = () => (
   <div class="note">
-    <p>
-      No program keeps locks, elections or groups here. They appear as soon as a client creates one, with Curator, kazoo or Quoll.Recipes.
-    </p>
+    <p>There are no locks, elections or groups. They appear as soon as a client creates one, with Curator, kazoo or Quoll.Recipes.</p>
   </div>
 );
 
@@ -83,13 +81,13 @@ const Gone = ({ path, caveats }: { path: string; caveats: string[] }) => (
   <>
     <h2>
       <a class="back link" href={addressOf('recipes')}>
-        ‹ Recipes
+        ‹ Locks
       </a>
       <ZnodeLink path={path} />
     </h2>
     <div class="note">
       <p>
-        {caveats.length ? `It is not in the list. ${caveats.join(' ')}` : 'No session holds it or waits for it.'}{' '}
+        {caveats.length ? `This path is not in the list. ${caveats.join(' ')}` : 'No session holds or waits for a lock at this path.'}{' '}
         <a class="link" href={addressOf('changes', path)}>
           See recent changes
         </a>
@@ -135,7 +133,7 @@ function List({ recipes, chosen }: { recipes: Recipe[]; chosen: string | undefin
           )
         );
       })}
-      {part && !found.length && <p class="third">None has “{part}” in its path or names.</p>}
+      {part && !found.length && <p class="third">No path or member name contains “{part}”.</p>}
     </>
   );
 }
@@ -185,7 +183,7 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
       <div>
         <p class="path">
           <a class="back link" href={addressOf('recipes')}>
-            ‹ Recipes
+            ‹ Locks
           </a>
           <ZnodeLink path={recipe.path} />
         </p>
@@ -196,17 +194,17 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
         </p>
         {pathToTake(recipe) && (
           <button class="button take" onClick={() => whenWriting(() => take(recipe))}>
-            Take it away…
+            Force release…
           </button>
         )}
       </div>
       <ol class={isQueue(recipe) ? 'queue' : 'queue group'}>
         <li class="titles" aria-hidden="true">
           <span />
-          <span>{isQueue(recipe) ? 'Who' : 'Member'}</span>
+          <span>{isQueue(recipe) ? 'Name' : 'Member'}</span>
           <span>Client</span>
           <span>Age</span>
-          <span>Last heard</span>
+          <span>Last contact</span>
           <span>{isQueue(recipe) && 'Role'}</span>
         </li>
         {recipe.members.map((member, i) => (
@@ -222,9 +220,9 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
       {holder && holder.path !== recipe.path && (
         <section>
           <div class="line">
-            <h2>Who {recipe.kind === 'election' ? 'led' : 'held it'} in the last 30 minutes</h2>
+            <h2>{recipe.kind === 'election' ? 'Leaders' : 'Holders'} in the last 30 minutes</h2>
             <button class="link" onClick={read}>
-              {history ? 'Read again' : 'Read it from the log'}
+              {history ? 'Refresh' : 'Load from the log'}
             </button>
           </div>
           {state && (
@@ -239,16 +237,16 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
         of={[
           ['Kind', recipe.kind],
           [
-            'Fencing',
+            'Fencing token',
             holder && (
               <>
-                <code>{holder.czxid}</code> created the holder’s znode. Quoll.Recipes uses it as the fencing token.
+                <code>{String(BigInt(holder.czxid))}</code> in Quoll.Recipes (the czxid of the holder’s znode, <code>{holder.czxid}</code>)
               </>
             ),
           ],
           ['Blocked by', recipe.blocker && <ZnodeLink path={recipe.blocker} />],
           ['Library', recipe.madeBy],
-          ['Recognized', `by ${recipe.by}`],
+          ['Detected by', recipe.by],
           [
             'Changes',
             <a class="link" href={addressOf('changes', recipe.path)}>
@@ -264,7 +262,7 @@ function Detail({ recipe, again, short }: { recipe: Recipe; again: () => void; s
 function Row({ recipe, member, i, now, short }: { recipe: Recipe; member: RecipeMember; i: number; now: number; short: Short }) {
   const holds = isQueue(recipe) && member.holds,
     place = isWaiting(member) ? recipe.members.slice(0, i + 1).filter(isWaiting).length : 0;
-  const [ofHolder, ofWaiter] = recipe.kind === 'election' ? ['leads', 'standby'] : ['holds', 'waits'];
+  const [ofHolder, ofWaiter] = recipe.kind === 'election' ? ['leader', 'standby'] : ['holder', 'waiting'];
   const role = holds ? ofHolder : place ? ofWaiter : 'unknown';
   return (
     <li class={holds ? 'first' : ''}>

@@ -53,7 +53,7 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
             <tbody>
               {servers.length > 1 && line('Id', ({ id }) => id)}
               {line('Version', ({ version }) => version && <span class={isOdd(version, versions) ? 'warn' : ''}>{version}</span>)}
-              {line('Up for', ({ uptimeMs }) => (uptimeMs === null ? null : time(uptimeMs)))}
+              {line('Uptime', ({ uptimeMs }) => (uptimeMs === null ? null : time(uptimeMs)))}
               {line('Znodes', ({ znodes }) => (znodes === null ? null : count(znodes)))}
               {line('Last transaction', ({ zxid }) => zxid && <code>{zxid}</code>)}
             </tbody>
@@ -63,7 +63,7 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
                   <Title columns={servers.length}>
                     <b>Configuration</b>
                     <button class="link" aria-expanded={isOpen} onClick={() => open(!isOpen)}>
-                      {isOpen ? 'Show fewer' : `Show ${rows.length - shown.length} more keys`}
+                      {isOpen ? 'Show fewer' : `Show ${plural(rows.length - shown.length, 'more key')}`}
                     </button>
                   </Title>
                   {shown.map(row => (
@@ -75,9 +75,9 @@ export function ServersPage({ overview }: { overview: Overview | null }) {
                     <b>Files</b>
                   </Title>
                   {files('Configuration', ({ file }) => (file ? <code>{file}</code> : 'none'))}
-                  {files('Disk of the snapshots', of => diskOf(of.dataDir))}
-                  {files('Disk of the logs', of => (of.logDir.path === of.dataDir.path ? 'the same directory' : diskOf(of.logDir)))}
-                  {files('Logs', of => sizeOf(of.logs))}
+                  {files('Free space for snapshots', of => diskOf(of.dataDir))}
+                  {files('Free space for logs', of => (of.logDir.path === of.dataDir.path ? 'shared with snapshots' : diskOf(of.logDir)))}
+                  {files('Transaction logs', of => sizeOf(of.logs))}
                   {files('Snapshots', of => sizeOf(of.snapshots))}
                   {files('Newest snapshot', ({ snapshots: { newest } }) => newest && `${time(serverNow() - newest)} ago`)}
                 </tbody>

@@ -18,7 +18,7 @@ const COLUMNS: [title: string, sort: string, style?: string][] = [
   ['Requests/s', 'requests', 'num'],
   ['Watches', 'watches', 'num'],
   ['Ephemerals', 'ephemerals', 'num'],
-  ['Last heard', 'silent'],
+  ['Last contact', 'silent'],
 ];
 
 /** Who is connected, what do they do, who is about to go? */
@@ -95,7 +95,7 @@ export function SessionsPage({ id, servers, isStale }: { id: string; servers: Se
         {data?.more && (
           <p class="third">
             Showing {sessions.length} of {count(data.total)}
-            {soon.length > 0 && ', first those that may expire soon'}. Sort or search to find others.
+            {soon.length > 0 && ', starting with those that may expire soon'}. Sort or search to find others.
           </p>
         )}
       </div>
@@ -108,13 +108,13 @@ export function SessionsPage({ id, servers, isStale }: { id: string; servers: Se
 
 function titleOf({ total, unasked, more, sessions }: Sessions, like: string, soon: number) {
   if (!total && unasked.length) return 'Sessions';
-  const where = like ? ` like “${like}”` : '',
+  const where = like ? ` matching “${like}”` : '',
     expiring = more && soon === sessions.length ? `${soon} or more` : soon;
   return `${unasked.length ? 'At least ' : ''}${plural(total, 'session')}${where}${soon ? `, ${expiring} may expire soon` : ''}`;
 }
 
 function whyEmpty({ unasked }: Sessions, like: string, isStale: boolean) {
-  if (like) return 'No session was found with that in its address or id.';
+  if (like) return 'No session’s address or id contains that text.';
   const none = unasked.length ? 'No client is connected to the servers that answered.' : 'No client is connected.';
   return isStale ? `${none} Sessions do not expire while there is no quorum.` : none;
 }
@@ -191,7 +191,7 @@ function Chosen({ session, again }: { session: Session; again: () => void }) {
           ['User', session.user],
           ['Server', session.server],
           ['Timeout', time(session.timeoutMs)],
-          ['Last heard', `${time(session.silentMs)} ago`],
+          ['Last contact', `${time(session.silentMs)} ago`],
           ['Requests', `${few(session.requestsPerSecond)} per second, ${count(session.requests)} in total`],
           ['Watches', count(session.watches)],
           ['Ephemerals', session.ephemerals ? `${count(session.ephemerals)}, deleted when the session ends` : 'none'],
@@ -224,7 +224,7 @@ function Chosen({ session, again }: { session: Session; again: () => void }) {
 const Missing = ({ id }: { id: string }) => (
   <>
     <code class="third">{id}</code>
-    <p>This session has ended, has lost its connection, or is connected to a server that cannot be asked.</p>
+    <p>This session has ended, has lost its connection, or is connected to a server that this console cannot query.</p>
     <p>
       <a class="link" href={addressOf('sessions')}>
         Close

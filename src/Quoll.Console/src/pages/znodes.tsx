@@ -34,7 +34,7 @@ export function ZnodesPage({ path, search }: { path: string; search: (text: stri
           <span>
             <span class="ring" aria-hidden="true" /> ephemeral
           </span>
-          <span>arrows move</span>
+          <span>Navigate with the arrow keys</span>
         </footer>
       </section>
       <Detail key={path || '/'} path={path || '/'} search={search} renew={() => renew(n => n + 1)} />
@@ -93,18 +93,18 @@ function Detail({ path, search, renew }: { path: string; search: (text: string) 
                 renew();
               }}
             >
-              Read again
+              Refresh
             </button>
             <ExportButton path={path} />
             {!isEditing && (
-              <button class="button" title="Key e" onClick={edit}>
+              <button class="button" title="Shortcut: e" onClick={edit}>
                 Edit…
               </button>
             )}
             {until > 0 && (
               <>
                 <button class="button" onClick={() => askFor('create')}>
-                  New below…
+                  New child…
                 </button>
                 <button class="button" onClick={() => askFor('import')}>
                   Import…
@@ -123,7 +123,7 @@ function Detail({ path, search, renew }: { path: string; search: (text: string) 
       {error?.code === 'no-node' && (
         <p>
           <a class="link" href={addressOf('changes', path)}>
-            See who deleted it
+            See who deleted it, or undo the delete
           </a>
         </p>
       )}
@@ -154,7 +154,7 @@ function Detail({ path, search, renew }: { path: string; search: (text: string) 
               )}
               <p>
                 <a class="link" href={addressOf('changes', path)}>
-                  See what changed here
+                  See or undo recent changes
                 </a>
               </p>
             </div>
@@ -207,7 +207,7 @@ function About({ znode, changeAcl }: { znode: Znode; changeAcl: (() => void) | n
       <Facts
         of={[
           ['Changed', znode.mtime ? <span title={clock(znode.mtime)}>{time(now - znode.mtime)} ago</span> : 'never'],
-          ['Created', znode.ctime ? <span title={clock(znode.ctime)}>{time(now - znode.ctime)} ago</span> : 'with the tree'],
+          ['Created', znode.ctime ? <span title={clock(znode.ctime)}>{time(now - znode.ctime)} ago</span> : 'at the first start'],
           ['Version', count(znode.version)],
           ['Children', znode.children > 0 && count(znode.children)],
           [
@@ -221,8 +221,8 @@ function About({ znode, changeAcl }: { znode: Znode; changeAcl: (() => void) | n
           [
             'Kind',
             znode.kind === 'container'
-              ? 'container: deleted after its last child'
-              : znode.kind === 'ttl' && `deleted after ${time(znode.ttlMs ?? 0)} without a change`,
+              ? 'container: deleted when its last child is deleted'
+              : znode.kind === 'ttl' && `TTL: deleted after ${time(znode.ttlMs ?? 0)} unchanged, if it has no children`,
           ],
         ]}
       />

@@ -8,12 +8,12 @@ import { encodePath } from '../route';
 import { change } from '../writing';
 
 const SCHEMES = {
-  digest: 'A user with a password',
-  auth: 'Me',
-  world: 'Anyone',
-  ip: 'An address',
-  sasl: 'A SASL user',
-  x509: 'A certificate',
+  digest: 'User and password (digest)',
+  auth: 'My identity (auth)',
+  world: 'Anyone (world)',
+  ip: 'IP address (ip)',
+  sasl: 'SASL user (sasl)',
+  x509: 'Certificate (x509)',
 };
 
 /** Changes who may do what. */
@@ -60,7 +60,7 @@ function Add({ add }: { add: (entry: Acl) => void }) {
   };
   return (
     <div class="tools">
-      <select aria-label="Whom to add" value={scheme} onChange={event => choose(event.currentTarget.value)}>
+      <select aria-label="Scheme of the new entry" value={scheme} onChange={event => choose(event.currentTarget.value)}>
         {Object.entries(SCHEMES).map(([value, words]) => (
           <option key={value} value={value}>
             {words}
@@ -100,11 +100,11 @@ export function ChangeAcl({ znode, close, saved }: { znode: Znode; close: () => 
     }
   };
   return (
-    <Ask title={`Who may do what with ${znode.path}`} action="Change the ACL" isReady={acl.length > 0} submit={submit} close={close}>
+    <Ask title={`ACL of ${znode.path}`} action="Change the ACL" isReady={acl.length > 0} submit={submit} close={close}>
       <AclEditor acl={acl} set={set} />
       {read !== znode && (
         <p class="second">
-          Somebody else has set: {read.acl.map(entry => `${whoOf(entry)} may ${rightsOf(entry.permissions)}`).join('; ')}.
+          Another client has changed the ACL to: {read.acl.map(entry => `${whoOf(entry)} may ${rightsOf(entry.permissions)}`).join('; ')}.
         </p>
       )}
     </Ask>

@@ -11,7 +11,7 @@ import { AclEditor } from './aclEditor';
 const KINDS: [string, { kind: string; sequential: boolean }][] = [
   ['Persistent: stays until it is deleted', { kind: 'persistent', sequential: false }],
   ['Sequential: persistent, with a number appended', { kind: 'persistent', sequential: true }],
-  ['Container: deleted after its last child', { kind: 'container', sequential: false }],
+  ['Container: deleted when its last child is deleted', { kind: 'container', sequential: false }],
 ];
 
 export function CreateZnode({ parent, close, created }: { parent: Znode; close: () => void; created: (znode: Znode | Made) => void }) {
@@ -61,7 +61,7 @@ export function CreateZnode({ parent, close, created }: { parent: Znode; close: 
         <AclEditor acl={acl} set={setAcl} />
       ) : (
         <p class="second">
-          Its ACL is that of {parent.path}: {acl.map(entry => `${whoOf(entry)} may ${rightsOf(entry.permissions)}`).join('; ')}.{' '}
+          The ACL is copied from {parent.path}: {acl.map(entry => `${whoOf(entry)} may ${rightsOf(entry.permissions)}`).join('; ')}.{' '}
           <button class="link" type="button" onClick={() => open(true)}>
             Change
           </button>

@@ -21,9 +21,7 @@ export function DeleteZnode({ path, close, deleted }: { path: string; close: () 
       <PlanText plan={plan} trouble={trouble} />
       <div class="tools">
         <ExportButton path={path} />
-        <span class="second">
-          {plan?.ephemerals ? 'An import brings it back, without the ephemeral znodes.' : 'An import can bring it back.'}
-        </span>
+        <span class="second">Export first to keep a copy{plan?.ephemerals ? ' (without the ephemeral znodes)' : ''}.</span>
       </div>
       <label class="field">
         <span>

@@ -145,7 +145,7 @@ function Review({ draft, set, bytes, isBusy, save, hint }: StepProps) {
         <span>
           Version {read.version} → {read.version + 1}
         </span>
-        <span class={hint && 'warn'}>{hint || 'saved only if nobody has changed it meanwhile'}</span>
+        <span class={hint && 'warn'}>{hint || 'Saving fails if the version has changed'}</span>
       </header>
       <DifferenceView before={before} after={after} />
       <footer class="tools">
@@ -157,7 +157,7 @@ function Review({ draft, set, bytes, isBusy, save, hint }: StepProps) {
         </button>
         <span class="third">
           {size(bytes.length)}
-          {file && ' from the file'}, as {name || 'anyone'}
+          {file && ' from the file'}, as {name || 'an anonymous user'}
         </span>
       </footer>
     </div>
@@ -176,7 +176,7 @@ function Conflict({ draft, set, bytes, isBusy, save }: StepProps) {
   return (
     <div class="viewer">
       <header>
-        <span class="warn">Somebody else has saved version {theirs.version} meanwhile. Yours is not lost.</span>
+        <span class="warn">Another client has saved version {theirs.version}. Your edit is not saved yet.</span>
       </header>
       <Versions
         base={{ title: `Version ${read.version}, which you read`, lines: base }}
@@ -192,10 +192,10 @@ function Conflict({ draft, set, bytes, isBusy, save }: StepProps) {
           </button>
         )}
         <button class="button" onClick={() => set({ ...rebase, step: file ? 'review' : 'write' })}>
-          Go on editing yours
+          Continue editing
         </button>
         <button class="button" disabled={isBusy} onClick={() => save(theirs)}>
-          Save yours over theirs
+          Overwrite their version
         </button>
       </footer>
     </div>

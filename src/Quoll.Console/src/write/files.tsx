@@ -6,6 +6,7 @@ import { Ask } from '../dialog';
 import { below, encodePath, nameOf } from '../route';
 import { plural } from '../words';
 import { change } from '../writing';
+import { PlanLines } from './plan';
 
 const ENDING = '.jsonl';
 
@@ -29,7 +30,7 @@ export function ExportButton({ path }: { path: string }) {
   };
   return (
     <>
-      <button class="button" type="button" aria-live="polite" title="This znode and all below it, as lines of JSON" onClick={save}>
+      <button class="button" type="button" aria-live="polite" title="Download this subtree as JSON Lines" onClick={save}>
         {state}
       </button>
       {trouble && (
@@ -86,11 +87,11 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
   return (
     <Ask title="Import znodes" action={plan ? 'Import' : 'Show the plan'} isReady={lines !== null} submit={submit} close={close}>
       <label class="field">
-        A file that Export or quoll export has written
+        File from the Export button or from quoll export
         <input type="file" autofocus onChange={pick} />
       </label>
       <label class="field">
-        The first znode of the file becomes
+        Destination path for the root of the export
         <input
           required
           pattern="/.*"
@@ -111,26 +112,26 @@ export function ImportZnodes({ path, close, imported }: { path: string; close: (
             set(null);
           }}
         >
-          <option value="">Restrict open ones if the data needs it</option>
-          <option value="keep">Keep them, even if they have more readers</option>
-          <option value="replace">Use those in the file</option>
+          <option value="">Keep, but restrict open ACLs to protect imported data</option>
+          <option value="keep">Keep, even if more users can then read the data</option>
+          <option value="replace">Replace with the ACLs in the file</option>
         </select>
       </label>
       {plan && (
         <p role="status">
           This creates <b>{plural(plan.created, 'znode')}</b>.
-          {plan.same > 0 && ` ${plural(plan.same, 'is', 'are')} there already, with the same data.`}
+          {plan.same > 0 && ` ${plural(plan.same, 'znode already exists', 'znodes already exist')} with the same data.`}
         </p>
       )}
-      {plan && plan.plan.length > 0 && <pre class="command">{plan.plan.join('\n')}</pre>}
+      {plan && plan.plan.length > 0 && <PlanLines lines={plan.plan} />}
       {differ > 0 && (
         <fieldset>
-          <legend class="warn">{plural(differ, 'znode exists', 'znodes exist')} with other data</legend>
+          <legend class="warn">{plural(differ, 'znode exists', 'znodes exist')} with different data</legend>
           <label>
-            <input type="radio" name="existing" checked={!replaces} onChange={() => choose(false)} /> Keep what is there
+            <input type="radio" name="existing" checked={!replaces} onChange={() => choose(false)} /> Keep the existing data
           </label>
           <label>
-            <input type="radio" name="existing" checked={replaces} onChange={() => choose(true)} /> Replace it with the file’s
+            <input type="radio" name="existing" checked={replaces} onChange={() => choose(true)} /> Use the data in the file
           </label>
         </fieldset>
       )}

@@ -36,10 +36,30 @@ export function PlanText({ plan, trouble }: { plan: DeletePlan | null; trouble: 
       {ephemerals > 0 && (
         <span class="warn">
           {' '}
-          {ephemerals === znodes ? 'It belongs' : `${plural(ephemerals, 'of them belongs', 'of them belong')}`} to{' '}
-          {sessions === 1 ? 'a client that is' : `${plural(sessions, 'client')} that are`} connected.
+          {znodes === 1 ? 'It is' : plural(ephemerals, 'of them is', 'of them are')} ephemeral, and owned by{' '}
+          {plural(sessions, 'live session')}.
         </span>
       )}
     </p>
+  );
+}
+
+const isListed = (line: string) => /^([-+~#] |\.\.\.$)/.test(line);
+
+/** The plan of a restore or an import. Only its list of znodes scrolls, so that the warnings stay in view. */
+export function PlanLines({ lines }: { lines: string[] }) {
+  const list = lines.filter(isListed).join('\n'),
+    remarks = lines.filter(line => !isListed(line));
+  return (
+    <div class="plan stack">
+      {list && (
+        <pre class="command" tabIndex={0}>
+          {list}
+        </pre>
+      )}
+      {remarks.map(line => (
+        <p key={line}>{line}</p>
+      ))}
+    </div>
   );
 }

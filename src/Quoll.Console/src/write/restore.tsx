@@ -8,6 +8,7 @@ import { undoCommand } from '../undo';
 import { useAnswer } from '../useAnswer';
 import { clock } from '../words';
 import { change } from '../writing';
+import { PlanLines } from './plan';
 
 /** A znode with all below it, or alone. */
 export interface RestoreScope {
@@ -29,7 +30,8 @@ export function RestoreZnodes({ scope: { path, alone }, since, seen, close, rest
   const [deletes, choose] = useState(false),
     [until] = useState(seen.until),
     [plan, show] = useState<string[] | null>(null);
-  const send = (dryRun: boolean) => change<Restored>('POST', `restore${encodePath(path)}`, { since, until, alone, deletes, dryRun });
+  const send = (dryRun: boolean) =>
+    change<Restored>('POST', `restore${encodePath(path)}`, { since, until, alone, deletes, dryRun });
   const submit = async () => {
     if (!plan) {
       show((await send(true)).plan);
@@ -41,17 +43,18 @@ export function RestoreZnodes({ scope: { path, alone }, since, seen, close, rest
   return (
     <Ask title={`Restore ${path}?`} action={plan ? 'Restore' : 'Show the plan'} isHarmful submit={submit} close={close}>
       <p>
-        {alone ? 'This znode gets its' : 'This znode and all below it get their'} data of {clock(seen.from)} back, also if deleted since.
-        Ephemeral znodes stay as they are.
-        {!alone && seen.total > seen.znodes.length && ' That includes the znodes that the difference does not show.'}
+        This resets {alone ? 'the znode' : 'the whole subtree'} to its state just before the change at{' '}
+        {clock(seen.from)}. Newer data is overwritten, and deleted znodes are created again. Ephemeral znodes are not
+        restored.
+        {!alone && seen.total > seen.znodes.length && ' The restore also covers znodes that the comparison omits.'}
       </p>
       {!alone && (
         <label>
-          <input type="checkbox" checked={deletes} disabled={plan !== null} onChange={() => choose(!deletes)} /> Also delete the znodes that
-          are newer
+          <input type="checkbox" checked={deletes} disabled={plan !== null} onChange={() => choose(!deletes)} /> Also
+          delete znodes that were created since then
         </label>
       )}
-      {plan && <pre class="command">{plan.join('\n') || 'Nothing is different.'}</pre>}
+      {plan && <PlanLines lines={plan.length ? plan : ['There is nothing to restore.']} />}
     </Ask>
   );
 }
@@ -62,8 +65,8 @@ export function RestoreByCommand({ scope: { path }, since, close }: RestoreProps
   return (
     <ChangesAreOff close={close}>
       <p>
-        Or run this command on the server’s machine. It restores <code>{path}</code> <b>and all znodes below it</b>, after it has shown the
-        difference and asked you.
+        Or run this command on the server’s machine. It restores <code>{path}</code> <b>and all znodes below it</b>. It
+        shows the plan and asks for confirmation first.
       </p>
       <Trouble answer={answer} what="the data directory" />
       {answer.data && <pre class="command">{undoCommand(answer.data, path, since)}</pre>}

@@ -1,14 +1,20 @@
 using Quoll.Protocol;
 using Quoll.Tools.Transactions;
 
-namespace Quoll.Cli.Backups;
+namespace Quoll.Tools.Backups;
 
 /// <summary>The deletes of persistent znodes below a path, up to some point of the log.</summary>
 /// <param name="Count">Their number.</param>
 /// <param name="LastTime">The time of the last one.</param>
 /// <param name="RunBegan">The first transaction of the run of deletes to which the last one belongs.</param>
 /// <param name="RunCount">The number of those in that run.</param>
-internal readonly record struct EarlierDeletes(long Count, long LastTime, Zxid RunBegan, long RunCount);
+internal readonly record struct EarlierDeletes(long Count, long LastTime, Zxid RunBegan, long RunCount)
+{
+    public string Describe(string path) =>
+        $"{Plural.Of(Count, "earlier delete")} below {path} {(Count == 1 ? "was" : "were")} not undone. "
+        + $"The last was at {BackupPoint.TextOf(DateTimeOffset.FromUnixTimeMilliseconds(LastTime))}, "
+        + $"in a series of {RunCount} by one session.";
+}
 
 /// <summary>
 /// Finds where the last deletion of a znode began. A recursive delete takes several transactions, so the deletion
@@ -21,6 +27,7 @@ internal sealed class LastDelete(string path)
     private readonly Dictionary<long, Run> _runsBySession = [];
     private readonly HashSet<string?> _ephemerals = [];
     private EarlierDeletes _soFar;
+    private long _prunedAt;
     private long? _logBegan;
     private Zxid? _afterFirstPause;
 
@@ -33,6 +40,31 @@ internal sealed class LastDelete(string path)
     /// <summary>True if the log has at most one pause before the deletion, so that it may have begun earlier.</summary>
     public bool IsAtStartOfLog => First < _afterFirstPause || _afterFirstPause is null;
 
+    /// <summary>Set by <see cref="Find"/> if the files may not have the whole deletion.</summary>
+    public string? Warning { get; private set; }
+
+    /// <summary>Searches a server's logs. Transactions after <paramref name="until"/> are ignored.</summary>
+    public static LastDelete Find(BackupSource source, string path, long? until, CancellationToken stop)
+    {
+        var deletion = new LastDelete(path);
+        var spans = DirectoryPast.ReadAll(source, txn =>
+        {
+            stop.ThrowIfCancellationRequested();
+            foreach (var change in LoggedChange.In(txn))
+            {
+                if (until is null || change.Header.Zxid <= until)
+                    deletion.Add(change);
+            }
+        });
+        if (deletion is { First: not null, IsAtStartOfLog: true } && spans[0].After.Counter > 0)
+        {
+            deletion.Warning =
+                "The deletion may have begun before the oldest snapshot. Znodes deleted before that need a backup.";
+        }
+
+        return deletion;
+    }
+
     /// <summary>Takes the next change of the log.</summary>
     public void Add(LoggedChange change)
     {
@@ -41,6 +73,7 @@ internal sealed class LastDelete(string path)
             _afterFirstPause ??= new Zxid(header.Zxid);
         if (!change.IsBelow(path))
             return;
+        ForgetEndedRuns(header.Time);
         var continues = _runsBySession.Remove(header.ClientId, out var run) && header.Time - run.LastTime <= MaxPauseMs;
         if (change.Kind == "create" && change.Owner == header.ClientId)
             _ephemerals.Add(change.Path);
@@ -62,6 +95,19 @@ internal sealed class LastDelete(string path)
         {
             (First, Earlier) = (run.First, run.Before);
             _runsBySession.Clear();
+        }
+    }
+
+    // A server runs this search too, and cannot remember each session that has ever released a lock below the path.
+    private void ForgetEndedRuns(long now)
+    {
+        if (now - _prunedAt <= MaxPauseMs)
+            return;
+        _prunedAt = now;
+        foreach (var (session, run) in _runsBySession)
+        {
+            if (now - run.LastTime > MaxPauseMs)
+                _runsBySession.Remove(session);
         }
     }
 

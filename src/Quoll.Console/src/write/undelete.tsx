@@ -1,0 +1,88 @@
+import { useEffect, useState } from 'preact/hooks';
+import type { Settings, Undeleted } from '../answers';
+import type { Refusal } from '../api';
+import { Ask } from '../dialog';
+import { Trouble } from '../parts';
+import { comparisonOf, encodePath } from '../route';
+import { ChangesAreOff } from '../switch';
+import { undeleteCommand, type Deletion } from '../undo';
+import { useAnswer } from '../useAnswer';
+import { clock, plural } from '../words';
+import { change, useUser } from '../writing';
+import { PlanLines } from './plan';
+
+interface Props {
+  deletion: Deletion;
+  close: () => void;
+  restored: (count: number) => void;
+}
+
+/** Shows the plan of `quoll undelete`, and applies it. */
+export function Undelete({ deletion: { path, last }, close, restored }: Props) {
+  const [planned, show] = useState<Undeleted | null>(null),
+    [trouble, say] = useState(''),
+    { until } = useUser();
+  const send = (dryRun: boolean) =>
+    change<Undeleted>('POST', `undelete${encodePath(path)}`, { until: last.zxid, dryRun });
+  // If editing has expired, the plan is requested again once the user has enabled it.
+  useEffect(() => {
+    if (!until) return;
+    say('');
+    send(true).then(show, (refusal: Refusal) => say(refusal.message));
+  }, [until]);
+  return (
+    <Ask
+      title={`Undo the delete of ${path}?`}
+      action={planned?.missing ? `Restore ${plural(planned.missing, 'znode')}` : 'Restore'}
+      isReady={Boolean(planned?.plan.length)}
+      submit={async () => restored((await send(false)).restored)}
+      close={close}
+    >
+      <p>
+        This restores the subtree that was deleted at {clock(last.at)}, with its data and ACLs. Znodes that have been
+        created again keep their current data.
+      </p>
+      {!planned && !trouble && (
+        <p class="third" role="status">
+          Reading the transaction log…
+        </p>
+      )}
+      {planned?.missing === 0 && <p role="status">No persistent znode of this subtree is missing.</p>}
+      {planned?.plan[0] && <PlanLines lines={planned.plan} />}
+      {planned?.earlier && (
+        <a class="link" href={comparisonOf(path, planned.earlier)} onClick={close}>
+          Compare with the state before the previous series of deletes
+        </a>
+      )}
+      {trouble && (
+        <>
+          <p class="warn" role="alert">
+            {trouble}
+          </p>
+          <Command path={path} />
+        </>
+      )}
+    </Ask>
+  );
+}
+
+/** A read-only console shows the command instead. */
+export const UndeleteByCommand = ({ deletion, close }: Props) => (
+  <ChangesAreOff close={close}>
+    <Command path={deletion.path} />
+  </ChangesAreOff>
+);
+
+function Command({ path }: { path: string }) {
+  const answer = useAnswer<Settings>('servers');
+  return (
+    <>
+      <p>
+        You can also run this command on the server’s machine. It undoes the most recent delete of <code>{path}</code>,
+        and shows the plan first.
+      </p>
+      <Trouble answer={answer} what="the data directory" />
+      {answer.data && <pre class="command">{undeleteCommand(answer.data, path)}</pre>}
+    </>
+  );
+}
