@@ -23,7 +23,7 @@ internal static class KeyTraits
         "nio.epoll", "logLevel", "leaderTimeout", "keepConnections", "clickHouseExtensions", "preferredLeader",
         "maxClientCnxnsPerCertificate", "treeSizeLimitInKb", "rateLimit.", "sessionSecret", "admin.console",
         "admin.hosts", "metricsProvider.counterSuffix", "audit.file", "audit.whenFull", "audit.format", "audit.add",
-        "tlsConnectionSizeInKb", "inheritAcls",
+        "tlsConnectionSizeInKb", "limitReceiveBuffers", "inheritAcls",
     ];
 
     private static readonly string[] Guards =

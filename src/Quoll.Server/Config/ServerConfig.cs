@@ -135,6 +135,9 @@ internal sealed record LimitSettings
     /// <summary>The bytes that an idle TLS connection counts as. 0: the server's estimate.</summary>
     public long TlsConnectionSize { get; init; }
 
+    /// <summary>Under a small memory limit, the receive buffers of clients' sockets do not grow.</summary>
+    public bool LimitsReceiveBuffers { get; init; }
+
     /// <summary>0: no limit.</summary>
     public int Connections { get; init; }
 

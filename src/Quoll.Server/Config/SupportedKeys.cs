@@ -137,6 +137,9 @@ internal static class SupportedKeys
             c with { Limits = c.Limits with { TlsConnectionSize = v * 1024L } })
             .Means("The memory that an idle TLS client counts as. 0: [an estimate](../operate/tls.md#memory) from the "
                 + "certificates. A lower value admits more clients, but heavy load can then end the server."),
+        Flag("limitReceiveBuffers", "true", (c, v) => c with { Limits = c.Limits with { LimitsReceiveBuffers = v } })
+            .Means("Keeps clients' [receive buffers](../operate/memory.md#receive-buffers) small in a container of up "
+                + "to 1 GB. `false` speeds up distant uploads, but many large writes at once can then end the server."),
         Int("maxCnxns", "0", -1, (c, v) => c with { Limits = c.Limits with { Connections = v } })
             .Means("The maximum number of client connections. 0 or -1: no limit."),
         Int("jute.maxbuffer", "1048575", 1, (c, v) => c with { Limits = c.Limits with { MaxFrame = v } })

@@ -62,7 +62,10 @@ internal sealed class Network : IDisposable
         Clients = new ClientListener(() => context.Config, _loop, words, context.Closed, certificates.ForClients);
         _accepted = new AcceptedConnections(OpenFiles.Count().Max, context.Logger);
         var backlog = config.Listen.Backlog is > 0 and var given ? given : DefaultBacklog;
-        _open = new ServerPorts(backlog, OnAccepted, context.Refusals.OnAcceptFailed);
+        _open = new ServerPorts(backlog, OnAccepted, context.Refusals.OnAcceptFailed)
+        {
+            MemoryLimit = config.Limits.LimitsReceiveBuffers ? ProcessMemory.Own.LimitWithSockets : null,
+        };
     }
 
     public ClientListener Clients { get; }

@@ -15,6 +15,9 @@ internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted, 
 
     private readonly List<(Port Port, Socket Listener)> _open = [];
 
+    /// <summary>The limit that receive buffers must fit into; null lets them grow.</summary>
+    public long? MemoryLimit { get; init; }
+
     /// <summary>The address and number at which an open port listens.</summary>
     public IPEndPoint EndPointOf(Port port) =>
         (IPEndPoint)_open.Find(open => open.Port == port).Listener.LocalEndPoint!;
@@ -47,7 +50,7 @@ internal sealed class ServerPorts(int backlog, Action<Port, Socket> onAccepted, 
 
     private void Open(Port port)
     {
-        var listener = port.Bind(backlog, ProcessMemory.Own.LimitWithSockets);
+        var listener = port.Bind(backlog, MemoryLimit);
         _open.Add((port, listener));
         _ = Task.Run(() => AcceptAllAsync(port, listener));
     }

@@ -66,6 +66,7 @@ public class ServerConfigReaderTests : ConfigScratch
             new LimitSettings
             {
                 ConnectionsPerAddress = 60,
+                LimitsReceiveBuffers = true,
                 MaxFrame = 1048575,
                 ExtraSize = 1048575,
             },
