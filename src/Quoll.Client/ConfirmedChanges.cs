@@ -5,7 +5,7 @@ namespace Quoll.Client;
 
 /// <summary>Retries changes whose answer was lost. Before a change is repeated, the client reads whether it was made.</summary>
 /// <remarks>They are repeated until a server answers, the client is disposed of or the caller cancels. A write
-/// that loses its connection ten times without being applied, or three times if it exceeds 1 MB, throws
+/// above 1 MB that loses its connection three times without being applied throws
 /// <see cref="ConnectionLossException"/>: it is probably too large for the servers.</remarks>
 public static class ConfirmedChanges
 {

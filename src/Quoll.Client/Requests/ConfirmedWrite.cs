@@ -5,14 +5,13 @@ namespace Quoll.Client.Requests;
 /// <summary>Repeats a write until a server answers, or the tree shows that an attempt was applied.</summary>
 /// <remarks>
 /// A server closes the connection if a request exceeds its limit, which the client does not know. A failover looks the
-/// same, but does not hit each attempt. So only a limited number of attempts may lose their connection.
+/// same, but does not hit each attempt. So a write above the default limit has only a few attempts.
 /// </remarks>
 internal sealed class ConfirmedWrite<T>(ZooKeeperClient client, string path)
     where T : struct
 {
-    private const int MaxBreaks = 10;
-    private const int MaxBreaksIfOversized = 3;
-    private int _breaks;
+    private const int MaxOversizedAttempts = 3;
+    private int _oversizedAttempts;
 
     /// <summary>True for failures after which the write is repeated.</summary>
     public Func<ZooKeeperException, bool> IsTemporary { get; init; } =
@@ -25,8 +24,7 @@ internal sealed class ConfirmedWrite<T>(ZooKeeperClient client, string path)
     public ZooKeeperException? LostReply { get; private set; }
 
     /// <summary>True if no further attempt will be made.</summary>
-    public bool IsExhausted =>
-        _breaks >= (LostReply is ConnectionLossException { IsOversized: true } ? MaxBreaksIfOversized : MaxBreaks);
+    public bool IsExhausted => _oversizedAttempts >= MaxOversizedAttempts;
 
     /// <summary>Returns the write's result, or throws <see cref="LostReply"/> after the last attempt.</summary>
     /// <param name="write">Makes one attempt.</param>
@@ -47,7 +45,7 @@ internal sealed class ConfirmedWrite<T>(ZooKeeperClient client, string path)
                 if (e.Outcome == RequestOutcome.Unknown)
                 {
                     LostReply = e;
-                    _breaks += e is ConnectionLossException ? 1 : 0;
+                    _oversizedAttempts += e is ConnectionLossException { IsOversized: true } ? 1 : 0;
                     if (await CheckAsync(find, cancellation).ConfigureAwait(false) is { } found)
                         return found;
                     if (IsExhausted)

@@ -117,8 +117,8 @@ public sealed class FencedClient
     /// </summary>
     /// <exception cref="LockLostException">The lock is no longer held. Nothing was changed.</exception>
     /// <exception cref="TransactionFailedException">The server rejected the change.</exception>
-    /// <exception cref="ConnectionLossException">The write lost its connection ten times, or three times if it exceeds
-    /// 1 MB, and the znode does not show it. It is probably too large for the servers.</exception>
+    /// <exception cref="ConnectionLossException">The write exceeds 1 MB, has lost its connection three times,
+    /// and the znode does not show it. It is probably too large for the servers.</exception>
     /// <exception cref="ZooKeeperException">A reply was lost, and then the lock was lost or another client changed the
     /// znode. The <see cref="ZooKeeperException.Outcome"/> is unknown.</exception>
     public async ValueTask<Protocol.Records.Stat> SetConfirmedAsync(

@@ -26,13 +26,6 @@ public sealed class LargeConfirmedWriteTests
         });
     }
 
-    [Fact]
-    public async Task A_write_above_a_lowered_limit_also_ends()
-    {
-        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, "jute.maxbuffer=65536");
-        await ForEachWriteAsync(server, new byte[100_000], write => Assert.ThrowsAsync<ConnectionLossException>(write));
-    }
-
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

@@ -150,18 +150,15 @@ public sealed class FencedWriteTests : IAsyncLifetime
         Assert.Equal(1, two.FailedIndex);
     }
 
-    [Theory]
-    [InlineData(9, true)]
-    [InlineData(10, false)]
-    public async Task A_small_write_has_ten_attempts(int breaks, bool succeeds)
+    [Fact]
+    public async Task A_small_write_outlasts_many_lost_connections()
     {
-        for (var i = 0; i < breaks; i++)
+        for (var i = 0; i < 11; i++)
             _line.HoldRequest(OpCode.Multi).Break();
 
-        var failure = await Record.ExceptionAsync(() => _held.Fenced.CreateConfirmedAsync("/a").AsTask());
+        await _held.Fenced.CreateConfirmedAsync("/a");
 
-        Assert.Equal(succeeds ? null : typeof(ConnectionLossException), failure?.GetType());
-        Assert.Equal(succeeds, await _client.ExistsAsync("/a") is not null);
+        Assert.NotNull(await _client.ExistsAsync("/a"));
     }
 
     [Fact]
