@@ -98,12 +98,14 @@ public sealed class ChartTests
         Assert.Contains("ssl.trustStore.location=/both", LinesOf(chart, "CHART_CLIENT_CONFIG"));
     }
 
-    [Fact]
-    public async Task A_failed_backup_job_is_kept()
+    [Theory]
+    [InlineData("17 * * * *", "3600")]
+    [InlineData("17 3 * * *", "86400")]
+    public async Task A_finished_backup_job_is_kept_until_the_next_run(string schedule, string seconds)
     {
-        var backups = (await Manifests.RenderAsync(Everything)).One("CronJob");
+        var backups = (await Manifests.RenderAsync([.. Everything, $"backup.schedule={schedule}"])).One("CronJob");
 
-        Assert.Null(backups.At("spec.jobTemplate.spec")!["ttlSecondsAfterFinished"]);
+        Assert.Equal(seconds, backups.Text("spec.jobTemplate.spec.ttlSecondsAfterFinished"));
         Assert.Null(backups.At("spec")!["failedJobsHistoryLimit"]);
     }
 

@@ -12,6 +12,8 @@ spec:
     spec:
       backoffLimit: 2
       activeDeadlineSeconds: 3000
+      # A finished pod keeps the server's claim from being deleted, but alerts and operators must see a failure.
+      ttlSecondsAfterFinished: {{ ternary 3600 86400 (hasSuffix " * * * *" .Values.backup.schedule) }}
       template:
         metadata:
           labels: {{- include "quoll.podLabels" . | nindent 12 }}
