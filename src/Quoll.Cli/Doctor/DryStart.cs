@@ -20,6 +20,9 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
 {
     public const string Refusal = "quoll serve would not start";
 
+    /// <summary>The root, which counts twice, and /zookeeper with its two children.</summary>
+    private const int BuiltInZnodes = 5;
+
     private readonly List<Finding> _findings = [];
 
     /// <summary>The evidence that a server runs on this configuration; null without any.</summary>
@@ -48,8 +51,7 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
             Passes(checks, () => CheckCertificates(checks)),
             Passes(checks, () => _occupant = FindOccupant(checks)),
             Passes(checks, () => checks.Run().ForEach(CheckPort)),
-            Passes(checks, () => _findings.AddRange(
-                new DataChecks(config, checks, isInUse: _occupant is not null).Run(depth, stop))),
+            Passes(checks, () => _findings.AddRange(DataChecksOf(checks).Run(depth, stop))),
         ];
         var condition = _occupant is null ? "" : $", once the running server has stopped ({_occupant})";
         _findings.Add(passed.Contains(false)
@@ -66,6 +68,11 @@ internal sealed class DryStart(ServerConfig config, AskedServer? running) : ILog
     public void Log<TState>(
         LogLevel logLevel, EventId eventId, TState state, Exception? exception,
         Func<TState, Exception?, string> formatter) => _findings.Add(Finding.Warn(formatter(state, exception), ""));
+
+    private DataChecks DataChecksOf(StartChecks checks) => new(config, checks, isInUse: _occupant is not null)
+    {
+        IsRunningServerEmpty = running is not null && ServerAnswer.Of(running).Znodes <= BuiltInZnodes,
+    };
 
     private bool Passes(StartChecks checks, Action check)
     {

@@ -39,6 +39,9 @@ internal static class FlagChecks
             !KeyKinds.Split(line).Contains("*") && KeyKinds.Split(flag).Except([.. KeyKinds.Split(line), "srvr"]).Any(),
         "admin.serverAddress" => !HostAddresses.IsWildcard(line) && !IsLoopback(flag),
         "ssl.clientAuth" or "ssl.quorum.clientAuth" => line == "need" || flag == "none",
+
+        // These ports accept plaintext with either value.
+        "admin.portUnification" or "client.portUnification" => false,
         _ when KeyTraits.Has(Identities, key) => true,
         _ when KeyTraits.Has(Permissions, key) => flag is "true" or "yes",
         _ => KeyTraits.IsProtective(key) && flag is "false" or "no",

@@ -34,6 +34,9 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
 
     private readonly ServerFiles _files = checks.Files;
 
+    /// <summary>The running server has said that it has no znodes but the built-in ones.</summary>
+    public bool IsRunningServerEmpty { get; init; }
+
     /// <exception cref="StorageException">The server would refuse the files.</exception>
     public List<Finding> Run(DataDepth depth, CancellationToken stop)
     {
@@ -95,7 +98,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
 
         // A member would copy the data from its leader. A standalone server would serve an empty tree.
         return new Finding(
-            config.Quorum.HasOthers ? Weight.Warning : Weight.Fault,
+            config.Quorum.HasOthers || IsRunningServerEmpty ? Weight.Warning : Weight.Fault,
             $"{_files.Snapshots} has no data: the running server keeps its data elsewhere.",
             "Set dataDir to the absolute path of that server's directory.");
     }

@@ -17,6 +17,8 @@ public sealed class DoctorDataTests
         string[] elsewhere = ["--set", $"dataDir={empty.Path}"];
 
         await AssertReportAsync(server, 0, "would start");
+        await AssertReportAsync(server, 0, "warning .*keeps its data elsewhere", elsewhere);
+        await new QuollShell(server.Address).DoAsync("create", "/a", "x");
         await AssertReportAsync(server, 1, "fault .*keeps its data elsewhere", elsewhere);
         await server.StopAsync();
         await AssertReportAsync(server, 0, "ok .*has no data yet", elsewhere);

@@ -56,5 +56,15 @@ public sealed class OldFlagTests : ConfigScratch
         }
     }
 
+    [Theory]
+    [InlineData("admin.portUnification")]
+    [InlineData("client.portUnification")]
+    public void A_flag_that_turns_optional_TLS_off_admits_nobody_new(string key)
+    {
+        WriteFlags($"-Dzookeeper.{key}=false");
+
+        Assert.Empty(FlagChecks.Run(ReadWith($"zookeeper.{key}=true")));
+    }
+
     private void WriteFlags(string flags) => File.WriteAllText(Path.Combine(Root, "java.env"), $"JVMFLAGS='{flags}'");
 }
