@@ -81,7 +81,7 @@ internal sealed class TopView(TopSample? before, TopSample now, bool isColoured,
         if (servers.Find(server => server.Answer.Role == ServerRole.Leader) is { } leader)
             count += $", {leader.Answer.Name} leads";
         else if (servers.Count > 1 && serving > 0)
-            count += ", none is the leader";
+            count += ", none of these leads";
         return unknown == 0 ? count : $"{count}; {unknown} more unknown";
     }
 

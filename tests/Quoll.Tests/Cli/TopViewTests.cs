@@ -132,6 +132,15 @@ public sealed class TopViewTests
         Assert.Equal("1d 3h", TopView.Duration(clients[1].Age(DateTimeOffset.FromUnixTimeMilliseconds(1700000000000).AddHours(27.5))));
     }
 
+    [Fact]
+    public void A_script_is_told_if_none_of_its_servers_leads()
+    {
+        var state = State(Server("a:1", "follower", 3, 9), Server("b:1", "follower", 6, 9));
+        var view = new TopView(null, new TopSample(TimeSpan.Zero, state, []), isColoured: false);
+
+        Assert.Equal("2 of 2 serve, none of these leads", view.Draw(40).First(line => line.IsResult).Text);
+    }
+
     private static string Words(ViewLine line) =>
         string.Join(' ', line.Text.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
