@@ -54,7 +54,9 @@ internal static class Copying
         {
             if (!rules.IgnoresSourceCounters)
                 console.Note("With --counters children, counters are raised only as far as the copied znodes need.");
-            if (console.IsTerminal)
+
+            // A script may have a terminal too, as under ssh -t.
+            if (console.IsTerminal && invocation.Shell.IsInteractive)
                 invocation.Confirm($"Create and delete {plan.Counters.Steps} temporary znodes?");
         }
 

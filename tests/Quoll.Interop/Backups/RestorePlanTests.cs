@@ -4,6 +4,7 @@ using Quoll.Interop.Admin;
 using Quoll.Interop.Packages;
 using Quoll.Interop.Recipes;
 using Quoll.Interop.Servers;
+using Quoll.Interop.Shell;
 using Quoll.Protocol;
 
 namespace Quoll.Interop.Backups;
@@ -80,6 +81,24 @@ public sealed class RestorePlanTests(RecipeServers servers)
             await shell.DoAsync($"{command} {target} --counters children");
             Assert.Equal($"{target}/item-0000000007", await AddItemAsync(client, target));
         }
+    }
+
+    [Theory]
+    [EachServer]
+    public async Task Only_the_prompt_asks_before_it_creates_many_temporary_znodes(ServerKind kind)
+    {
+        var address = (await servers.ServerAsync(kind)).Address + await servers.CreateRootAsync(kind, "asks");
+        await new InProcessShell(address) { Input = """{"path":"","data":"","sequenceCounter":1200}""" }
+            .DoAsync("import /a");
+        using var terminal = new Terminal(
+            200, 30, "env", $"QUOLL_SERVER={address}", "sh", "-c", "\"$0\" cp /a /b && clear && \"$0\" shell",
+            ServerCommand.QuollProgram);
+
+        await terminal.UntilEndsWithAsync("]");
+        Assert.DoesNotContain("temporary znodes?", terminal.Screen(), StringComparison.Ordinal);
+        terminal.Type("cp /b /c");
+        terminal.Press("Enter");
+        await terminal.UntilContainsAsync(kind == ServerKind.Quoll ? "were copied" : "1200 temporary znodes?");
     }
 
     [Fact]
