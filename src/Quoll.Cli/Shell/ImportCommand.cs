@@ -50,7 +50,7 @@ internal static class ImportCommand
                 OmittedUsers =
                     existing == Overwrite.DataAndNarrowerAcl ? OmittedUsers.ReportWriters : OmittedUsers.Ignore,
                 Remedy = $"To complete it, repeat the import{(refusesExisting ? " with --skip" : "")}, "
-                    + "as the superuser or as a user whom the ACLs admit.",
+                    + "with the same login, as the superuser, or as a user whom the ACLs admit.",
             };
             var count = await new ArchiveImport(invocation, client, archive).RunAsync(root, rules, refusesExisting);
             invocation.Show(() => $"{count} znodes were read", () => count);

@@ -32,9 +32,13 @@ internal sealed class KeptAcls(RestoreRules rules)
                 $"{then.Path} has the ACL entry {AclSets.Describe(left)}, probably from an interrupted run. "
                 + (isHarmless ? "It admits nobody. " : "")
                 + $"An administrator of the znode can remove it with setAcl, or with quoll {command} --overwrite.",
-                isFailure: !isHarmless && rules.Overwrite != Overwrite.Data);
+                isFailure: left.Exists(IsOpenToOthers) && rules.Overwrite != Overwrite.Data);
         }
     }
+
+    // Only a command that overwrites adds more than the needed permissions, so no other is the repeat of that command.
+    private bool IsOpenToOthers(AclEntry left) => left.Scheme is "ip" or "world"
+        && (left.Permissions == TemporaryAcls.Needed || rules.Overwrite != Overwrite.Nothing);
 
     // The first failure is always listed.
     private void Warn(string warning, bool isFailure)

@@ -248,7 +248,7 @@ internal sealed class RestorePlan
     {
         ZnodeCopy.RefuseHidden(then.Path, then.Acl);
         Plan(then);
-        _acls.Expect(then.Acl);
+        _acls.Expect(then.Acl, Rules.Kind);
         if (isAncestor)
         {
             Notices.Add($"The missing parent {then.Path} is restored, with the ACL {AclSets.Describe(then.Acl)}");
@@ -270,7 +270,11 @@ internal sealed class RestorePlan
         if (overwrites)
             Plan(then);
         if (!setsAcl)
-            KeptAcls.Add(then, now.Acl, await _acls.LeftoversAsync(now.Acl ?? [], then.Acl));
+        {
+            var expanded = then with { Acl = await _acls.ExpandAuthAsync(then.Acl) };
+            KeptAcls.Add(expanded, now.Acl, await _acls.LeftoversAsync(now.Acl ?? [], then.Acl));
+        }
+
         if (setsAcl && _aclChanges.Add(pair.Path))
         {
             _changesProtectedZnodes |= AclSets.GrantsMore(AclEntry.Open, then.Acl, Permissions.Read);

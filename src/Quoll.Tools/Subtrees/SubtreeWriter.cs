@@ -167,7 +167,9 @@ internal sealed class SubtreeWriter(
         var start = counters.Raises.GetValueOrDefault(znode.Path)?.Start ?? 0;
         var opened = isParent || start > 0 ? await temporary.OpenAsync(znode) : null;
         var options = znode.Kind with { Acl = opened ?? znode.Acl, IsDataNull = znode.Data is null };
-        var bytes = BytesOf(znode.Data, options.Acl);
+
+        // A move's temporary entries, at most 1,000 of 131 bytes, fit between its limit and that of a request.
+        var bytes = BytesOf(znode.Data, isAtomic ? znode.Acl : options.Acl);
         var create = new Write(znode.Path, bytes, next => next.Create(znode.Path, znode.Data, options))
         {
             Alone = () => temporary.Writer.CreateAsync(znode.Path, znode.Data, options).AsTask(),

@@ -10,20 +10,22 @@ namespace Quoll.Tools.Subtrees;
 /// a znode has a temporary ACL with an entry for the writer, and gets its own at the end.
 /// </summary>
 /// <remarks>
-/// The entry of a new znode names a <see cref="TemporaryLogin"/>. That of an existing znode names the writer, who is
-/// its administrator already, and must remain so after a crash. Each entry is recorded before its request is sent.
+/// The entry names the writer, who can then finish after a crash. A new znode gets a <see cref="TemporaryLogin"/>
+/// instead if the writer has no login, or if an undo restores znodes that may be another user's. Each entry is recorded
+/// before its request is sent.
 /// </remarks>
 internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Credential> logins)
 {
     public const Permissions ForChildren = Permissions.Create | Permissions.Delete;
     public const int MaxAtOnce = 256;
-    private const Permissions Needed = ForChildren | Permissions.Admin;
+    public const Permissions Needed = ForChildren | Permissions.Admin;
     private readonly ConcurrentDictionary<string, FinalAcl> _waiting = new();
     private readonly ConcurrentDictionary<string, int> _openedVersions = new();
     private TemporaryLogin? _login;
     private Identity[]? _identities;
     private bool _expectsClosedZnodes;
     private bool _expectsAuthScheme;
+    private bool _restoresOwnedZnodes;
 
     /// <summary>The entry for the writer's own identity; null until it is needed.</summary>
     public AclEntry? Own { get; private set; }
@@ -59,15 +61,31 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
             Needed | Permissions.Write => entry.Scheme is "ip" or "world",
             _ => false,
         });
-        var own = entries.Count > 0 ? _identities ??= await AskAsync() : [];
+        var own = entries.Count > 0 ? await IdentitiesAsync() : [];
         return entries.FindAll(entry => IsRandom(entry) || entry.Scheme == "world" || own.Any(identity =>
             identity.Scheme == entry.Scheme
             && identity.User == (entry.Scheme == "digest" ? entry.Id.Split(':')[0] : entry.Id)));
     }
 
-    /// <summary>Takes the ACL of each znode that the plan creates.</summary>
-    public void Expect(IReadOnlyList<AclEntry> acl)
+    /// <summary>Adds the entries that the scheme <c>auth</c> in an ACL can stand for.</summary>
+    public async ValueTask<IReadOnlyList<AclEntry>> ExpandAuthAsync(IReadOnlyList<AclEntry> acl)
     {
+        if (!acl.Any(entry => entry.Scheme == "auth"))
+            return acl;
+
+        // The server tells only the name of a digest user, which a revoked password shares.
+        var digests = client.Options.Credentials.Concat(logins).Where(login => login.Scheme == "digest")
+            .SelectMany(TemporaryLogin.IdsOf).Select(id => new Identity("digest", id));
+        var own = (await IdentitiesAsync()).Where(identity => identity.Scheme is "sasl" or "x509").Concat(digests);
+        var expanded = acl.Where(entry => entry.Scheme == "auth")
+            .SelectMany(entry => own.Select(user => new AclEntry(entry.Permissions, user.Scheme, user.User)));
+        return [.. acl, .. expanded];
+    }
+
+    /// <summary>Takes the ACL of each znode that the plan creates.</summary>
+    public void Expect(IReadOnlyList<AclEntry> acl, RestoreKind kind)
+    {
+        _restoresOwnedZnodes |= kind == RestoreKind.Undo && acl.Any(entry => entry.Scheme != "world");
         _expectsClosedZnodes |= IsClosed(acl);
         _expectsAuthScheme |= acl.Any(entry => entry.Scheme == "auth");
     }
@@ -77,6 +95,8 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
     {
         // The server would replace "auth" in an imported ACL with the random user.
         if (!_expectsClosedZnodes || _expectsAuthScheme)
+            return;
+        if (!_restoresOwnedZnodes && EntryFor(await IdentitiesAsync()).Scheme == "auth")
             return;
         var options = client.Options with { Credentials = [.. client.Options.Credentials, .. logins] };
         _login = await TemporaryLogin.OpenAsync(options, firstPath, stop);
@@ -156,7 +176,7 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
         }
     }
 
-    public async ValueTask<AclEntry> FindOwnAsync() => Own ??= EntryFor(await AskAsync());
+    public async ValueTask<AclEntry> FindOwnAsync() => Own ??= EntryFor(await IdentitiesAsync());
 
     // The narrowest identity that the session has. Apache's servers match only addresses of IPv4.
     private static AclEntry EntryFor(Identity[] identities)
@@ -217,6 +237,8 @@ internal sealed class TemporaryAcls(ZooKeeperClient client, IReadOnlyList<Creden
             // The write that needs the entry fails too, and is reported.
         }
     }
+
+    private async ValueTask<Identity[]> IdentitiesAsync() => _identities ??= await AskAsync();
 
     // Servers before 3.7 do not know this request.
     private async Task<Identity[]> AskAsync()

@@ -25,17 +25,15 @@ internal sealed record TemporaryLogin(ZooKeeperClient Client, string Id)
         ZooKeeperClientOptions options, string path, CancellationToken stop)
     {
         var user = TemporaryUser.Prefix + RandomNumberGenerator.GetHexString(8, lowercase: true);
-        var password = RandomNumberGenerator.GetHexString(32);
+        var credential = Credential.Digest(user, RandomNumberGenerator.GetHexString(32));
         if (await TryConnectAsync(options, stop) is not { } client)
             return null;
         TemporaryLogin? login = null;
         try
         {
-            await client.AddAuthAsync(Credential.Digest(user, password), stop);
-            foreach (var algorithm in Algorithms())
+            await client.AddAuthAsync(credential, stop);
+            foreach (var id in IdsOf(credential))
             {
-                var hash = CryptographicOperations.HashData(algorithm, Encoding.UTF8.GetBytes($"{user}:{password}"));
-                var id = $"{user}:{Convert.ToBase64String(hash)}";
                 if (await AdmitsAsync(client, id, path, stop))
                     return login = new TemporaryLogin(client, id);
             }
@@ -52,6 +50,12 @@ internal sealed record TemporaryLogin(ZooKeeperClient Client, string Id)
                 await client.DisposeAsync();
         }
     }
+
+    /// <summary>The name of a digest user in an ACL, for each algorithm that the servers may use.</summary>
+    public static IEnumerable<string> IdsOf(Credential digest) =>
+        from algorithm in Algorithms()
+        let hash = CryptographicOperations.HashData(algorithm, digest.Secret.Span)
+        select $"{Encoding.UTF8.GetString(digest.Secret.Span).Split(':')[0]}:{Convert.ToBase64String(hash)}";
 
     private static async Task<ZooKeeperClient?> TryConnectAsync(ZooKeeperClientOptions options, CancellationToken stop)
     {

@@ -8,31 +8,32 @@ namespace Quoll.Interop.Backups;
 [Trait("server", "Quoll")]
 public sealed class TemporaryAclTests
 {
+    private const string AsAnn = "--auth digest:ann:secret";
     private const string ReadOnlyTree = """
         {"path":"","data":"","acl":"world:anyone:r"}
         {"path":"/child","data":""}
         """;
 
     [Theory]
-    [InlineData("digestAlg=SHA1", "--auth digest:ann:secret", "digest:quoll-temporary-", 0)]
-    [InlineData("digestAlg=SHA-512", "", "digest:quoll-temporary-", 0)]
-    [InlineData("enabled=false", "", "ip:127.0.0.1:cda", 1)]
+    [InlineData("digestAlg=SHA1", "digest:quoll-temporary-", 0)]
+    [InlineData("digestAlg=SHA-512", "digest:quoll-temporary-", 0)]
+    [InlineData("enabled=false", "ip:127.0.0.1:cda", 1)]
     public async Task A_remaining_entry_is_named_and_fails_the_repeat_if_it_admits_somebody(
-        string setting, string login, string entry, int code)
+        string setting, string entry, int code)
     {
         await using var server = await ServerProcess.StartAsync(
             ServerKind.Quoll, $"DigestAuthenticationProvider.{setting}");
         var shell = new InProcessShell(server.Address) { Input = ReadOnlyTree };
-        await shell.DoAsync($"import /whole {login}");
+        await shell.DoAsync("import /whole");
 
-        var errors = await KillAtAsync(OpCode.Sync, shell, $"import /a {login}");
+        var errors = await KillAtAsync(OpCode.Sync, shell, "import /a");
         var repeat = await shell.RunAsync("import /a --skip");
 
         Assert.Contains($"temporary ACL entry {entry}", errors, StringComparison.Ordinal);
         Assert.Contains($"/a has the ACL entry {entry}", repeat.Errors, StringComparison.Ordinal);
         Assert.Equal(code, repeat.Code);
-        Assert.Equal(1, (await shell.RunAsync($"delete /whole/child {login}")).Code);
-        Assert.Equal(1 - code, (await shell.RunAsync($"delete /a/child {login}")).Code);
+        Assert.Equal(1, (await shell.RunAsync("delete /whole/child")).Code);
+        Assert.Equal(1 - code, (await shell.RunAsync("delete /a/child")).Code);
     }
 
     [Fact]
@@ -66,16 +67,93 @@ public sealed class TemporaryAclTests
     }
 
     [Theory]
-    [InlineData("digest:ops:joQc6Pf17lF/rEAk/csEUS320b4=", 0)]
-    [InlineData("ip:192.0.2.1", 0)]
-    [InlineData("auth:", 1)]
-    public async Task Only_an_added_entry_that_admits_the_caller_counts_as_remaining(string whom, int code)
+    [InlineData("digest:ops:joQc6Pf17lF/rEAk/csEUS320b4=:cda", false, 0)]
+    [InlineData("ip:192.0.2.1:cda", false, 0)]
+    [InlineData("auth::cda", true, 0)]
+    [InlineData("ip:127.0.0.1:cdwa", true, 0)]
+    [InlineData("ip:127.0.0.1:cda", true, 1)]
+    [InlineData("world:anyone:cda", true, 1)]
+    public async Task Only_an_added_entry_that_admits_the_caller_counts_as_remaining(string entry, bool warns, int code)
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
         var shell = new InProcessShell(server.Address) { Input = ReadOnlyTree.Split('\n')[0] };
-        await shell.DoAsync($"create /a x world:anyone:r,{whom}:cda --auth digest:ann:secret");
+        await shell.DoAsync($"create /a x world:anyone:r,{entry} {AsAnn}");
 
-        Assert.Equal(code, (await shell.RunAsync("import /a --skip --auth digest:ann:secret")).Code);
+        var run = await shell.RunAsync($"import /a --skip {AsAnn}");
+
+        Assert.Equal((warns, code), (run.Errors.Contains("interrupted", StringComparison.Ordinal), run.Code));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("inheritAcls=/a")]
+    public async Task Only_the_login_of_a_killed_import_can_complete_it(string setting)
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, setting);
+        var shell = new InProcessShell(server.Address) { Input = ReadOnlyTree };
+        await KillAtAsync(OpCode.Sync, shell, $"import /a {AsAnn}");
+
+        Assert.Equal(1, (await shell.RunAsync("delete /a/child")).Code);
+        await shell.DoAsync($"delete /a/child {AsAnn}");
+        await shell.DoAsync($"import /a --skip {AsAnn}");
+        await shell.DoAsync($"import /a --overwrite {AsAnn}");
+
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        foreach (var path in (string[])["/a", "/a/child"])
+            Assert.Equal("world", Assert.Single((await client.GetAclAsync(path)).Entries).Scheme);
+    }
+
+    [Theory]
+    [InlineData("world:anyone:r", 0)]
+    [InlineData("world:anyone:r,ip:192.0.2.1:cdrwa", 1)]
+    public async Task A_killed_undo_does_not_admit_its_login_to_the_znodes_of_others(string acl, int code)
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var shell = new InProcessShell(server.Address);
+        await shell.DoAsync("create -p /a/child x");
+        await shell.DoAsync($"setAcl /a {acl}");
+        await shell.DoAsync($"deleteall /a --auth digest:super:{ServerProcess.SuperPassword}");
+
+        await KillAtAsync(OpCode.SetAcl, shell, $"undelete /a --data {server.DataDirectory} {AsAnn}");
+
+        await shell.DoAsync("get /a/child");
+        Assert.Equal(code, (await shell.RunAsync($"delete /a/child {AsAnn}")).Code);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(AsAnn)]
+    public async Task Temporary_entries_do_not_make_a_move_too_large(string login)
+    {
+        await using var server = await ServerProcess.StartAsync(
+            ServerKind.Quoll, "DigestAuthenticationProvider.digestAlg=SHA-512");
+        var records = Enumerable.Range(0, 450).Select(number => $$"""
+            {"path":"/p{{number}}","data":"","acl":"ip:127.0.0.1:cdrwa"}
+            {"path":"/p{{number}}/c","data":"{{new string('x', 1600)}}"}
+            """);
+        var input = string.Join('\n', records.Prepend("""{"path":"","data":""}"""));
+        var shell = new InProcessShell(server.Address) { Input = input };
+        await shell.DoAsync("import /a");
+        var (before, _) = await shell.DoAsync("export /a");
+
+        await shell.DoAsync($"mv /a /b {login}");
+
+        Assert.Equal(before, (await shell.DoAsync("export /b")).Output);
+    }
+
+    [Fact]
+    public async Task The_scheme_auth_in_a_file_allows_the_importer_but_not_its_former_password()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        const string Record = """{"path":"","data":"","acl":"auth::cdrwa,world:anyone:r,ip:127.0.0.1:wa"}""";
+        var shell = new InProcessShell(server.Address) { Input = Record };
+        await shell.DoAsync($"import /a {AsAnn}");
+
+        await shell.DoAsync($"import /a --overwrite {AsAnn}");
+        var (code, _, errors) = await shell.RunAsync("import /a --overwrite --auth digest:ann:new");
+
+        Assert.Equal(1, code);
+        Assert.Contains("digest:ann:x:cdrwa can still change /a", errors, StringComparison.Ordinal);
     }
 
     [Fact]
