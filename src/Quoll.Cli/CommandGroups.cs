@@ -14,7 +14,7 @@ internal static class CommandGroups
         ("Read znodes", "tree find du stat diff changes addWatch sync getEphemerals getAllChildrenNumber"),
         ("Change znodes", "edit cp mv deleteall multi"),
         ("Access and quotas", "getAcl setAcl moveacl addauth whoami listquota setquota delquota"),
-        ("Operate servers", "sessions health reload leader balance config reconfig replace rejoin bench"),
+        ("Operate servers", "init sessions health reload leader balance config reconfig replace rejoin bench"),
         ("Backups and files", "backup restore undelete history export import log snapshot purge toolkit"),
         ("Scripts", "lock elect completion"),
         ("The prompt", "pwd connect close redo printwatches removewatches version help quit"),

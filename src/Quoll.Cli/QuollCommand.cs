@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using Quoll.Cli.Backups;
 using Quoll.Cli.Doctor;
+using Quoll.Cli.Init;
 using Quoll.Cli.Members;
 using Quoll.Cli.Shell;
 using Quoll.Cli.Toolkit;
@@ -65,6 +66,7 @@ internal static class QuollCommand
             root.Subcommands.Add(command);
         }
 
+        root.Subcommands.Add(InitCommand.Create(shell, TimeProvider.System));
         root.Subcommands.Add(RejoinCommand.Create(shell));
         root.Subcommands.Add(PurgeCommand.Create(shell));
         root.Subcommands.Add(ToolkitCommand.Create(shell));

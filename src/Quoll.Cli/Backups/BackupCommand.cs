@@ -34,7 +34,7 @@ internal static class BackupCommand
             using var store = Sources.OpenStore(invocation, invocation.Get(target));
             var source = invocation.Get(stopped)
                 ? await OfStoppedAsync(invocation, Sources.OpenWholeServer(invocation.Get(data)!, invocation.Get(logs)))
-                : OfRunning(invocation, Sources.OpenServer(invocation.Get(data)!, invocation.Get(logs)));
+                : OfRunning(invocation, invocation.Get(data)!, invocation.Get(logs));
             (store as FolderStore)?.PrepareFor(source.Snapshots, invocation.Console.Note);
             var run = await new BackupWriter(store, source, TimeProvider.System, invocation.Console.Note).RunAsync(invocation.Stop);
             invocation.Show(() => Describe(run), () => ToJson(run));
@@ -112,11 +112,13 @@ internal static class BackupCommand
             : source with { Server = null };
     }
 
-    private static BackupSource OfRunning(Invocation invocation, BackupSource source)
+    private static BackupSource OfRunning(Invocation invocation, string data, string? logs)
     {
+        var source = Sources.OpenServer(data, logs);
+        var own = ServerAccess.Adopt(invocation, data) ?? source.Server;
         var named = StatusCommands.Servers(invocation).ToList();
         var isNamed = invocation.Shell.Settings.IsServerGiven(invocation.Parsed) && named.Count == 1;
-        var server = (isNamed ? null : source.Server) ?? (named is [var one] ? one : throw new UsageException(
+        var server = (isNamed ? null : own) ?? (named is [var one] ? one : throw new UsageException(
             "--server must name only the server that uses this data directory. "
             + "Alternatively, pass its configuration file in --data."));
         return source with { Server = server, Ask = () => AskAsync(invocation, server, source) };

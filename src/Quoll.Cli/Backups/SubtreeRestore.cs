@@ -34,6 +34,7 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
         if (root.IsEphemeral)
             throw new ShellException($"{from} was ephemeral: it belonged to a session, and can't be restored. get --at shows its data.");
         await ReadLaterCountersAsync(source, logs);
+        ServerAccess.Adopt(invocation, source);
         var client = await invocation.ConnectAsync();
         var parents = await FindParentsAsync(client);
         var top = parents is [var first, ..] ? first.Path : into;

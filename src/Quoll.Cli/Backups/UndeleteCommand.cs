@@ -42,9 +42,10 @@ internal static class UndeleteCommand
     private static string LocalSource(Invocation invocation)
     {
         var source = PastCommands.LocalSource(invocation);
+        var own = ServerAccess.Adopt(invocation, source) ?? Sources.OpenServer(source, null).Server;
         var servers = invocation.Shell.Settings.Client(invocation.Parsed).ConnectionString.Split('/')[0];
         var address = servers.Replace("localhost:", "127.0.0.1:", StringComparison.Ordinal);
-        return address == Sources.OpenServer(source, null).Server
+        return address == own || servers == own
             ? source
             : throw new UsageException($"{source} may not belong to {servers}. Name the server's zoo.cfg in --data.");
     }

@@ -68,7 +68,7 @@ internal static class DoctorCommands
             return findings;
         }
 
-        var address = Sources.AddressOf(config);
+        var address = AddressOf(invocation, config, findings);
         var running = DryStart.IsClientPortTaken(config)
             ? await AskedServer.AskAsync(address, invocation.Tls, invocation.Stop)
             : null;
@@ -89,6 +89,21 @@ internal static class DoctorCommands
 
         findings.Add(Finding.Ok($"Done. Not checked: {string.Join("; ", Unchecked(config, depth, isOffline))}"));
         return findings;
+    }
+
+    // The client configuration often shares the server's certificate, whose faults the other checks must still report.
+    private static string AddressOf(Invocation invocation, ServerConfig config, List<Finding> findings)
+    {
+        try
+        {
+            return ServerAccess.Adopt(invocation, config) ?? Sources.AddressOf(config);
+        }
+        catch (UsageException e)
+        {
+            invocation.Shell.Settings.DefaultConfiguration = null;
+            findings.Add(Finding.Warn(e.Message, "Correct clientConfigurationFile or its file: backups need it."));
+            return Sources.AddressOf(config);
+        }
     }
 
     private static IEnumerable<string> Unchecked(ServerConfig config, DataDepth depth, bool isOffline)

@@ -13,6 +13,9 @@ namespace Quoll.Cli.Shell;
 /// <param name="KerberosFile">The <c>krb5.conf</c>; null for that of the system.</param>
 internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>? Tls, Credential? Login, string? KerberosFile)
 {
+    /// <summary>Without this key, the paths of stores are relative to the working directory, as in Java.</summary>
+    public const string RelativeKey = "storesRelativeToFile";
+
     private const string Flags = "CLIENT_JVMFLAGS";
 
     /// <param name="path">The file; null or empty if there is none.</param>
@@ -35,6 +38,12 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
         : null;
 
     private static string PlaceOf(Setting setting) => setting.Line is { } line ? $"{setting.File}:{line}" : $"{setting.File}";
+
+    private static string BesideItsFile(Setting setting) =>
+        setting is { IsJavaProperty: false, File: { } file, Value: not "" }
+        && setting.Key.Split('.')[^1] is "location" or "passwordPath"
+            ? Path.Combine(Path.GetDirectoryName(Path.GetFullPath(file))!, setting.Value)
+            : setting.Value;
 
     private static IEnumerable<Setting> ReadFile(string? path)
     {
@@ -66,11 +75,12 @@ internal sealed record ClientConfiguration(Func<SslClientAuthenticationOptions>?
             return null;
 
         var options = TlsKeys.ClientDefaults;
+        var isRelative = FlagIn(settings, RelativeKey) == true;
         foreach (var setting in settings.Values)
         {
             if (TlsKeys.All.FirstOrDefault(known => known.Name == setting.Key) is { } known)
             {
-                options = known.Apply(options, setting.Value)
+                options = known.Apply(options, isRelative ? BesideItsFile(setting) : setting.Value)
                     ?? throw new UsageException($"{PlaceOf(setting)}: {setting.Key}: expected {known.Expected}");
             }
         }

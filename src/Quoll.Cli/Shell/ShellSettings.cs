@@ -103,6 +103,12 @@ internal sealed class ShellSettings
     /// <summary>The servers of the last <c>connect</c> at the prompt; null for those of the command line.</summary>
     public string? Server { get; set; }
 
+    /// <summary>The server to use if neither the command line nor the environment names one.</summary>
+    public string? DefaultServer { get; set; }
+
+    /// <summary>The client configuration to use if neither the command line nor the environment names one.</summary>
+    public string? DefaultConfiguration { get; set; }
+
     /// <summary>Adds the options to a command and its subcommands.</summary>
     public void AddTo(Command command)
     {
@@ -141,11 +147,12 @@ internal sealed class ShellSettings
         if (logins > 1)
             throw new UsageException("--auth sasl: a client can log in as one user only.");
         var flags = Environment.GetEnvironmentVariable("QUOLL_CLIENT_FLAGS");
-        var configuration = ClientConfiguration.Read(Get(parsed, _configuration), flags);
+        var configuration = ClientConfiguration.Read(Get(parsed, _configuration) ?? DefaultConfiguration, flags);
+        var server = Server ?? (Environment.GetEnvironmentVariable("QUOLL_SERVER") is null ? DefaultServer : null);
         KerberosConfiguration.Use(configuration.KerberosFile);
         var options = new ZooKeeperClientOptions
         {
-            ConnectionString = IsGiven(parsed, _server) || Server is null ? Get(parsed, _server)! : Server,
+            ConnectionString = IsGiven(parsed, _server) || server is null ? Get(parsed, _server)! : server,
             SessionTimeout = timeout,
             RequestTimeout = timeout,
             AllowReadOnly = ZkCli is { AllowsReadOnly: true },

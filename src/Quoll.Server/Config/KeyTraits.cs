@@ -20,6 +20,7 @@ internal static class KeyTraits
 
     private static readonly string[] QuollOnly =
     [
+        "clientConfigurationFile",
         "nio.epoll", "logLevel", "leaderTimeout", "keepConnections", "clickHouseExtensions", "preferredLeader",
         "maxClientCnxnsPerCertificate", "treeSizeLimitInKb", "rateLimit.", "sessionSecret", "admin.console",
         "admin.hosts", "metricsProvider.counterSuffix", "audit.file", "audit.whenFull", "audit.format", "audit.add",

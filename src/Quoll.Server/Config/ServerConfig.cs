@@ -24,6 +24,9 @@ internal sealed record ServerConfig
     /// <summary>The keys that have their default because their value is invalid, each with its problem.</summary>
     public ImmutableDictionary<string, string> InvalidKeys { get; init; } = ImmutableDictionary<string, string>.Empty;
 
+    /// <summary>The file with which commands connect to this server. The server itself never reads it.</summary>
+    public string? ClientConfigurationFile { get; init; }
+
     public LogLevel LogLevel { get; init; } = LogLevel.Information;
 
     public ListenSettings Listen { get; init; } = new();

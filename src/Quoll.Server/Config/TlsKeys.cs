@@ -45,6 +45,10 @@ internal static class TlsKeys
         Text("X509AuthenticationProvider.superUser", null, "the subject of a certificate, as in CN=admin,O=Example", (c, v) =>
             v.Contains('=', StringComparison.Ordinal) ? c with { Peer = c.Peer with { SuperSubject = v } } : null)
             .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it."),
+        FilePath("clientConfigurationFile", (c, v) => c with { ClientConfigurationFile = v })
+            .Means("The default of `--client-configuration` for `doctor`, `backup`, `restore` and `undelete`, when "
+                + "they are given this `zoo.cfg`. They then connect to this server by default; with TLS, at the host "
+                + "of its `server.N` entry."),
     ];
 
     public static ConfigKey[] Options(

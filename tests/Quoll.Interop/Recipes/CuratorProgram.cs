@@ -10,12 +10,14 @@ internal static class CuratorProgram
     [
         "curator-x-discovery", "curator-recipes", "curator-framework", "curator-client", "zookeeper", "zookeeper-jute", "guava",
         "jackson-core", "jackson-databind", "jackson-annotations", "slf4j-api", "slf4j-nop", "netty-all", "snappy-java",
+        "netty-resolver", "netty-codec", "netty-transport-native-unix-common",
     ];
 
-    public static ClientProgram Start(string source, string connectionString)
+    public static ClientProgram Start(string source, string connectionString, params string[] flags)
     {
         string[] jars = [.. Jars.Select(Prerequisites.Jar)];
         Prerequisites.Require(jars);
-        return ClientProgram.Java("-cp", string.Join(':', jars), ClientProgram.Source("java", source), connectionString);
+        return ClientProgram.Java(
+            [.. flags, "-cp", string.Join(':', jars), ClientProgram.Source("java", source), connectionString]);
     }
 }

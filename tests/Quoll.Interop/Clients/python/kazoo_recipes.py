@@ -170,8 +170,10 @@ def parties(crew):
     ok("party")
 
 
-def main(address):
-    crew = Crew([connect(address) for _ in range(CLIENTS)])
+def main(address, folder=None):
+    key = f"{folder}/client.pem"
+    tls = {"use_ssl": True, "ca": f"{folder}/ca.pem", "certfile": key, "keyfile": key} if folder else {}
+    crew = Crew([connect(address, **tls) for _ in range(CLIENTS)])
     locks(crew)
     elections(crew)
     barriers(crew)

@@ -2,27 +2,73 @@
 scene_checklist() {
   machines 1 2 3
   for id in 1 2 3; do ssh "zk$id" systemctl start quoll; done
-  run 'Quoll CA'
-  sample checklist dataDir > zoo.cfg
-  run myid
-  for id in 2 3; do
-    sed -i "1s/[0-9]/$id/g" "$block"
-    repeat_on "zk$id"
-  done
-  printf '%s\n' client.secure=true ssl.trustStore.location=ca.pem > stranger.cfg
-  cat stranger.cfg - <<< ssl.keyStore.location=app.pem > app.cfg
-  QUOLL_CLIENT_CONFIGURATION=app.cfg serves zk{1,2,3}:2281
-  run admin.cfg
+  run '--servers'
+  local install
+  install=$(take install.sh)
+  install_on_all "$install" --new
+  serve_securely
+  run 'quoll status'
+  fails quoll doctor
   run setAcl
-  run quoll-backup.timer
+  run 'quoll-backup.timer'
   run 'backup verify'
+  run '--clients billing'
+  cp -r prod/clients/admin .
+  as_client app quoll create /app/config hello
+  quoll delete /app/config --server zk1:2281
+  confirm undelete
+  as_client app quoll get /app/config | shows hello
+  run curl
+  ask_console admin / | shows '<title>'
+  ask_console app /api/v1/znodes/app/config | shows aGVsbG8=
+  ask_console billing /api/v1/znodes/app/config | shows 'may not read'
+  fails curl --silent --fail --cacert prod/ca.pem https://zk1:8080/
 
   # On zk1, its own name resolves to all of its addresses.
   for _ in 1 2 3 4 5; do quoll sessions --server zk1:2281; done
 
-  quoll create /app/own --client-configuration app.cfg
-  fails quoll create /other --client-configuration app.cfg
+  fails as_client app quoll create /other
+  printf '%s\n' client.secure=true ssl.trustStore.location=prod/ca.pem > stranger.cfg
   fails quoll ls / --client-configuration stranger.cfg --timeout 2s
   [ -z "$(ss -Hltn sport 2181)" ]
   curl --silent http://zk2:7000/metrics | grep -E '^peer_connections_without_tls 0'
+  [ "$(stat --format=%U:%G:%a /etc/quoll/{server.pem,session-secret} | uniq)" = root:quoll:640 ]
+
+  echo '# edited' >> /etc/quoll/zoo.cfg
+  run 'prod --renew'
+  install_on_all "$install" --renew
+  fails sh prod/servers/zk2/install.sh --renew
+  fails sh prod/servers/zk1/install.sh --new
+  cmp prod/servers/zk1/server.pem /etc/quoll/server.pem
+  grep '# edited' /etc/quoll/zoo.cfg
+  replace_lost_machine
+  sudo quoll doctor /etc/quoll/zoo.cfg
+}
+
+# Usage: install_on_all BLOCK OPTION. Copies the servers' folders, and runs the block with that option on each server.
+install_on_all() {
+  local id
+  cp -r prod/servers/* .
+  for id in 1 2 3; do ssh "zk$id" bash -ec "$(sed "s/zk1/zk$id/g; s/--new/$2/" "$1")"; done
+}
+
+# Usage: as_client NAME COMMAND...
+as_client() { QUOLL_CLIENT_CONFIGURATION=prod/clients/$1/client.cfg "${@:2}"; }
+
+serve_securely() { as_client app serves zk{1,2,3}:2281; }
+
+# Usage: ask_console CLIENT PATH
+ask_console() {
+  curl --silent --compressed --cacert prod/ca.pem --cert "prod/clients/$1/client.pem" "https://zk1:8080$2"
+}
+
+replace_lost_machine() {
+  systemctl stop quoll
+  rm /etc/quoll/*
+  fails sh prod/servers/zk1/install.sh --new
+  fails sh prod/servers/zk2/install.sh --replace
+  rm -r /var/lib/quoll/*
+  sh prod/servers/zk1/install.sh --replace
+  eventually has_logged 'its disk was lost'
+  serve_securely
 }

@@ -1,0 +1,84 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Quoll.Cli.Shell;
+
+namespace Quoll.Cli.Init;
+
+/// <summary>The certificate authority of one ensemble.</summary>
+internal sealed class EnsembleAuthority(X509Certificate2 own, DateTimeOffset now) : IDisposable
+{
+    public const string CertificateFile = "ca.pem";
+
+    private const string KeyFile = "ca.key";
+    private const int Years = 20;
+
+    /// <summary>Certificates begin this much earlier, for machines whose clocks are behind.</summary>
+    private static readonly TimeSpan ClockSkew = TimeSpan.FromDays(1);
+
+    /// <summary>Writes the files of a new CA, as far as they are missing.</summary>
+    public static void Create(InitFolder folder, DateTimeOffset now)
+    {
+        using var key = NewKey();
+        folder.Add(KeyFile, key.ExportPkcs8PrivateKeyPem() + "\n");
+        key.ImportFromPem(folder.Read(KeyFile));
+
+        // Browsers and Java choose a client's certificate by the name of its CA, so each ensemble has another.
+        var request = new CertificateRequest(
+            $"CN=Quoll CA {RandomNumberGenerator.GetHexString(8)}", key, HashAlgorithmName.SHA256);
+        const X509KeyUsageFlags Usage = X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign;
+        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority(0));
+        request.CertificateExtensions.Add(new X509KeyUsageExtension(Usage, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        using var certificate = request.CreateSelfSigned(now - (2 * ClockSkew), now.AddYears(Years));
+        folder.Add(CertificateFile, certificate.ExportCertificatePem() + "\n");
+    }
+
+    public static EnsembleAuthority Open(InitFolder folder, DateTimeOffset now)
+    {
+        try
+        {
+            return new(X509Certificate2.CreateFromPem(folder.Read(CertificateFile), folder.Read(KeyFile)), now);
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        {
+            throw new ShellException($"{folder.PathOf(KeyFile)} is damaged, or is not the key of {CertificateFile}. "
+                + $"Restore both from your copy of this folder. {e.Message}");
+        }
+    }
+
+    /// <exception cref="ShellException">The CA is not valid from now until then.</exception>
+    public void CheckValidUntil(DateTimeOffset expires)
+    {
+        DateTimeOffset start = own.NotBefore, end = own.NotAfter;
+        if (now - ClockSkew < start)
+            throw new ShellException($"The CA was created later than {now:u}. Check this machine's clock.");
+        if (expires > end)
+        {
+            throw new ShellException($"The CA is valid only until {end:u}, and no certificate can outlast it. "
+                + "Use fewer --days, or change the CA as docs/reference/init.md describes.");
+        }
+    }
+
+    /// <summary>Returns a new key and its certificate as one text, so that no copy can mix old and new.</summary>
+    public string Issue(CertificateOwner owner, DateTimeOffset expires)
+    {
+        using var key = NewKey();
+        var request = new CertificateRequest(owner.Subject, key, HashAlgorithmName.SHA256);
+        foreach (var extension in owner.Extensions(request.PublicKey, own))
+            request.CertificateExtensions.Add(extension);
+        using var certificate = request.Create(own, now - ClockSkew, expires, RandomNumberGenerator.GetBytes(16));
+        return $"{key.ExportPkcs8PrivateKeyPem()}\n{certificate.ExportCertificatePem()}\n";
+    }
+
+    /// <summary>True if a new certificate would differ from this one only in key, serial number and dates.</summary>
+    public bool WouldIssue(X509Certificate2 certificate, CertificateOwner owner)
+    {
+        var expected = owner.Extensions(certificate.PublicKey, own).SelectMany(extension => extension.RawData);
+        return certificate.Subject == owner.Subject
+            && certificate.Extensions.SelectMany(extension => extension.RawData).SequenceEqual(expected);
+    }
+
+    public void Dispose() => own.Dispose();
+
+    private static ECDsa NewKey() => ECDsa.Create(ECCurve.NamedCurves.nistP256);
+}

@@ -1,0 +1,53 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Quoll.Cli.Shell;
+
+namespace Quoll.Cli.Init;
+
+/// <summary><c>quoll init</c>: writes the files of a secure ensemble. It connects to nothing.</summary>
+internal static class InitCommand
+{
+    public static Command Create(ShellContext shell, TimeProvider time)
+    {
+        var folder = new Argument<string>("folder") { Description = "A new folder, or that of an earlier run." };
+        var servers = ShellCommands.Value<string?>(
+            "--servers", "Host names or IP addresses of a new ensemble's servers, separated by commas.", "list");
+        var clients = ShellCommands.Value<string?>(
+            "--clients", "Applications to add, separated by commas. Each gets a certificate and a subtree.", "list");
+        var renew = new Option<bool>("--renew") { Description = "Issue new certificates for all servers and clients." };
+        var days = ShellCommands.Value<int?>(
+            "--days", "How long the first or the renewed certificates are valid; by default 365.", "number");
+        const string Help = "Write the configuration and the certificates of an ensemble with mutual TLS.\n"
+            + "quoll init prod --servers zk1,zk2,zk3 --clients app\nquoll init prod --clients billing\n"
+            + "quoll init prod --renew";
+        return shell.Define("init", Help, invocation =>
+        {
+            if (invocation.Get(folder) is "" or ['-', ..])
+                throw new UsageException($"'{invocation.Get(folder)}': expected the name of a folder.");
+            var request = new InitRequest(
+                invocation.Get(servers) is { } hosts ? InitNames.Servers(hosts) : null,
+                InitNames.Applications(invocation.Get(clients)), invocation.Get(renew), invocation.Get(days));
+            Run(invocation, new InitFolder(invocation.Get(folder)), request, time.GetUtcNow());
+        }, folder, servers, clients, renew, days);
+    }
+
+    private static void Run(Invocation invocation, InitFolder folder, InitRequest request, DateTimeOffset now)
+    {
+        var console = invocation.Console;
+        try
+        {
+            var (plan, kept) = new InitWriter(folder, console.Note).Run(request, now, invocation.Stop);
+            new InitSteps(folder, plan).After(request).ForEach(console.Line);
+            if (request.Servers is { Length: < 3 })
+                console.Note("With fewer than three servers, the ensemble stops serving when one of them fails.");
+            kept.ForEach(console.Error);
+            if (kept.Count > 0)
+                throw new ShellException("The other files are complete, but those were neither checked nor renewed.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            throw new ShellException(
+                $"{e.Message}\n{folder.Root} may be incomplete. Correct the cause, and run the same command again.");
+        }
+    }
+}

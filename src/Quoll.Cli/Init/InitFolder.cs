@@ -1,0 +1,92 @@
+using System.Text;
+using Quoll.Cli.Shell;
+using Quoll.Protocol.Platform;
+
+namespace Quoll.Cli.Init;
+
+/// <summary>The folder of <c>quoll init</c>. Each file in it is private, and appears whole or not at all.</summary>
+internal sealed class InitFolder(string path)
+{
+    private const string LockName = "init.lock";
+
+    public string Root { get; } = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
+
+    /// <summary>Servers may already depend on the folder's CA and secret.</summary>
+    public bool IsInUse => Has(InitPlan.FileName) || (Has(LockName) && Has("servers"));
+
+    public string PathOf(string name) => Path.GetFullPath(name, Root);
+
+    public bool Has(string name) => Path.Exists(PathOf(name));
+
+    public bool IsLink(string name) => new FileInfo(PathOf(name)).LinkTarget is not null;
+
+    /// <summary>Creates the folder if it is missing, and keeps other runs out of it.</summary>
+    public FileStream Lock()
+    {
+        PrivateFiles.CreateFolder(Root);
+        if (Directory.EnumerateFileSystemEntries(Root).Any() && !Has(LockName) && !IsInUse)
+            throw new UsageException($"{Root} contains other files. Name a new or empty folder.");
+        if (!IsInUse)
+            PrivateFiles.Close(Root);
+        RefuseLink(LockName);
+        try
+        {
+            return PrivateFiles.Open(
+                PathOf(LockName),
+                new() { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.None });
+        }
+        catch (IOException e) when (SharedFiles.IsLocked(e))
+        {
+            throw new ShellException($"Another quoll init is using {Root}. Try again when it has ended.");
+        }
+    }
+
+    public void CreateFolder(string name)
+    {
+        RefuseLink(name);
+        PrivateFiles.CreateFolder(PathOf(name));
+        SyncParentOf(name);
+    }
+
+    public string Read(string name) => Has(name)
+        ? File.ReadAllText(PathOf(name))
+        : throw new ShellException($"{PathOf(name)} is missing. Restore it from your copy of this folder: "
+            + "a new one would not match the servers. See docs/reference/init.md if you have no copy.");
+
+    /// <summary>Writes a file unless it exists.</summary>
+    public void Add(string name, string text)
+    {
+        if (!Has(name))
+            Write(name, text);
+    }
+
+    public void Write(string name, string text) => Write(name, Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n")));
+
+    public void Write(string name, byte[] bytes)
+    {
+        var temporary = PathOf($"{name}.incomplete");
+        try
+        {
+            using (var file = PrivateFiles.Create(temporary))
+            {
+                file.Write(bytes);
+                FileSync.Sync(file);
+            }
+
+            SharedFiles.Replace(temporary, PathOf(name));
+            SyncParentOf(name);
+        }
+        finally
+        {
+            File.Delete(temporary);
+        }
+    }
+
+    private void SyncParentOf(string name) => FileSync.TrySyncDirectory(Path.GetDirectoryName(PathOf(name))!);
+
+    private void RefuseLink(string name)
+    {
+        if (IsLink(name))
+            throw new ShellException($"{PathOf(name)} is a symbolic link, and init writes only inside its folder.");
+    }
+}

@@ -1,0 +1,62 @@
+using static Quoll.Cli.Init.InitNames;
+using static Quoll.Cli.Shell.Copying;
+
+namespace Quoll.Cli.Init;
+
+/// <summary>The operator's remaining steps. They follow from the request, so a repeat prints them again.</summary>
+internal sealed class InitSteps(InitFolder folder, InitPlan plan)
+{
+    private static readonly string[] OpenAtFirst = ["/", "/zookeeper", "/zookeeper/quota"];
+
+    private string AdminFolder => folder.PathOf($"clients/{InitNames.Admin}");
+
+    public List<string> After(InitRequest request)
+    {
+        List<string> lines =
+        [
+            $"The files are in {folder.Root}. Keep a private copy: its ca.key gives access to everything.",
+            $"The certificates expire at {plan.Expires:u}. Before then, run: quoll init {Quote(folder.Root)} --renew",
+        ];
+        var create = request.Applications.Select(name => $"  quoll create /{name} \"\" x509:CN={name}:cdrwa");
+        if (request.Renews)
+            lines.AddRange(["", "Install the new certificates. No server needs a restart:", .. Install("--renew")]);
+        if (request is { Servers: not null, Renews: false })
+        {
+            lines.AddRange(
+            [
+                "", "Install Quoll's Debian package on each server, and start the new ensemble:", .. Install("--new"),
+                "", "Close the top of the tree, and give each application its subtree:", .. Connect(),
+                .. OpenAtFirst.Select(path => $"  quoll setAcl {path} world:anyone:r"), .. create, "  quoll doctor",
+                "", $"The console is at https://{Bracketed(plan.Servers[0])}:{InitTemplates.ConsolePort}. "
+                    + $"Your browser needs ca.pem and client.p12 from {AdminFolder}.",
+            ]);
+        }
+        else if (request.Applications.Length > 0)
+        {
+            lines.AddRange(["", "Give each new application its subtree:", .. Connect(), .. create]);
+        }
+
+        if (request.Renews || request.Applications.Length > 0)
+            lines.AddRange(["", $"Finally, give each client its own folder from {folder.PathOf("clients")}."]);
+        return lines;
+    }
+
+    private IEnumerable<string> Install(string option)
+    {
+        foreach (var host in plan.Servers)
+        {
+            var home = FolderOf(host);
+            yield return $"  scp -r {Quote(folder.PathOf($"servers/{home}"))} {Quote($"{Bracketed(host)}:")}";
+            yield return $"  ssh -t {host} sudo sh {home}/install.sh {option}";
+        }
+
+        yield return "Then delete the copied folders, which contain private keys.";
+    }
+
+    private IEnumerable<string> Connect()
+    {
+        var servers = string.Join(',', plan.Servers.Select(host => $"{Bracketed(host)}:{InitTemplates.ClientPort}"));
+        yield return $"  export QUOLL_SERVER={Quote(servers)}";
+        yield return $"  export QUOLL_CLIENT_CONFIGURATION={Quote(Path.Combine(AdminFolder, "client.cfg"))}";
+    }
+}

@@ -1,0 +1,78 @@
+using Quoll.Cli.Shell;
+
+namespace Quoll.Cli.Init;
+
+/// <summary>The text files of <c>quoll init</c>. None names an application, so adding one changes no server.</summary>
+internal static class InitTemplates
+{
+    public const int ClientPort = 2281;
+    public const int ConsolePort = 8080;
+
+    public static string ZooCfg(string[] hosts) => $"""
+        # An empty data directory means a lost disk, not a new server.
+        dataDir=/var/lib/quoll
+        db.autocreate=false
+
+        # A server may take 20 s to join the leader, and is dropped after at most 10 s of silence.
+        tickTime=2000
+        initLimit=10
+        syncLimit=5
+
+        # The members. Each has a TLS port for clients, and no plaintext port.
+        standaloneEnabled=false
+        {string.Join('\n', hosts.Select(MemberLine))}
+
+        # Mutual TLS for clients. The owner of the certificate "{InitNames.Admin}" has all permissions.
+        ssl.keyStore.location=/etc/quoll/server.pem
+        ssl.trustStore.location=/etc/quoll/ca.pem
+        ssl.clientAuth=need
+        X509AuthenticationProvider.superUser=CN={InitNames.Admin}
+        sessionSecretFile=/etc/quoll/session-secret
+
+        # A znode that is created with an open ACL gets its parent's ACL instead. This includes those of quotas.
+        inheritAcls=/,/zookeeper,/zookeeper/quota
+
+        # Mutual TLS between servers.
+        sslQuorum=true
+        ssl.quorum.keyStore.location=/etc/quoll/server.pem
+        ssl.quorum.trustStore.location=/etc/quoll/ca.pem
+        ssl.quorum.clientAuth=need
+
+        # The console, over HTTPS and with a client certificate. ACLs apply there, too.
+        admin.serverAddress=0.0.0.0
+        admin.serverPort={ConsolePort}
+        admin.needClientAuth=true
+        admin.console=write
+
+        # How quoll doctor and quoll backup connect to this server.
+        clientConfigurationFile=/etc/quoll/client.cfg
+
+        # Connections to one server: in total, and from one IP address.
+        maxCnxns=2000
+        maxClientCnxns=60
+
+        # Metrics for Prometheus, without TLS or authentication.
+        metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider
+        metricsProvider.httpPort=7000
+
+        """;
+
+    public static string ClientCfg(string keyStore) => $"""
+        # The quoll commands find the two stores beside this file. Apache's shell must be started in this folder.
+        {ClientConfiguration.RelativeKey}=true
+        zookeeper.client.secure=true
+        zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty
+        zookeeper.ssl.keyStore.location={keyStore}
+        zookeeper.ssl.trustStore.location=ca.pem
+
+        """;
+
+    public static string InstallScript()
+    {
+        using var script = new StreamReader(typeof(InitTemplates).Assembly.GetManifestResourceStream("install.sh")!);
+        return script.ReadToEnd();
+    }
+
+    private static string MemberLine(string host, int index) =>
+        $"server.{index + 1}={InitNames.Bracketed(host)}:2888:3888;;{ClientPort}";
+}

@@ -1,0 +1,81 @@
+using System.Security.Cryptography;
+
+namespace Quoll.Cli.Init;
+
+/// <summary>Brings the folder up to its plan. It replaces no file but the plan and its own certificates.</summary>
+internal sealed class InitWriter(InitFolder folder, Action<string> note)
+{
+    private const string SecretFile = "session-secret";
+
+    /// <summary>Returns the plan, and a message for each certificate file that it had to leave alone.</summary>
+    public (InitPlan Plan, List<string> Kept) Run(InitRequest request, DateTimeOffset now, CancellationToken stop)
+    {
+        // A mistake must not even create the folder. Another run may change the plan until we have the lock.
+        InitPlan.For(folder, request, now);
+        using var held = folder.Lock();
+        var plan = InitPlan.For(folder, request, now);
+        if (!folder.IsInUse)
+        {
+            EnsembleAuthority.Create(folder, now);
+            folder.Add(SecretFile, RandomNumberGenerator.GetHexString(64) + "\n");
+        }
+
+        using var authority = EnsembleAuthority.Open(folder, now);
+        authority.CheckValidUntil(plan.Expires);
+        var secret = folder.Read(SecretFile);
+        folder.Write(InitPlan.FileName, plan.Text);
+
+        var certificates = new CertificateFiles(folder, authority, plan.Expires, now);
+        folder.CreateFolder("servers");
+        for (var id = 1; id <= plan.Servers.Length; id++)
+        {
+            stop.ThrowIfCancellationRequested();
+            WriteServer(id, plan.Servers, secret, certificates);
+        }
+
+        folder.CreateFolder("clients");
+        foreach (var name in plan.Applications.Prepend(InitNames.Admin))
+        {
+            stop.ThrowIfCancellationRequested();
+            WriteClient(name, certificates);
+        }
+
+        return (plan, certificates.Kept);
+    }
+
+    private void WriteServer(int id, string[] hosts, string secret, CertificateFiles certificates)
+    {
+        var home = $"servers/{InitNames.FolderOf(hosts[id - 1])}";
+        CreateHome(home, "server.pem");
+        Add($"{home}/zoo.cfg", InitTemplates.ZooCfg(hosts));
+        Add($"{home}/myid", $"{id}\n");
+        Add($"{home}/{SecretFile}", secret);
+        Add($"{home}/install.sh", InitTemplates.InstallScript());
+        certificates.UpdatePem($"{home}/server.pem", CertificateOwner.Server(id, hosts[id - 1]));
+    }
+
+    private void WriteClient(string name, CertificateFiles certificates)
+    {
+        var (home, owner) = ($"clients/{name}", CertificateOwner.Client(name));
+        CreateHome(home, "client.pem");
+        if (!certificates.UpdatePem($"{home}/client.pem", owner))
+            return;
+        folder.Add($"{home}/password", RandomNumberGenerator.GetHexString(32) + "\n");
+        var password = folder.Read($"{home}/password").TrimEnd('\r', '\n');
+        certificates.UpdatePkcs12($"{home}/client.p12", $"{home}/client.pem", owner, password);
+    }
+
+    private void CreateHome(string home, string keyStore)
+    {
+        folder.CreateFolder(home);
+        Add($"{home}/{EnsembleAuthority.CertificateFile}", folder.Read(EnsembleAuthority.CertificateFile));
+        Add($"{home}/client.cfg", InitTemplates.ClientCfg(keyStore));
+    }
+
+    private void Add(string name, string text)
+    {
+        folder.Add(name, text);
+        if (folder.Read(name).ReplaceLineEndings() != text.ReplaceLineEndings())
+            note($"Kept {folder.PathOf(name)}, which differs from what init would write.");
+    }
+}

@@ -1,0 +1,70 @@
+#!/bin/sh
+# Installs this folder for the service of Quoll's Debian package.
+set -eu
+usage="Usage: sudo sh install.sh OPTION
+  --new      start a server of a new ensemble
+  --replace  start a server in place of a lost machine; it does not vote until it has the data
+  --renew    install only the certificate, without a restart"
+etc=/etc/quoll
+data=/var/lib/quoll
+
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+# Usage: put MODE FILE. A running server never sees half of the file.
+put() {
+  install -m "$1" -g quoll "$2" "$etc/$2.new"
+  sync "$etc/$2.new"
+  mv "$etc/$2.new" "$etc/$2"
+}
+
+renew() {
+  if ! cmp -s myid $data/myid || ! cmp -s session-secret $etc/session-secret; then
+    fail "This folder is for another server: its myid or session-secret differs from this machine's."
+  fi
+  put 640 server.pem
+  echo "Installed the certificate. Within 12 seconds, the server uses it, or logs why it cannot."
+}
+
+has_data_of_member() { [ -e $data/myid ] && [ -e $data/version-2 ]; }
+
+start() {
+  if grep -Eqs '^\s*(server\.|dynamicConfigFile)' $etc/zoo.cfg; then
+    fail "$etc/zoo.cfg already belongs to an ensemble, so nothing was changed." \
+      "To start that server, run: systemctl enable --now quoll"
+  fi
+  if has_data_of_member && { [ "$1" = --new ] || ! cmp -s myid $data/myid; }; then
+    fail "$data contains the data of server $(cat $data/myid), so nothing was changed."
+  fi
+
+  systemctl stop quoll
+  if [ -e $data/version-2 ] && ! has_data_of_member; then
+    mv -T --backup=numbered $data/version-2 $data/standalone
+    echo "Moved the data of the standalone server to $data/standalone."
+  fi
+  install -m 644 -o quoll -g quoll myid $data
+  rm -f $data/initialize
+  [ "$1" != --new ] || install -m 644 -o quoll -g quoll /dev/null $data/initialize
+  for file in ca.pem client.cfg; do put 644 $file; done
+  for file in server.pem session-secret; do put 640 $file; done
+
+  # Until zoo.cfg is in place, this script can be repeated.
+  findings=$(quoll doctor --offline zoo.cfg) || fail "$findings"
+  [ ! -e $etc/zoo.cfg ] || cp -p --backup=numbered $etc/zoo.cfg $etc/zoo.cfg.standalone
+  put 644 zoo.cfg
+  systemctl enable --quiet quoll
+  systemctl start quoll
+  echo "Started server $(cat myid)."
+}
+
+case $* in --new | --replace | --renew) ;; *) fail "$usage" ;; esac
+[ "$(id -u)" = 0 ] || fail "$usage"
+getent passwd quoll > /dev/null || fail "Install Quoll's Debian package first."
+quoll init --help > /dev/null 2>&1 || fail "The installed Quoll is too old for these files. Upgrade it first."
+cd -- "$(dirname -- "$0")"
+for file in zoo.cfg myid ca.pem client.cfg server.pem session-secret; do
+  [ -s $file ] || fail "$PWD/$file is missing or empty. Copy the whole folder again."
+done
+if [ "$1" = --renew ]; then renew; else start "$1"; fi

@@ -1,0 +1,314 @@
+using System.CommandLine;
+using System.Security.Cryptography.X509Certificates;
+using Quoll.Cli;
+using Quoll.Cli.Init;
+using Quoll.Cli.Shell;
+using Quoll.Server.Tls;
+using Quoll.Testing;
+
+namespace Quoll.Tests.Cli;
+
+public sealed class InitTests : IDisposable
+{
+    private static readonly string[] First = ["--servers", "zk1,zk2,zk3", "--clients", "app"];
+    private readonly string _home = Directory.CreateTempSubdirectory("quoll-init-").FullName;
+    private DateTimeOffset _now = DateTimeOffset.UtcNow;
+
+    private string Root => Path.Combine(_home, "it's $new");
+
+    public void Dispose() => Directory.Delete(_home, recursive: true);
+
+    [Fact]
+    public void A_servers_folder_has_no_key_of_the_CA_or_the_admin_and_does_not_declare_it_new()
+    {
+        var printed = Run(0, First);
+
+        Assert.Equal(
+            ["ca.pem", "client.cfg", "install.sh", "myid", "server.pem", "session-secret", "zoo.cfg"],
+            Directory.GetFiles(At("servers/zk2")).Select(Path.GetFileName).Order());
+        Assert.Equal("2\n", File.ReadAllText(At("servers/zk2/myid")));
+        Assert.DoesNotContain("KEY", File.ReadAllText(At("servers/zk2/ca.pem")), StringComparison.Ordinal);
+        Assert.Contains($"expire at {_now.AddDays(365):u}", printed, StringComparison.Ordinal);
+        Assert.Contains(@"it'\''s $new' --renew", printed, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Only_the_owner_can_read_the_files()
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "Windows has no modes");
+        Directory.CreateDirectory(Root);
+        Run(0, First);
+
+        var all = new DirectoryInfo(_home).GetFileSystemInfos("*", SearchOption.AllDirectories);
+        Assert.All(all, entry => Assert.Equal(0, (int)entry.UnixFileMode & 0b111_111));
+    }
+
+    [Theory]
+    [InlineData("--servers", ",|zk1,|zk1,ZK1|..|a/b|a..b|-zk|zk-|zk1:2181|a b|a'b|zk1\n|*.example|é|admin|nul")]
+    [InlineData("--servers", "client.invalid|10.1|010.0.0.1|1.2.3.999|0x7f|0.0.0.0|::|[::1]:2|fe80::1%2|::1,0::1")]
+    [InlineData("--clients", "admin|Admin|zookeeper|ZK1|a,A|a,|..|a/b|-a|a\"b|a+O=b|a:b|$(a)|a\n|server.1|1|CON")]
+    public void A_bad_name_is_refused_before_anything_is_written(string option, string lists)
+    {
+        foreach (var list in lists.Split('|').Append(new string('a', 65)))
+        {
+            string[] words = option == "--servers" ? [$"{option}={list}"] : ["--servers=zk1", $"{option}={list}"];
+            Assert.StartsWith("'", Run(2, words), StringComparison.Ordinal);
+            Assert.False(Path.Exists(Root), list);
+        }
+    }
+
+    [Fact]
+    public void Servers_can_have_addresses_and_long_names()
+    {
+        var name = string.Join('.', Enumerable.Repeat(new string('a', 62), 4));
+        var printed = Run(0, "--servers", $"192.0.2.1,[2001:DB8:0::1],{name}");
+
+        Assert.True(Pem("servers/192.0.2.1/server.pem").MatchesHostname("192.0.2.1"));
+        Assert.True(Pem("servers/2001_db8__1/server.pem").MatchesHostname("2001:db8::1"));
+        Assert.True(Pem($"servers/{name}/server.pem").MatchesHostname(name));
+        Assert.Contains("server.2=[2001:db8::1]:2888:3888;;2281", File.ReadLines(At("servers/192.0.2.1/zoo.cfg")));
+        Assert.Contains(" '[2001:db8::1]:'", printed, StringComparison.Ordinal);
+        Run(0, "--renew");
+    }
+
+    [Fact]
+    public void A_clients_certificate_does_not_pass_for_a_later_server_of_that_name()
+    {
+        Run(0, "--servers", "zk1", "--clients", "zk4");
+
+        Assert.False(CertificateFacts.Names(Pem("clients/zk4/client.pem"), "zk4"));
+        Assert.False(CertificateFacts.Permits(Pem("clients/zk4/client.pem"), CertificateFacts.ServerUse));
+    }
+
+    [Fact]
+    public void A_second_run_adds_an_application_with_the_same_expiry_and_changes_no_server()
+    {
+        var printed = Run(0, First);
+        var before = Contents();
+        _now = _now.AddDays(30);
+
+        Assert.Equal(printed, Run(0, First));
+        Assert.Contains("create /billing", Run(0, "--clients", "billing"), StringComparison.Ordinal);
+
+        Assert.Equal(["init.cfg"], ChangedSince(before));
+        Assert.Single(Certificates().DistinctBy(certificate => certificate.NotAfter));
+    }
+
+    [Fact]
+    public void A_server_that_is_added_to_the_plan_gets_a_folder_unless_an_application_has_its_name()
+    {
+        Run(0, First);
+        var (before, plan) = (Contents(), File.ReadAllText(At("init.cfg")));
+        File.WriteAllText(At("init.cfg"), plan.Replace("zk3", "zk3,app", StringComparison.Ordinal));
+        Run(2);
+        File.WriteAllText(At("init.cfg"), plan.Replace("zk3", "zk3,zk4", StringComparison.Ordinal));
+        Run(0);
+
+        Assert.Equal(["init.cfg"], ChangedSince(before));
+        Assert.Equal("CN=server.4", Pem("servers/zk4/server.pem").Subject);
+    }
+
+    [Theory]
+    [InlineData(0, "--servers zk1,zk2,zk3,zk4", 2, "never changes the members")]
+    [InlineData(0, "--servers zk2,zk1,zk3", 2, "never changes the members")]
+    [InlineData(0, "--clients App", 2, "already in use as 'app'")]
+    [InlineData(0, "--clients more --days 5", 2, "needs --renew")]
+    [InlineData(0, "--renew --days 0", 2, "expected 1 to")]
+    [InlineData(-2, "--renew", 1, "clock")]
+    [InlineData(366, "--clients more", 1, "Use --renew")]
+    [InlineData(7000, "--renew", 1, "The CA is valid only until")]
+    public void A_refused_run_changes_nothing(int daysLater, string line, int code, string reason)
+    {
+        Run(0, First);
+        var before = Contents();
+        _now = _now.AddDays(daysLater);
+
+        Assert.Contains(reason, Run(code, line.Split(' ')), StringComparison.Ordinal);
+        Assert.Equal(before, Contents());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(400)]
+    public void A_renewal_replaces_all_certificates_and_keeps_their_subjects(int daysLater)
+    {
+        Run(0, First);
+        var (before, old) = (Contents(), Certificates());
+        _now = _now.AddDays(daysLater);
+
+        Run(0, "--renew");
+
+        Assert.Equal(["client.p12", "client.pem", "init.cfg", "server.pem"], ChangedSince(before));
+        Assert.All(old.Zip(Certificates()), pair =>
+        {
+            Assert.Equal(pair.First.Subject, pair.Second.Subject);
+            Assert.NotEqual(pair.First.GetPublicKey(), pair.Second.GetPublicKey());
+            Assert.True(pair.Second.NotBefore < _now.AddHours(-23) && pair.Second.NotAfter > _now.AddDays(364));
+        });
+    }
+
+    [Theory]
+    [InlineData("ca.key")]
+    [InlineData("ca.pem")]
+    [InlineData("session-secret")]
+    [InlineData("init.cfg")]
+    public void A_lost_file_that_the_servers_depend_on_is_not_made_again(string name)
+    {
+        Run(0, First);
+        File.Delete(At(name));
+        var before = Contents();
+
+        Assert.Contains($"{name} is missing", Run(1, First) + Run(1, "--renew"), StringComparison.Ordinal);
+        Assert.Equal(before, Contents());
+    }
+
+    [Theory]
+    [InlineData("servers/zk1/zoo.cfg", null, 0)]
+    [InlineData("clients/app/client.cfg", null, 0)]
+    [InlineData("servers/zk1/server.pem", null, 1)]
+    [InlineData("servers/zk1/server.pem", "servers/zk2/server.pem", 1)]
+    [InlineData("clients/app/client.p12", "clients/admin/client.p12", 1)]
+    public void A_renewal_keeps_an_edited_file_and_fails_if_that_is_a_certificate(string name, string? other, int code)
+    {
+        Run(0, First);
+        if (other is null)
+            File.AppendAllText(At(name), "# mine\n");
+        else
+            File.Copy(At(other), At(name), overwrite: true);
+        var before = Contents();
+
+        Assert.Contains($"Kept {At(name)}", Run(code, "--renew"), StringComparison.Ordinal);
+
+        Assert.Equal(before[At(name)], Contents()[At(name)]);
+        Assert.Contains("client.pem", ChangedSince(before));
+    }
+
+    [Theory]
+    [InlineData("servers/zk1/ca.pem", "does not work with")]
+    [InlineData("ca.key", "is not the key of")]
+    public void A_file_that_does_not_fit_the_CA_is_an_error(string name, string reason)
+    {
+        Run(0, First);
+        File.Copy(At("clients/app/client.pem"), At(name), overwrite: true);
+
+        Assert.Contains(reason, Run(1), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_repeat_completes_a_run_that_failed_at_any_file()
+    {
+        string[] words = ["--servers", "zk1"];
+        Run(0, words);
+        var complete = Contents();
+        foreach (var file in complete.Keys.Except([At("init.lock")]))
+        {
+            // A folder in place of the temporary file makes the write fail.
+            if (Path.GetDirectoryName(file) == Root)
+            {
+                Directory.Delete(Root, recursive: true);
+                new InitFolder(Root).Lock().Dispose();
+            }
+
+            File.Delete(file);
+            File.Delete(Path.Combine(Path.GetDirectoryName(file)!, "client.p12"));
+            var obstacle = Directory.CreateDirectory($"{file}.incomplete");
+            Assert.Contains("run the same command again", Run(1, words), StringComparison.Ordinal);
+            obstacle.Delete();
+            var written = Contents();
+            File.WriteAllText(obstacle.FullName, "left by a crash");
+
+            Run(0, words);
+
+            Assert.Empty(ChangedSince(written));
+            Assert.Equal(complete.Keys, Contents().Keys);
+        }
+    }
+
+    [Fact]
+    public void Any_later_run_completes_an_interrupted_renewal()
+    {
+        Run(0, First);
+        var obstacle = Directory.CreateDirectory(At("clients/admin/client.p12.incomplete"));
+        Run(1, "--renew", "--days", "30");
+        obstacle.Delete();
+
+        Run(0);
+
+        Assert.All(Certificates(), certificate => Assert.True(certificate.NotAfter < _now.AddDays(31)));
+    }
+
+    [Fact]
+    public void Two_runs_exclude_each_other()
+    {
+        using var held = new InitFolder(Root).Lock();
+
+        Assert.Contains("Another quoll init", Run(1, First), StringComparison.Ordinal);
+        Assert.Single(Directory.GetFileSystemEntries(Root));
+    }
+
+    [Fact]
+    public void A_folder_with_other_files_is_refused()
+    {
+        Directory.CreateDirectory(At("servers"));
+
+        Assert.Contains("contains other files", Run(2, First), StringComparison.Ordinal);
+        Assert.Empty(Contents());
+    }
+
+    [Theory]
+    [InlineData("clients/more", "")]
+    [InlineData("clients/app/client.pem", "missing")]
+    [InlineData("init.lock", "missing")]
+    public void Nothing_is_written_through_a_symbolic_link(string name, string target)
+    {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "links need a privilege there");
+        Run(0, First);
+        File.Delete(At(name));
+        File.CreateSymbolicLink(At(name), Path.Combine(_home, target));
+
+        Assert.Contains("symbolic link", Run(1, "--renew", "--clients", "more"), StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(_home));
+    }
+
+    [Fact]
+    public void A_clients_folder_can_be_moved_but_other_configurations_keep_using_the_working_directory()
+    {
+        Run(0, First);
+        Directory.Move(At("clients/app"), At("../moved"));
+        var file = At("../moved/client.cfg");
+
+        Assert.NotNull(ClientConfiguration.Read(file).Tls);
+        File.WriteAllLines(file, File.ReadAllLines(file).Except([$"{ClientConfiguration.RelativeKey}=true"]));
+        Assert.Throws<UsageException>(() => ClientConfiguration.Read(file));
+    }
+
+    private string At(string name) => Path.GetFullPath(name, Root);
+
+    private X509Certificate2 Pem(string name) => X509Certificate2.CreateFromPemFile(At(name));
+
+    private IEnumerable<string> Files(string pattern) =>
+        Directory.GetFiles(Root, pattern, SearchOption.AllDirectories).Order();
+
+    private Dictionary<string, string> Contents() =>
+        Files("*").ToDictionary(file => file, file => Convert.ToBase64String(File.ReadAllBytes(file)));
+
+    private List<string> ChangedSince(Dictionary<string, string> before) =>
+        [.. before.Except(Contents()).Select(file => Path.GetFileName(file.Key)).Distinct().Order()];
+
+    private List<X509Certificate2> Certificates() =>
+    [
+        .. Files("server.pem").Concat(Files("client.pem")).Select(Pem),
+        .. Files("client.p12").Zip(Files("password"), (store, password) =>
+            X509CertificateLoader.LoadPkcs12FromFile(store, File.ReadAllText(password).Trim())),
+    ];
+
+    private string Run(int expected, params string[] words)
+    {
+        using var output = new StringWriter();
+        var shell = new ShellContext(new ShellSettings(), new ShellConsole(output, output, TextReader.Null, false));
+        var root = new RootCommand { InitCommand.Create(shell, new TestClock(_now)) };
+        var code = QuollCommand.Parse(root, ["init", Root, .. words]).Invoke();
+        Assert.True(code == expected, $"{string.Join(' ', words)}: exit code {code}\n{output}");
+        return output.ToString();
+    }
+}
