@@ -17,8 +17,8 @@ internal static class ReloadCommand
     {
         var file = ShellCommands.Last<string?>(
             "file",
-            "The server's configuration file. Without one: the server of ./quoll-data, else $ZOOCFGDIR/zoo.cfg, "
-                + $"else {PackagedFile}.");
+            "The server's configuration file. By default, the command tries the server running on ./quoll-data, then "
+            + $"$ZOOCFGDIR/zoo.cfg, then {PackagedFile}.");
         var data = ShellCommands.Value<string?>(
             "--data", "The server's data directory, if the file does not name it.", "directory");
         var wait = ShellCommands.Time("--wait", "How long to wait for the server's answer; by default 30s.");
@@ -27,7 +27,8 @@ internal static class ReloadCommand
         return shell.Define("reload", help, async invocation =>
         {
             if (shell.IsInteractive || shell.Settings.IsConnectionGiven(invocation.Parsed))
-                throw new UsageException("reload uses no connection. Run quoll reload FILE on the server's machine.");
+                throw new UsageException(
+                    "reload does not work over the network. Run quoll reload FILE on the server's machine.");
             var dataDir = Path.GetFullPath(invocation.Get(data) ?? DataDirOf(invocation.Get(file)));
             var result = await AskAsync(dataDir, invocation.Get(wait) ?? TimeSpan.FromSeconds(30), invocation.Stop);
             if (!result.IsApplied)

@@ -15,15 +15,17 @@ internal static partial class ClientLogMessages
     [LoggerMessage(3, LogLevel.Debug, "The session was not closed and will expire at its timeout: {Why}")]
     public static partial void FarewellLost(this ILogger logger, string why);
 
-    [LoggerMessage(4, LogLevel.Error, "A callback for a lost session, lease or hold threw an exception")]
+    [LoggerMessage(4, LogLevel.Error, "A callback for a lost session, lease, lock or leadership threw an exception")]
     public static partial void CallbackFailed(this ILogger logger, Exception error);
 
     [LoggerMessage(5, LogLevel.Warning, "{Count} earlier log lines were lost")]
     public static partial void LinesLost(this ILogger logger, int count);
 
-    [LoggerMessage(6, LogLevel.Information, "The client uses the ensemble's servers: {Servers}")]
+    [LoggerMessage(6, LogLevel.Information,
+        "The client has updated its server list from the ensemble configuration: {Servers}")]
     public static partial void ServersFollowed(this ILogger logger, string servers);
 
-    [LoggerMessage(7, LogLevel.Warning, "The client keeps its list of servers, because it could not use the ensemble's: {Why}")]
+    [LoggerMessage(7, LogLevel.Warning,
+        "The client keeps its list of servers, because it could not use the ensemble configuration: {Why}")]
     public static partial void ServersNotFollowed(this ILogger logger, string why);
 }

@@ -23,7 +23,9 @@ public static class ConfirmedChanges
         if (options.IsSequential)
         {
             throw new ArgumentException(
-                "The client can't find a sequential znode after a lost reply. Use another mode.", nameof(options));
+                "Sequential modes are not supported here: after a lost reply, the client could not find the znode. Use "
+                + "another mode.",
+                nameof(options));
         }
 
         return await new ConfirmedWrite<CreateResult>(client, path)

@@ -22,7 +22,7 @@ public sealed record Credential(string Scheme, ReadOnlyMemory<byte> Secret)
     public static Credential Sasl(string user, string password)
     {
         if (string.IsNullOrEmpty(user) || user.Contains(':', StringComparison.Ordinal))
-            throw new ArgumentException("The user is empty or has a colon.", nameof(user));
+            throw new ArgumentException("The user name must not be empty or contain a colon.", nameof(user));
         return new Credential(SaslScheme, Encoding.UTF8.GetBytes($"{user}:{password}"));
     }
 

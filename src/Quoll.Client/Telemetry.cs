@@ -26,7 +26,8 @@ public static class Telemetry
         "zookeeper.client.session.changes", "{change}", "Changes of the connection's state.");
 
     private static readonly Counter<long> FailedCallbacks = Meter.CreateCounter<long>(
-        "zookeeper.client.callbacks.failed", "{callback}", "Callbacks for a lost session, lease or hold that threw an exception.");
+        "zookeeper.client.callbacks.failed", "{callback}",
+        "Exceptions thrown by callbacks for a lost session, lease, lock or leadership.");
 
     static Telemetry()
     {

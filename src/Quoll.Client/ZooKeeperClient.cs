@@ -89,7 +89,8 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
         if (_boundTo is null)
             return await SessionWait.NextAsync(this, _host, cancellationToken).ConfigureAwait(false);
         throw new SessionExpiredException(
-            RequestOutcome.NotSent, null, $"Session {_boundTo}, which this client is bound to, has ended. Bind to the next one.");
+            RequestOutcome.NotSent, null,
+            $"Session {_boundTo}, which this client is bound to, has ended. Bind a client to the new session.");
     }
 
     /// <summary>Returns the current <see cref="State"/> and each change, until the client is closed. A slow reader misses changes in
@@ -232,7 +233,7 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     /// <c>/zookeeper/quota</c>.</exception>
     public ValueTask DeleteRecursiveAsync(string path, CancellationToken cancellationToken = default) =>
         Paths.Join(Root, Valid(path)) is "/" || RecursiveDelete.HoldsQuotas(this, path)
-            ? throw new ArgumentException($"'{path}' belongs to the server, which never deletes it.", nameof(path))
+            ? throw new ArgumentException($"'{path}' is reserved for the server, and cannot be deleted.", nameof(path))
             : RecursiveDelete.RunAsync(this, path, cancellationToken);
 
     /// <summary>Reads the names of a znode's children.</summary>

@@ -17,7 +17,9 @@ internal sealed class Acquisition(
 
         async ValueTask<IDistributedSynchronizationHandle> DemandAsync(TimeSpan wait) =>
             await WaitAsync(wait, cancellation).ConfigureAwait(false)
-            ?? throw new TimeoutException($"Others still hold {name} after {timeout}. Try again, or wait longer.");
+            ?? throw new TimeoutException(
+                $"Timed out after {timeout} waiting for {name}, which other clients hold. Try again, or use a longer "
+                + "timeout.");
     }
 
     public IDistributedSynchronizationHandle? Try(TimeSpan timeout, CancellationToken cancellation) =>

@@ -5,16 +5,17 @@ namespace Quoll.Extensions;
 /// <summary>The log messages of these extensions.</summary>
 internal static partial class ExtensionLogMessages
 {
-    [LoggerMessage(1, LogLevel.Information, "{Service} runs here: this host leads {Path}, token {Token}")]
+    [LoggerMessage(1, LogLevel.Information,
+        "{Service} runs here: this host is the leader of {Path}, with fencing token {Token}")]
     public static partial void Leads(this ILogger logger, string service, string path, long token);
 
-    [LoggerMessage(2, LogLevel.Information, "{Service} has ended; others may lead {Path}")]
+    [LoggerMessage(2, LogLevel.Information, "{Service} has ended; this host gives up the leadership of {Path}")]
     public static partial void StandsDown(this ILogger logger, string service, string path);
 
     [LoggerMessage(3, LogLevel.Warning, "{Service} was stopped: this host may no longer be the leader of {Path}")]
     public static partial void LostLead(this ILogger logger, string service, string path);
 
-    [LoggerMessage(4, LogLevel.Error, "{Service} failed; others may lead {Path}")]
+    [LoggerMessage(4, LogLevel.Error, "{Service} failed; this host gives up the leadership of {Path}")]
     public static partial void Failed(this ILogger logger, Exception error, string service, string path);
 
     [LoggerMessage(5, LogLevel.Warning, "This host cannot join the election at {Path} now: {Why}")]

@@ -52,8 +52,8 @@ internal static class DirectoryReader
         if (report.RenamedFrom is { } path && !isProven && DataFiles.Snapshots(files.Disk, files.Snapshots).Count > 1)
         {
             throw new StorageException(
-                $"{path} is incomplete without its log, and {files.Logs} has none: check dataLogDir. To start with "
-                + "that snapshot alone and lose the changes that it lacks, move all other snapshots away");
+                $"{path} is incomplete without its log, but {files.Logs} has no transaction log: check dataLogDir. To "
+                + "start with that snapshot alone and lose the changes that it lacks, move all other snapshots away");
         }
     }
 
@@ -108,9 +108,8 @@ internal static class DirectoryReader
         if (text is null)
             return null;
         return EnsembleConfig.Parse(text) ?? throw new StorageException(
-            $"{Path.Combine(files.Snapshots, name)} is not a valid ensemble configuration. "
-            + "Restore it from a copy, or delete "
-            + "it if the configuration still lists the servers with which this one last ran");
+            $"{Path.Combine(files.Snapshots, name)} is not a valid ensemble configuration. Restore it from a copy. If "
+            + "the server.N entries have not changed since this server last ran, you can delete it instead");
     }
 
     /// <summary>Connects storage and core, which do not depend on each other.</summary>

@@ -74,7 +74,9 @@ internal sealed class SiloTable(ZooKeeperClient client, string cluster) : IMembe
     public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken = default)
     {
         if (clusterId != cluster)
-            throw new ArgumentException($"This table belongs to '{cluster}'. Use a silo of '{clusterId}' instead.", nameof(clusterId));
+            throw new ArgumentException(
+                $"This membership table belongs to the cluster '{cluster}'. Use a silo of '{clusterId}' instead.",
+                nameof(clusterId));
         await client.SyncAsync(_path, cancellationToken).ConfigureAwait(false);
         if (await client.ExistsAsync(_path, cancellationToken).ConfigureAwait(false) is null)
             return;
@@ -150,7 +152,8 @@ internal sealed class SiloTable(ZooKeeperClient client, string cluster) : IMembe
         ? result.Znode
         : throw new ZooKeeperException(
             result.Error, RequestOutcome.Refused, path,
-            $"The server refused to read {client.Root}{path} ({result.Error}). Give this client a credential that the ACL names.");
+            $"The server refused to read {client.Root}{path} ({result.Error}). Give this client credentials with read "
+            + "permission.");
 
     private Transaction Advance(TableVersion version) => new Transaction().Set(_path, default, VersionOf(version.VersionEtag));
 

@@ -11,6 +11,7 @@ internal static class Limits
     public static void ValidateData(ReadOnlyMemory<byte> data)
     {
         if (data.Length > MaxBytes)
-            throw new ArgumentException($"A znode's data has at most {MaxBytes} bytes, but {data.Length} were given.", nameof(data));
+            throw new ArgumentException(
+                $"The data is too large: {data.Length} bytes, and the limit is {MaxBytes}.", nameof(data));
     }
 }

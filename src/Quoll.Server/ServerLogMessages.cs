@@ -101,7 +101,7 @@ internal static partial class ServerLogMessages
     public static partial void TreeIsOversized(this ILogger logger, string state);
 
     [LoggerMessage(464, LogLevel.Warning,
-        "treeSizeLimitInKb is above the {Safe} that a heap of {Heap} MB allows for: the server may run out of memory")]
+        "treeSizeLimitInKb exceeds {Safe}, the safe maximum for a heap of {Heap} MB: the server may run out of memory")]
     public static partial void TreeLimitIsUnsafe(this ILogger logger, long safe, long heap);
 
     [LoggerMessage(18, LogLevel.Warning, "{Why}: retrying in 1 s (electionPortBindRetry)")]
@@ -139,12 +139,13 @@ internal static partial class ServerLogMessages
         "the files in {Directory} were deleted while the server ran, and it cannot save its data there: {Why}")]
     public static partial void NotRescued(this ILogger logger, string directory, string why);
 
-    [LoggerMessage(82, LogLevel.Error, "{Missing}. Until then this server does not vote, and copies all data from a leader")]
+    [LoggerMessage(82, LogLevel.Error,
+        "{Missing}. Meanwhile, this server does not vote until it has copied all data from a leader")]
     public static partial void LogMissing(this ILogger logger, string missing);
 
     [LoggerMessage(83, LogLevel.Warning,
-        "{Count} znodes have a time to live, but extendedTypesEnabled is not set: they count as ephemerals, have no children and "
-        + "never expire. Apache's server reads that setting from -Dzookeeper.extendedTypesEnabled=true")]
+        "the data has TTL znodes ({Count}), but extendedTypesEnabled is not set: they count as ephemerals, cannot have "
+        + "children and never expire. Apache's server reads that setting from -Dzookeeper.extendedTypesEnabled=true")]
     public static partial void TtlsNotEnabled(this ILogger logger, int count);
 
     [LoggerMessage(74, LogLevel.Warning,
@@ -152,17 +153,18 @@ internal static partial class ServerLogMessages
     public static partial void DirectoryNotSynced(this ILogger logger, string path);
 
     [LoggerMessage(73, LogLevel.Warning,
-        "refuses new clients: nearly all of the {Max} file descriptors of this process (ulimit -n) are in use, "
-        + "and the last {Reserve} are reserved for the log, snapshots and other servers")]
+        "refusing new clients: nearly all of the {Max} file descriptors of this process (ulimit -n) are in use, and "
+        + "the last {Reserve} are reserved for the log, snapshots and other servers")]
     public static partial void DescriptorsShort(this ILogger logger, long max, long reserve);
 
     [LoggerMessage(681, LogLevel.Warning,
-        "the tree is larger than the {Megabytes} MB that fit memory.high (systemd's MemoryHigh), so the heap may now "
-        + "exceed that limit, and the kernel may slow this server down; raise the limit, or delete znodes")]
+        "the tree exceeds {Megabytes} MB, the most that fits within memory.high (systemd's MemoryHigh). The kernel may "
+        + "throttle this server; raise the limit, or delete znodes")]
     public static partial void TreeOutgrowsMemoryHigh(this ILogger logger, long megabytes);
 
     [LoggerMessage(682, LogLevel.Warning,
-        "could not set the limit of the heap to {Megabytes} MB, as memory.high or the TLS connections require")]
+        "could not set the heap limit to {Megabytes} MB, which is needed to stay within memory.high or to leave memory "
+        + "for TLS connections")]
     public static partial void HeapLimitNotSet(this ILogger logger, long megabytes);
 
     [LoggerMessage(683, LogLevel.Warning, "cannot read the cgroup's memory.high, so the server may exceed it: {Why}")]

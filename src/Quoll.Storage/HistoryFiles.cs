@@ -59,7 +59,9 @@ public sealed class HistoryFiles(IDisk disk, string snapshotDirectory, string lo
     public void KeepOnly(Zxid snapshot)
     {
         if (!DataFiles.Snapshots(disk, snapshotDirectory).Exists(there => there.Zxid == snapshot))
-            throw new StorageException($"{snapshotDirectory} has no snapshot of {snapshot}, which was to replace all others");
+            throw new StorageException(
+                $"{snapshotDirectory} has no snapshot of {snapshot}, which is needed to finish replacing this server's "
+                + "data");
         KeepOnly(snapshot, null);
     }
 

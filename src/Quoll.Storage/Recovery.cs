@@ -131,7 +131,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
                 var (target, end) = Load(newTarget(), zxid, path);
                 if (rule.Judge(candidates[i], end) is { } usable)
                     return usable.Zxid == zxid ? (target, usable) : (Load(newTarget(), usable.Zxid, path).Target, Rename(usable));
-                _remarks.Add($"skipped {path}: it ends at {end}, and is a copy of that snapshot under another name");
+                _remarks.Add($"skipped {path}: it is a misnamed copy of the snapshot that ends at {end}");
             }
             catch (InvalidDataException e)
             {
@@ -300,7 +300,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
 
         _remarks.Add(
             $"{path}: offset {reader.Position}: discarded the last write, which a crash left incomplete"
-            + (reader.IsFollowed ? ", with complete records after this place" : "") + "; none of it was acknowledged");
+            + (reader.IsFollowed ? ", with complete records after this offset" : "") + "; none of it was acknowledged");
     }
 
     // Apache's server does not start on a log without a header.

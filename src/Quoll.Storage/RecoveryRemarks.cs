@@ -36,7 +36,7 @@ internal sealed class RecoveryRemarks
     public IReadOnlyList<string> ToList()
     {
         AddRepeated();
-        return _more == 0 ? [.. _sentences] : [.. _sentences, $"and {_more} more remarks"];
+        return _more == 0 ? [.. _sentences] : [.. _sentences, $"further recovery messages omitted: {_more}"];
     }
 
     private void AddRepeated()
@@ -44,7 +44,7 @@ internal sealed class RecoveryRemarks
         if (_repeated.Count > 0)
         {
             var (path, first, last, after, count) = _repeated;
-            Add($"{path}: skipped {count} transactions, {first} to {last}, which are repeated after {after}");
+            Add($"{path}: skipped duplicate transactions {first} to {last} ({count} in all), found after {after}");
         }
 
         _repeated = default;

@@ -170,7 +170,8 @@ public sealed class TxnLogReader : IDisposable
         if (end - Position > max)
         {
             throw Damaged(
-                $"an invalid record, and {end - Position} bytes from there on, which is too much for a torn write");
+                $"an invalid record, with {end - Position} bytes from there to the end: too many for a write "
+                + "interrupted by a crash");
         }
 
         var tear = new TxnLogTear(Peek(Position, end - Position), Position, endsFile: end == _length, _maxLength, _last);

@@ -36,11 +36,12 @@ internal readonly ref struct TxnLogTear(ReadOnlySpan<byte> written, long positio
         var recordEnd = TxnLogFormat.RecordLength(length);
         isFollowed = HasLaterRecord(out var laterEnd);
         if (checksum >> 32 != 0)
-            return "an impossible checksum";
+            return "an invalid checksum";
         if (checksum != 0 && IsWholeWithAnotherLength((uint)checksum))
             return "a wrong length";
         if (isFollowed && _written.Length > TxnLogFormat.MaxGroup)
-            return $"an invalid record, and {_written.Length} bytes from there on, which is too much for a torn write";
+            return $"an invalid record, with {_written.Length} bytes from there to the end: too many for a write "
+                + "interrupted by a crash";
         if (recordEnd > _written.Length)
             return isFollowed ? "a record whose length goes beyond the written bytes" : null;
         if (endsFile && WasEnded(isRecordEnd: Math.Max(recordEnd, laterEnd) == _written.Length))

@@ -210,7 +210,9 @@ public sealed class TestEnsemble : IAsyncDisposable
 
         ThrowIfFailed();
         if (_logFailure is { } thrown)
-            throw new InvalidOperationException("the log of the ensemble's options threw, and received no further lines", thrown);
+            throw new InvalidOperationException(
+                "the log callback in the test ensemble's options threw an exception, and received no further lines",
+                thrown);
     }
 
     // The test's own log may throw, as xUnit's does after the end of its test. The servers continue, and the log gets no further lines.

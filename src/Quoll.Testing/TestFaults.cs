@@ -55,7 +55,7 @@ public sealed class TestFaults
     {
         ArgumentNullException.ThrowIfNull(groups);
         if (groups.SelectMany(group => group).GroupBy(at => at).Any(same => same.Count() > 1))
-            throw new ArgumentException("a server can be in one group only", nameof(groups));
+            throw new ArgumentException("a server can be in only one group of a network partition", nameof(groups));
         var parts = groups.Select(group => group.Select(at => _ensemble.Servers[at].Process).ToList()).ToList();
         _ensemble.Do(() =>
         {

@@ -133,7 +133,7 @@ internal sealed class ChangeFeed(
         if (_identities.Any(old => !present.Any(each => (each.Scheme, each.Name) == (old.Scheme, old.Name))))
         {
             throw new ApiException(StatusCodes.Status401Unauthorized, "signed-out",
-                "A login that this feed uses is no longer valid. Log in again.");
+                "The credentials of this change feed are no longer valid. Log in again.");
         }
     }
 

@@ -130,7 +130,8 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         {
             _ when node != 0 && !about.MayUse(node, Permissions.Read, identities) => "You may not read it.",
             { Existed: true, ShowsData: false, HasNewAcl: true } => "Its ACL has changed.",
-            { Existed: true } when then is not { Data: not null, Acl: not null } => "This server's files do not have its earlier data.",
+            { Existed: true } when then is not { Data: not null, Acl: not null } =>
+                "This server's files do not contain its earlier data.",
             { Existed: true, ShowsData: false } => "Its earlier ACL did not allow you to read it.",
             _ => null,
         };
@@ -160,7 +161,8 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     }
 
     private static ApiException NoHistory(Zxid since) =>
-        new(StatusCodes.Status404NotFound, "no-history", $"This server's files do not have the state before {since}.");
+        new(StatusCodes.Status404NotFound, "no-history",
+            $"This server's files do not reach back to the state before zxid {since}.");
 
     private static void Note(Dictionary<string, Changed> all, LoggedChange change)
     {

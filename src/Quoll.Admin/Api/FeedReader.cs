@@ -69,10 +69,13 @@ internal sealed class FeedReader(
 
     private static ApiException TooOld(Zxid zxid) => new(
         StatusCodes.Status410Gone, "too-old",
-        $"This server's files do not have all changes after {zxid}. Try another server, or read the znodes again.");
+        $"This server's data files lack some changes after zxid {zxid}. Try another server, or read the znodes "
+        + "again and start a new feed.");
 
     private static ApiException Unknown(Zxid zxid) => new(
-        StatusCodes.Status409Conflict, "unknown-zxid", $"The history of this ensemble has no transaction {zxid}.");
+        StatusCodes.Status409Conflict, "unknown-zxid",
+        $"Unknown zxid {zxid}: this ensemble has no such transaction. Read the znodes again, and start a new "
+        + "feed.");
 
     // Returns the start of the feed. A snapshot of Apache's server has a state only together with the log to its end.
     private Zxid ReadSnapshot(Zxid latest)
@@ -126,7 +129,8 @@ internal sealed class FeedReader(
         if (acls.Rights.Bytes > MaxBytesOfRights)
         {
             throw ApiException.NoAuth(
-                "This subtree has too many znodes that you may not read. Log in, or name a smaller subtree.");
+                "The change feed cannot filter this subtree: too many of its znodes deny you read permission. Log in, "
+                + "or choose a smaller subtree.");
         }
     }
 
@@ -155,8 +159,8 @@ internal sealed class FeedReader(
         {
             throw new ApiException(
                 StatusCodes.Status410Gone, "incomplete",
-                $"This server cannot tell which ephemeral znodes were deleted at {Last}. Read the znodes again, "
-                    + "and keep closeSessionTxn.enabled=true.");
+                "The change feed is incomplete: the transaction log does not list the ephemeral znodes deleted at zxid "
+                + $"{Last}. Read the znodes again. To prevent this, set closeSessionTxn.enabled=true.");
         }
 
         return (txn.Header, logged);

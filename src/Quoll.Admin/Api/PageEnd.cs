@@ -17,7 +17,7 @@ internal readonly record struct PageEnd(long Zxid, int Changes = 0)
             return new(query.Hex("before") ?? long.MaxValue);
         return int.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var changes)
             ? new(Parameters.ReadHex("before", zxid)!.Value, changes)
-            : throw ApiException.BadRequest("before: expected a zxid, or the value of next in the previous page.");
+            : throw ApiException.BadRequest("before: expected a zxid, or the field 'next' of the previous page.");
     }
 
     public override string ToString() => Changes == 0 ? $"0x{Zxid:x}" : $"0x{Zxid:x}.{Changes}";

@@ -9,7 +9,8 @@ namespace Quoll.Admin.Api;
 /// <summary>Finds locks, elections, services and groups, and adds the clients of their members.</summary>
 internal sealed class RecipeFinder(PeerLoop loop, OtherServers others, Overview overview)
 {
-    private const string NoQuorum = "This server has no quorum, so its copy of the queue may be stale.";
+    private const string NoQuorum =
+        "This server has no quorum, so its copy of the lock or election queue may be stale.";
 
     /// <summary>Returns the recipes, and asks the other servers for the clients that are connected there.</summary>
     public async Task<RecipesAnswer> FindEverywhereAsync(ProvedIdentity[] identities, CancellationToken stop)

@@ -51,7 +51,8 @@ internal sealed class Undo(UndoRequest asked)
         : new(RestoreKind.Undo, Overwrite.DataAndNarrowerAcl)
         {
             Deletes = asked.Deletes,
-            Remedy = "To complete it, compare with the same change again, and restore the remaining difference.",
+            Remedy =
+                "To complete the restore, open the same comparison again, and restore the znodes that still differ.",
         };
 
     /// <summary>Sets <see cref="RestoreRules.Parent"/>; false if the plan does not get it.</summary>

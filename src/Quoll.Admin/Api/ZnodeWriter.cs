@@ -152,8 +152,8 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
             .Where((pair, i) => pair.HasAcl && AclSets.GrantsMore(pair.Then!.Acl, archive[i].Znode.Acl, Changes))
             .ToList();
         return kept is [var first, ..]
-            ? [$"{Plural.Of(kept.Count, "znode keeps", "znodes keep")} an ACL that may admit writers whom the file "
-                + $"omits. The first is {first.Path}. To set the file's ACLs, use acls=replace."]
+            ? [$"{Plural.Of(kept.Count, "znode keeps", "znodes keep")} an ACL that may grant write access that the "
+                + $"ACL in the file does not. The first is {first.Path}. To set the file's ACLs, use acls=replace."]
             : [];
     }
 

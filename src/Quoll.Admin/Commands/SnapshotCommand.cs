@@ -36,8 +36,8 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
         {
             throw new ApiException(
                 StatusCodes.Status409Conflict, "in-ensemble",
-                "Nothing was restored: this server is a member of an ensemble. "
-                + "Use quoll restore FILE, with --subtree while the ensemble runs, or with --to for all its servers.");
+                "Nothing was restored: this server is a member of an ensemble. Use quoll restore FILE: --subtree "
+                + "restores into the running ensemble, and --to writes a new data directory.");
         }
 
         // After a success, the server starts again: nobody else gets a turn.

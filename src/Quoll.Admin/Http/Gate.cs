@@ -82,7 +82,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         {
             // A wrong password of the superuser shows only here.
             if (caller.Identities.Any(identity => identity.Scheme == "digest"))
-                OnFailed(caller, "digest", caller.User, "only the superuser may use this address");
+                OnFailed(caller, "digest", caller.User, "only the superuser may read znodes at this network address");
             throw ApiException.NoAuth(
                 $"This server shows no znodes at {ClientListener.AddressOf(caller.To)}, because it does not listen for "
                 + "clients there (clientPortAddress). "
@@ -101,7 +101,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         var schemes = string.Join(" or ", options.EnforcedAuthSchemes);
         if (caller.HasUser)
             OnFailed(caller, schemes, caller.User, "it has not authenticated with this scheme");
-        throw ApiException.NoAuth($"This server shows znodes only to users who have logged in by {schemes}, as it does for clients.");
+        throw ApiException.NoAuth($"Authentication required: log in by {schemes}, as this server's clients must.");
     }
 
     /// <exception cref="ApiException">The request comes from another machine in plain text.</exception>
@@ -175,7 +175,8 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
     private void CheckTls(Caller caller)
     {
         if (DemandOfTls(caller) is { } demand)
-            throw ApiException.NoAuth($"This server shows znodes only {demand}, as it does for clients.");
+            throw ApiException.NoAuth(
+                $"This server shows znodes only {demand}, because its clients must use TLS, too.");
     }
 
     // Null if the caller could use the port without TLS, or has what the secure one demands.

@@ -12,7 +12,8 @@ internal static class MetricsText
     public static string Render(ServerStatus status, IEnumerable<Reading> readings)
     {
         var text = new StringBuilder();
-        Begin(text, new Metric("quoll_info", MetricKind.Gauge, "", "Always 1, with the version and the role."));
+        Begin(text, new Metric("quoll_info", MetricKind.Gauge, "",
+            "Always 1. The labels give the server's version and role."));
         text.Append(CultureInfo.InvariantCulture, $"quoll_info{{version=\"{ServerCounters.OwnVersion}\",state=\"{status.Mode}\"}} 1\n");
         foreach (var values in readings.GroupBy(reading => reading.Metric.Name))
         {

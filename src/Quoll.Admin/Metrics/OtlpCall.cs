@@ -39,7 +39,8 @@ internal static class OtlpCall
             return e switch
             {
                 { InnerException: AuthenticationException cause } => new(cause.Message),
-                { HttpRequestError: HttpRequestError.InvalidResponse } => new($"it does not speak {settings.Protocol}"),
+                { HttpRequestError: HttpRequestError.InvalidResponse } => new(
+                    $"it does not support the protocol {settings.Protocol}"),
                 _ => new(e.Message, IsTransient: e.HttpRequestError != HttpRequestError.ConfigurationLimitExceeded),
             };
         }

@@ -14,7 +14,7 @@ internal sealed record OtlpFailure(string Reason, bool IsTransient = false, Time
     {
         var (status, after) = ((int)response.StatusCode, response.Headers.RetryAfter);
         var pause = after?.Delta ?? (after?.Date - DateTimeOffset.UtcNow) ?? TimeSpan.Zero;
-        return new($"it answered {status}", status is 429 or 502 or 503 or 504, pause);
+        return new($"it answered with the HTTP status {status}", status is 429 or 502 or 503 or 504, pause);
     }
 
     /// <summary>Returns null for a success.</summary>

@@ -131,9 +131,9 @@ internal static class BackupCommand
         if (answer is not { Serves: true, IsReadOnly: false, Zxid: { } last })
         {
             throw new ShellException(
-                $"{server} does not serve clients ({(answer.Answers ? answer.Mode : answer.Why)}), and only it knows "
-                + "which changes are committed. Name the server of this data directory in --server, "
-                + "and for a TLS port add --client-configuration; if it is stopped, use --stopped.");
+                $"{server} does not serve clients ({(answer.Answers ? answer.Mode : answer.Why)}), so the last "
+                + "committed zxid is unknown. Name the server of this data directory in --server. For a TLS port, add "
+                + "--client-configuration. If the server is stopped, use --stopped.");
         }
 
         // The start of an epoch is in no log, so only this file shows that the directory has all changes before it.
@@ -157,7 +157,8 @@ internal static class BackupCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            invocation.Console.Note($"The metrics and quoll doctor will not know of this backup: {e.Message}");
+            invocation.Console.Note(
+                $"Could not record the time of this backup for the metrics and quoll doctor: {e.Message}");
         }
     }
 

@@ -134,9 +134,9 @@ internal static class RestoreCommand
         if (Array.Find(answers, server => server.Serves || server.Health == ServerHealth.NeedsTls) is { } living)
         {
             invocation.Confirm(
-                $"{living.Server} {(living.Serves ? "serves" : "runs, and may serve")} clients. If a server with the "
-                + "restored data can reach its ensemble, all servers may replace their data with it. For a test copy, "
-                + "use --exact. Restore anyway?");
+                $"{living.Server} {(living.Serves ? "serves" : "runs, and may serve")} clients. If the restored server "
+                + "joins that ensemble, the restored data may overwrite the data of all servers. For a test copy, use "
+                + "--exact. Restore anyway?");
         }
     }
 }

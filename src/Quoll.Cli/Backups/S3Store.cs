@@ -265,7 +265,9 @@ internal sealed class S3Store : IBackupStore
         }
         catch (AmazonS3Exception e) when (e.ErrorCode == "InvalidObjectState")
         {
-            throw new InvalidDataException($"{_target}: can't {what}: it is archived. Retrieve it first.", e);
+            throw new InvalidDataException(
+                $"{_target}: can't {what}: it is archived. Restore the object from its S3 archive storage class first.",
+                e);
         }
         catch (Exception e) when (e is AmazonClientException or AmazonServiceException or HttpRequestException or System.Xml.XmlException)
         {

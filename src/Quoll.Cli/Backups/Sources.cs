@@ -55,8 +55,8 @@ internal static partial class Sources
         return source.HasLog || source.Server is not null || logs is not null
             ? source
             : throw new ShellException(
-                $"{source.Logs} has no log. Name the server's configuration file instead, or its dataLogDir in --data-log. "
-                + "If it has no logs at all, name the same directory there.");
+                $"{source.Logs} has no log. Name the server's configuration file instead, or its dataLogDir in "
+                + "--data-log. To use only the snapshots, pass the data directory in --data-log.");
     }
 
     /// <summary>Loads the state at a point from any source, and says which moment that is.</summary>
@@ -77,7 +77,7 @@ internal static partial class Sources
         invocation.Console.Progress($"loading {source}");
         var isSnapshot = IsSnapshot(source);
         if (isSnapshot && point != default)
-            throw new UsageException("A snapshot has only one state: omit --at, or name the data directory.");
+            throw new UsageException("A snapshot holds only one point in time: omit --at, or name the data directory.");
         var restored = isSnapshot
             ? DirectoryPast.LoadSnapshot(Path.GetFullPath(source))
             : await LoadFromFilesAsync(invocation, source, logs, point);

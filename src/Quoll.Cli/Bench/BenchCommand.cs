@@ -22,11 +22,12 @@ internal static class BenchCommand
         };
         var sessions = ShellCommands.Number("--sessions", "Number of sessions, each with its own connection.", 8);
         var outstanding = ShellCommands.Number("--outstanding", "Concurrent requests of each session when throughput is measured.", 64);
-        var seconds = ShellCommands.Number("--seconds", "Seconds for each measurement, after a warm-up of a tenth of that.", 10);
+        var seconds = ShellCommands.Number("--seconds",
+            "Duration of each measurement, in seconds. A warm-up adds 10%.", 10);
         var znodes = ShellCommands.Number("--znodes", "Number of znodes to read and set.", 1000);
         var size = SizeOption.Create("--size", "Size of the data in each znode.");
         size.DefaultValueFactory = _ => 100;
-        var writes = ShellCommands.Number("--writes", "Percentage of sets in a mixed measurement.", 10);
+        var writes = ShellCommands.Number("--writes", "Percentage of writes (set) in the mixed workload.", 10);
         var rate = ShellCommands.Value<double?>(
             "--rate", "Requests per second when latency is measured; by default half of the measured throughput.", "requests");
         var path = new Option<string>("--path") { Description = "Parent of the temporary znodes.", DefaultValueFactory = _ => "/" };

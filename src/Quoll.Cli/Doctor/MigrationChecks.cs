@@ -18,8 +18,10 @@ internal static class MigrationChecks
     [
         ("snapshotSizeFactor", "0.33", "-1", "an Apache leader may send uncommitted changes from old logs"),
         ("forceSnapshotSync", "false", "false", "Apache's followers keep stale files after each synchronization"),
-        ("readonlymode.enabled", "false", "false", "sessions of read-only mode can get into the ensemble's history"),
-        ("leaderServes", "yes", "yes", "only Apache's leaders refuse clients: a Quoll leader always serves them"),
+        ("readonlymode.enabled", "false", "false",
+            "sessions created in read-only mode can end up in the ensemble's transaction log"),
+        ("leaderServes", "yes", "yes",
+            "a Quoll leader always serves clients, unlike an Apache leader with this setting"),
     ];
 
     public static IEnumerable<Finding> Run(ServerConfig config, AskedServer? running) =>
@@ -54,7 +56,8 @@ internal static class MigrationChecks
 
     private static Finding CheckVersion(string? text) => Version.TryParse(text, out var version) switch
     {
-        false => Finding.Warn("The version of Apache's server was not checked.", $"Compare it with {Page}."),
+        false => Finding.Warn("The version of Apache's server was not checked.",
+            $"Compare it with the supported versions in {Page}."),
         true when version < new Version(3, 5) =>
             Finding.Warn($"Apache {text} cannot follow a Quoll leader.", "Upgrade it before a migration."),
         true when version < new Version(3, 9, 4) => Finding.Warn(

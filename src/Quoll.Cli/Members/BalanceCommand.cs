@@ -26,7 +26,8 @@ internal static class BalanceCommand
     public static Command Create(ShellContext shell)
     {
         var rate = ShellCommands.Number("--rate", "Number of connections to close per second.", 5);
-        const string Help = "Even out the clients of these servers, by closing idle connections first.\n"
+        const string Help =
+            "Spread clients evenly over these servers by closing connections, idle ones first.\n"
             + "quoll balance --server zk1:2181,zk2:2181,zk3:2181";
         return shell.Define("balance", Help, invocation => RunAsync(invocation, invocation.Get(rate)), rate);
     }
@@ -89,8 +90,8 @@ internal static class BalanceCommand
             if (round == MaxRoundsAway)
             {
                 throw requests.Failure(
-                    $"these servers have {Plural.Of(missing, "client")} fewer than before ({Numbers(servers)}). "
-                    + "If those have ended or use other servers, run the command again");
+                    $"these servers have {Plural.Of(missing, "client")} fewer than before ({Numbers(servers)}). If "
+                    + "those clients have exited or moved to other servers, run the command again");
             }
         }
     }

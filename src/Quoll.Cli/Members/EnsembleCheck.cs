@@ -28,7 +28,7 @@ internal static class EnsembleCheck
         !server.Answers ? $"{server.Server} does not answer: {server.Why}"
         : !server.IsReady ? $"{server.Server} does not serve clients"
         : server.HasOthers ? null
-        : $"{server.Server} runs alone ({server.Mode}): its configuration has no server.N entries";
+        : $"{server.Server} is not in an ensemble ({server.Mode}): its configuration has no server.N entries";
 
     /// <summary>Returns a fault that leaves no healthy quorum during a restart; null if there is none.</summary>
     public static string? FaultOfOthers(

@@ -95,7 +95,9 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
 
         // Servers with TLS or Kerberos accept only the hosts in their list, and only a permitted client can add one.
         var added = MemberPlan.Of(plan.NewVoters.Select(member => member.Id).Where(waiting.Members.ContainsKey));
-        invocation.Console.Note($"adding {added} without a vote first: the others may accept only listed hosts");
+        invocation.Console.Note(
+            $"adding {added} without a vote first: with TLS or Kerberos, servers accept only hosts in their "
+            + "configuration");
         try
         {
             var version = Parse(await SendAsync(Whole(waiting, plan.Before.Version)))!.Version;
@@ -184,10 +186,10 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
         return problem is null
             ? waiting
             : throw new ShellException(
-                $"Nothing was changed: {problem}.\nStart the new server with its own server.N entry and those of the "
-                + "others, and run this command again. "
-                + "If it runs, quoll status and its log say why it has not joined.\n"
-                + "quoll reconfig --force adds it without data.");
+                $"Nothing was changed: {problem}.\n"
+                + "Start the new server with its own server.N entry and those of the others, and run this command "
+                + "again. If it runs, quoll status and its log say why it has not joined.\n"
+                + "quoll reconfig --force adds it without waiting until it is in sync.");
     }
 
     // A server is idle if it runs and has no leader. Servers whose address for clients is unknown are not checked.

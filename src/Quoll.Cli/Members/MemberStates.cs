@@ -107,8 +107,8 @@ internal sealed class MemberStates(Invocation invocation)
         }
 
         throw new ShellException(
-            "The servers cannot be checked: "
-            + "the connected server did not commit a test transaction and report its zxid.");
+            "Cannot check whether the servers are in sync: a test transaction on the connected server returned no "
+            + "zxid.");
     }
 
     private async Task<bool> TryTransactAsync(ZooKeeperClient client)

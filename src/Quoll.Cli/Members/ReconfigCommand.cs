@@ -23,7 +23,10 @@ internal static class ReconfigCommand
         };
         var wait = ShellCommands.Time("--wait", "How long to wait until new voters are in sync; by default 1m.");
         var force = new Option<bool>("--force") { Description = "Do not wait for new voters, nor check that a quorum remains." };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only show who votes, and how many servers may fail, at each step." };
+        var dryRun = new Option<bool>("--dry-run")
+        {
+            Description = "Only show the voters after each step, and how many of them may fail.",
+        };
         var help = "Add or remove servers of an ensemble while it runs, which needs reconfigEnabled=true.\n"
             + "quoll reconfig -remove 3 -add 'server.4=zk4:2888:3888;2181'";
         return shell.Define("reconfig", help, async invocation =>

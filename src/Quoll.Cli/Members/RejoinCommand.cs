@@ -24,7 +24,9 @@ internal static class RejoinCommand
         };
         var wait = new Option<TimeSpan?>("--wait")
         {
-            Description = "How long to wait until a running server has the new history; by default 1m. With 0, do not wait for it.",
+            Description =
+                "How long to wait until a running server has copied the data; by default 1m. With 0, do not wait for "
+                + "it.",
             HelpName = "time",
             CustomParser = result => Duration.Parse(result, isSeconds: true),
         };
@@ -36,8 +38,9 @@ internal static class RejoinCommand
             var rejoining = Open(invocation.Get(file), invocation.Get(from));
             if (rejoining.Progress == RejoinProgress.Emptied)
             {
-                invocation.Console.Line("An earlier rejoin has already emptied this server. "
-                    + $"Its old history is kept in {rejoining.Directory}.");
+                invocation.Console.Line(
+                    "An earlier rejoin has already emptied this server. Its old data is kept in "
+                    + $"{rejoining.Directory}.");
             }
 
             var folder = rejoining.Request(invocation.Get(from));
@@ -45,8 +48,8 @@ internal static class RejoinCommand
                 await FollowAsync(invocation, rejoining, folder, invocation.Get(wait) ?? TimeSpan.FromMinutes(1));
             else
                 invocation.Console.Line(
-                    $"The server is not running. At its next start, it moves its history to {folder}. "
-                    + "Start it with Quoll: Apache's server ignores the request.");
+                    $"The server is not running. At its next start, it moves its snapshots and logs to {folder}. Start "
+                    + "it with Quoll: Apache's server ignores the request.");
         }, file, from, wait);
     }
 
@@ -68,7 +71,7 @@ internal static class RejoinCommand
         return Directory.Exists(rejoining.Directory)
             ? rejoining
             : throw new ShellException(
-                $"{rejoining.Directory} does not exist, so this server has no history to replace.");
+                $"{rejoining.Directory} does not exist, so this server has no data to replace.");
     }
 
     // Apache's server ignores the request. It would stay, and set the history aside at some later start of Quoll.
@@ -101,9 +104,10 @@ internal static class RejoinCommand
     }
 
     private static ShellException StillWaits() => new(
-        "The server still waits for the new history. That needs a leader, and so a quorum.\nWith TLS or Kerberos "
-        + "between the servers, the leader also needs this server's entry in its configuration: add it.\n"
-        + "If this server has run alone, and the leader is Apache's server, restart the leader.");
+        "The server still waits for the new history. That needs a leader, and so a quorum.\n"
+        + "With TLS or Kerberos between the servers, the leader also needs this server's entry in its configuration: "
+        + "add it.\n"
+        + "If this server has run without other voters, and the leader is Apache's server, restart the leader.");
 
     private static async Task<bool> ReachesAsync(Rejoining rejoining, RejoinProgress step, TimeSpan wait, CancellationToken stop)
     {

@@ -46,8 +46,8 @@ internal sealed class SyncProof(Func<Task<long>> transact, Func<string, Task<Ask
             var zxid when zxid >= to =>
                 $"{server.Server} is at zxid 0x{zxid:x}, ahead of this ensemble: it belongs to another ensemble",
             var zxid when zxid < from =>
-                $"{server.Server} is at 0x{zxid:x}, and this ensemble was at 0x{from:x}: "
-                + "it is behind, or belongs to another ensemble",
+                $"{server.Server} is at 0x{zxid:x}, but the ensemble has reached 0x{from:x}: it is behind, or belongs "
+                + "to another ensemble",
             _ => null,
         };
 

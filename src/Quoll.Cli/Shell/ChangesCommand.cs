@@ -17,8 +17,10 @@ internal static partial class ChangesCommand
         var after = ShellCommands.Value<string?>(
             "--after", "Where to begin: a zxid (exclusive), 'now' or 'oldest'. "
                 + "The default is 'oldest', or 'now' with --follow.", "zxid");
-        var help = "Show the changes of a znode and those below it, without a gap.\n"
-            + "quoll changes /app --follow\nquoll changes /app --after 0x100000007 -o json";
+        var help =
+            "Show every change of a znode and its subtree, in order.\n"
+            + "quoll changes /app --follow\n"
+            + "quoll changes /app --after 0x100000007 -o json";
         return shell.Define("changes", help, async invocation =>
         {
             var start = invocation.Get(after) ?? (invocation.Get(follow) ? "now" : "oldest");

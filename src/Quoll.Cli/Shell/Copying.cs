@@ -14,7 +14,7 @@ internal static class Copying
 
     public static Option<string?> CountersOption() => ShellCommands.Value<string?>(
         "--counters",
-        "Continue sequence numbers from the source's counters (the default), or only after the copied children.",
+        "Where sequence numbers continue: at the source's counters (the default), or after the highest copied child.",
         "source|children").AcceptOnlyFromAmong("source", Children);
 
     /// <summary>Quotes a word of a suggested command, if a shell needs that.</summary>
@@ -25,8 +25,8 @@ internal static class Copying
 
     /// <summary>The <see cref="RestoreRules.Remedy"/> that names a command.</summary>
     public static string CompleteWith(string command) =>
-        "To complete it, run the following. Give each quoll command in it the same servers, and the login of the "
-        + $"superuser or of a user whom the ACLs admit: {command}";
+        "To complete it, run the following. Add your --server to each quoll command, and log in as the superuser or as "
+        + $"a user with the needed permissions: {command}";
 
     /// <param name="invocation">The command.</param>
     /// <param name="pairs">The source and the present state.</param>
@@ -53,7 +53,7 @@ internal static class Copying
         if (confirm is null && plan.Counters.Steps > MaxUnaskedSteps)
         {
             if (!rules.IgnoresSourceCounters)
-                console.Note("With --counters children, counters are raised only as far as the copied znodes need.");
+                console.Note("With --counters children, sequence numbers continue after the highest copied child.");
 
             // A script may have a terminal too, as under ssh -t.
             if (console.IsTerminal && invocation.Shell.IsInteractive)

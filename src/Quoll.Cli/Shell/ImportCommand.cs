@@ -21,8 +21,10 @@ internal static class ImportCommand
         acls.AcceptOnlyFromAmong("keep", "replace");
         var skip = new Option<bool>("--skip") { Description = "Leave znodes unchanged that exist already." };
         var maxGap = ShellCommands.Value<int?>(
-            "--max-gap", "The largest gap to fill with temporary znodes, "
-                + "so that sequence numbers continue after the imported ones.", "number");
+            "--max-gap",
+            "The maximum number of temporary znodes to create in order to advance a sequence counter past the "
+            + "imported znodes.",
+            "number");
         var counters = Copying.CountersOption();
         return shell.Define("import", "Create the znodes of an exported file.\nquoll import /copy -f app.jsonl", async invocation =>
         {
@@ -50,7 +52,7 @@ internal static class ImportCommand
                 OmittedUsers =
                     existing == Overwrite.DataAndNarrowerAcl ? OmittedUsers.ReportWriters : OmittedUsers.Ignore,
                 Remedy = $"To complete it, repeat the import{(refusesExisting ? " with --skip" : "")}, "
-                    + "with the same login, as the superuser, or as a user whom the ACLs admit.",
+                    + "with the same login, as the superuser, or as a user with the needed permissions.",
             };
             var count = await new ArchiveImport(invocation, client, archive).RunAsync(root, rules, refusesExisting);
             invocation.Show(() => $"{count} znodes were read", () => count);

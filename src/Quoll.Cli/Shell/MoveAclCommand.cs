@@ -145,7 +145,9 @@ internal static class MoveAclCommand
                 return null;
             if (!AclMove.LocksOut(before, after))
                 return after;
-            Fail($"{path}: not changed, because nobody else may change its ACL. Add another identity first.");
+            Fail(
+                $"{path}: not changed, because nobody would be left with the admin permission. Add another identity "
+                + "first.");
             return null;
         }
 

@@ -26,8 +26,9 @@ internal static class RunCommands
     private static Option<string> ContainersBelow() => new("--containers-below")
     {
         HelpName = "paths",
-        Description = "Create missing ancestors below these comma-separated paths as containers, which are deleted "
-            + $"after their last child. Default: {ContainerPaths.Variable}.",
+        Description =
+            "Comma-separated paths below which missing parents are created as container znodes. Default: "
+            + $"{ContainerPaths.Variable}.",
     };
 
     private static async Task<ZooKeeperClient> ConnectAsync(Invocation invocation, Option<string> containers)

@@ -14,8 +14,10 @@ internal static class StatusCommands
 
     private static Command Status(ShellContext shell)
     {
-        var help = "Show the quorum, and the role and load of each member; the exit code is 1 if no server of --server "
-            + "serves.\nquoll status --server zk1:2181";
+        var help =
+            "Show the quorum, and the role and load of each member; the exit code is 1 if none of the servers in "
+            + "--server serves clients.\n"
+            + "quoll status --server zk1:2181";
         var all = ViewLine.All();
         var canStop = ShellCommands.Value<long?>(
             "--can-stop", "Only check that there is a quorum without this server; the exit code is 1 if not.", "id");

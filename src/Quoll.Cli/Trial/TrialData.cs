@@ -53,8 +53,8 @@ internal static class TrialData
 
     /// <summary>The error if no directory matches; <paramref name="where"/> names the argument for one.</summary>
     public static UsageException NotFound(string where) => new(
-        "This command reads a server's data files. Run it on that server's machine, and name its zoo.cfg or its data "
-        + $"directory {where}. The directory ./{Root} is the default only while the server of --server runs on it.");
+        "The server's data files were not found. Run this command on the server's machine, and name its zoo.cfg or its "
+        + $"data directory {where}. You can omit that only if the server is running on ./{Root}.");
 
     private static IEnumerable<string> Candidates() =>
         Below(Root, "ensemble-*").SelectMany(ensemble => Below(ensemble, "server-*")).Prepend(Root)

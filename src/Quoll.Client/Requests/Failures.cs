@@ -61,22 +61,24 @@ internal static class Failures
     {
         if (error != ErrorCode.NoNode || path is null)
             return Meaning(error);
-        var perhaps = root.Length == 0 ? "" : $". If {root}, the root of this client, is missing, CreateRootAsync creates it";
+        var perhaps = root.Length == 0
+            ? ""
+            : $". If this client's chroot {root} is missing, CreateRootAsync creates it";
         if (Names.Of(opCode) != "create")
             return Meaning(error) + perhaps;
         var parent = path[..Math.Max(path.LastIndexOf('/'), 1)];
         return parent.Length > 1 || root.Length == 0
             ? $"its parent {parent} does not exist. Create it first, or set CreateOptions.CreatesParents{perhaps}"
-            : $"its parent does not exist: it is {root}, the root of this client. CreateRootAsync creates it";
+            : $"its parent does not exist: it is {root}, this client's chroot. CreateRootAsync creates it";
     }
 
     private static string Meaning(ErrorCode error) => error switch
     {
         ErrorCode.NoNode => "the znode does not exist",
-        ErrorCode.NodeExists => "the znode exists already. TryCreateAsync accepts that",
-        ErrorCode.BadVersion => "the znode has another version. Read it again, then repeat the change",
+        ErrorCode.NodeExists => "the znode exists already. To ignore that, use TryCreateAsync",
+        ErrorCode.BadVersion => "the znode's version does not match. Read it again, then repeat the change",
         ErrorCode.NotEmpty => "the znode has children. Delete them first",
-        ErrorCode.NoAuth => "the ACL does not allow it. Add a credential that it names",
+        ErrorCode.NoAuth => "the ACL does not allow it. Add credentials that have the permission",
         ErrorCode.AuthFailed => "the server rejected the credentials. Check their user and password",
         ErrorCode.InvalidAcl => "the ACL is invalid. Check its schemes and ids; AclEntry.Creator needs credentials",
         ErrorCode.NoChildrenForEphemerals => "the parent is ephemeral and cannot have children. Create it as persistent",
@@ -91,7 +93,7 @@ internal static class Failures
         ErrorCode.QuotaExceeded => "a quota is exceeded. Raise it, or delete znodes below it",
         ErrorCode.ThrottledOp => "the server is overloaded. Try again later",
         ErrorCode.NoWatcher => "there is no such watch",
-        ErrorCode.RuntimeInconsistency => "an operation before it failed",
+        ErrorCode.RuntimeInconsistency => "an earlier operation in the transaction failed",
         ErrorCode.ReconfigDisabled => "reconfiguration is disabled. Set reconfigEnabled=true on the servers",
         ErrorCode.ReconfigInProgress => "another reconfiguration is in progress. Try again later",
         ErrorCode.NewConfigNoQuorum => "too few servers of the new configuration are synchronized. Start them first",

@@ -62,6 +62,7 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
     private sealed class Departure(SessionHost host, int connection) : IThreadPoolWorkItem
     {
         public void Execute() =>
-            host.Report(machine => machine.OnClosed(connection, "the client moves, because the ensemble's servers have changed"));
+            host.Report(machine => machine.OnClosed(connection,
+                "the client moves to another server, because the ensemble's servers have changed"));
     }
 }

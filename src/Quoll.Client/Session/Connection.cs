@@ -76,7 +76,9 @@ internal sealed class Connection
         catch (IOException e)
         {
             throw new IOException(
-                $"the TLS handshake broke off; this port may not use TLS, or refuse this client: {e.Message}", e);
+                "the TLS handshake failed; this port may not use TLS, or the server may have rejected this client: "
+                + e.Message,
+                e);
         }
     }
 

@@ -69,7 +69,8 @@ internal sealed class EventBuffer<T>(int capacity, Action<Queue<T>> onFull, Sess
             lock (_gate)
             {
                 if (_reader is not null)
-                    throw new InvalidOperationException("A stream of events has one reader at a time. Start a stream for each reader.");
+                    throw new InvalidOperationException(
+                        "An event stream allows only one reader at a time. Start a stream for each reader.");
                 if (_items.Count > 0 || _isEnded)
                     return _items.Count > 0;
                 _reader = reader;

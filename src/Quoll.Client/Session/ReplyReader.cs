@@ -33,7 +33,7 @@ internal sealed class ReplyReader(
                 break;
             case ReservedXid.Ping when header.Zxid == Farewell.Zxid:
                 requests.OnFarewell();
-                return "it has asked the client to move";
+                return "it has asked the client to move to another server";
             case ReservedXid.Ping:
                 life.OnPong();
                 watches.OnReply(header.Zxid);

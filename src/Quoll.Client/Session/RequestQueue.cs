@@ -173,7 +173,8 @@ internal sealed class RequestQueue(int limit, List<IThreadPoolWorkItem> done)
             if (!changes.Any || !request.IsChange)
                 kept.Enqueue(request);
             else
-                Finish(request, new Failure(ErrorCode.ConnectionLoss, RequestOutcome.NotSent, server, "an earlier change was lost"));
+                Finish(request, new Failure(ErrorCode.ConnectionLoss, RequestOutcome.NotSent, server,
+                    "the connection was lost during an earlier write"));
         }
 
         foreach (var request in kept)

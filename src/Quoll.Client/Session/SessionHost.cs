@@ -125,7 +125,8 @@ internal sealed class SessionHost
     public void SetServers(ServerAddresses servers)
     {
         if (servers.Root != Root)
-            throw new ArgumentException($"The root of this client is '{Root}' and cannot change to '{servers.Root}'.");
+            throw new ArgumentException(
+                $"The chroot of this client is '{Root}' and cannot change to '{servers.Root}'.");
         Report(_ => _machine.SetServers(servers.Servers));
     }
 

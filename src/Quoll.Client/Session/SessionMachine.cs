@@ -84,7 +84,9 @@ internal sealed class SessionMachine
                 Dial();
                 break;
             case < ConnectionPhase.Open when now >= _next:
-                Lose(_credentials.Login.WaitsForTicket ? "Kerberos gave no ticket in time" : "it did not answer in time");
+                Lose(_credentials.Login.WaitsForTicket
+                    ? "timed out waiting for a Kerberos ticket"
+                    : "it did not answer in time");
                 break;
             case ConnectionPhase.Open:
                 StayAlive();

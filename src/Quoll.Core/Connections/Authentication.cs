@@ -81,7 +81,7 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         if (client.Tickets != TicketState.None || (mayBeTicket && KerberosServerLogin.IsFirst(token)))
         {
             if (token.Length > MaxTicketLength)
-                return Answer(client, xid, null, OnSaslFailed(client, "its ticket is too long"));
+                return Answer(client, xid, null, OnSaslFailed(client, "its Kerberos ticket is too long"));
             client.Tickets = TicketState.Checking;
             outbox.Tickets.Add(new TicketCheck(client, xid, token.ToArray()));
             return true;
@@ -100,7 +100,7 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         if (result is not { } answer)
         {
             // The check may still be under way, so this connection cannot have another. A client without an answer tries again.
-            var late = new LoginFault(Kerberos, null, "the server did not check its ticket in time");
+            var late = new LoginFault(Kerberos, null, "the server did not check its Kerberos ticket in time");
             OnFailed(client, Failure.BadTicket, late);
             return false;
         }

@@ -53,7 +53,7 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
         var why = reason switch
         {
             CloseReason.ShedForMemory => "because memory is short",
-            CloseReason.DiskFull => "because only other servers have disk space",
+            CloseReason.DiskFull => "because this server's disk is full, and other servers have space",
             _ => "as an operator has asked",
         };
         chosen.ForEach(client => client.IsDismissed = true);

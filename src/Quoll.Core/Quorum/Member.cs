@@ -43,7 +43,7 @@ public sealed record Member(
                 || !TryPort(fields[1], out var quorum) || !TryPort(fields[2], out var election))
                 return Fail($"expected host:port:port[:role], found {address}", out error);
             if (quorum == election)
-                return Fail($"its two ports must differ, and both are {quorum}", out error);
+                return Fail($"its quorum and election ports must differ, but both are {quorum}", out error);
             addresses.Add(new MemberAddress(fields[0], quorum, election));
             if (fields.Length == 3)
                 continue;

@@ -36,7 +36,7 @@ internal sealed class IncomingSnapshot
         if (reader.Malformed)
             return taken;
         if (!signature.Span.SequenceEqual(LearnerPackets.TreeSignature))
-            throw new InvalidSnapshotException("the signature after it is wrong");
+            throw new InvalidSnapshotException("the signature at the end of the snapshot is wrong");
         State.OnLoaded(_loader);
         Complete = true;
         return bytes.Length - reader.Rest.Length;

@@ -96,7 +96,7 @@ internal sealed class LinkReader(RoleChanges roles, Replica replica, Outbox outb
         }
         catch (InvalidSnapshotException e)
         {
-            learner.End(EndCause.InvalidData, $"the tree it sent is invalid: {e.Message}");
+            learner.End(EndCause.InvalidData, $"the snapshot it sent is invalid: {e.Message}");
             return 0;
         }
 

@@ -49,7 +49,8 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
         if (MasterLacks(Mark) && !IsMerelyAhead())
             return Lacks(info!.Table.Last);
         if (epoch < ensemble.Epochs.Current)
-            return Refuse($"its epoch {epoch} is older than this server's history, which has epoch {ensemble.Epochs.Current}");
+            return Refuse(
+                $"the leader's epoch {epoch} is older than this server's current epoch {ensemble.Epochs.Current}");
         AsksForSnapshot = _isContradicted || (OffersSnapshot && ensemble.Digests.WantsSnapshot(now));
         return null;
     }
@@ -94,8 +95,9 @@ internal sealed class HistoryCheck(Ensemble ensemble, MasterPort master, long ep
     private bool IsMerelyAhead() => master.ForObservers && Mark.Epoch == epoch && !_isContradicted;
 
     private Refusal Lacks(Zxid end) =>
-        Refuse($"it lacks acknowledged writes of this server, whose last one is {Mark}; "
-            + $"the leader's history ends at {end}");
+        Refuse(
+            $"the leader lacks acknowledged writes that this server has (acknowledged here: up to {Mark}; the leader's "
+            + $"last zxid: {end})");
 
     private Refusal Refuse(string why) => new(why, info?.IsEstablished ?? true);
 }

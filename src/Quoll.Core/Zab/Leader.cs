@@ -190,7 +190,7 @@ internal sealed class Leader : LearnerMaster, IProposer
         }
 
         if (IsAppointed && Phase == LeaderPhase.Discovery && now - Since >= Lease?.Duration)
-            End(EndCause.NoQuorum, "it was named as the next leader, but no quorum has connected");
+            End(EndCause.NoQuorum, "the leadership was handed over to it, but no quorum has connected");
         if (Proposals.Last.Counter >= LastCounter && Proposals.Last.Epoch == Epoch)
             End(EndCause.Epoch, "its epoch has nearly run out of zxids");
         RefuseLate();

@@ -76,8 +76,9 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
     {
         if (at >= _deadline)
         {
-            return phase == LearnerPhase.Active ? "it sent nothing in time" : "timed out while synchronizing "
-                + $"with it ({phase})";
+            return phase == LearnerPhase.Active
+                ? "timed out waiting for a packet from it"
+                : $"timed out while synchronizing with it ({phase})";
         }
 
         if (!IsSuspicious)

@@ -230,7 +230,8 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
             OnJoined(new FeaturesRow(learner.Server, (int)learner.Features));
         SendFeatures(learner);
         learner.Activate(Now);
-        Ensemble.Notice(NoticeKind.LearnerInSync, learner.Server, $"it had {learner.LastZxid} and was sent up to {learner.Sent}");
+        Ensemble.Notice(NoticeKind.LearnerInSync, learner.Server,
+            $"its last zxid was {learner.LastZxid}, and it was sent the changes up to {learner.Sent}");
         learner.RestartTimeout(Now, Ensemble);
         Ensemble.Peers.Send(learner.Link, PacketType.UpToDate, new Zxid(-1), PingData.Of(Term));
         if (Lease is not null)
@@ -266,7 +267,7 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
     protected void RefuseLate()
     {
         foreach (var late in Learners.FindAll(IsLate))
-            Refuse(late, "it sent no packet in time");
+            Refuse(late, "timed out waiting for a packet from it");
     }
 
     /// <summary>Closes the connection of a learner, and logs the reason.</summary>

@@ -101,7 +101,7 @@ internal sealed class LearnerSync(Ensemble ensemble, LearnerMaster master, Zxid?
             return;
         if (learner.Sent < ensemble.History.Start)
         {
-            master.Refuse(learner, "the log that it lacks was deleted: it must reconnect for a snapshot");
+            master.Refuse(learner, "the transactions that it needs were purged: it must reconnect for a snapshot");
             return;
         }
 

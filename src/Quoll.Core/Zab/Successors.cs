@@ -13,7 +13,7 @@ internal sealed class Successors(LearnerSet learners, Ensemble ensemble)
     public string? ObjectionTo(long server, Instant now, bool isLeaving)
     {
         if (!ensemble.CanHandOver)
-            return "a handover needs leaderTimeout, and electionAlg=3";
+            return "a handover needs leaderTimeout above 0, and electionAlg=3";
         if (server == ensemble.Self)
             return $"server {server} leads already";
         if (!ensemble.Config.Voters.Contains(server) || ensemble.Members.WeightOf(server) == 0)

@@ -59,7 +59,8 @@ public sealed class GatheringQueue
         if (others != _plan.Size.ToString(CultureInfo.InvariantCulture))
         {
             throw new InvalidOperationException(
-                $"The queue at {_plan.Path} starts with {others} members, not with {_plan.Size}. Use that number, or another path.");
+                $"The queue at {_plan.Path} is configured for {others} members, not {_plan.Size}. Use that number, or "
+                + "another path.");
         }
     }
 }
@@ -77,7 +78,7 @@ public sealed class GatheringTicket : IAsyncDisposable
     {
         (_member, _plan, _gathering) = (entry.Member, plan, gathering);
         _roster = entry.Roster ?? throw new InvalidDataException(
-            $"{plan.MarkPath} was not written by a member of a queue. Use another path.");
+            $"{plan.MarkPath} does not contain the member list of a gathering queue. Use another path.");
         _holding = new Holding(_member.Session);
     }
 

@@ -33,7 +33,8 @@ public sealed class ServiceRegistration : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(instance);
         if ((instance.Name, instance.Id, instance.Type) != (Instance.Name, Instance.Id, Instance.Type))
-            throw new ArgumentException($"Name, id and type must be those of {Instance.Name}/{Instance.Id}.");
+            throw new ArgumentException(
+                $"An update cannot change the name, id or type of the instance {Instance.Name}/{Instance.Id}.");
         Volatile.Write(ref _instance, instance);
         return _registration.UpdateAsync(InstanceJson.Write(instance), cancellationToken);
     }

@@ -81,7 +81,9 @@ public sealed class FencedClient
             or CreateMode.PersistentSequentialTtl)
         {
             throw new ArgumentException(
-                "A sequential znode cannot be found after a lost reply. Use another mode.", nameof(options));
+                "Sequential modes are not supported here: after a lost reply, the client could not find the znode. Use "
+                + "another mode.",
+                nameof(options));
         }
 
         var create = new Transaction().Create(path, data, options);

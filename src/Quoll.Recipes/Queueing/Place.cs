@@ -82,7 +82,8 @@ internal sealed class Place
                 if (hasSeenOthers || place?._hasSeenOthers == true)
                     return null;
                 throw new ConnectionLossException(
-                    RequestOutcome.NotSent, plan.Path, $"No server reported in time whether {plan.Path} is free. Try again.");
+                    RequestOutcome.NotSent, plan.Path,
+                    $"Timed out checking whether {plan.Path} is free: no server answered. Try again.");
             }
         }
     }

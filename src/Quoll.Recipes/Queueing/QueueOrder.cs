@@ -19,7 +19,8 @@ internal static class QueueOrder
     public static QueuePosition Of(IEnumerable<string> children, string ours, int leases = 1)
     {
         if (!QueueEntry.TryParse(ours, out var own))
-            throw new ArgumentException($"'{ours}' is not a name in a queue.", nameof(ours));
+            throw new ArgumentException(
+                $"'{ours}' is not a valid name for a znode in a lock or election queue.", nameof(ours));
         var isThere = false;
         var position = 0;
         QueueEntry? nearest = null;

@@ -52,5 +52,6 @@ internal static class SpentNumbers
 
     private static NoAuthException Refused(string parent) => new(
         ErrorCode.NoAuth, parent,
-        $"{parent} has used up its 2^31 sequence numbers, and this client may not replace it. Delete the znode when nobody uses it.");
+        $"{parent} has used up its 2^31 sequence numbers, and this client has no permission to recreate it. Delete the "
+        + "znode when nobody uses it.");
 }

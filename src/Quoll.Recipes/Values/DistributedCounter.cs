@@ -75,6 +75,7 @@ public sealed class DistributedCounter
     {
         0 => 0,
         sizeof(long) => BinaryPrimitives.ReadInt64BigEndian(data.Span),
-        _ => throw new InvalidDataException($"The data of a counter has eight bytes, but this znode has {data.Length}. Use another path."),
+        _ => throw new InvalidDataException(
+            $"The znode is not a counter: expected 8 bytes of data, found {data.Length}. Use another path."),
     };
 }

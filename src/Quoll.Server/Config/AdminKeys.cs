@@ -18,12 +18,12 @@ internal static class AdminKeys
             .Means("The admin server's port. 0: any free port."),
         Text("admin.commandURL", "/commands", "a path, such as /commands", (c, v) =>
             v.StartsWith('/') && v.Length > 1 ? c with { Admin = c.Admin with { Commands = v.TrimEnd('/') } } : null)
-            .Means("The path of the commands."),
+            .Means("The URL path of the admin commands."),
         Millis("admin.idleTimeout", "30000", 1, (c, v) => With(c, c.Admin.Http with { IdleTimeout = v }))
             .Means("Milliseconds for which an HTTP connection may stay without a request."),
         Choice("admin.console", "read", ["read", "write", "off"], (c, v) =>
             c with { Admin = c.Admin with { HasConsole = v != "off", TakesChanges = v == "write" } })
-            .Means("The console and its API: `read`, `write` (known users may change znodes there) or `off`."),
+            .Means("The console and its API: `read`, `write` (authenticated users may change znodes there) or `off`."),
         Words("admin.hosts", "", (c, v) => c with { Admin = c.Admin with { Hosts = v } })
             .Means("A list of additional host names under which browsers may open the console."),
         Flag("admin.snapshot.enabled", "true", (c, v) => c with { Admin = c.Admin with { SendsSnapshots = v } })
@@ -34,7 +34,7 @@ internal static class AdminKeys
             .Means("The minimum time between two `snapshot` commands; earlier ones get 429."),
         Text("metricsProvider.className", null, "a class", (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { IsOn = v.EndsWith(Prometheus, StringComparison.Ordinal) }))
-            .Means("A name that ends in `PrometheusMetricsProvider` opens the port for metrics."),
+            .Means("A class name that ends in `PrometheusMetricsProvider` opens the port for metrics."),
         Address("metricsProvider.httpHost", "0.0.0.0", (c, v) => WithMetrics(c, c.Admin.Metrics with { Address = v }))
             .Means("The address of the metrics port."),
         Int("metricsProvider.httpPort", "7000", -1, (c, v) =>

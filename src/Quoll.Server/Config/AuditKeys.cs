@@ -22,7 +22,8 @@ internal static class AuditKeys
             Split(v).Except(["authFailure", "connectionRefused", "reason"]).Any()
                 ? null
                 : c with { Audit = c.Audit with { Additions = Split(v) } })
-            .Means("A list of additions to Apache's lines: `authFailure`, `connectionRefused`, and `reason` (the "
-                + "error of a failed operation)."),
+            .Means(
+                "What to audit in addition to what Apache's server does: `authFailure`, `connectionRefused`, and "
+                + "`reason` (the error of a failed operation)."),
     ];
 }

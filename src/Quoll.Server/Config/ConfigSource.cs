@@ -53,7 +53,7 @@ internal sealed class ConfigSource(
             return "is empty. If that is intended, write a comment into it";
         var hasLostItsEnd = _lastValid is [.., (byte)'\n'] && bytes is not [.., (byte)'\n'];
         return hasLostItsEnd && _lastValid.AsSpan().StartsWith(bytes)
-            ? "seems to be cut off. If it is complete, end its last line with a line break"
+            ? "seems to be truncated. If it is complete, end its last line with a line break"
             : null;
     }
 }

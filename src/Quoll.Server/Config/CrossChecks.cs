@@ -30,7 +30,8 @@ internal static class CrossChecks
         };
         DirectoryChecks.Check(config.Storage, report);
         if (config.Peer.Throttle is { MaxRequests: 0, MaxWait: > 0 } && report.Find("throttled_op_wait_time") is { } wait)
-            report.Warn(wait, $"{wait.Key} has no effect without request_throttle_max_requests: no request waits");
+            report.Warn(wait,
+                $"{wait.Key} has no effect without request_throttle_max_requests: requests are not throttled");
         if (config.Peer.RateLimit is { PerSecond: 0, OnlyLogs: true } && report.Find("rateLimit.mode") is { } mode)
             report.Warn(mode, $"{mode.Key} has no effect without rateLimit.requestsPerSecond");
         WarnOfPreferredLeaders(config, report);

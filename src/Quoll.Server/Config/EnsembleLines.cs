@@ -73,7 +73,7 @@ internal static class EnsembleLines
             && self.Addresses.Any(at => forObservers == at.QuorumPort || forObservers == at.ElectionPort))
             report.Error(port, $"observerMasterPort={port.Value}: {line.Key} uses this port already");
         if (report.Find("peerType") is { } type && (type.Value == "observer") != self.IsObserver)
-            report.Warn(type, $"peerType={type.Value}: ignored, because {line.Key} says otherwise");
+            report.Warn(type, $"peerType={type.Value}: ignored, because {line.Key} sets a different role");
         config = config with { Quorum = config.Quorum with { Ensemble = ensemble, ServerId = id, OwnLine = self } };
         return WithClientAddress(config, line, self, report);
     }

@@ -24,7 +24,7 @@ internal static class HttpsKeys
         Flag(NeedsCertificate, "true", (c, v) => With(c, c.Admin.Https with { MetricsNeedCertificate = v }))
             .Means("The HTTPS port for metrics requires a client certificate."),
         Flag(Metrics + "want.client.auth", "true", (c, v) => With(c, c.Admin.Https with { MetricsWantCertificate = v }))
-            .Means("If no client certificate is required, that port still requests one, and rejects an invalid one."),
+            .Means("The HTTPS port for metrics asks for an optional client certificate, and rejects an invalid one."),
         .. TlsKeys.Options(Metrics, "false", c => c.Admin.Https.Metrics, (c, tls) => With(c, c.Admin.Https with { Metrics = tls }))
             .Where(key => OfMetrics.Any(name => key.Name.StartsWith(Metrics + name, StringComparison.Ordinal))),
     ];

@@ -90,7 +90,10 @@ internal sealed partial class JaasFile
             return match.Value;
         if (ValueOf(match.Groups["name"].Value) is { } found)
             return found;
-        _tokens.Fail("the value has a ${...} other than ${user.home}, ${user.name}, ${user.dir}, ${java.io.tmpdir} and ${/}", line);
+        _tokens.Fail(
+            "the value has an unsupported ${...} variable; supported are ${user.home}, ${user.name}, ${user.dir}, "
+            + "${java.io.tmpdir} and ${/}",
+            line);
         return "";
     });
 

@@ -77,8 +77,8 @@ internal sealed partial class JaasTokens
 
     private static string Explain(string unread) => unread switch
     {
-        "/*" => "the comment that begins here does not end",
-        "\"" => "the quotes that begin on this line do not end on it",
+        "/*" => "unterminated comment",
+        "\"" => "missing closing quote on this line",
         [>= '0' and <= '9' or '-' or '.'] => "a value that begins with a digit, - or . must be in double quotes",
         "/" => "a value with a / must be in double quotes",
         "'" => "values must be in double quotes, not in single ones",

@@ -37,7 +37,7 @@ internal static partial class JavaPatterns
             if (isInClass)
             {
                 if (token is "[" or "&&")
-                    throw new ArgumentException("Classes within classes are not supported.", nameof(java));
+                    throw new ArgumentException("Nested character classes are not supported.", nameof(java));
                 isInClass = token != "]";
                 pattern.Append(Translate(token, isInClass: true));
             }

@@ -12,10 +12,10 @@ internal static class PeerLoginKeys
         Flag(Prefix + "enableSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { IsOn = v } })
             .Means("Servers may log in to each other by DIGEST-MD5 or Kerberos."),
         Flag(Prefix + "learnerRequireSasl", "false", (c, v) => c with { PeerLogin = c.PeerLogin with { LogsIn = v } })
-            .Means("This server logs in to the others."),
+            .Means("This server authenticates to the other servers by SASL."),
         Flag(Prefix + "serverRequireSasl", "false", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { IsDemanded = v } })
-            .Means("This server refuses others that do not log in."),
+            .Means("This server refuses other servers that do not authenticate by SASL."),
         Text(Prefix + "server.saslLoginContext", "QuorumServer", "the name of a section of the JAAS file", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { UsersSection = v } })
             .Means("The JAAS section that lists the servers that may log in (`user_NAME=\"password\"`), "

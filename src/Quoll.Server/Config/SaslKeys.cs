@@ -20,8 +20,9 @@ internal static class SaslKeys
     [
         Text(LoginFile, null, "a JAAS file", (c, v) =>
             PathOf(v) is { } file ? c with { Sasl = c.Sasl with { LoginFile = file } } : null)
-            .Means("The JAAS file, with users for DIGEST-MD5 or a keytab for Kerberos. It needs the section for "
-                + "clients only if they must log in."),
+            .Means(
+                "The JAAS file, with users for DIGEST-MD5 or a keytab for Kerberos. The section that authenticates "
+                + "clients is required only if they must log in."),
         Text(KerberosFile, null, "a file", (c, v) =>
             PathOf(v) is { } file ? c with { Sasl = c.Sasl with { KerberosFile = file } } : null)
             .Means("The file that configures Kerberos; by default the system's. It replaces `KRB5_CONFIG`."),

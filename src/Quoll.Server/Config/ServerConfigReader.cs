@@ -73,7 +73,9 @@ internal static class ServerConfigReader
         group new Setting(ConfigKeys.Canonical(entry.Key), entry.Value, "ZOO_CFG_EXTRA", null) by entry.Key into same
         let wanted = same.Last()
         where lines.FindLast(line => line.Key == wanted.Key)?.Value.Split(' ')[0] != wanted.Value
-        select wanted.As(Standing.Missed, "zoo.cfg exists already. Set it in the configuration file, or remove it");
+        select wanted.As(Standing.Missed,
+            "zoo.cfg exists already, so the variable is not applied. Set the key in that file, or remove it from the "
+            + "variable");
 
     private static Setting InStandardSpelling(Setting setting) =>
         ConfigKeys.Find(setting.Key) is { } key ? setting with { Value = key.Spelling(setting.Value) } : setting;

@@ -18,8 +18,9 @@ internal static class SessionSecretKeys
                 + "take over a session."),
         Choice(UseKey, "require", ["accept", "give", "require"], (c, v) =>
             c with { Auth = c.Auth with { SessionSecretUse = Enum.Parse<SecretUse>(v, ignoreCase: true) } })
-            .Means("To add a secret to a running ensemble, use `accept`, then `give`, then `require`, "
-                + "with a rolling restart for each."),
+            .Means(
+                "The stage of rolling out `sessionSecretFile`. To add a secret to a running ensemble, use `accept`, "
+                + "then `give`, then `require`, with a rolling restart for each."),
     ];
 
     /// <summary>Reads the secret.</summary>

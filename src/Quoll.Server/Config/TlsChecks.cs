@@ -36,9 +36,12 @@ internal static class TlsChecks
         CheckStores(forPeers, tls.Peers, needsTrust: true, report);
         if (tls.Peers is { Demand: CertificateDemand.None } or { Demand: CertificateDemand.Want, ChecksCallers: false }
             && report.Find("ssl.quorum.clientAuth") is { } demand)
-            report.Warn(demand, $"{demand.Key}={demand.Value}: with neither certificates nor names checked, anybody can join as a server");
+            report.Warn(demand,
+                $"{demand.Key}={demand.Value}: neither certificates nor host names are verified, so anybody can join "
+                + "as a server");
         if (config.Quorum.ElectionAlg == Core.Election.ElectionAlgorithm.Basic)
-            report.Error(forPeers, $"{forPeers.Key}={forPeers.Value}: electionAlg=0 sends datagrams, which TLS cannot protect");
+            report.Error(forPeers,
+                $"{forPeers.Key}={forPeers.Value}: electionAlg=0 uses UDP, which TLS cannot protect");
     }
 
     /// <summary>Reports the stores that are missing for connections with TLS, for which a setting is the reason.</summary>

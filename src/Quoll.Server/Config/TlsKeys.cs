@@ -64,7 +64,7 @@ internal static class TlsKeys
             Store("keyStore.password", "a password", (s, v) => s with { KeyPassword = v })
                 .Means("The store's password; by default empty.") with { Secret = true },
             Store("keyStore.passwordPath", "a file", (s, v) => s with { KeyPasswordPath = OrNone(v) })
-                .Means("A file with that password."),
+                .Means("A file with the store's password."),
             Store("trustStore.location", "a file", (s, v) => s with { TrustPath = OrNone(v) })
                 .Means("The CAs whose certificates are accepted: a file, or a directory with `ca.crt`."),
             Store("trustStore.type", StoreTypes, (s, v) => s with { TrustType = v })
@@ -72,12 +72,13 @@ internal static class TlsKeys
             Store("trustStore.password", "a password", (s, v) => s with { TrustPassword = v })
                 .Means("The store's password; by default empty.") with { Secret = true },
             Store("trustStore.passwordPath", "a file", (s, v) => s with { TrustPasswordPath = OrNone(v) })
-                .Means("A file with that password."),
+                .Means("A file with the store's password."),
             Choice(prefix + "clientAuth", "need", ["need", "want", "none"], (c, v) =>
                 with(c, of(c) with { Demand = Enum.Parse<CertificateDemand>(v, ignoreCase: true) }))
-                .Means("Whether the connecting side must present a certificate: `need`, `want` or `none`. "
-                    + "Between servers, `none` lets anybody join; with `want`, "
-                    + "a server without a certificate is still refused while names are checked."),
+                .Means(
+                    "Whether the connecting side must present a certificate: `need`, `want` or `none`. Between "
+                    + "servers, `none` lets anybody join; with `want`, a server without a certificate is still refused "
+                    + "if host name verification is on."),
             Option("protocol", "TLSv1.2 or TLSv1.3", (o, v) =>
                 UpTo(v) is { } highest ? o with { UpTo = highest } : null)
                 .Means("The highest version of TLS: `TLSv1.2` or `TLSv1.3`. "
@@ -93,8 +94,9 @@ internal static class TlsKeys
                     + "In a client configuration, the key makes Quoll's tools verify the server's host name. "
                     + "Between servers, `false` also turns `ssl.quorum.clientHostnameVerification` off."),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v }))
-                .Means("Check the certificate of the connecting side: it must name a client's address, "
-                    + "or a server's host."),
+                .Means(
+                    "Verify that the connecting side's certificate matches the client's address, or the server's host "
+                    + "name."),
             Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v }))
                 .Means("Ask the CA whether a certificate was revoked."),
             Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { PrefersOcsp = v }))

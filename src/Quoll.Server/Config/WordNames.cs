@@ -9,7 +9,7 @@ internal static class WordNames
     /// <summary>The manual's table of words shows these descriptions, which are Markdown.</summary>
     public static IReadOnlyList<(string Name, string Prints)> Described { get; } =
     [
-        ("cnsl", "For other consoles: the last events and the console's port, as JSON. Quoll only."),
+        ("cnsl", "For the web consoles of other servers: recent events and the console's port, as JSON. Quoll only."),
         ("conf", "The main settings in force, and the ensemble configuration."),
         ("cons", "Each connection, with its session, counters and latencies."),
         ("crst", "Resets the counters of `cons`, and confirms that."),
@@ -17,8 +17,8 @@ internal static class WordNames
         ("dump", "The sessions, their ephemeral znodes, and the connections."),
         ("envi", "The version, the host, the system and the user."),
         ("gtmk", "The trace mask, which has no effect in Quoll."),
-        ("hash", "The tree's digest at every 128th zxid; the last 1,024."),
-        ("hist", "For other consoles: the metrics of the last 15 minutes, as JSON. Quoll only."),
+        ("hash", "The last 1,024 digests of the tree, recorded at every 128th zxid."),
+        ("hist", "For the web consoles of other servers: the metrics of the last 15 minutes, as JSON. Quoll only."),
         ("isro", "`rw`, or `ro` on a read-only server, or `null` if it serves no clients."),
         ("mntr", "The metrics: a name, a tab and a value in each line."),
         ("ruok", "`imok`, or the fault if the disk hangs. It says nothing about a quorum."),

@@ -28,7 +28,7 @@ internal static class NoticeLog
                 + $"{largest}; see docs/operate/memory.md (logged once a minute)"),
             NoticeKind.NoAclToInherit => new(870, Warning,
                 $"inheritAcls: refused a create with an open ACL. First give {text} an ACL that lets only its owners "
-                + $"change it, with quoll create or quoll setAcl -R (logged once for each path of the key)"),
+                + $"change it, with quoll create or quoll setAcl -R (logged once for each path in inheritAcls)"),
             NoticeKind.QuotaExceeded => new(27, Warning, $"quota exceeded for {text}"),
             NoticeKind.DigestMismatch => new(28, Error,
                 $"the digest of the tree after 0x{id:x} differs from the transaction's ({value} so far; logged "
@@ -55,7 +55,7 @@ internal static class NoticeLog
             NoticeKind.StrangerRefused => new(59, Warning, $"refused a server's connection from {text}"),
             NoticeKind.LearnerNotListed => new(60, Warning,
                 $"server {id} ({text}) follows, but is not in the configuration: it gets all changes and has no vote"),
-            NoticeKind.DatagramDropped => new(63, Warning, $"dropped a datagram from {text}"),
+            NoticeKind.DatagramDropped => new(63, Warning, $"dropped an election message (UDP) from {text}"),
             NoticeKind.NoAnswer => new(64, Information, $"still looking for a leader; no answer from server {text}"),
             NoticeKind.ConfigDiffers =>
                 new(67, Warning, $"the configuration of server {id} differs from this server's; {text}"),
@@ -71,15 +71,15 @@ internal static class NoticeLog
             NoticeKind.HistoryConflict => new(402, Error, $"{ConflictText.Of(id, text!, config)}"),
             NoticeKind.TreesDiffer => new(402, Error, $"{ConflictText.OfTrees(id, config)}"),
             NoticeKind.Rejoining => new(403, Warning,
-                $"after quoll rejoin, this server is empty: it copies the vote of server {id}, and follows only that "
-                + $"server's leader. If that server is an observer and no leader is elected, "
-                + $"run the command again with a voter"),
+                $"after quoll rejoin, this server is empty: it votes as server {id} does, and will copy the data from "
+                + $"that server's leader. If that server is an observer and no leader is elected, run the command "
+                + $"again with a voter"),
             NoticeKind.RunsAlone => new(404, Warning,
-                $"this server runs without other voters, on the data of an ensemble. The other members will lack what "
-                + $"clients write now"),
+                $"this server runs without other voters, but its data belongs to an ensemble. New writes will not "
+                + $"reach the other members"),
             NoticeKind.WritesMissing => new(405, Warning,
-                $"the history ends at {text}, before the acknowledged write 0x{value:x}: files were lost, "
-                + $"or replaced by older ones"),
+                $"this server's data ends at {text}, before the acknowledged write 0x{value:x}: files were lost, or "
+                + $"replaced by older ones"),
             NoticeKind.ConnectionsKept => new(451, Information,
                 $"kept {Plural.Of(value, "client connection")} open during the election"),
             NoticeKind.ConnectionsNotKept =>
@@ -107,10 +107,10 @@ internal static class NoticeLog
     private static string Explain(Fallback reason) => reason switch
     {
         Fallback.Timeout => "there is no leader yet, and the clients need time to find another server",
-        Fallback.HistoryReplaced => "this server's history is being truncated, replaced or reloaded",
+        Fallback.HistoryReplaced => "this server's data is being truncated, replaced or reloaded",
         Fallback.SameEpoch => "this server has lost its leader, and rejoins it",
         Fallback.MovesNotLogged => "the old or new leader runs Apache's server, or has keepConnections=false",
-        Fallback.ConfigChanged => "the ensemble configuration has changed without a transaction",
+        Fallback.ConfigChanged => "the ensemble configuration has changed without a reconfig transaction",
         Fallback.BufferFull => "too many replies and events were queued for them",
         Fallback.ExtensionsEnded => "the new leader lacks clickHouseExtensions=true",
     };

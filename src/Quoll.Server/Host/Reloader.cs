@@ -116,7 +116,7 @@ internal sealed class Reloader(ConfigSource source, ServerConfig first, Func<boo
 
     private void LogFailure(Exception e)
     {
-        LogLine line = new(494, LogLevel.Warning, $"cannot answer quoll reload, but SIGHUP works: {e.Message}");
+        LogLine line = new(494, LogLevel.Warning, $"quoll reload is unavailable; use SIGHUP instead: {e.Message}");
         line.WriteTo(logger);
     }
 }

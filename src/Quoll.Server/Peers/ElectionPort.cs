@@ -212,7 +212,8 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
                 return message;
             }
 
-            _links.LogRefusal(connection, $"{MaxNewcomers} other connections have not sent an initial message");
+            _links.LogRefusal(connection,
+                $"too many pending connections: {MaxNewcomers} other connections have not sent an initial message");
             return null;
         }
         finally
@@ -338,7 +339,9 @@ internal sealed class ElectionPort : ConnectionHandler, IElectionPort
         {
             if (isUnknown)
                 _links.LogRefusal(
-                    context, $"server {server} and {MaxUnknownPeers} others are not in the configuration");
+                    context,
+                    $"server {server} is not in the configuration, and {MaxUnknownPeers} such servers are "
+                    + "connected already");
             return;
         }
 

@@ -141,12 +141,13 @@ internal sealed class PeerConnections(
         const string Hint = "(ssl.quorum.hostnameVerification=false turns this check off)";
         string[] wanted = [.. Members.HostsOf(server)];
         if (wanted.Length == 0)
-            return $"it says it is server {server}, which is not in the ensemble configuration {Hint}";
+            return $"it claims to be server {server}, which is not in the ensemble configuration {Hint}";
         if (secure.Certificate is not { } certificate)
-            return $"it says it is server {server}, but has shown no certificate {Hint}";
+            return $"it claims to be server {server}, but presented no certificate {Hint}";
         return wanted.Any(host => CertificateFacts.Names(certificate, host))
             ? null
-            : $"server {server} is {string.Join(" or ", wanted)}, but its certificate names {CertificateFacts.NamesOf(certificate)} {Hint}";
+            : $"server {server} has the host name {string.Join(" or ", wanted)}, but its certificate names "
+                + $"{CertificateFacts.NamesOf(certificate)} {Hint}";
     }
 
     private async Task<ConnectionContext?> AcceptAsync(ConnectionContext connection)

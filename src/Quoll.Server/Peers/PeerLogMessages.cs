@@ -23,39 +23,41 @@ internal static partial class PeerLogMessages
     [LoggerMessage(54, LogLevel.Warning, "{Part} could not be sent to {Remote}: {Why}")]
     public static partial void HistoryNotSent(this ILogger logger, string part, string remote, string why);
 
-    [LoggerMessage(55, LogLevel.Warning, "cannot resolve this server's own address {Host}: it listens at every address")]
+    [LoggerMessage(55, LogLevel.Warning,
+        "cannot resolve this server's own address {Host}: listening on all addresses instead")]
     public static partial void OwnAddressUnknown(this ILogger logger, string host);
 
     [LoggerMessage(230, LogLevel.Warning,
-        "myid says {Own}, but this machine has the address of server {Other} ({OtherHost}), and not that of its own "
-        + "entry ({OwnHost}). Check whether the data directory or the file myid belongs to another machine")]
+        "myid says {Own}, but this machine has the address of server {Other} ({OtherHost}), and not that of its "
+        + "own entry ({OwnHost}). Check whether the data directory or the file myid belongs to another machine")]
     public static partial void MyIdOfAnotherMachine(
         this ILogger logger, long own, long other, string otherHost, string ownHost);
 
     [LoggerMessage(211, LogLevel.Warning,
-        "the ensemble configuration in the file differs from the last reconfig, and does not count: {Difference}. "
-        + "If the file is right, stop all servers, give all of them this list, delete {File} on each, and start them")]
+        "the server.N entries in the configuration file are ignored, because they differ from the last reconfig: "
+        + "{Difference}. To use them, stop all servers, give each the same entries, delete {File} on each, and start "
+        + "them")]
     public static partial void ConfigNotUsed(this ILogger logger, string difference, string file);
 
     [LoggerMessage(84, LogLevel.Warning,
-        "the data directory {Directory} has an ensemble configuration and no data: its disk was lost. This server does "
-        + "not vote until a leader has sent it all data. To begin a new ensemble instead, stop it and delete {File}. "
-        + "With db.autocreate=false, also create the file initialize in dataLogDir")]
+        "the data directory {Directory} has an ensemble configuration but no data, so the server assumes that its disk "
+        + "was lost. This server does not vote until a leader has sent it all data. To begin a new ensemble instead, "
+        + "stop it and delete {File}. With db.autocreate=false, also create the file initialize in dataLogDir")]
     public static partial void LostMember(this ILogger logger, string directory, string file);
 
     [LoggerMessage(75, LogLevel.Warning,
-        "this server's own address {Host} is {Address}, which only this machine can reach: it listens for the others at every address. "
-        + "On Debian and Ubuntu, /etc/hosts has such a line")]
+        "this server's own address {Host} resolves to the loopback address {Address}, so it listens for other servers "
+        + "on all addresses. On Debian and Ubuntu, the usual cause is an entry in /etc/hosts")]
     public static partial void OwnAddressIsLoopback(this ILogger logger, string host, string address);
 
     [LoggerMessage(68, LogLevel.Warning,
-        "the data directory {Directory} is empty, and db.autocreate=false: its disk was lost. This server does not "
-        + "vote until a leader has sent it all data. If no server of this ensemble has had its id before, "
+        "the data directory {Directory} is empty, and db.autocreate=false, so the server assumes that its disk was "
+        + "lost. This server does not vote until a leader has sent it all data. If it is a new server with a new id, "
         + "stop it and create the file {Marker}")]
     public static partial void LostServer(this ILogger logger, string directory, string marker);
 
     [LoggerMessage(570, LogLevel.Information,
-        "myid was missing: this is server {Id}, because only that entry has an address of this machine")]
+        "myid was missing: this is server {Id}, because only that server.N entry has an address of this machine")]
     public static partial void IdFound(this ILogger logger, long id);
 
     [LoggerMessage(571, LogLevel.Warning,
@@ -65,10 +67,11 @@ internal static partial class PeerLogMessages
     public static partial void NewOrLost(this ILogger logger, string directory, string marker);
 
     [LoggerMessage(572, LogLevel.Information,
-        "all servers are empty, so the ensemble is new: this server starts again, with a vote")]
+        "all servers are empty, so the ensemble is new: this server restarts as a voter")]
     public static partial void EnsembleIsNew(this ILogger logger);
 
-    [LoggerMessage(56, LogLevel.Warning, "truncated the history after {Zxid}: the leader does not have the rest")]
+    [LoggerMessage(56, LogLevel.Warning,
+        "truncated the transaction log after {Zxid}: the leader does not have the later transactions")]
     public static partial void HistoryTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(57, LogLevel.Information,
@@ -80,20 +83,21 @@ internal static partial class PeerLogMessages
     public static partial void HistorySetAside(this ILogger logger, string path);
 
     [LoggerMessage(655, LogLevel.Information,
-        "these transactions were in progress when the leader changed; none of them was acknowledged to a client, "
-        + "unless another server has lost its data or was restored from a copy")]
+        "the truncated transactions were in progress when the leader changed; none of them was acknowledged to a "
+        + "client, unless another server has lost its data or was restored from a copy")]
     public static partial void TailSetAside(this ILogger logger);
 
     [LoggerMessage(406, LogLevel.Information,
-        "this server ran without other voters, and no client changed any data: its history is rolled back to {Zxid}")]
+        "rolling back to {Zxid} to rejoin the ensemble: this server ran without other voters, but no client changed "
+        + "any data meanwhile")]
     public static partial void LoneRunUndone(this ILogger logger, string zxid);
 
-    [LoggerMessage(407, LogLevel.Warning, "quoll.history could not be written: {Why}")]
+    [LoggerMessage(407, LogLevel.Warning, "the file quoll.history could not be written: {Why}")]
     public static partial void RecordFailed(this ILogger logger, string why);
 
     [LoggerMessage(58, LogLevel.Warning,
-        "cannot truncate the history after {Zxid}, as the leader requires: all snapshots here are newer. "
-        + "The server requests a snapshot")]
+        "cannot truncate the transaction log after {Zxid}, as the leader requires: all snapshots here are newer. The "
+        + "server requests a snapshot")]
     public static partial void HistoryNotTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(61, LogLevel.Information,
@@ -106,9 +110,9 @@ internal static partial class PeerLogMessages
         + "its vote does not count")]
     public static partial void ElectionPeerUnknown(this ILogger logger, long server, string remote);
 
-    [LoggerMessage(65, LogLevel.Debug, "a datagram could not be received: {Why}")]
+    [LoggerMessage(65, LogLevel.Debug, "an election message (UDP) could not be received: {Why}")]
     public static partial void DatagramNotReceived(this ILogger logger, string why);
 
-    [LoggerMessage(66, LogLevel.Debug, "an answer could not be sent to {Remote}: {Why}")]
+    [LoggerMessage(66, LogLevel.Debug, "an election reply (UDP) could not be sent to {Remote}: {Why}")]
     public static partial void DatagramNotSent(this ILogger logger, string remote, string why);
 }

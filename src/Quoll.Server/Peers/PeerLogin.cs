@@ -169,7 +169,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
 
         // The others may have another host in this server's line, for example if its own has 0.0.0.0.
         var isUsedByOthers = service == settings.ServicePrincipal || service.Split('@')[0] == settings.Service!.Principal?.Split('@')[0];
-        return ($"{failed.Reason} (the service is {service}, by quorum.auth.kerberos.servicePrincipal)",
+        return ($"{failed.Reason} (the service principal is {service}, from quorum.auth.kerberos.servicePrincipal)",
             failed.Cause == TrialCause.UserKeys || (failed.Cause == TrialCause.Service && isUsedByOthers));
     }
 
@@ -183,7 +183,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
     {
         if (HostOf(principal, realm) is { } host && (members.HasHost(host) || await IsCanonicalMemberAsync(host, end)))
             return null;
-        return $"{principal} is not the name of a host in the ensemble configuration, in the realm {realm}";
+        return $"the principal {principal} does not match a host of the ensemble configuration in the realm {realm}";
     }
 
     private async Task<bool> IsCanonicalMemberAsync(string host, CancellationToken end)

@@ -68,7 +68,7 @@ internal sealed class Dialer(TimeSpan timeout, bool keepAlive, Func<Socket, Sock
     {
         var found = await Names.FindAsync(host, waitTimeout);
         var why = found is [var stale, ..]
-            ? $"the name {host} resolves to {stale}, which another member has now"
+            ? $"the name {host} resolves to {stale}, which is now the address of another member"
             : $"the name {host} can't be resolved";
         foreach (var address in found.Except(taken))
         {

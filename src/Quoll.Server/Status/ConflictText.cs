@@ -26,7 +26,7 @@ internal static class ConflictText
     private static string Command(long from, ServerConfig config)
     {
         var file = config.File is { } path ? Path.GetFullPath(path) : "zoo.cfg";
-        return "To adopt the other history, and lose the writes that only this server has (its files are kept), run: "
+        return "To replace this server's data, losing the writes that only it has (the old files are kept), run: "
             + $"quoll rejoin {file} --from {from}";
     }
 }

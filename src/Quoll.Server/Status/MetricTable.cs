@@ -18,7 +18,9 @@ internal static class MetricTable
     /// <summary>The metrics that are read on the peer's turn.</summary>
     public static IReadOnlyList<Metric<TurnSource>> OfTurn { get; } =
     [
-        TurnRow.Text("version", "The version of Apache's protocol, and Quoll's own.", _ => ServerCounters.FullVersion),
+        TurnRow.Text("version",
+            "The ZooKeeper version that Quoll is compatible with, and Quoll's own version.",
+            _ => ServerCounters.FullVersion),
         TurnRow.Text(
             "server_state", "The role: standalone, leader, follower, observer, read-only or looking.",
             s => s.Status.Mode),
@@ -32,8 +34,8 @@ internal static class MetricTable
             s => (decimal)s.Status.Latency.Average) with { Format = Metric.Average },
         TurnRow.Gauge("max_latency", "ms", "Maximum request latency.", s => s.Status.Latency.Max),
         TurnRow.Gauge("min_latency", "ms", "Minimum request latency.", s => s.Status.Latency.Min),
-        TurnRow.Gauge("packets_received", "", "Frames and four-letter words received.", s => s.Status.Received),
-        TurnRow.Gauge("packets_sent", "", "Frames sent to clients.", s => s.Status.Sent),
+        TurnRow.Gauge("packets_received", "", "Packets and four-letter words received.", s => s.Status.Received),
+        TurnRow.Gauge("packets_sent", "", "Packets sent to clients.", s => s.Status.Sent),
         TurnRow.Gauge("num_alive_connections", "", "Open connections of clients.", s => s.Status.Connections),
         TurnRow.Gauge("outstanding_requests", "", "Requests that are not answered yet.", s => s.Status.Outstanding),
         TurnRow.Gauge(
@@ -45,7 +47,9 @@ internal static class MetricTable
         TurnRow.Gauge("approximate_data_size", "bytes",
             "Size of the paths and data of all znodes.", s => s.Status.DataSize),
         TurnRow.Gauge(
-            "global_sessions", "", "On the leader, all sessions; on other servers, those that were used there.",
+            "global_sessions", "",
+            "Global sessions: all of them on the leader; on other servers, those whose clients have connected "
+            + "there.",
             s => s.Status.GlobalSessions),
         TurnRow.Gauge("local_sessions", "", "Sessions that only this server knows.", s => s.Status.LocalSessions),
         TurnRow.Gauge(
@@ -65,7 +69,7 @@ internal static class MetricTable
 
         // Memory
         TurnRow.Gauge("tree_size_bytes", "bytes",
-            "The size of the tree, as counted towards its limit.", s => s.About.Tree.Size),
+            "The memory used by all znodes, as counted towards treeSizeLimitInKb.", s => s.About.Tree.Size),
         TurnRow.Gauge(
             "tree_size_limit_bytes", "bytes", "Beyond this size, the leader refuses changes that grow the tree.",
             s => s.About.TreeLimit),
@@ -77,7 +81,7 @@ internal static class MetricTable
                 "The limit for unsent replies and events. At this limit, reads with large replies wait.",
             s => s.About.ReplyBudget.Limit),
         TurnRow.OwnGauge(
-            "quoll_memory_account_bytes", "bytes", "The memory that all parts of the server share.",
+            "quoll_memory_account_bytes", "bytes", "The server's total memory budget.",
             s => s.About.Memory.Limits.Usable + s.About.Memory.Limits.Outside),
         TurnRow.Labelled(
             "quoll_memory_used_bytes", MetricKind.Gauge, "bytes", "The memory that each part of the server uses.",
@@ -118,13 +122,13 @@ internal static class MetricTable
         TurnRow.Counter("large_requests_rejected", "", "Always 0: the server delays large requests.", _ => 0),
         TurnRow.Labelled(
             "quota_exceeded_error_per_namespace", MetricKind.Counter, "",
-            "Changes that a quota refused, by the first part of their path.",
+            "Changes that a quota refused, by top-level znode.",
             s => s.Namespaces.Of(s.Counters.QuotaRefusals)),
         TurnRow.Summaries(
-            "read_per_namespace", "bytes", "Size of each read, by the first part of its path.",
+            "read_per_namespace", "bytes", "Size of each read, by top-level znode.",
             s => s.Namespaces.Reads),
         TurnRow.Summaries(
-            "write_per_namespace", "bytes", "Size of each applied change, by the first part of its path.",
+            "write_per_namespace", "bytes", "Size of each applied change, by top-level znode.",
             s => s.Namespaces.Writes),
         .. OperationMetrics.Rows,
 
@@ -142,7 +146,7 @@ internal static class MetricTable
             "connection_rejected", "", "Connections that the server refused.",
             s => s.Counters.ConnectionsRejected),
         TurnRow.Counter(
-            "sessionless_connections_expired", "", "Connections that began no session in time.",
+            "sessionless_connections_expired", "", "Connections closed because they did not open a session in time.",
             s => s.Counters.CountOf(CloseReason.NoSession)),
         TurnRow.Labelled(
             "quoll_connections_closed_total", MetricKind.Counter, "",
@@ -158,13 +162,14 @@ internal static class MetricTable
             "auth_failed_count", "", "Authentications that failed.",
             s => s.Counters.CountOf(NoticeKind.AuthenticationFailed)),
         TurnRow.Counter(
-            "ensemble_auth_fail", "", "Always 0: there is no authentication by the ensemble's name.",
+            "ensemble_auth_fail", "", "Always 0: Quoll does not support the ensemble authentication scheme.",
             _ => 0),
         TurnRow.Counter(
             "stale_sessions_expired", "", "Sessions that expired.",
             s => s.Counters.CountOf(NoticeKind.SessionExpired)),
         TurnRow.Counter(
-            "revalidate_count", "", "Sessions that a learner asked about, because their clients moved to it.",
+            "revalidate_count", "",
+            "Session revalidations that learners requested, because a client reconnected to them.",
             s => s.Protocol.Revalidations),
 
         // The tree
@@ -185,8 +190,8 @@ internal static class MetricTable
             s => s.About.DigestMismatches),
         TurnRow.Gauge(
             "znode_counters_left", "",
-            "The fewest sequence numbers or versions that a znode has left; "
-            + $"{ZnodeCounters.Margin} means at least that many.",
+            "Sequence numbers or versions left on the znode that is closest to overflow, capped at "
+            + $"{ZnodeCounters.Margin}.",
             s => s.About.Tree.Counters.FewestLeft),
 
         // The disk
@@ -217,7 +222,8 @@ internal static class MetricTable
         TurnRow.OwnGauge("quoll_config_version", "",
             "Version of the ensemble configuration.", s => s.Ensemble?.Version),
         TurnRow.OwnGauge(
-            "quoll_zxids_left", "", "Transactions until the leader must begin a new epoch, which takes an election.",
+            "quoll_zxids_left", "",
+            "Transactions left until the zxid counter overflows, which forces a leader election.",
             s => uint.MaxValue - (s.Status.LastProcessed.Value & uint.MaxValue)),
         TurnRow.Gauge(
             "leader_id", "", "On a learner: the server that it follows, which for an observer may be a follower.",
@@ -274,10 +280,12 @@ internal static class MetricTable
             "ack_latency", "Time until a follower acknowledges a proposal, by its server id.",
             s => s.Protocol.Acknowledgements),
         TurnRow.OwnGauge(
-            "quoll_lease_remaining", "ms", "Time until this server's lease ends. At 0, it answers no requests.",
+            "quoll_lease_remaining", "ms",
+            "Time until this server's lease from the quorum expires. At 0, it answers no requests.",
             s => s.About.LeaseLeft),
         TurnRow.Gauge(
-            "lease_ended", "", "1 while the server answers no requests because it has no lease; otherwise absent.",
+            "lease_ended", "",
+            "1 while the server answers no requests because it has lost contact with the quorum; otherwise absent.",
             s => s.About.LacksLease ? 1 : null),
         TurnRow.Gauge(
             "slowest_learner_lag", "ms", "The largest quoll_learner_lag, while that is above 10 s; otherwise absent.",
@@ -317,13 +325,14 @@ internal static class MetricTable
     public static IReadOnlyList<Metric<HostSource>> OfHost { get; } =
     [
         HostRow.Gauge(
-            "serial_work_percent", "percent", "Share of one core used by the server's single-threaded work.",
+            "serial_work_percent", "percent",
+            "Utilization of the server's single-threaded part, as a share of one core.",
             s => s.Parts.SerialPercent()),
         HostRow.Gauge(
-            "disk_free_bytes", "bytes", "Free space on the fuller one of the disks for snapshots and for the log.",
+            "disk_free_bytes", "bytes", "Free space on the snapshot disk or the log disk, whichever is fuller.",
             s => s.FullerDisk?.Free),
         HostRow.Gauge("disk_size_bytes", "bytes",
-            "Size of the fuller one of the disks for snapshots and for the log.", s => s.FullerDisk?.Size),
+            "Size of the snapshot disk or the log disk, whichever is fuller.", s => s.FullerDisk?.Size),
         HostRow.Labelled(
             "quoll_disk_free_bytes", MetricKind.Gauge, "bytes",
             "Free space for snapshots (key data) and for the log (key log).",
@@ -336,11 +345,12 @@ internal static class MetricTable
         .. OfCertificate("client", "clients"), .. OfCertificate("quorum", "other servers"),
         .. OfCertificate("admin", "the admin server"), .. OfCertificate("metrics", "metrics"),
         HostRow.Gauge(
-            "peer_connections_with_tls", "", "If the server has TLS for other servers: their connections with TLS.",
+            "peer_connections_with_tls", "",
+            "Connections with other servers that use TLS. Present only if quorum TLS is configured.",
             s => s.Parts.PeerConnections()?.WithTls),
         HostRow.Gauge(
             "peer_connections_without_tls", "",
-            "If the server has TLS for other servers: their connections without TLS.",
+            "Connections with other servers that do not use TLS. Present only if quorum TLS is configured.",
             s => s.Parts.PeerConnections()?.WithoutTls),
 
         // The process
@@ -356,7 +366,7 @@ internal static class MetricTable
             "process_cpu_seconds_total", MetricKind.Counter, "Processor time.",
             _ => OfProcess(self => self.TotalProcessorTime)),
         HostRow.Seconds(
-            "process_start_time_seconds", MetricKind.Gauge, "Time of the start, since 1970.",
+            "process_start_time_seconds", MetricKind.Gauge, "The start time of the process, as Unix time.",
             _ => OfProcess(self => self.StartTime.ToUniversalTime() - DateTime.UnixEpoch)),
         HostRow.OwnGauge(
             "process_resident_memory_bytes", "bytes", "Resident memory.",
@@ -387,7 +397,8 @@ internal static class MetricTable
             $"{port}_certificate_days_left", "days", $"Time until the certificate for {purpose} expires.",
             s => s.Parts.Certificates.DaysLeftOf(port)),
         HostRow.Gauge(
-            $"{port}_certificate_faults", "", $"1 while a new certificate for {purpose} is not used, else 0.",
+            $"{port}_certificate_faults", "",
+            $"1 while a new certificate for {purpose} is on disk but was rejected, else 0.",
             s => s.Parts.Certificates.FaultsOf(port)),
     ];
 

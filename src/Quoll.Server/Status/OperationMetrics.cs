@@ -13,7 +13,7 @@ internal static class OperationMetrics
         ("check_watches", "Requests to check for a watch.", [OpCode.CheckWatches]),
         ("close_session", "Sessions that their clients closed.", [OpCode.CloseSession]),
         ("create", "Successful creates.", [OpCode.Create, OpCode.Create2, OpCode.CreateContainer, OpCode.CreateTtl]),
-        ("create_session", "Sessions that clients began.", [OpCode.CreateSession]),
+        ("create_session", "Sessions that clients created.", [OpCode.CreateSession]),
         ("delete", "Successful deletes.", [OpCode.Delete]),
         ("exists", "Requests for a stat.", [OpCode.Exists]),
         ("get_acl", "Requests for an ACL.", [OpCode.GetAcl]),
@@ -24,7 +24,7 @@ internal static class OperationMetrics
         ("multi", "Multi requests that write, including failed ones.", [OpCode.Multi]),
         ("multi_read", "Multi requests that only read.", [OpCode.MultiRead]),
         ("ping", "Pings.", [OpCode.Ping]),
-        ("reconfig", "Successful changes of the members.", [OpCode.Reconfig]),
+        ("reconfig", "Successful reconfig requests.", [OpCode.Reconfig]),
         ("remove_watches", "Requests to remove watches.", [OpCode.RemoveWatches]),
         ("set_acl", "Successful changes of an ACL.", [OpCode.SetAcl]),
         ("set_data", "Successful changes of data.", [OpCode.SetData]),
@@ -35,7 +35,7 @@ internal static class OperationMetrics
 
     public static IEnumerable<Metric<TurnSource>> Rows =>
     [
-        Row("total", "The sum of the counts by operation.", [.. Groups.SelectMany(group => group.Ops)]),
+        Row("total", "The total of all operation counters.", [.. Groups.SelectMany(group => group.Ops)]),
         .. Groups.Select(group => Row(group.Name, group.Help, group.Ops)),
     ];
 

@@ -101,8 +101,8 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
             return null;
         var (kind, bits, _) = CertificateStrength.KeyOf(material.Certificate!.TargetCertificate);
         var suites = options.Suites.Count > 0 ? $" and the suites in {prefix}ciphersuites" : "";
-        return $"{prefix}keyStore.location: {options.Stores.KeyPath}: the system's TLS library completes no handshake with this "
-            + $"certificate ({kind} key of {bits} bits){suites}: {ReasonOf(fault)}";
+        return $"{prefix}keyStore.location: {options.Stores.KeyPath}: the system's TLS library cannot complete a "
+            + $"handshake with this certificate ({kind} key of {bits} bits){suites}: {ReasonOf(fault)}";
     }
 
     private Revocations NewRevocations() => new(options.PrefersOcsp, stores.Clock, fault => OnAuthorityFault?.Invoke(fault));

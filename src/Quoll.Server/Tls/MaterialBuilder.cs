@@ -87,13 +87,15 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
             ? CertificateStrength.WhyRefused([key.Certificate], CertificateFacts.ClientUse)
             : "its certificate has an extended key usage without clientAuth";
         if (settings.IsShownToServers && unfit is not null)
-            throw file.Fault($"no other server could accept this one: {unfit}");
+            throw file.Fault($"the other servers would reject this server: {unfit}");
         if (!CertificateFacts.Permits(key.Certificate, CertificateFacts.ServerUse))
-            _warnings.Add(file.Describe($"the certificate of {name} is not for servers: clients may refuse it"));
+            _warnings.Add(file.Describe(
+                $"the certificate of {name} lacks the extended key usage serverAuth: clients may refuse it"));
         if (CertificateStrength.OwnFault(key.Certificate) is { } weak)
             _warnings.Add(file.Describe($"the certificate of {name} {weak}: others may refuse it"));
         if (settings.IsBetweenServers && !CertificateFacts.Permits(key.Certificate, CertificateFacts.ClientUse))
-            _warnings.Add(file.Describe($"the certificate of {name} is not for clients: other servers may refuse it"));
+            _warnings.Add(file.Describe(
+                $"the certificate of {name} lacks the extended key usage clientAuth: other servers may refuse it"));
         if (settings.HostNames.Count > 0 && !settings.HostNames.Any(host => CertificateFacts.Names(key.Certificate, host)))
         {
             _warnings.Add(file.Describe(
@@ -107,12 +109,14 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
         using var chain = CertificateFacts.Chain(trusted: [], key.Others, now);
         chain.Build(key.Certificate);
         if (chain.ChainStatus.Any(status => status.Status == X509ChainStatusFlags.NotSignatureValid))
-            _warnings.Add(file.Describe($"the chain of {name} has an issuer with the right name, but with another key"));
+            _warnings.Add(file.Describe(
+                $"broken certificate chain for {name}: an issuer has the right name, but another key"));
 
         var issuers = chain.ChainElements.Select(element => element.Certificate).Skip(1).ToList();
         _warnings.AddRange(issuers.Select(WhyNotNow).OfType<string>().Select(file.Describe));
         if (isOnly && key.Others.Count > 0 && issuers.Count == 0)
-            _warnings.Add(file.Describe($"no other certificate in the file has issued that of {name}"));
+            _warnings.Add(file.Describe(
+                $"incomplete certificate chain: the file does not contain the issuer of {name}"));
 
         // Clients may trust other CAs than this server does. Servers usually have the same trust store.
         if (settings.IsBetweenServers && trusted.Count > 0

@@ -37,7 +37,8 @@ internal static class PeerTrust
         {
             JavaName.Of(certificate);
             if (!CertificateFacts.Permits(certificate, use))
-                return $"its certificate is not for {(use == CertificateFacts.ClientUse ? "clients" : "servers")}";
+                return "its certificate lacks the extended key usage "
+                    + (use == CertificateFacts.ClientUse ? "clientAuth" : "serverAuth");
 
             var best = Check(certificate, sent, trusted, now);
 

@@ -39,7 +39,8 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
         if (lost.Length > 0)
             yield return $"{start} is for {CertificateFacts.NamesOf(after)}, and no longer for {string.Join(", ", lost)}";
         if (!HasSameIssuer)
-            yield return $"{start} has another CA, which all others must trust: {JavaName.Of(after.IssuerName)}";
+            yield return $"{start} has a different CA, which all clients or servers that connect must trust: "
+                + JavaName.Of(after.IssuerName);
     }
 
     private bool HasSameIssuer => Own(_old).IssuerName.RawData.AsSpan().SequenceEqual(Own(fresh).IssuerName.RawData);
@@ -52,7 +53,9 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
         CertificateStrength.OwnFault(Own(material)) is { } fault ? $"its certificate {fault}" : null;
 
     private static string? NotForServers(TlsMaterial material) =>
-        CertificateFacts.Permits(Own(material), CertificateFacts.ServerUse) ? null : "its certificate is not for servers";
+        CertificateFacts.Permits(Own(material), CertificateFacts.ServerUse)
+            ? null
+            : "its certificate lacks the extended key usage serverAuth";
 
     private string? NotForDialling(TlsMaterial material) =>
         _options.Demand == CertificateDemand.None ? null : Untrusted(material, CertificateFacts.ClientUse);

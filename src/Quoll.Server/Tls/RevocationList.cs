@@ -37,7 +37,7 @@ internal static class RevocationList
         list.ReadSequence();
         var name = JavaName.Of(new X500DistinguishedName(list.ReadEncodedValue().Span));
         if (!name.Equals(JavaName.Of(issuer), StringComparison.OrdinalIgnoreCase) || !signature.IsBy(issuer))
-            throw new CryptographicException("the list is not signed by the certificate's CA");
+            throw new CryptographicException("the revocation list is not signed by the certificate's CA");
         if (!CertificateFacts.Permits(issuer, X509KeyUsageFlags.CrlSign))
             throw new CryptographicException("the CA has a key usage without cRLSign");
 
@@ -48,7 +48,8 @@ internal static class RevocationList
         {
             // The mark of a list that has only the changes since another one is critical, too.
             if (extension.Name == IssuingDistributionPoint ? !Covers(Der.Sequence(extension.Value), certificate) : extension.IsCritical)
-                throw new CryptographicException($"the list is not complete for this certificate (extension {extension.Name})");
+                throw new CryptographicException(
+                    $"the revocation list does not fully cover this certificate (extension {extension.Name})");
         }
 
         return new RevocationAnswer(issued, until, revoked);

@@ -83,7 +83,7 @@ internal sealed class RevocationSource(Uri address, bool isOcsp, TimeProvider cl
 
             // A cache on the way, or an attacker, may return an answer from before a revocation.
             if (answer.Issued < Valid()?.Issued)
-                throw new CryptographicException("the answer is older than the previous one");
+                throw new CryptographicException("the revocation response is older than the previous one");
             _last = new Outcome(answer, null, clock.GetTimestamp());
         }
         catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException or OperationCanceledException

@@ -55,7 +55,7 @@ internal sealed class Revocations(bool prefersOcsp, TimeProvider clock, Action<s
             if (answer is not null && fault is null)
                 return null;
             isAnswered |= answer is not null;
-            faults.Add(fault ?? "the last answer has expired");
+            faults.Add(fault ?? "the cached revocation response has expired");
         }
 
         // A CA that is down does not lock out its clients before its last answer expires.

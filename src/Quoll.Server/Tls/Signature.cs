@@ -17,7 +17,7 @@ internal sealed record Signature(ReadOnlyMemory<byte> Content, ReadOnlyMemory<by
     {
         var algorithm = Der.Sequence(Algorithm).ReadObjectIdentifier();
         if (CertificateStrength.SignatureFault(algorithm) is { } fault)
-            throw new CryptographicException($"the answer {fault}");
+            throw new CryptographicException($"the response {fault}");
         if (HashOf(algorithm) is not { } hash)
             return OpenSslSignature.IsBy(this, signer);
         var value = new AsnReader(EncodedValue, AsnEncodingRules.BER).ReadBitString(out _);

@@ -19,7 +19,7 @@ internal static partial class TlsLogMessages
     [LoggerMessage(205, LogLevel.Information, "{Peer} has connected without TLS")]
     public static partial void PlainPeer(this ILogger logger, string peer);
 
-    [LoggerMessage(291, LogLevel.Warning, "cannot ask a CA about revoked certificates: {Fault}")]
+    [LoggerMessage(291, LogLevel.Warning, "cannot check for revoked certificates: {Fault}")]
     public static partial void AuthorityNotAsked(this ILogger logger, string fault);
 
     [LoggerMessage(292, LogLevel.Warning, "section {Section} of the JAAS file: the server's trial login to itself failed: {Reason}")]

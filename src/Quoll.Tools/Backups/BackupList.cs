@@ -83,7 +83,9 @@ internal sealed class BackupList
                 return earlier;
         }
 
-        throw new InvalidDataException($"The backup that ends at {run.After} is missing: {run.File} continues it.");
+        throw new InvalidDataException(
+            $"The backup chain is broken: {run.File} is incremental, and the preceding backup, which ends at zxid "
+            + $"{run.After}, is missing.");
     }
 
     /// <summary>The files that a restore of a backup may read, except its own description.</summary>

@@ -127,7 +127,8 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
                 return run;
         }
 
-        throw zxid > newest.Last ? TooNew(newest) : new InvalidDataException($"No backup has {zxid}. quoll backup list shows them.");
+        throw zxid > newest.Last ? TooNew(newest) : new InvalidDataException(
+            $"No backup contains zxid {zxid}. To see the backups, run quoll backup list.");
     }
 
     private async Task<Replay> ReplayAsync(BackupList list, BackupRun last, BackupPoint point, CancellationToken stop)
@@ -203,7 +204,8 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
             return;
         await ReadLogAsync(run, replay.Take, stop);
         if (!replay.IsComplete && replay.State.LastZxid < run.Last)
-            throw new InvalidDataException($"{run.Log.Name} ends at {replay.State.LastZxid}, but its backup claims {run.Last}.");
+            throw new InvalidDataException(
+                $"{run.Log.Name} ends at {replay.State.LastZxid}, but the backup's description says {run.Last}.");
     }
 
     private async Task ReadLogAsync(BackupRun run, Func<ReadOnlySpan<byte>, bool> take, CancellationToken stop)

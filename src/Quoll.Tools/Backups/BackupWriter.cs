@@ -68,8 +68,9 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
             run = isWhole ? continued! : throw new StorageException($"{source.Snapshots} has no usable snapshot up to {confirmed}.");
         if (_log.Unproved is { } end)
         {
-            remark($"Cannot verify by a digest that {end} is the last transaction of its epoch. "
-                + "If that epoch's last log was deleted, this backup lacks those changes.");
+            remark(
+                $"There is no digest to verify that {end} is the last transaction of its epoch. If that epoch's last "
+                + "log was deleted, this backup lacks those changes.");
         }
 
         run = run with { Checksum = _log.ChecksumOf(run.Last) };
@@ -94,13 +95,15 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
     {
         if (previous.Basis is { } basis && list.BasisOf(previous, basis.First).Any(file => file.IsArchived))
         {
-            remark("This backup saves a snapshot: files of earlier backups were archived.");
+            remark("This backup saves a snapshot, because files of earlier backups were archived.");
             return false;
         }
 
         var isWhole = list.HasBasisOf(previous);
         if (!isWhole && previous.Basis is not null)
-            remark("This backup saves a snapshot: files of earlier backups were deleted or changed. quoll backup verify checks them.");
+            remark(
+                "This backup saves a snapshot, because files of earlier backups were deleted or changed. quoll backup "
+                + "verify checks them.");
         return isWhole;
     }
 

@@ -71,8 +71,10 @@ internal sealed class Replay
             if (_hole is var (last, next))
                 return $"the log jumps from {last} to {next}, and the digest there does not match: the end of that epoch is missing";
             var isRight = State.EndsWithRightDigest;
-            return isRight ? null : $"the digest at {State.LastZxid} does not match the znodes: changes are missing, "
-                + "or belong to another history";
+            return isRight
+                ? null
+                : $"the digest at {State.LastZxid} does not match the znodes: changes are missing, or come from another "
+                + "ensemble or a diverged server";
         }
     }
 

@@ -66,7 +66,8 @@ internal sealed record FoundRecipe(string Path, RecipeKind Kind, IReadOnlyList<R
         if (blocker is not null)
             recipe = recipe.WithNote($"{blocker.Path} is persistent, and blocks the queue until it is deleted.");
         else if (znodes.FirstOrDefault(znode => znode.Session == 0) is { } left)
-            recipe = recipe.WithNote($"{left.Path} is persistent, and keeps its place until it is deleted.");
+            recipe = recipe.WithNote(
+                $"{left.Path} is persistent, and keeps its place in the queue until it is deleted.");
         var unread = znodes.FirstOrDefault(znode => znode.Session is null);
         return unread is null ? recipe : recipe.WithNote($"You may not read {unread.Path}.");
     }

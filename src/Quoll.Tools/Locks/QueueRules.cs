@@ -5,8 +5,9 @@ namespace Quoll.Tools.Locks;
 /// <summary>Decides who holds a lock or leads: the lowest number does, or all readers before a writer.</summary>
 internal static class QueueRules
 {
-    private const string Mixed = "Different recipes use this path, and may not wait for each other.";
-    private const string OwnReader = "The writer's session also reads. Curator grants both locks to one thread.";
+    private const string Mixed = "Different lock recipes share this path, and may not exclude each other.";
+    private const string OwnReader =
+        "One session has both a write lock and a read lock. Curator allows that within one thread.";
     private const string OldKazoo = "In kazoo 2.8, a waiting reader also waits for later writers, and can deadlock.";
 
     /// <summary>The children that are contenders, in their order.</summary>
@@ -90,7 +91,8 @@ internal static class QueueRules
         if (first.Name.Kind == RecipeKind.Solr || IsReaderOf(first, second))
             return null;
         if (first.Name.Number == second.Name.Number)
-            return $"{first.Znode.Path} and the next znode have the same number, so either may block the other.";
+            return $"{first.Znode.Path} and the next znode have the same sequence number, so either may block the "
+                + "other.";
         return queue.Exists(entry => entry.Znode.IsEphemeral && entry.Znode.Czxid < first.Znode.Czxid)
             ? $"{first.Znode.Path} was inserted ahead of a client that may already hold the lock."
             : null;

@@ -103,7 +103,9 @@ internal static class AclText
             if (subject[at] == '\\')
                 at++;
             else if (subject[at] == ',' && subject[at + 1] == ' ')
-                throw new FormatException($"x509:{subject} has a space after a comma, so no certificate matches. Copy the text of whoami.");
+                throw new FormatException(
+                    $"x509:{subject} has a space after a comma, so no certificate matches. Write the subject as whoami "
+                    + "shows it.");
         }
     }
 

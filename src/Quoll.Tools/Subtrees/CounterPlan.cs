@@ -95,7 +95,8 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
         var ordered = Math.Max(parent.AfterChildren, parent.Unaided);
         if (target - ordered > Math.Max(limit - Steps, 0))
         {
-            Miss(parent.Path, target, $"this leader cannot set counters, and would need over {limit} temporary znodes");
+            Miss(parent.Path, target,
+                $"this leader cannot set counters directly, and advancing it would take over {limit} temporary znodes");
             HasFailed |= parent.TooFar is not null && rules.Kind != RestoreKind.Import;
             target = ordered;
         }

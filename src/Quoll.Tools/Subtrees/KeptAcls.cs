@@ -30,7 +30,7 @@ internal sealed class KeptAcls(RestoreRules rules)
             var command = rules.Kind == RestoreKind.Undo ? "restore" : "import";
             Warn(
                 $"{then.Path} has the ACL entry {AclSets.Describe(left)}, probably from an interrupted run. "
-                + (isHarmless ? "It admits nobody. " : "")
+                + (isHarmless ? "It grants access to nobody. " : "")
                 + $"An administrator of the znode can remove it with setAcl, or with quoll {command} --overwrite.",
                 isFailure: left.Exists(IsOpenToOthers) && rules.Overwrite != Overwrite.Data);
         }

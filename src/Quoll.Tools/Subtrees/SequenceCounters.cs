@@ -87,7 +87,7 @@ internal static class SequenceCounters
             await batches.FlushAsync();
             var counter = await ReadAsync(client, path, stop);
             if (target - counter > maxSteps)
-                return new(path, "that needs a current Quoll server as the leader, and the admin permission");
+                return new(path, "setting it needs the admin permission, and a current Quoll server as the leader");
             if (target - counter > FewSteps)
             {
                 await large.WaitAsync(stop);

@@ -49,7 +49,7 @@ internal sealed class EnsembleState(
     /// <summary>Why a server has not answered, in a sentence; null if it has.</summary>
     public static string? SilenceOf(ServerAnswer server) => server switch
     {
-        { IsAsked: false } => $"{server.Name} cannot be asked: {server.Why}.",
+        { IsAsked: false } => $"{server.Name} cannot be queried: {server.Why}.",
         { Role: ServerRole.Silent } => $"{server.Name} does not answer: {server.Why.TrimEnd('.')}.",
         _ => null,
     };
@@ -82,7 +82,8 @@ internal sealed class EnsembleState(
             Finding.Fault(SilenceOf(server)!, "If it is not running, read its log, and start it."),
         { Conflict: { } conflict } => Finding.Fault($"{server.Name}: {conflict}", ConflictText.Advice),
         { Role: ServerRole.None } when HasQuorum == true =>
-            Finding.Fault($"{server.Name} has not joined the quorum.", "If that lasts, its log says why."),
+            Finding.Fault($"{server.Name} has not joined the quorum.",
+                "If this continues, see its log for the reason."),
         { Id: { } id } when ensemble?.Members.ContainsKey(id) == false =>
             Finding.Warn($"{server.Name} is not in the ensemble configuration.", "Add it, or stop it."),
         _ => null,

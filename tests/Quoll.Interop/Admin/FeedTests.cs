@@ -107,7 +107,7 @@ public sealed class FeedTests : IAsyncLifetime
         var (code, printed) = await new QuollShell(_server.Address).RunAsync("changes");
 
         Assert.Equal(1, code);
-        Assert.Matches("do not have all changes after", printed[^2]);
+        Assert.Matches("lack some changes after", printed[^2]);
     }
 
     [Fact]

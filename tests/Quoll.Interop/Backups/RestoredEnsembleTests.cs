@@ -32,7 +32,7 @@ public sealed class RestoredEnsembleTests
             // The restored data would replace that of the living ensemble, if a server with it could reach it.
             var (code, printed) = await shell.RunAsync("restore", target, "--to", restored);
             Assert.Equal(2, code);
-            Assert.Contains("serves clients. If a server with the restored data", printed[0], StringComparison.Ordinal);
+            Assert.Contains("serves clients. If the restored server joins", printed[0], StringComparison.Ordinal);
             foreach (var member in ensemble.Servers)
                 await member.StopAsync();
             await shell.DoAsync("restore", target, "--to", restored);
@@ -82,7 +82,7 @@ public sealed class RestoredEnsembleTests
             await shell.DoAsync("set", "/a", "confirmed");
             await second.StopAsync();
             late.Begin();
-            await first.UntilSaidAsync("it lacks acknowledged writes of this server");
+            await first.UntilSaidAsync("the leader lacks acknowledged writes that this server has");
             await late.StopAsync();
             await Task.WhenAll(second.StartAsync(), first.UntilServingAsync());
             Assert.Equal(["confirmed"], await shell.DoAsync("get", "/a"));

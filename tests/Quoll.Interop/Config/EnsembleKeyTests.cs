@@ -20,7 +20,7 @@ public sealed class EnsembleKeyTests
         await server.StartAsync();
 
         Assert.Contains("Mode: leader", await server.AskAsync("srvr"), StringComparison.Ordinal);
-        await server.UntilSaidAsync("peerType=observer: ignored, because server.1 says otherwise");
+        await server.UntilSaidAsync("peerType=observer: ignored, because server.1 sets a different role");
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class ReloadTests : IDisposable
         Assert.Contains("maxClientCnxns=0", await server.AskAsync("conf"), StringComparison.Ordinal);
 
         server.Configure([]);
-        await AssertFailsAsync("uses no connection", server.ConfigFile, "--server", server.Address);
+        await AssertFailsAsync("does not work over the network", server.ConfigFile, "--server", server.Address);
         server.Suspend();
         await AssertFailsAsync("has not confirmed", server.ConfigFile, "--wait", "100ms");
         Assert.Empty(Directory.GetFiles(server.VersionDirectory, "quoll.reload*"));

@@ -96,7 +96,7 @@ public sealed class TlsKeyTests : IDisposable
 
     [Theory]
     [Keys("ssl.quorum.clientAuth", "ssl.quorum.hostnameVerification", "ssl.quorum.clientHostnameVerification")]
-    [InlineData("", true, "it says it is server 99, which is not in the ensemble configuration")]
+    [InlineData("", true, "it claims to be server 99, which is not in the ensemble configuration")]
     [InlineData("ssl.quorum.clientAuth=none", false, "server 99 has connected to the election port")]
     [InlineData("ssl.quorum.hostnameVerification=false", true, "server 99 has connected to the election port")]
     [InlineData("ssl.quorum.clientHostnameVerification=false", true, "server 99 has connected to the election port")]

@@ -55,7 +55,7 @@ public sealed class AddressTests
             await File.WriteAllTextAsync(server.ConfigFile, config, TestContext.Current.CancellationToken);
 
             server.Begin();
-            await server.UntilSaidAsync("is 127.0.1.1, which only this machine can reach");
+            await server.UntilSaidAsync("resolves to the loopback address 127.0.1.1");
             await ensemble.AgreeAsync();
         });
     }

@@ -24,7 +24,7 @@ public sealed class BasicElectionTests
             foreach (var server in ensemble.Servers)
             {
                 await SendNonsenseAsync(ensemble.QuorumPort(server));
-                await server.UntilSaidAsync("dropped a datagram from");
+                await server.UntilSaidAsync("dropped an election message (UDP) from");
                 using var tcp = new TcpClient();
                 await Assert.ThrowsAsync<SocketException>(() =>
                     tcp.ConnectAsync(ensemble.ElectionPort(server), TestContext.Current.CancellationToken).AsTask());

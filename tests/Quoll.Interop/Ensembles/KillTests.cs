@@ -61,7 +61,8 @@ public sealed class KillTests
             var follower = await VictimAsync(ensemble, isLeader: false);
             var leader = await ensemble.LeaderAsync();
             follower.Suspend();
-            await leader.UntilSaidAsync($"server {ensemble.NumberOf(follower)} was disconnected: it sent no packet in time");
+            await leader.UntilSaidAsync(
+                $"server {ensemble.NumberOf(follower)} was disconnected: timed out waiting for a packet from it");
             await load.UntilAcknowledgedAsync(Writes);
             follower.Resume();
             await ensemble.AgreeAsync();

@@ -98,7 +98,8 @@ public sealed class StaleNameTests : IDisposable
             }
 
             await servers[2].StopAsync();
-            await servers[3].UntilSaidAsync($"zk2 resolves to {_lan.PlaceOf(2).Address}, which another member has now");
+            await servers[3].UntilSaidAsync(
+                $"zk2 resolves to {_lan.PlaceOf(2).Address}, which is now the address of another member");
             BeginAt(servers, 2, 5);
             await servers.UntilServingAsync(1, 2, 3);
 

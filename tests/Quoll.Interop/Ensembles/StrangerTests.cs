@@ -33,8 +33,8 @@ public sealed class StrangerTests
             (PeerWords.Packet(PeerWords.FollowerInfo, 0, [1, 2, 3]), "its first packet can't be read"),
             (new Bytes().Int(PeerWords.FollowerInfo).Long(0).Raw(HugeLength).ToArray(), "a packet with 2147483647 bytes"),
             (new Bytes().Int(PeerWords.FollowerInfo).Long(0).Int(-2).ToArray(), "a packet with -2 bytes"),
-            (PeerWords.Introduction(1, 0)[..20], "it sent no packet in time"),
-            ([], "it sent no packet in time"),
+            (PeerWords.Introduction(1, 0)[..20], "timed out waiting for a packet from it"),
+            ([], "timed out waiting for a packet from it"),
         ];
         foreach (var (said, why) in all)
         {
@@ -100,7 +100,7 @@ public sealed class StrangerTests
                 await servers[^1].SendInVainAsync(PeerWords.Greeting(100 + servers.Count));
             }
 
-            return leader.Output.Contains("64 others are not in the configuration", StringComparison.Ordinal);
+            return leader.Output.Contains("64 such servers are connected already", StringComparison.Ordinal);
         });
         await load.UntilAcknowledgedAsync(Writes);
         servers.ForEach(server => server.Dispose());

@@ -87,7 +87,7 @@ public sealed class WrongServerTests
             wrong.Kill();
             await PutForeignHistoryAsync(wrong);
             wrong.Begin();
-            await wrong.UntilSaidAsync("lacks acknowledged writes of this server");
+            await wrong.UntilSaidAsync("the leader lacks acknowledged writes that this server has");
             await load.UntilAcknowledgedAsync(Writes);
             Assert.Equal(leader, await ensemble.LeaderAsync());
 

@@ -70,7 +70,7 @@ public sealed class LockFamilyTests(RecipeServers servers)
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(
             async () => await new DistributedSemaphore(client, "/semaphore", 3).AcquireAsync());
 
-        Assert.Contains("has 2 leases, and not 3", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("is configured for 2 leases, not 3", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]

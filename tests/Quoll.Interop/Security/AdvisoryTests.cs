@@ -113,7 +113,8 @@ public sealed class AdvisoryTests : IDisposable
         ensemble.Configure(second, $"ssl.quorum.keyStore.location={_authority.Issue("CN=zk", [ReverseName])}");
         second.Begin();
 
-        await ensemble.Servers[0].UntilSaidAsync($"server 2 is 127.0.0.1, but its certificate names {ReverseName}");
+        await ensemble.Servers[0].UntilSaidAsync(
+            $"server 2 has the host name 127.0.0.1, but its certificate names {ReverseName}");
     }
 
     [Theory]

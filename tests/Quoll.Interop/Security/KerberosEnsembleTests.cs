@@ -45,7 +45,7 @@ public sealed class KerberosEnsembleTests(TestRealm realm) : IClassFixture<TestR
             third.Begin();
             await third.UntilSaidAsync("it refused this server's login by Kerberos");
             await ensemble.Servers[0].UntilSaidAsync(
-                $"{principal}@{TestRealm.Name} is not the name of a host in the ensemble configuration");
+                $"{principal}@{TestRealm.Name} does not match a host of the ensemble configuration");
             await ensemble.AgreeAsync([ensemble.Servers[0], ensemble.Servers[1]]);
         });
     }

@@ -70,7 +70,8 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
             machines.Begin(added, [.. list, added]);
 
             using var command = list[0].Shell.Start(["reconfig", "-add", added.Line, .. Super]);
-            await list[0].Server.UntilSaidAsync($"server {servers + 1} is {newHost}, but its certificate names other");
+            await list[0].Server.UntilSaidAsync(
+                $"server {servers + 1} has the host name {newHost}, but its certificate names other");
             command.Interrupt();
 
             Assert.Equal(130, await command.EndAsync());
@@ -114,7 +115,7 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
             var old = (await machines.StartAsync(1))[0];
             Machine[] list = [old, machines.Add(2), machines.Add(3)];
             machines.Begin(list[1], list);
-            await old.Server.UntilSaidAsync("it says it is server 2");
+            await old.Server.UntilSaidAsync("it claims to be server 2");
             await old.Shell.DoAsync("create", "/before");
 
             await old.Server.StopAsync();

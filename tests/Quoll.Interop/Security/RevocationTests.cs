@@ -118,7 +118,8 @@ public sealed class RevocationTests
     [InlineData("rsa:1024", "-md sha512", null)]
     [InlineData("rsa:1024", "-sigopt rsa_padding_mode:pss", null)]
     [InlineData("ed25519", "", null)]
-    [InlineData("ed25519", "-keyfile other.key -cert other.crt", "the list is not signed by the certificate's CA")]
+    [InlineData(
+        "ed25519", "-keyfile other.key -cert other.crt", "the revocation list is not signed by the certificate's CA")]
     [InlineData("rsa:1024", "-md md5", "has a weak signature: MD5")]
     public async Task A_list_needs_a_strong_signature(string key, string options, string? refusal)
     {

@@ -132,7 +132,7 @@ public sealed class TlsClientTests : IDisposable
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings());
 
         Assert.Equal("", await RawClient.AskWordAsync(new IPEndPoint(server.Place.Address, _port), "ruok"));
-        await server.UntilSaidAsync("it speaks without TLS, but this port accepts only TLS");
+        await server.UntilSaidAsync("it connected without TLS, but this port accepts only TLS");
         Assert.Equal("", await TryAskAsync(server.Port, "ruok", _aliceKey));
         await server.UntilSaidAsync("it speaks TLS, but this port accepts only");
     }

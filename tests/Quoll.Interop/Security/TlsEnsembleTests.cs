@@ -120,7 +120,7 @@ public sealed class TlsEnsembleTests : IDisposable
             ensemble.Configure(third, "sslQuorum=true", $"ssl.quorum.keyStore.location={client}");
             third.Begin();
 
-            const string Why = "server 3 is 127.0.0.1, but its certificate names client.example";
+            const string Why = "server 3 has the host name 127.0.0.1, but its certificate names client.example";
             await Task.WhenAny(ensemble.Servers[0].UntilSaidAsync(Why), ensemble.Servers[1].UntilSaidAsync(Why));
             await ensemble.AgreeAsync([ensemble.Servers[0], ensemble.Servers[1]]);
             Assert.DoesNotContain("Mode:", await third.AskAsync("srvr"), StringComparison.Ordinal);
@@ -149,7 +149,7 @@ public sealed class TlsEnsembleTests : IDisposable
                 await using var stranger = await TlsSocket.ConnectAsync(port, key);
                 await stranger.WriteAsync(introduce(number), TestContext.Current.CancellationToken);
                 await server.UntilSaidAsync(
-                    $"it says it is server {number}, which is not in the ensemble configuration");
+                    $"it claims to be server {number}, which is not in the ensemble configuration");
 
                 using var plain = await RawClient.DialAsync(port);
                 await plain.SendAsync(introduce(1));

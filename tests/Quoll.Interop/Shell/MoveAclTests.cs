@@ -87,7 +87,9 @@ public sealed class MoveAclTests(RecipeServers servers)
         {
             var (code, printed) = await shell.RunAsync(["moveacl", "--remove", "--apply", "--yes", path, Ann, .. AsAnn]);
             Assert.Equal(1, code);
-            Assert.Equal($"{path}: not changed, because nobody else may change its ACL. Add another identity first.", printed[0]);
+            Assert.Equal(
+                $"{path}: not changed, because nobody would be left with the admin permission. Add another identity first.",
+                printed[0]);
             await shell.DoAsync(["set", path, "x", .. AsAnn]);
         }
     }

@@ -98,7 +98,7 @@ public sealed class OtlpCallTests : OtlpScratch
     {
         await using var collector = await StartAsync(response => response.Redirect("/other", false, true));
 
-        Assert.Equal("it answered 307", await SendAsync(collector, "~HEADERS=key=secret"));
+        Assert.Equal("it answered with the HTTP status 307", await SendAsync(collector, "~HEADERS=key=secret"));
         Assert.Single(_received);
     }
 

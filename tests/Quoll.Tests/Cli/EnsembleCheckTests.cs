@@ -22,7 +22,8 @@ public sealed class EnsembleCheckTests
     [Theory]
     [InlineData("follower", 0x400000001, "b is at 0x400000001, in a later epoch than a: it may belong to another ensemble")]
     [InlineData("leader", 0x200000005, "a and b lead")]
-    [InlineData("standalone", 0x200000005, "b runs alone (standalone): its configuration has no server.N entries")]
+    [InlineData(
+        "standalone", 0x200000005, "b is not in an ensemble (standalone): its configuration has no server.N entries")]
     [InlineData("", 0, "b does not serve clients")]
     public void The_problem_names_the_server(string mode, long zxid, string problem) =>
         Assert.Equal(problem, EnsembleCheck.Problem([Leader, Server("b", mode, zxid)]));

@@ -161,7 +161,9 @@ public sealed class ClientFaultTests
 
         var refused = Assert.Throws<ArgumentException>(options.Validate);
 
-        Assert.StartsWith("SessionTimeout is 30.00:00:00, and has to be more than zero and at most 24.20:31:23.6470000", refused.Message);
+        Assert.StartsWith(
+            "SessionTimeout is 30.00:00:00, but must be more than zero and at most 24.20:31:23.6470000",
+            refused.Message);
     }
 
     private static ZooKeeperClient Connect(TestEnsemble zk, Func<ZooKeeperClientOptions, ZooKeeperClientOptions>? configure = null)

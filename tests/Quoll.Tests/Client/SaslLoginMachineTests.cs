@@ -155,7 +155,7 @@ public sealed class SaslLoginMachineTests
         driver.Pass(5);
 
         Assert.True(driver.Dropped);
-        Assert.Contains("Kerberos gave no ticket in time", driver.Attempts[^1], StringComparison.Ordinal);
+        Assert.Contains("timed out waiting for a Kerberos ticket", driver.Attempts[^1], StringComparison.Ordinal);
     }
 
     [Fact]

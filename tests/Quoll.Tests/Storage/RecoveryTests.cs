@@ -121,7 +121,9 @@ public class RecoveryTests
 
         Assert.Equal((7L, new Zxid(7)), (recovered.Report.Transactions, recovered.Report.LastZxid));
         var remark = Assert.Single(recovered.Report.Remarks);
-        Assert.StartsWith($"{Directory}/log.6: skipped 2 transactions, 0x4 to 0x5", remark, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"{Directory}/log.6: skipped duplicate transactions 0x4 to 0x5 (2 in all)",
+            remark, StringComparison.Ordinal);
         Assert.NotNull(recovered.Znode("/n4"));
         Assert.Null(recovered.Znode("/other4"));
         Assert.NotNull(recovered.Znode("/other6"));

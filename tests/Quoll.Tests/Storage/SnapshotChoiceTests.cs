@@ -44,7 +44,9 @@ public class SnapshotChoiceTests
         var report = RecoveredDirectory.From(disk).Report;
 
         Assert.Equal((new Zxid(3), new Zxid(5)), (report.SnapshotZxid, report.LastZxid));
-        Assert.Contains("snapshot.20261218: it ends at 0x0, and is a copy", Assert.Single(report.Remarks), StringComparison.Ordinal);
+        Assert.Contains(
+            "snapshot.20261218: it is a misnamed copy of the snapshot that ends at 0x0",
+            Assert.Single(report.Remarks), StringComparison.Ordinal);
         Assert.Null(Retention.OldestToKeep(disk, Directory, Directory, keep: 2));
     }
 
@@ -190,7 +192,7 @@ public class SnapshotChoiceTests
 
         var remarks = RecoveredDirectory.From(_disk).Report.Remarks;
         Assert.Equal(51, remarks.Count);
-        Assert.Contains("30 more remarks", remarks[^1], StringComparison.Ordinal);
+        Assert.Contains("messages omitted: 30", remarks[^1], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -90,7 +90,7 @@ public sealed class TicketLoginTests
         Assert.Empty(client.Replies);
         Assert.True(client.IsClosed);
         Assert.Equal(CloseReason.LoginFailed, driver.Notices[^1].Reason);
-        Assert.Contains("not check its ticket in time", driver.Notices[^2].Text, StringComparison.Ordinal);
+        Assert.Contains("not check its Kerberos ticket in time", driver.Notices[^2].Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -129,7 +129,7 @@ public class CrossCheckTests : ConfigScratch
     public void A_limit_for_waiting_requests_has_a_warning_if_none_waits()
     {
         Assert.Contains(
-            "no request waits", OnlyWarning("throttled_op_wait_time=100").Message, StringComparison.Ordinal);
+            "requests are not throttled", OnlyWarning("throttled_op_wait_time=100").Message, StringComparison.Ordinal);
         var throttle = Good("throttled_op_wait_time=100", "zookeeper.request_throttle_max_requests=7").Peer.Throttle;
         Assert.Equal((7, 100), (throttle.MaxRequests, throttle.MaxWait));
     }

@@ -157,7 +157,9 @@ public sealed class EnsembleLinesTests : ConfigScratch
     {
         Touch("myid", "3");
 
-        Assert.Contains("server.3 says otherwise", ReadWith([.. Three, .. Limits, "peerType=participant"]).Warnings.Single().Message,
+        Assert.Contains(
+            "server.3 sets a different role",
+            ReadWith([.. Three, .. Limits, "peerType=participant"]).Warnings.Single().Message,
             StringComparison.Ordinal);
     }
 

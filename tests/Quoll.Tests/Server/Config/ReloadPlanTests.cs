@@ -101,7 +101,7 @@ public sealed class ReloadPlanTests : ConfigScratch
 
     [Theory]
     [InlineData("", "", "is empty")]
-    [InlineData("maxCnxns=6", "", "cut off")]
+    [InlineData("maxCnxns=6", "", "truncated")]
     [InlineData("maxCnxns=700\n", "tickTime=5\n", "changed while")]
     public async Task A_half_written_file_is_refused(string text, string writtenLater, string why)
     {

@@ -16,7 +16,7 @@ public sealed class RecentEventsTests
             _events.Add(new Notice(NoticeKind.SessionExpired, session, 4000), self: 1, now: session);
 
         Assert.Equal(
-            [("became the leader", 1, 0L), ("ended the session of a silent client", 1000, 1000L)],
+            [("became the leader", 1, 0L), ("expired a session", 1000, 1000L)],
             _events.Read().Select(each => (each.Text, each.Count, each.At)));
     }
 

@@ -74,7 +74,7 @@ public sealed class CertificatesTests : SecurityScratch
 
         Write("server.pem", key.ExportPkcs8PrivateKeyPem() + certificate.ExportCertificatePem());
 
-        const string Reason = "completes no handshake with this certificate (RSA key of 512 bits)";
+        const string Reason = "cannot complete a handshake with this certificate (RSA key of 512 bits)";
         AssertKept(Reason);
         Assert.Contains(Reason, Assert.Throws<KeyStoreException>(() => Start()).Message, StringComparison.Ordinal);
     }
@@ -100,7 +100,7 @@ public sealed class CertificatesTests : SecurityScratch
         WriteKey(Maker.Issue(Maker.Authority("department", issuer: Authority), "a"));
         AssertKept("its certificate was not issued by a trusted CA");
         WriteKey(Maker.Issue(Authority, "a", use: CertificateFacts.ClientUse));
-        AssertKept("its certificate is not for servers");
+        AssertKept("its certificate lacks the extended key usage serverAuth");
         WriteKey(Maker.Issue(Authority, "a", use: CertificateFacts.ServerUse));
         AssertKept("without clientAuth");
         WriteKey(Maker.Issue(Authority, "a", extension: NoSignatures));
@@ -151,7 +151,7 @@ public sealed class CertificatesTests : SecurityScratch
         WriteKey(Maker.Issue(department, "a"));
         AssertKept("its key store no longer has the certificate of CN=department");
         WriteKey(Maker.Issue(department, "a", use: CertificateFacts.ClientUse), department);
-        AssertKept("its certificate is not for servers");
+        AssertKept("its certificate lacks the extended key usage serverAuth");
         WriteKey(Maker.Issue(department, "a", extension: NoSignatures), department);
         AssertKept("without digitalSignature");
         var expired = Maker.Authority("expired", days: -1, issuer: Authority);
@@ -168,7 +168,9 @@ public sealed class CertificatesTests : SecurityScratch
 
         AssertTaken();
         Assert.Contains("the new certificate is for b, and no longer for a", Logged, StringComparison.Ordinal);
-        Assert.Contains("has another CA, which all others must trust: CN=public", Logged, StringComparison.Ordinal);
+        Assert.Contains(
+            "has a different CA, which all clients or servers that connect must trust: CN=public",
+            Logged, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -75,10 +75,12 @@ public class MaterialBuilderTests : StoreScratch
 
         WriteServer(Maker.Issue(authority, "a", use: CertificateFacts.ClientUse));
         AssertWarnings(
-            ["the certificate of CN=a is not for servers: clients may refuse it", Refusal + "its certificate is not for servers"], Load());
+            ["the certificate of CN=a lacks the extended key usage serverAuth: clients may refuse it",
+                Refusal + "its certificate lacks the extended key usage serverAuth"], Load());
 
         WriteServer(Maker.Issue(authority, "a", use: CertificateFacts.ServerUse));
-        AssertWarning("the certificate of CN=a is not for clients: other servers may refuse it", Load());
+        AssertWarning(
+            "the certificate of CN=a lacks the extended key usage clientAuth: other servers may refuse it", Load());
     }
 
     [Fact]
@@ -98,7 +100,7 @@ public class MaterialBuilderTests : StoreScratch
         Write("ca.pem", Pem(authority));
         Write("server.pem", Pem(certificate, Maker.Authority("other")) + KeyPem(certificate));
 
-        AssertWarning("no other certificate in the file has issued that of CN=a", Load());
+        AssertWarning("incomplete certificate chain: the file does not contain the issuer of CN=a", Load());
     }
 
     [Fact]
@@ -109,7 +111,7 @@ public class MaterialBuilderTests : StoreScratch
         Write("ca.pem", Pem(used, other));
         Write("server.pem", Pem(certificate, other) + KeyPem(certificate));
 
-        AssertWarning("the chain of CN=a has an issuer with the right name, but with another key", Load());
+        AssertWarning("broken certificate chain for CN=a: an issuer has the right name, but another key", Load());
     }
 
     private TlsMaterial Load(params string[] hosts) => Open(new StoreSettings("ssl.quorum.")

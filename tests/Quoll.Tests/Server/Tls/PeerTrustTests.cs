@@ -89,7 +89,7 @@ public class PeerTrustTests
 
         var server = _maker.Issue(_root, "a", use: CertificateFacts.ServerUse);
         var client = _maker.Issue(_root, "a", use: CertificateFacts.ClientUse);
-        Assert.Equal("its certificate is not for clients", WhyRefused(server, [], [_root]));
+        Assert.Equal("its certificate lacks the extended key usage clientAuth", WhyRefused(server, [], [_root]));
         Assert.Null(WhyRefused(client, [], [_root]));
     }
 

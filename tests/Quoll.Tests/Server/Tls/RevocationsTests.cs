@@ -113,7 +113,8 @@ public sealed class RevocationsTests : SecurityScratch
         _lists.List = ListOf(Maker.Authority("CA"));
 
         Assert.EndsWith(
-            "the list is not signed by the certificate's CA", await RefusalOfAsync(_alice), StringComparison.Ordinal);
+            "the revocation list is not signed by the certificate's CA",
+            await RefusalOfAsync(_alice), StringComparison.Ordinal);
     }
 
     [Fact]
