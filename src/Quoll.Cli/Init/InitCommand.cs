@@ -42,7 +42,7 @@ internal static class InitCommand
                 console.Note("With fewer than three servers, the ensemble stops serving when one of them fails.");
             kept.ForEach(console.Error);
             if (kept.Count > 0)
-                throw new ShellException("The other files are complete, but those were neither checked nor renewed.");
+                throw new ShellException("The files above were neither checked nor renewed. The rest is complete.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {

@@ -56,7 +56,7 @@ internal static partial class InitNames
             throw Invalid(name, "is reserved. Choose another name");
         return Word().IsMatch(name)
             ? Unreserved(name)
-            : throw Invalid(name, "cannot name an application. Use a letter and then up to 63 letters, digits, - or _");
+            : throw Invalid(name, "is an invalid client name. Use a letter and then up to 63 letters, digits, - or _");
     }
 
     private static string Unreserved(string name) =>

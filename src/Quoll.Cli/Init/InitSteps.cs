@@ -25,7 +25,7 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan)
             lines.AddRange(
             [
                 "", "Install Quoll's Debian package on each server, and start the new ensemble:", .. Install("--new"),
-                "", "Close the top of the tree, and give each application its subtree:", .. Connect(),
+                "", "Make the top znodes read-only, and give each application its subtree:", .. Connect(),
                 .. OpenAtFirst.Select(path => $"  quoll setAcl {path} world:anyone:r"), .. create, "  quoll doctor",
                 "", $"The console is at https://{Bracketed(plan.Servers[0])}:{InitTemplates.ConsolePort}. "
                     + $"Your browser needs ca.pem and client.p12 from {AdminFolder}.",
