@@ -83,8 +83,7 @@ internal static class DoctorCommands
             findings.AddRange(MachineChecks.CheckDirectories(config.Storage));
             findings.Add(MachineChecks.CheckBackups(config.Storage));
             findings.AddRange(await MachineChecks.CheckWaysAsync(config.Quorum, invocation.Stop));
-            findings.AddRange(
-                await ServerChecks.CheckAsync(invocation, servers, config.Quorum.Ensemble, needsAll || !isNamed));
+            findings.AddRange(await ServerChecks.CheckAsync(invocation, servers, config, needsAll || !isNamed));
         }
 
         findings.Add(Finding.Ok($"Done. Not checked: {string.Join("; ", Unchecked(config, depth, isOffline))}"));

@@ -7,76 +7,116 @@ using Quoll.Tools.Subtrees;
 
 namespace Quoll.Cli.Doctor;
 
-/// <summary>Checks that <c>inheritAcls</c> protects its subtrees. It has no findings if no voter has the key.</summary>
+/// <summary>Checks that <c>inheritAcls</c> protects its subtrees. It warns only if the key is set somewhere.</summary>
 internal static class InheritanceChecks
 {
+    /// <summary>Begins a finding that is no reason for a warning, but means that the view is partial.</summary>
+    public const string NotChecked = "Not checked:";
+
     public static async Task<List<Finding>> RunAsync(
-        ShellSurvey survey, IEnumerable<ServerAnswer> servers, CancellationToken stop)
+        ShellSurvey survey, IEnumerable<ServerAnswer> servers, AclInheritance? configured, CancellationToken stop)
     {
-        var voters = await Task.WhenAll(
-            servers.Where(server => server.Role != ServerRole.Observer).Select(each => AskAsync(survey, each, stop)));
-        if (Array.Find(voters, voter => voter.Rule is not null) is not { Rule: { } rule } first)
-            return [];
-        var findings = voters.Where(voter => voter.Failure is not null)
-            .Select(voter => Finding.Warn($"inheritAcls of {voter.Name} was not compared: {voter.Failure}", ""))
-            .ToList();
-        var values = voters.Where(voter => voter.Failure is null)
-            .ToLookup(voter => voter.Rule?.ToString() ?? "not set", voter => voter.Name);
-        if (values.Count > 1)
+        var all = await Task.WhenAll(servers.Select(server => AskAsync(survey, server, stop)));
+        var known = Array.FindAll(all, member => member.Failure is null);
+        var failed = all.Except(known);
+        if (configured is null && Array.TrueForAll(known, member => member.Rule is null))
         {
-            var parts = values.Select(names => $"{string.Join(", ", names)} ({names.Key})");
-            findings.Add(Finding.Fault(
-                $"The voters differ in inheritAcls: {string.Join("; ", parts)}.",
-                "A leader without a path creates open znodes there. Give all voters the same value, and reload. "
-                + "Apache's server and older versions of Quoll ignore this key."));
+            return [.. failed.Where(member => member.Server is { Serves: true, IsAsked: true })
+                .Select(member => Finding.Ok($"{NotChecked} whether {member.Name} has inheritAcls: {member.Failure}"))];
         }
 
-        var client = survey.ClientAt(first.Name);
-        var roots = rule.Roots.Prepend("/").Distinct();
-        return [.. findings, .. await Task.WhenAll(roots.Select(root => CheckRootAsync(client, root, stop)))];
+        List<Finding> findings =
+        [
+            .. failed.Select(each => Finding.Warn($"inheritAcls of {each.Name} was not compared: {each.Failure}", "")),
+            .. Compare(known, configured),
+        ];
+        if (Array.Find(known, member => member is { Votes: true, Rule: not null }) is not { Rule: { } rule } first)
+            return findings;
+        var checks = rule.Roots.SelectMany(WithAncestors).Distinct()
+            .Select(path => CheckPathAsync(survey.ClientAt(first.Name), path, rule.Roots.Contains(path), stop));
+        return [.. findings, .. (await Task.WhenAll(checks)).OfType<Finding>()];
     }
 
-    private static async Task<Voter> AskAsync(ShellSurvey survey, ServerAnswer server, CancellationToken stop)
+    private static IEnumerable<Finding> Compare(Member[] members, AclInheritance? configured)
     {
+        const string Advice = "Give all servers the same value, and run quoll reload on each. "
+            + "Apache's server and older versions of Quoll ignore this key.";
+        var values = members.ToLookup(member => member.Value, member => member.Name);
+        var list = string.Join("; ", values.Select(names => $"{string.Join(", ", names)} ({names.Key})"));
+        if (members.Where(member => member.Votes).DistinctBy(member => member.Value).Count() > 1)
+        {
+            yield return Finding.Fault(
+                $"The voters differ in inheritAcls: {list}.",
+                $"A leader without a path creates open znodes there. {Advice}");
+        }
+        else if (values.Count > 1)
+        {
+            yield return Finding.Warn(
+                $"An observer differs in inheritAcls: {list}.",
+                $"An undo or import through a server without a path can open closed znodes there. {Advice}");
+        }
+
+        if (configured is not null && values.Count > 0 && !values.Contains($"{configured}"))
+            yield return Finding.Warn($"inheritAcls={configured} is configured, but not in effect: {list}.", Advice);
+    }
+
+    private static IEnumerable<string> WithAncestors(string path) =>
+        path == "/" ? [path] : WithAncestors(ZnodeCopy.ParentOf(path)).Append(path);
+
+    private static async Task<Member> AskAsync(ShellSurvey survey, ServerAnswer server, CancellationToken stop)
+    {
+        // Apache's server ignores the key, so it needs no session.
+        if (server.Program.Length > 0 && !server.Program.StartsWith("quoll-", StringComparison.Ordinal))
+            return new(server, null, null);
         if (server is not { Serves: true, IsAsked: true } || survey.Failures.ContainsKey(server.Name))
-            return new(server.Name, null, "no session could be opened there.");
+            return new(server, null, "no session could be opened there.");
         try
         {
-            return new(server.Name, await InheritedAcls.AskAsync(survey.ClientAt(server.Name), stop), null);
+            return new(server, await InheritedAcls.AskAsync(survey.ClientAt(server.Name), stop), null);
         }
         catch (ZooKeeperException e)
         {
-            return new(server.Name, null, e.Message);
+            return new(server, null, e.Message);
         }
     }
 
-    private static async Task<Finding> CheckRootAsync(ZooKeeperClient client, string root, CancellationToken stop)
+    private static async Task<Finding?> CheckPathAsync(
+        ZooKeeperClient client, string path, bool isListed, CancellationToken stop)
     {
-        var arguments = root == "/" ? "/ world:anyone:r,SCHEME:ID:cdrwa" : $"-R {Copying.Quote(root)} SCHEME:ID:cdrwa";
+        var quoted = Copying.Quote(path);
+        var arguments = isListed && path != "/" ? $"-R {quoted} " : $"{quoted} world:anyone:r,";
         try
         {
             await client.SyncAsync("/", stop);
-            return InheritedAcls.IsOpen((await client.GetAclAsync(root, stop)).Entries)
+            return InheritedAcls.IsOpen((await client.GetAclAsync(path, stop)).Entries)
                 ? Finding.Fault(
-                    $"inheritAcls is set, but anybody may change {root}.",
-                    $"Give it to its owner: quoll setAcl {arguments}")
-                : Finding.Ok($"inheritAcls: {root} is closed");
+                    $"inheritAcls is set, but anybody may change {path}.",
+                    $"Give it to its owner: quoll setAcl {arguments}SCHEME:ID:cdrwa")
+                : Finding.Ok($"inheritAcls: {path} is closed");
         }
         catch (NoNodeException)
         {
-            return Finding.Fault(
-                $"inheritAcls names {root}, which does not exist.",
-                $"Correct the key, or create it for its owner: quoll create {Copying.Quote(root)} '' SCHEME:ID:cdrwa");
+            // If an ancestor is missing, the listed path below it has this fault.
+            return !isListed ? null : Finding.Fault(
+                $"inheritAcls names {path}, which does not exist.",
+                $"Correct the key, or create it for its owner: quoll create {quoted} '' SCHEME:ID:cdrwa");
         }
         catch (NoAuthException)
         {
-            return Finding.Ok($"inheritAcls: {root} exists. Not checked: its ACL, which you may not read");
+            return Finding.Ok($"{NotChecked} whether {path} is closed for inheritAcls: you may not read its ACL");
         }
         catch (ZooKeeperException e)
         {
-            return Finding.Warn($"The ACL of {root} was not checked: {e.Message}", "");
+            return Finding.Warn($"The ACL of {path} was not checked: {e.Message}", "");
         }
     }
 
-    private sealed record Voter(string Name, AclInheritance? Rule, string? Failure);
+    private sealed record Member(ServerAnswer Server, AclInheritance? Rule, string? Failure)
+    {
+        public string Name => Server.Name;
+
+        public bool Votes => Server.Role != ServerRole.Observer;
+
+        public string Value => Rule?.ToString() ?? "not set";
+    }
 }

@@ -1,8 +1,8 @@
 using Quoll.Cli.Shell;
 using Quoll.Client;
-using Quoll.Core.Quorum;
 using Quoll.Core.Tree;
 using Quoll.Protocol;
+using Quoll.Server.Config;
 using Quoll.Tools.Findings;
 using Quoll.Tools.Survey;
 
@@ -15,11 +15,12 @@ internal static class ServerChecks
 
     /// <param name="invocation">The command.</param>
     /// <param name="named">Some servers.</param>
-    /// <param name="configured">The members of the configuration file, in case no server reports them.</param>
+    /// <param name="config">The configuration file. Its members count if no server reports them.</param>
     /// <param name="needsAll">A fault of a member that was not named is a fault even while there is a quorum.</param>
     public static async Task<IReadOnlyList<Finding>> CheckAsync(
-        Invocation invocation, IReadOnlyList<string> named, EnsembleConfig? configured, bool needsAll)
+        Invocation invocation, IReadOnlyList<string> named, ServerConfig? config, bool needsAll)
     {
+        var configured = config?.Quorum.Ensemble;
         await using var survey = new ShellSurvey(invocation) { Ensemble = configured };
         var state = await survey.RunAsync(named);
         var others = needsAll || state.HasQuorum != true
@@ -41,12 +42,17 @@ internal static class ServerChecks
             findings.Add(Finding.Warn("The servers have different versions.", "This is expected during an upgrade."));
         if (names.Length > 0 && await CheckClockAsync(invocation, names) is { } clock)
             findings.Add(clock);
-        findings.AddRange(
-            await InheritanceChecks.RunAsync(survey, state.Servers.Select(server => server.Answer), invocation.Stop));
+        findings.AddRange(await InheritanceChecks.RunAsync(
+            survey, state.Servers.Select(server => server.Answer), config?.Peer.InheritAcls, invocation.Stop));
         if (!findings.Exists(finding => finding.Weight != Weight.Good))
-            findings.Add(Finding.Ok($"{string.Join(", ", names)}: all is well"));
+            findings.Add(Finding.Ok($"{string.Join(", ", names)}: {Summary(findings)}"));
         return findings;
     }
+
+    private static string Summary(List<Finding> findings) =>
+        findings.Exists(finding => finding.What.StartsWith(InheritanceChecks.NotChecked, StringComparison.Ordinal))
+            ? "no fault was found, but not everything could be checked"
+            : "all is well";
 
     private static Finding Weigh(Finding finding, bool isAboutOthers) =>
         isAboutOthers && finding.Weight == Weight.Fault ? finding with { Weight = Weight.Warning } : finding;

@@ -40,6 +40,10 @@ internal sealed class AclInheritance
     public static bool IsOpen(AclRow[] acl) =>
         acl.Length == 0 || Array.Exists(acl, entry => (entry.Permissions & Changes) != 0 && IsForAnybody(entry));
 
+    public static bool IsForAnybody(AclRow entry) => entry is { Scheme: "ip", Name: { } network }
+        ? IpAddressText.TrySplit(network, out _, out var bits) && bits == 0
+        : entry is { Scheme: "world", Name: "anyone" };
+
     /// <summary>The entries that children inherit: all but an undo's. Returns the same array if it has none.</summary>
     public static AclRow[] Lasting(AclRow[] acl) => Array.Exists(acl, IsTemporary)
         ? [.. acl.TakeWhile(entry => entry != TemporaryMark).Where(entry => !IsTemporary(entry))]
@@ -69,8 +73,4 @@ internal sealed class AclInheritance
 
     private static bool IsTemporary(AclRow entry) =>
         entry == TemporaryMark || TemporaryUser.Is(entry.Scheme, entry.Name);
-
-    private static bool IsForAnybody(AclRow entry) => entry is { Scheme: "ip", Name: { } network }
-        ? IpAddressText.TrySplit(network, out _, out var bits) && bits == 0
-        : entry is { Scheme: "world", Name: "anyone" };
 }

@@ -250,7 +250,7 @@ internal static class SupportedKeys
         Text(AclInheritance.Key, "", AclInheritance.Expected, (c, v) =>
             AclInheritance.TryParse(v, out var roots) ? c with { Peer = c.Peer with { InheritAcls = roots } } : null)
             .Means("A list of paths below which a create with an open ACL gets the ACL of its parent. "
-                + "All voters need the same list."),
+                + "All servers need the same list."),
         Flag("enforceQuota", "false", (c, v) => c with { Peer = c.Peer with { EnforceQuota = v } })
             .Means("Refuse changes that exceed a hard quota."),
         Flag("closeSessionTxn.enabled", "true", (c, v) => c with { Peer = c.Peer with { CloseSessionTxnEnabled = v } })

@@ -145,7 +145,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             $"{Plural.Of(open.Count, "znode that anybody may change has", "znodes that anybody may change have")} "
             + $"a closed parent{(open.Count > MaxNamed ? ", such as" : ":")} {string.Join(", ", paths)}.",
             "A parent's ACL does not protect its children. Close them with quoll setAcl -R, and set inheritAcls on all "
-            + "voters to protect new ones. See docs/operate/security.md.");
+            + "servers to protect new ones. See docs/operate/security.md.");
     }
 
     private List<Finding> CheckHistory(CancellationToken stop)

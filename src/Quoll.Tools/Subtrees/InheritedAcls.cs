@@ -10,7 +10,8 @@ namespace Quoll.Tools.Subtrees;
 /// The part of a <see cref="RestorePlan"/> that applies the server's <c>inheritAcls</c> to the source. The plan then
 /// compares, measures and writes the ACLs that the znodes really get, and never sets an open one afterwards.
 /// </summary>
-internal sealed class InheritedAcls(ZooKeeperClient client, AclInheritance rule, CancellationToken stop)
+internal sealed class InheritedAcls(
+    ZooKeeperClient client, AclInheritance rule, Overwrite overwrite, CancellationToken stop)
 {
     /// <summary>The ACL that each ancestor passes on; null if the caller may not see it.</summary>
     private readonly Stack<(string Path, IReadOnlyList<AclEntry>? Acl)> _ancestors = [];
@@ -43,7 +44,7 @@ internal sealed class InheritedAcls(ZooKeeperClient client, AclInheritance rule,
 
     /// <param name="pairs">The pairs in the order of a walk.</param>
     /// <param name="aclChanges">The znodes that get the source's ACL. The caller adds each when it reads it.</param>
-    /// <exception cref="CopyException">The server would refuse a create.</exception>
+    /// <exception cref="CopyException">The server would refuse a create, or data would get more readers.</exception>
     public async IAsyncEnumerable<ZnodePair> ApplyAsync(IAsyncEnumerable<ZnodePair> pairs, HashSet<string> aclChanges)
     {
         _ancestors.Clear();
@@ -60,7 +61,7 @@ internal sealed class InheritedAcls(ZooKeeperClient client, AclInheritance rule,
             var acl = !IsOpen(then.Acl) ? then.Acl : pair.Now is { } now ? Keep(then, now) : await InheritAsync(then);
 
             // The server fills in an ACL that the caller may not see.
-            yield return pair with { Then = then with { Acl = acl ?? AclEntry.Open } };
+            yield return pair with { Then = then with { Acl = acl ?? AclEntry.Open }, Original = then };
             var final = pair.Now is null || aclChanges.Contains(pair.Path) ? acl : pair.Now.Acl;
             _ancestors.Push((pair.Path, Lasting(final)));
         }
@@ -91,10 +92,24 @@ internal sealed class InheritedAcls(ZooKeeperClient client, AclInheritance rule,
     private static CopyException Refusal(string path, string remedy) =>
         new($"Because of inheritAcls, {path} cannot be created with its open ACL. First {remedy}.");
 
+    private static bool WouldExpose(ZnodeCopy then, IReadOnlyList<AclEntry>? replacement) =>
+        then.Data is { Length: > 0 }
+        && AclSets.GrantsMore(replacement ?? AclEntry.Open, then.Acl, Permissions.Read)
+        && !RowsOf(then.Acl).Any(row => row.Permissions.HasFlag(Permissions.Read) && AclInheritance.IsForAnybody(row));
+
+    private static CopyException Exposure(ZnodeCopy then, IReadOnlyList<AclEntry>? replacement) => new(
+        $"Writing {then.Path} would expose its data to users whom its original ACL excludes, because inheritAcls "
+        + $"replaces {AclSets.Describe(then.Acl)} with {AclSets.Describe(replacement)}. "
+        + "Close the source's ACL, or choose a target without further readers.");
+
     private IReadOnlyList<AclEntry> Keep(ZnodeCopy then, LiveZnode now)
     {
         if (Lasting(now.Acl) is not { } present || IsOpen(present))
             return then.Acl;
+
+        // These two modes set no ACL: one writes no data, and with the other the user accepts a warning.
+        if (now.HasOtherData && WouldExpose(then, present))
+            return overwrite is Overwrite.Nothing or Overwrite.Data ? then.Acl : throw Exposure(then, present);
         _kept++;
         return present;
     }
@@ -107,6 +122,8 @@ internal sealed class InheritedAcls(ZooKeeperClient client, AclInheritance rule,
             _ancestors.Push(parent = (then.Parent, Lasting(await ReadAsync(then.Parent))));
         if (parent.Acl is not null && IsOpen(parent.Acl))
             throw Refusal(then.Path, $"close {then.Parent} with setAcl -R");
+        if (WouldExpose(then, parent.Acl))
+            throw Exposure(then, parent.Acl);
         _created++;
         return parent.Acl?.Any(ZnodeCopy.IsHidden) == false ? parent.Acl : null;
     }

@@ -17,6 +17,8 @@ internal sealed class KeptParents(RestoreRules rules, Action<string> note)
     /// <exception cref="CopyException">Names would be exposed, and the rules forbid that.</exception>
     public void Add(ZnodePair pair)
     {
+        // With inheritAcls, Then may have the present ACL, which would hide that somebody has changed it.
+        pair = pair.Original is null ? pair : pair with { Then = pair.Original };
         while (_unchecked.TryPeek(out var last) && !ZnodeCopy.IsWithin(pair.Path, last.Path))
             _unchecked.Pop();
         if (pair.Now is { } now)

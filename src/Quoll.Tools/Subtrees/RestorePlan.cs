@@ -205,7 +205,7 @@ internal sealed class RestorePlan
     private async Task DescribeAsync()
     {
         if (await InheritedAcls.AskAsync(_client, _stop) is { } rule)
-            (_inherited, _acls.MarksOwnEntry) = (new InheritedAcls(_client, rule, _stop), true);
+            (_inherited, _acls.MarksOwnEntry) = (new InheritedAcls(_client, rule, Rules.Overwrite, _stop), true);
         var (newer, parents) = (new List<ZnodePair>(), new KeptParents(Rules, Notices.Add));
         await foreach (var pair in WithInheritance(ReadLastingAsync(() => _ephemerals++)))
         {

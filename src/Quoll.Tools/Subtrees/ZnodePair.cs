@@ -12,6 +12,9 @@ internal sealed record ZnodePair(string Path, ZnodeCopy? Then, LiveZnode? Now)
 
     /// <summary>False if the source names no ACL, so that an existing znode keeps its own.</summary>
     public bool HasAcl { get; init; } = true;
+
+    /// <summary>The source's znode before <c>inheritAcls</c> was applied; null if that key does not cover it.</summary>
+    public ZnodeCopy? Original { get; init; }
 }
 
 /// <summary>A znode that exists in the target of a restore.</summary>

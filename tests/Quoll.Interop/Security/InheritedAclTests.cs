@@ -37,7 +37,77 @@ public sealed class InheritedAclTests
 
         await AssertSaysAsync(shell, "doctor", 1, "voters differ in inheritAcls");
         await ReloadAsync(ensemble.Servers.First(server => server != leader), Key);
-        await AssertSaysAsync(shell, "doctor", 0, "/app is closed");
+        await AssertSaysAsync(shell, "doctor", 0, "/app is closed", "warning  An observer differs");
+        await ReloadAsync(ensemble.Servers[2], Key);
+        Assert.DoesNotContain(await shell.DoAsync("doctor"), line => line.Contains("in inheritAcls", Ordinal));
+    }
+
+    [Fact]
+    public async Task Doctor_reports_a_missing_reload_an_open_ancestor_and_an_unreadable_acl()
+    {
+        await using var server = await StartAsync();
+        var shell = new QuollShell(server.Address);
+        await shell.ScriptAsync("create /apps", "create /apps/a x ip:10.0.0.1:cdrwa", "setAcl / ip:127.0.0.0/8:cdrwa");
+        await File.AppendAllLinesAsync(server.ConfigFile, ["", "inheritAcls=/apps/a"]);
+        await AssertSaysAsync(shell, $"doctor {server.ConfigFile}", 0, "warning  inheritAcls=/apps/a is configured");
+
+        await ReloadAsync(server);
+        await AssertSaysAsync(shell, "doctor", 1, "may change /apps.", "setAcl /apps world:anyone:r,");
+        await shell.DoAsync("setAcl", "/apps", "world:anyone:r");
+        await AssertSaysAsync(shell, "doctor", 0, "ok       Not checked: whether /apps/a", "not everything could be");
+    }
+
+    [Fact]
+    public async Task Doctor_notes_a_refused_request_for_the_key_and_does_not_ask_Apaches_server()
+    {
+        await using var ensemble = await EnsembleRun.StartAsync(new EnsemblePlan(ServerKind.Apache, ServerKind.Quoll)
+        {
+            Settings = ["enforce.auth.enabled=true", "enforce.auth.schemes=digest"],
+        });
+
+        var (_, lines) = await new QuollShell(ensemble.Addresses).RunAsync("doctor");
+
+        var note = Assert.Single(lines, line => line.Contains("inheritAcls", Ordinal));
+        Assert.StartsWith($"ok       Not checked: whether {ensemble.Servers[1].Address}", note, Ordinal);
+    }
+
+    [Fact]
+    public async Task Data_is_not_written_if_the_replacement_of_its_acl_has_more_readers()
+    {
+        await using var server = await StartAsync(Key);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        var shell = new QuollShell(server.Address);
+        const string Inbox = "world:anyone:c,ip:127.0.0.0/8:cdrwa";
+        await shell.ScriptAsync(
+            "create /app x world:anyone:r,ip:127.0.0.0/8:cdrwa", "create /app/own x ip:127.0.0.0/8:cdrwa",
+            "create /app/old x", $"create /in secret {Inbox}", "create /empty", $"setAcl /empty {Inbox}",
+            "create /public x ip:0.0.0.0/0:cdrwa,ip:127.0.0.0/8:cdrwa");
+        var undo = $"restore {server.ConfigFile} --subtree /in --into /app/old --overwrite --yes";
+
+        foreach (var command in (string[])["cp /in /app/new", "mv /in /app/new", undo])
+            await AssertSaysAsync(shell, command, 1, "would expose its data", "Nothing was written");
+
+        await shell.ScriptAsync("cp /in /app/own/in", "cp /empty /app/empty", "cp /public /app/public");
+        Assert.Equal([Owner], (await client.GetAclAsync("/app/own/in")).Entries);
+        var (export, _) = await new InProcessShell(server.Address).DoAsync("export /in");
+        var importer = new InProcessShell(server.Address) { Input = export };
+        await AssertNotesAsync(importer, "import /app/old --overwrite --acls keep", "may admit readers");
+        Assert.Equal([Readers, Owner], (await client.GetAclAsync("/app/old")).Entries);
+    }
+
+    [Fact]
+    public async Task A_frozen_parent_that_is_open_in_the_source_gets_no_temporary_entry_and_no_children()
+    {
+        await using var server = await StartAsync(Key);
+        await using var client = await ZooKeeperClient.ConnectAsync(server.Address);
+        var shell = new QuollShell(server.Address);
+        await shell.ScriptAsync("create /app x ip:127.0.0.0/8:ra", "create /old x", "create /old/a");
+
+        var undo = $"restore {server.ConfigFile} --subtree /old --into /app --yes";
+        await AssertSaysAsync(shell, undo, 1, "Insufficient permission");
+
+        var stat = (await client.GetAclAsync("/app")).Stat;
+        Assert.Equal((0, 0), (stat.Aversion, stat.NumChildren));
     }
 
     [Fact]
