@@ -84,7 +84,10 @@ internal static class InheritanceChecks
         ZooKeeperClient client, string path, bool isListed, CancellationToken stop)
     {
         var quoted = Copying.Quote(path);
-        var arguments = isListed && path != "/" ? $"-R {quoted} " : $"{quoted} world:anyone:r,";
+
+        // All clients must still be able to read /zookeeper/config, and their quotas.
+        var isPrivate = isListed && path is not ("/" or "/zookeeper" or "/zookeeper/quota");
+        var arguments = isPrivate ? $"-R {quoted} " : $"{quoted} world:anyone:r,";
         try
         {
             await client.SyncAsync("/", stop);
