@@ -66,7 +66,7 @@ internal sealed class AclInheritance
 
     // A znode's name may have these characters, but here they are more likely a wrong separator, comment or pattern.
     private static bool IsValidRoot(string path) =>
-        ZnodePath.IsValid(Encoding.UTF8.GetBytes(path)) && !path.AsSpan().ContainsAny(" \"';#*$");
+        ZnodePath.IsValid(Encoding.UTF8.GetBytes(path)) && !path.Any(" \"';#*$".Contains);
 
     private static bool IsWithin(ReadOnlySpan<byte> path, ReadOnlySpan<byte> root) =>
         path.StartsWith(root) && (path.Length == root.Length || path[root.Length] == '/');
