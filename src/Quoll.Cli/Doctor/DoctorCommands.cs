@@ -27,7 +27,7 @@ internal static class DoctorCommands
         };
         var all = new Option<bool>("--all")
         {
-            Description = "Also fail if a member that is not in --server has a fault.",
+            Description = "Also fail if any other member of the ensemble has a fault, not only those in --server.",
         };
         var help = "Say what is wrong with a server or an ensemble, and what to do; the exit code is 1 for a fault.\n"
             + "quoll doctor /etc/quoll/zoo.cfg\nquoll doctor --server zk1:2181";

@@ -111,7 +111,8 @@ internal static class ServerChecks
         catch (ZooKeeperException e)
         {
             return Finding.Warn(
-                $"The leader's clock was not checked: {e.Message}", "The check creates a znode in /; --auth may help.");
+                $"The leader's clock was not checked: {e.Message}",
+                "The check needs permission to create a znode in /. Log in with --auth.");
         }
     }
 }

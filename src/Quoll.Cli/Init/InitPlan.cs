@@ -75,7 +75,7 @@ internal sealed record InitPlan(string[] Servers, string[] Applications, DateTim
         }
         catch (FormatException e)
         {
-            throw new ShellException($"{folder.PathOf(FileName)} is damaged: {e.Message}");
+            throw new ShellException($"{folder.PathOf(FileName)} is corrupt: {e.Message}");
         }
     }
 }

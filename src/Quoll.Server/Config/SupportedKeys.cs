@@ -94,9 +94,9 @@ internal static class SupportedKeys
             .Means("A file that has all `server.N`, `group.N` and `weight.N` entries. "
                 + "With `reconfigEnabled=true`, the server writes it."),
         Flag("reconfigEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { ReconfigEnabled = v } })
-            .Means("Members can change while the ensemble runs."),
+            .Means("Allow `reconfig` to change the members while the ensemble runs."),
         Flag("standaloneEnabled", "true", (c, v) => c with { Peer = c.Peer with { StandaloneEnabled = v } })
-            .Means("With `false`, a single server is an ensemble of one."),
+            .Means("With `false`, a single server runs in quorum mode instead of standalone mode."),
         Choice("peerType", "participant", ["participant", "observer"], (c, _) => c)
             .Means("`participant` or `observer`. The role in the `server.N` entry overrides it, with a warning."),
         Text("electionAlg", "3", "3 (fast leader election) or 0 (basic, over UDP); Apache's servers refuse 1 and 2, too", (c, v) =>
@@ -109,15 +109,18 @@ internal static class SupportedKeys
             .Means("Listen for other servers at all addresses, not only at those of this server's `server.N` entry."),
         Int("observerMasterPort", "0", -1, (c, v) =>
             c with { Quorum = c.Quorum with { ObserverMasterPort = Math.Max(0, v) } }, max: 65535)
-            .Means("The port at which followers serve observers, which try them in turn. 0 or -1: none."),
+            .Means(
+                "The port on which followers accept observers. An observer tries the followers in turn. 0 or -1: "
+                + "none."),
         Int("electionPortBindRetry", "3", 0, (c, v) => c with { Quorum = c.Quorum with { BindRetries = v } })
             .Means("How many times to retry binding a port, once a second, while this machine lacks its address. "
                 + "0: no limit."),
         Millis("cnxTimeout", "5000", 1, (c, v) => c with { Quorum = c.Quorum with { ConnectTimeout = v } })
             .Means("Milliseconds that connecting to another server may take."),
         Flag("localSessionsEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { LocalSessions = v } })
-            .Means("New sessions are local to one server, which saves a transaction. A local session cannot move, "
-                + "and ends when that server stops, or closes its connections at an election."),
+            .Means(
+                "New sessions are local to one server, which saves a transaction. A local session cannot move to "
+                + "another server. It ends when its server stops, or disconnects its clients for an election."),
         Flag("localSessionsUpgradingEnabled", "false", (c, v) =>
             c with { Peer = c.Peer with { UpgradesLocalSessions = v } })
             .Means("A local session may create an ephemeral znode, and then becomes global."),
@@ -131,12 +134,15 @@ internal static class SupportedKeys
             .Means("The maximum number of connections from one IP address. 0 or -1: no limit."),
         Int("maxClientCnxnsPerCertificate", "0", 0, (c, v) =>
             c with { Limits = c.Limits with { ConnectionsPerCertificate = v } })
-            .Means("The maximum number of connections for each client certificate's owner. "
-                + "Unless it is 0, these connections do not count towards `maxClientCnxns`, which helps behind a NAT."),
+            .Means(
+                "The maximum number of connections for each client identified by a certificate. Unless it is 0, these "
+                + "connections do not count towards `maxClientCnxns`, which helps behind a NAT."),
         Int("tlsConnectionSizeInKb", "0", 0, (c, v) =>
             c with { Limits = c.Limits with { TlsConnectionSize = v * 1024L } })
-            .Means("The memory that an idle TLS client counts as. 0: [an estimate](../operate/tls.md#memory) from the "
-                + "certificates. A lower value admits more clients, but heavy load can then end the server."),
+            .Means(
+                "The memory reserved for each idle TLS connection. 0: [an estimate](../operate/tls.md#memory) from the "
+                + "certificates. A lower value admits more clients, but heavy load can then exhaust the server's "
+                + "memory."),
         Flag("limitReceiveBuffers", "true", (c, v) => c with { Limits = c.Limits with { LimitsReceiveBuffers = v } })
             .Means("Keeps clients' [receive buffers](../operate/memory.md#receive-buffers) small in a container of up "
                 + "to 1 GB. `false` speeds up distant uploads, but many large writes at once can then end the server."),
@@ -149,7 +155,9 @@ internal static class SupportedKeys
             .Means("Bytes by which a field of a record may exceed `jute.maxbuffer`; at least 1024. "
                 + "By default `jute.maxbuffer`."),
         Kilobytes("treeSizeLimitInKb", "0", (c, v) => c with { Limits = c.Limits with { TreeSize = v } }, min: 0)
-            .Means("The size of the tree at which the leader refuses to let it grow. 0: about half of the heap."),
+            .Means(
+                "The memory limit for all znodes. At the limit, the leader refuses writes that would add data. 0: "
+                + "about half of the heap."),
         Int("globalOutstandingLimit", "1000", 0, (c, v) => c with { Peer = c.Peer with { OutstandingLimit = v } })
             .Means("The number of outstanding requests at which the server stops reading more."),
         Int("request_throttle_max_requests", "0", 0, (c, v) =>
@@ -167,15 +175,17 @@ internal static class SupportedKeys
             c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { OnlyLogs = v == "log" } } })
             .Means("`log`: the server only logs clients that exceed the limit, and does not delay them."),
         Admission("tokens", "0", 0, (a, v) => a with { Tokens = v })
-            .Means("The size of a token bucket. A client needs a token to begin or resume a session, or is refused. "
-                + "The last quarter is for resumed sessions. 0: no limit."),
+            .Means(
+                "The size of the token bucket that throttles connections. A client needs a token to begin or resume a "
+                + "session, or is refused. The last quarter is reserved for resumed sessions. 0: no limit."),
         Admission("fill_time", "1", 1, (a, v) => a with { FillTime = v })
-            .Means("Milliseconds between two refills of that bucket."),
+            .Means("Milliseconds between two refills of the connection throttle's token bucket."),
         Admission("fill_count", "1", 1, (a, v) => a with { FillCount = v })
-            .Means("The tokens added by each refill."),
+            .Means("The tokens added by each refill of the connection throttle."),
         Flag("connection_throttle_weight_enabled", "false", (c, v) =>
             c with { Peer = c.Peer with { Admission = c.Peer.Admission with { IsWeighted = v } } })
-            .Means("Each kind of session costs the number of tokens in its weight. "
+            .Means(
+                "The connection throttle charges different numbers of tokens for global, local and resumed sessions. "
                 + "`tokens` and `fill_count` are then measured in new sessions."),
         Admission("global_session_weight", "3", 1, (a, v) => a with { NewCost = v })
             .Means("The tokens needed for a new session."),
@@ -202,10 +212,14 @@ internal static class SupportedKeys
             .Means("Kilobytes by which a log file grows at a time; at least 64. A nearly full disk gets smaller "
                 + "steps."),
         Int("snapCount", "100000", 2, (c, v) => c with { Peer = c.Peer with { SnapCount = v } })
-            .Means("The server takes a snapshot after 50% to 100% of this number of transactions; at least 2. "
-                + "After a snapshot of over 16 MB, the log must also grow by half of that size.") with { Floor = 2 },
+            .Means(
+                "The server takes a snapshot after 50% to 100% of this number of transactions; at least 2. If the last "
+                + "snapshot exceeds 16 MB, the server also waits until the log has grown by half of the snapshot's "
+                + "size.") with { Floor = 2 },
         Kilobytes("snapSizeLimitInKb", "4194304", (c, v) => c with { Peer = c.Peer with { SnapSizeLimit = v } })
-            .Means("Growth of the log between two snapshots, roughly. 0 or less: no limit."),
+            .Means(
+                "The server takes a snapshot when the transaction log has grown by about this many kilobytes. 0 or "
+                + "less: no limit."),
         Kilobytes("txnLogSizeLimitInKb", "-1", (c, v) => WithLog(c, c.Storage.Log with { SizeLimit = v }))
             .Means("The size of one log file. 0 or less: no limit."),
         Word("forceSync", "yes", unless: "no", (c, v) => WithLog(c, c.Storage.Log with { ForceSync = v }))
@@ -278,7 +292,7 @@ internal static class SupportedKeys
             (c, v) => IsDigestId(v) ? c with { Peer = c.Peer with { SuperDigest = v } } : null)
             .Means("The user with all permissions, as `super:digest`.") with { Secret = true },
         Flag("enforce.auth.enabled", "false", (c, v) => c with { Auth = c.Auth with { Enforced = v } })
-            .Means("Serve only clients that have an identity of one of the schemes below."),
+            .Means("Serve only clients that have authenticated with a scheme in `enforce.auth.schemes`."),
         Words("enforce.auth.schemes", "", (c, v) => c with { Auth = c.Auth with { EnforcedSchemes = v } })
             .Means("A list of `digest`, `ip`, `sasl` and `x509`. Any other scheme is an error."),
     ];

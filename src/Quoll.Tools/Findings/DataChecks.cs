@@ -142,8 +142,8 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             yield break;
         var paths = open.Take(MaxNamed).Select(node => Encoding.UTF8.GetString(tree.PathOf(node)));
         yield return Finding.Warn(
-            $"{Plural.Of(open.Count, "znode that anybody may change has", "znodes that anybody may change have")} "
-            + $"a closed parent{(open.Count > MaxNamed ? ", such as" : ":")} {string.Join(", ", paths)}.",
+            $"{Plural.Of(open.Count, "znode that anybody may change has", "znodes that anybody may change have")} a "
+            + $"parent with a restricted ACL{(open.Count > MaxNamed ? ", such as" : ":")} {string.Join(", ", paths)}.",
             "A parent's ACL does not protect its children. Close them with quoll setAcl -R, and set inheritAcls on all "
             + "servers to protect new ones. See docs/operate/security.md.");
     }
@@ -159,13 +159,14 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         }
         catch (FileNotFoundException e)
         {
-            return [Finding.Warn($"The older history was not checked: {e.FileName} was purged.", "Run this again.")];
+            return [Finding.Warn(
+                $"The older snapshots and logs were not checked: {e.FileName} was purged.", "Run this again.")];
         }
         catch (Exception e) when (e is StorageException or InvalidDataException)
         {
             const string Effect =
                 "The server starts without these files, but quoll history and quoll restore need them.";
-            return [Finding.Fault($"The older history cannot be replayed: {e.Message}", Effect)];
+            return [Finding.Fault($"The older transaction logs cannot be replayed: {e.Message}", Effect)];
         }
     }
 

@@ -117,11 +117,11 @@ internal sealed class InheritedAcls(
     private async ValueTask<IReadOnlyList<AclEntry>?> InheritAsync(ZnodeCopy then)
     {
         if (!Covers(then.Parent))
-            throw Refusal(then.Path, "create it with a closed ACL");
+            throw Refusal(then.Path, "create it with a restricted ACL");
         if (!_ancestors.TryPeek(out var parent) || parent.Path != then.Parent)
             _ancestors.Push(parent = (then.Parent, Lasting(await ReadAsync(then.Parent))));
         if (parent.Acl is not null && IsOpen(parent.Acl))
-            throw Refusal(then.Path, $"close {then.Parent} with setAcl -R");
+            throw Refusal(then.Path, $"restrict the ACL of {then.Parent} with setAcl -R");
         if (WouldExpose(then, parent.Acl))
             throw Exposure(then, parent.Acl);
         _created++;

@@ -101,8 +101,8 @@ internal sealed class RestorePlan
         }
 
         _acls.OnSharedEntry = entry => note(
-            $"No temporary user is available, so {entry.Scheme}:{entry.Id} gets the admin permission on new parents, "
-            + "until all znodes are written.");
+            $"A temporary login is not possible, so {entry.Scheme}:{entry.Id} gets the admin permission on new "
+            + "parents, until all znodes are written.");
         await writer.RunAsync(async () =>
         {
             await foreach (var pair in ReadAgainAsync(note))
@@ -293,7 +293,8 @@ internal sealed class RestorePlan
         if (Rules.Overwrite == Overwrite.Data)
         {
             if (exposes)
-                note?.Invoke($"The ACL of {pair.Path} is kept, but it may admit readers whom the source excludes.");
+                note?.Invoke(
+                    $"The ACL of {pair.Path} is kept, but it may grant read access that the source's ACL does not.");
             return false;
         }
 

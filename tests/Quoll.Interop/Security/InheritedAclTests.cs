@@ -37,7 +37,7 @@ public sealed class InheritedAclTests
 
         await AssertSaysAsync(shell, "doctor", 1, "voters differ in inheritAcls");
         await ReloadAsync(ensemble.Servers.First(server => server != leader), Key);
-        await AssertSaysAsync(shell, "doctor", 0, "/app is closed", "warning  An observer differs");
+        await AssertSaysAsync(shell, "doctor", 0, "/app has a restricted ACL", "warning  An observer differs");
         await ReloadAsync(ensemble.Servers[2], Key);
         Assert.DoesNotContain(await shell.DoAsync("doctor"), line => line.Contains("in inheritAcls", Ordinal));
     }
@@ -91,7 +91,7 @@ public sealed class InheritedAclTests
         Assert.Equal([Owner], (await client.GetAclAsync("/app/own/in")).Entries);
         var (export, _) = await new InProcessShell(server.Address).DoAsync("export /in");
         var importer = new InProcessShell(server.Address) { Input = export };
-        await AssertNotesAsync(importer, "import /app/old --overwrite --acls keep", "may admit readers");
+        await AssertNotesAsync(importer, "import /app/old --overwrite --acls keep", "may grant read access");
         Assert.Equal([Readers, Owner], (await client.GetAclAsync("/app/old")).Entries);
     }
 
@@ -129,13 +129,15 @@ public sealed class InheritedAclTests
         var shell = new QuollShell(server.Address);
         await shell.ScriptAsync("create /app", "create /zookeeper/inheritAcls", "setAcl / ip:127.0.0.0/8:cdrwa");
         var replay = $"doctor {server.ConfigFile} --replay";
-        await AssertSaysAsync(shell, replay, 0, "1 znode that anybody may change has a closed parent: /app.");
+        await AssertSaysAsync(
+            shell, replay, 0, "1 znode that anybody may change has a parent with a restricted ACL: /app.");
 
         await shell.DoAsync("setAcl", "/", "world:anyone:cdrwa");
         await ReloadAsync(server, "inheritAcls=/app,/gone");
         await AssertSaysAsync(shell, "doctor", 1, "may change /.", "setAcl -R /app", "quoll create /gone");
         await AssertSaysAsync(shell, "cp /app /gone", 1, "First create it", "Nothing was written");
-        await AssertSaysAsync(shell, "cp /zookeeper/quota /app/a", 1, "First close /app", "Nothing was written");
+        await AssertSaysAsync(
+            shell, "cp /zookeeper/quota /app/a", 1, "First restrict the ACL of /app", "Nothing was written");
         await AssertSaysAsync(shell, "create /app/a", 1, "Acl is not valid");
         await server.UntilSaidAsync("First give /app an ACL");
     }

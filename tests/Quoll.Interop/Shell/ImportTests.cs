@@ -16,7 +16,7 @@ public sealed class ImportTests(RecipeServers servers)
     [InlineData("ip:127.0.0.1:rwa", "ip:127.0.0.1:rwa,ip:127.0.0.2:w", "", false, "grants more")]
     [InlineData("ip:127.0.0.1:rwa", "world:anyone:cdrwa", "", false, "has none")]
     [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "", true, "changes from")]
-    [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "--acls keep", false, "may admit readers")]
+    [InlineData("world:anyone:rwa", "ip:127.0.0.1:r", "--acls keep", false, "may grant read access")]
     [InlineData("ip:127.0.0.1:rwa", "world:anyone:r", "--acls replace", true, "changes from")]
     public async Task Overwriting_widens_an_ACL_only_on_request_and_names_those_that_it_leaves(
         string present, string exported, string options, bool isSet, string why, int code = 0)
