@@ -25,6 +25,8 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan)
             lines.AddRange(
             [
                 "", "Install Quoll's Debian package on each server, and start the new ensemble:", .. Install("--new"),
+                "Skip this if the ensemble has already been started. To replace a lost machine, use --replace",
+                "in place of --new, so that it does not vote without data.",
                 "", "Make the top znodes read-only, and give each application its subtree:", .. Connect(),
                 .. OpenAtFirst.Select(path => $"  quoll setAcl {path} world:anyone:r"), .. create, "  quoll doctor",
                 "", $"The console is at https://{Bracketed(plan.Servers[0])}:{InitTemplates.ConsolePort}. "

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Quoll.Cli.Shell;
 
 namespace Quoll.Cli.Init;
 
@@ -14,6 +15,7 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
         InitPlan.For(folder, request, now);
         using var held = folder.Lock();
         var plan = InitPlan.For(folder, request, now);
+        CheckIds(plan.Servers);
         if (!folder.IsInUse)
         {
             EnsembleAuthority.Create(folder, now);
@@ -41,6 +43,21 @@ internal sealed class InitWriter(InitFolder folder, Action<string> note)
         }
 
         return (plan, certificates.Kept);
+    }
+
+    private void CheckIds(string[] hosts)
+    {
+        for (var id = 1; id <= hosts.Length; id++)
+        {
+            var file = $"servers/{InitNames.FolderOf(hosts[id - 1])}/myid";
+            if (folder.Has(file) && folder.Read(file).Trim() is var saved && saved != $"{id}")
+            {
+                throw new ShellException(
+                    $"{folder.PathOf(file)} contains '{saved}', but {hosts[id - 1]} is at position {id} in "
+                    + $"{InitPlan.FileName}. A server's id is its position, so restore the order of that list, "
+                    + "and leave removed hosts in it. Nothing was changed.");
+            }
+        }
     }
 
     private void WriteServer(int id, string[] hosts, string secret, CertificateFiles certificates)

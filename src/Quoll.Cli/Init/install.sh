@@ -24,6 +24,15 @@ renew() {
   if ! cmp -s myid $data/myid || ! cmp -s session-secret $etc/session-secret; then
     fail "This folder is for another server: its myid or session-secret differs from this machine's."
   fi
+  case $(tr -d '[:space:]' < $etc/ca.pem) in
+    *"$(tr -d '[:space:]' < ca.pem)"*) ;;
+    *) fail "$etc/ca.pem does not contain this folder's CA, so nothing was changed." \
+      "To change the CA, first add this folder's ca.pem to the trust stores of all servers and clients." ;;
+  esac
+  if cmp -s server.pem $etc/server.pem; then
+    echo "This certificate is already installed. For a new one, run quoll init --renew, and copy the folder again."
+    return
+  fi
   put 640 server.pem
   echo "Installed the certificate. Within 12 seconds, the server uses it, or logs why it cannot."
 }
@@ -32,6 +41,9 @@ has_data_of_member() { [ -e $data/myid ] && [ -e $data/version-2 ]; }
 
 start() {
   if grep -Eqs '^\s*(server\.|dynamicConfigFile)' $etc/zoo.cfg; then
+    [ -e $data/myid ] || fail "$etc/zoo.cfg belongs to an ensemble, but $data/myid is missing. Nothing was changed." \
+      "If the data disk is not mounted, mount it. If it was lost, move $etc/zoo.cfg away, make any changes" \
+      "that it has in this folder's zoo.cfg too, and run this script with --replace."
     fail "$etc/zoo.cfg already belongs to an ensemble, so nothing was changed." \
       "To start that server, run: systemctl enable --now quoll"
   fi
@@ -44,6 +56,7 @@ start() {
     mv -T --backup=numbered $data/version-2 $data/standalone
     echo "Moved the data of the standalone server to $data/standalone."
   fi
+  [ -d $data ] || install -d -m 750 -o quoll -g quoll $data
   install -m 644 -o quoll -g quoll myid $data
   rm -f $data/initialize
   [ "$1" != --new ] || install -m 644 -o quoll -g quoll /dev/null $data/initialize

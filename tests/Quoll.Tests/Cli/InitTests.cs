@@ -88,6 +88,7 @@ public sealed class InitTests : IDisposable
         _now = _now.AddDays(30);
 
         Assert.Equal(printed, Run(0, First));
+        Assert.Contains("use --replace", printed, StringComparison.Ordinal);
         Assert.Contains("create /billing", Run(0, "--clients", "billing"), StringComparison.Ordinal);
 
         Assert.Equal(["init.cfg"], ChangedSince(before));
@@ -106,6 +107,22 @@ public sealed class InitTests : IDisposable
 
         Assert.Equal(["init.cfg"], ChangedSince(before));
         Assert.Equal("CN=server.4", Pem("servers/zk4/server.pem").Subject);
+    }
+
+    [Fact]
+    public void A_host_can_be_renamed_in_the_plan_but_cannot_move_to_another_id()
+    {
+        Run(0, First);
+        var plan = File.ReadAllText(At("init.cfg"));
+        File.WriteAllText(At("init.cfg"), plan.Replace("zk2,zk3", "zk3,zk4", StringComparison.Ordinal));
+        var before = Contents();
+
+        Assert.Contains("zk3 is at position 2", Run(1, "--renew"), StringComparison.Ordinal);
+        Assert.Equal(before, Contents());
+
+        File.WriteAllText(At("init.cfg"), plan.Replace("zk2", "zk4", StringComparison.Ordinal));
+        Run(0);
+        Assert.Equal("2\n", File.ReadAllText(At("servers/zk4/myid")));
     }
 
     [Theory]

@@ -39,6 +39,10 @@ scene_checklist() {
   install_on_all "$install" --renew
   fails sh prod/servers/zk2/install.sh --renew
   fails sh prod/servers/zk1/install.sh --new
+  sh prod/servers/zk1/install.sh --renew | shows 'already installed'
+  quoll init other --servers zk1,zk2,zk3
+  cp prod/session-secret other/servers/zk1
+  fails sh other/servers/zk1/install.sh --renew
   cmp prod/servers/zk1/server.pem /etc/quoll/server.pem
   grep '# edited' /etc/quoll/zoo.cfg
   replace_lost_machine
@@ -64,6 +68,9 @@ ask_console() {
 
 replace_lost_machine() {
   systemctl stop quoll
+  mv /var/lib/quoll/myid .
+  { sh prod/servers/zk1/install.sh --replace 2>&1 || true; } | shows 'move /etc/quoll/zoo.cfg away'
+  mv myid /var/lib/quoll
   rm /etc/quoll/*
   fails sh prod/servers/zk1/install.sh --new
   fails sh prod/servers/zk2/install.sh --replace
