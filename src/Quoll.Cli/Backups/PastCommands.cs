@@ -125,9 +125,7 @@ internal sealed class PastCommands
         {
             var (zxid, session) = (new Zxid(change.Header.Zxid), $"0x{change.Header.ClientId:x}");
             var time = BackupPoint.TextOf(DateTimeOffset.FromUnixTimeMilliseconds(change.Header.Time));
-            var what = change.Kind == "acl"
-                ? $"acl version {change.Version}"
-                : $"{change.Kind} {change.Detail}".TrimEnd();
+            var what = $"{change.Kind} {change.Detail}".TrimEnd();
             invocation.Show(
                 () => $"{time}  {zxid}  session {session}  {what}{Beginning(change.Data, invocation.Bytes)}",
                 () =>

@@ -58,7 +58,8 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
         + (into == from && RestoreCommand.ChrootOf(invocation) is null ? "" : $" --into {Copying.Quote(into)}")
         + (logs is null ? "" : $" --data-log {Copying.Quote(logs)}")
         + (Overwrites ? " --overwrite" : "")
-        + (Deletes ? " --delete" : "");
+        + (Deletes ? " --delete" : "")
+        + invocation.Shell.Settings.RepeatConnection(invocation.Parsed);
 
     // Numbers that were given out between the chosen moment and the deletion must not repeat either.
     private async Task ReadLaterCountersAsync(string source, string? logs)

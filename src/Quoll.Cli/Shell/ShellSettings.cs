@@ -135,6 +135,19 @@ internal sealed class ShellSettings
     /// <summary>The line has its own --server.</summary>
     public bool IsServerGiven(ParseResult parsed) => IsGiven(parsed, _server);
 
+    /// <summary>The given connection options, for a suggested command. <c>--auth</c> is secret, and left out.</summary>
+    public string RepeatConnection(ParseResult parsed)
+    {
+        var server = IsGiven(parsed, _server) ? Given(_server) : Server ?? Given(_server);
+        return Text(_server, server) + Text(_configuration, Given(_configuration));
+
+        T? Given<T>(Option<T> option) =>
+            IsGiven(parsed, option) || IsGiven(Start ?? parsed, option) ? Get(parsed, option) : default;
+
+        static string Text(Option option, string? value) =>
+            value is null ? "" : $" {option.Name} {Copying.Quote(value)}";
+    }
+
     /// <summary>Returns the options of the client.</summary>
     /// <exception cref="UsageException">An option is invalid.</exception>
     public ZooKeeperClientOptions Client(ParseResult parsed)

@@ -102,6 +102,33 @@ public sealed class RestorePlanTests(RecipeServers servers)
     }
 
     [Fact]
+    public async Task A_suggested_command_repeats_the_connection_options_without_the_password()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var (shell, file) = (new QuollShell(server.Address), $"{server.ConfigFile}.client");
+        await File.WriteAllTextAsync(file, "client.secure=false");
+        await shell.ScriptAsync("create /a", "create /a/b", "delete /a/b", "set /a new", "delete /a");
+        string[] options = ["--server", server.Address, "--client-configuration", file];
+
+        var printed = await shell.DoAsync(
+            ["undelete", "/a", "-y", "--data", server.ConfigFile, "--auth", "digest:ann:secret", .. options]);
+
+        var command = printed[^1].Split("run: quoll ")[1].Split(' ');
+        Assert.Equal(["--subtree", "/a", .. options], command[4..]);
+        await shell.DoAsync([.. command, "-y"]);
+        await shell.DoAsync("get", "/a/b");
+    }
+
+    [Fact]
+    public async Task History_lists_a_change_of_an_ACL_in_the_words_that_scripts_read()
+    {
+        await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);
+        var printed = await new QuollShell(server.Address)
+            .ScriptAsync("create /a", "setAcl /a world:anyone:ra", $"history /a --data {server.ConfigFile}");
+        Assert.Contains(printed, line => line.EndsWith("  acl ACL version 1", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Undelete_finds_the_local_server_and_names_the_command_for_earlier_deletes()
     {
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll);

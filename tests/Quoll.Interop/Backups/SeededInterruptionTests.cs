@@ -101,6 +101,9 @@ public sealed class SeededInterruptionTests
 
         Assert.True(code == 0 || fault != Fault.None, errors);
         await CheckAclsAsync(target, mayBeUnfinished: fault == Fault.Kill && code != 0, errors);
+
+        // The suggested command names the relay, which may be cut.
+        errors = errors.Replace($" --server {shell.Address}", "", StringComparison.Ordinal);
         if (code != 0)
             await CompleteAsync(line, target, errors);
         foreach (var below in _tree.Keys)
