@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Quoll.Admin.Http;
 using Quoll.Admin.Shapes;
+using Quoll.Core;
 using Quoll.Core.Access;
+using Quoll.Server;
 using Quoll.Server.Loop;
 using Quoll.Tools.Subtrees;
 
@@ -130,20 +132,26 @@ internal sealed class ChangeRequests(Gate gate, ZnodeWriter writer, DifferenceRe
         var (body, stop) = (await ReadAsync(request, ApiJson.Default.UndeleteBody), request.HttpContext.RequestAborted);
         if (ZnodeCopy.IsOfServer(path))
             throw ApiException.BadRequest($"{path} is reserved for the servers. To restore a quota, use setquota.");
-        var deletion = await differences.FindDeletionAsync(path, Parameters.ReadHex("until", body.Until), stop);
+        var (until, planned) = (Parameters.ReadHex("until", body.Until), Parameters.ReadHex("planned", body.Planned));
+        var deletion = await differences.FindDeletionAsync(path, until ?? planned, stop);
         var since = deletion.First ?? throw new ApiException(
             StatusCodes.Status404NotFound, "no-history",
             $"This server's logs contain no delete of {path}. For an older one, use quoll restore with a backup.");
 
-        // Nothing is overwritten, so later changes are no conflict.
-        var asked = new UndoRequest(path, since.Value, long.MaxValue, Alone: false, Deletes: false);
-        var undo = await differences.PlanAsync(asked with { IsUndelete = true }, caller.Identities, stop);
+        using var memory = new MemoryReservation(loop.Memory, MemoryPart.Admin);
+        var asked = new UndoRequest(path, since.Value, planned ?? long.MaxValue, Alone: false, Deletes: false)
+        {
+            IsUndelete = true,
+            Reserve = memory.Resize,
+        };
+        var undo = await differences.PlanAsync(asked, caller.Identities, stop);
         var (restored, plan, missing) = await writer.RestoreAsync(caller, undo.Pairs, undo.Rules, body.DryRun, stop);
         if (deletion.Warning is { } warning)
             plan = [.. plan, warning];
+        var answer = new UndeletedAnswer(restored, plan, missing, null, $"{undo.Planned}");
         return deletion.Earlier is { Count: > 0 } earlier
-            ? new UndeletedAnswer(restored, [.. plan, earlier.Describe(path)], missing, $"{earlier.RunBegan}")
-            : new UndeletedAnswer(restored, plan, missing, null);
+            ? answer with { Plan = [.. plan, earlier.Describe(path)], Earlier = $"{earlier.RunBegan}" }
+            : answer;
     }
 
     private async Task<T> ReadAsync<T>(HttpRequest request, JsonTypeInfo<T> type)

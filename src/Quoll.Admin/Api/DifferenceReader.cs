@@ -38,7 +38,7 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         var past = await ReadPastAsync(below, since, stop);
         var named = await NamedAsync(past.All.Values, since, below, identities, stop);
         var shown = named.OrderByDescending(each => each.Last).Take(MaxShown).ToList();
-        var earlier = await ReadEarlierAsync(past, shown, since, stop);
+        var earlier = await ReadEarlierAsync(past, shown, since, reserve: null, stop);
         var compared = new List<ZnodeDifference>();
         foreach (var changed in shown)
             compared.Add(await znodes.AskAsync(about => Compare(about, changed, earlier.Find(changed.Path), identities)));
@@ -55,7 +55,8 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         if (named.Count < all.Count)
             throw ApiException.NoAuth($"You may not list all znodes below {asked.Path} that have changed. Nothing was restored.");
         List<Changed> above = asked.IsUndelete ? [new(ZnodeCopy.ParentOf(below), Existed: true)] : [];
-        var (earlier, undo) = (await ReadEarlierAsync(past, [.. all, .. above], since, stop), new Undo(asked));
+        var earlier = await ReadEarlierAsync(past, [.. all, .. above], since, asked.Reserve, stop);
+        var undo = new Undo(asked, past.Last);
         if (above is [{ Path: var parent }] && earlier.Find(parent) is { } before)
         {
             var shown = await NamedAsync(above, since, parent.TrimEnd('/'), identities, stop);
@@ -67,8 +68,11 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
             var then = changed.Existed ? earlier.Find(changed.Path) : null;
             var mayOverwriteAcl = !asked.IsUndelete && changed is { Existed: true, HasNewAcl: true };
             var refusal = mayOverwriteAcl ? "Its ACL has changed." : null;
+
+            // If such a znode is missing now, it was deleted after the log was read.
+            var last = asked.IsUndelete && !changed.IsDeleted ? long.MaxValue : changed.Last;
             await znodes.AskAsync(about => undo.Add(
-                about.Tree, changed.Path, then, changed.Last, Explain(about, changed, then, identities) ?? refusal));
+                about.Tree, changed.Path, then, last, Explain(about, changed, then, identities) ?? refusal));
         }
 
         return undo;
@@ -101,10 +105,12 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         }, stop);
     }
 
-    private static Task<EarlierZnodes> ReadEarlierAsync(Past past, List<Changed> changed, Zxid since, CancellationToken stop) =>
+    private static Task<EarlierZnodes> ReadEarlierAsync(
+        Past past, List<Changed> changed, Zxid since, Action<long>? reserve, CancellationToken stop) =>
         ChangeReader.ReadFilesAsync(() =>
         {
-            var then = new EarlierZnodes(changed.Where(each => each.Existed).Select(each => each.Path), since, stop);
+            var paths = changed.Where(each => each.Existed).Select(each => each.Path);
+            var then = new EarlierZnodes(paths, since, stop) { Reserve = reserve };
             then.Read(past.Source, past.Snapshot.Zxid, past.Snapshot.Path, past.Last);
             return then;
         }, stop);
@@ -167,7 +173,8 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
     private static void Note(Dictionary<string, Changed> all, LoggedChange change)
     {
         var known = all.GetValueOrDefault(change.Path!) ?? new Changed(change.Path!, Existed: change.Kind != "create");
-        if (change.Kind == "delete" && !known.Existed)
+        known = known with { IsDeleted = change.Kind == "delete" };
+        if (known.IsDeleted && !known.Existed)
             all.Remove(known.Path);
         else
             all[known.Path] = known with { Last = change.Header.Zxid, HasNewAcl = known.HasNewAcl || change.Kind == "acl" };
@@ -185,5 +192,6 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
 
     /// <summary>A znode that has changed, and whether it existed before.</summary>
     private sealed record Changed(
-        string Path, bool Existed, long Last = 0, bool HasNewAcl = false, bool ShowsData = false);
+        string Path, bool Existed, long Last = 0, bool HasNewAcl = false, bool ShowsData = false,
+        bool IsDeleted = false);
 }

@@ -24,6 +24,10 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
     private readonly HashSet<string> _paths = [.. paths];
     private readonly Dictionary<string, EarlierZnode> _found = [];
     private readonly HighestCounters _counters = new();
+    private long _bytes;
+
+    /// <summary>Is told the total size of the values before another one is kept, and throws to refuse it.</summary>
+    public Action<long>? Reserve { get; init; }
 
     public EarlierZnode? Find(string path) =>
         _found.TryGetValue(path, out var znode) ? znode with { Counter = _counters.Of(path) } : null;
@@ -41,13 +45,20 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
             foreach (var change in zxid >= before ? [] : LoggedChange.In(txn, _paths))
             {
                 if (change.Data is not null || change.Acl is not null)
-                    _found[change.Path!] = Apply(change, change.Kind == "create" ? null : Find(change.Path!));
+                    Keep(change.Path!, Apply(change, change.Kind == "create" ? null : Find(change.Path!)));
             }
 
             return true;
         });
         if (!isWhole)
             throw new InvalidDataException("A log file was deleted while it was read.");
+    }
+
+    private void Keep(string path, EarlierZnode znode)
+    {
+        _bytes += (znode.Data?.Length ?? 0) - (_found.GetValueOrDefault(path)?.Data?.Length ?? 0);
+        Reserve?.Invoke(_bytes);
+        _found[path] = znode;
     }
 
     private static EarlierZnode Apply(LoggedChange change, EarlierZnode? before)
@@ -75,7 +86,7 @@ internal sealed class EarlierZnodes(IEnumerable<string> paths, Zxid before, Canc
         {
             _counters.Take(name, (uint)stat.Cversion);
             var then = stat.Mzxid < before.Value ? data.Span.ToArray() : null;
-            _found[name] = new EarlierZnode(then, data.IsNull, _acls.GetValueOrDefault(aclKey), stat.EphemeralOwner);
+            Keep(name, new EarlierZnode(then, data.IsNull, _acls.GetValueOrDefault(aclKey), stat.EphemeralOwner));
         }
     }
 

@@ -18,6 +18,9 @@ internal sealed record UndoRequest(string Path, long Since, long Until, bool Alo
     /// <summary>Only create the missing znodes, by the rules of <c>quoll undelete</c>.</summary>
     public bool IsUndelete { get; init; }
 
+    /// <inheritdoc cref="EarlierZnodes.Reserve"/>
+    public Action<long>? Reserve { get; init; }
+
     /// <summary>True for the znodes that were asked for, and for their ancestors.</summary>
     public bool Concerns(string path) => ZnodeCopy.IsWithin(Path, path)
         || (!Alone && ZnodeCopy.IsWithin(path, Path) && !ZnodeCopy.IsOfServer(path));
@@ -33,12 +36,15 @@ internal sealed record UndoRequest(string Path, long Since, long Until, bool Alo
 }
 
 /// <summary>Pairs the earlier znodes of a request with the present ones, for a <see cref="RestorePlan"/>.</summary>
-internal sealed class Undo(UndoRequest asked)
+internal sealed class Undo(UndoRequest asked, Zxid planned)
 {
     private readonly SortedDictionary<string, ZnodePair> _pairs = new(ZnodeCopy.WalkOrder);
     private ZnodePair? _parent;
 
     public IEnumerable<ZnodePair> Pairs => _pairs.Values;
+
+    /// <summary>The last transaction that was read.</summary>
+    public Zxid Planned => planned;
 
     /// <summary>A caller of the API need not have looked at the plan, so no ACL becomes wider.</summary>
     public RestoreRules Rules => asked.IsUndelete
@@ -92,7 +98,14 @@ internal sealed class Undo(UndoRequest asked)
             throw ApiException.NoAuth($"{path}: {hidden} Nothing was restored. On the server's machine, quoll restore can do it.");
         if (then is null && (!asked.Deletes || node == 0))
             return false;
-        if (last > asked.Until || now.Mzxid > asked.Until)
+        if (asked.IsUndelete && node == 0 && last > asked.Until)
+        {
+            throw ApiException.Changed(
+                $"{path} was deleted after the plan was shown. Nothing was restored. Start again to see the new plan.");
+        }
+
+        // An undelete overwrites nothing, so changes to existing znodes are no conflict.
+        if (!asked.IsUndelete && (last > asked.Until || now.Mzxid > asked.Until))
             throw ApiException.Changed($"{path} has changed since the difference was shown. Nothing was restored.");
         return _pairs.TryAdd(path, pair);
     }

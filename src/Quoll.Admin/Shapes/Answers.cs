@@ -167,10 +167,11 @@ internal sealed record RestoreBody(string? Since, string? Until, bool Alone, boo
 
 internal sealed record RestoredAnswer(int Restored, IReadOnlyList<string> Plan, int Missing);
 
-internal sealed record UndeleteBody(string? Until, bool DryRun);
+internal sealed record UndeleteBody(string? Until, string? Planned, bool DryRun);
 
 /// <summary><paramref name="Earlier"/> is the first zxid of the previous series of deletes below the path.</summary>
-internal sealed record UndeletedAnswer(int Restored, IReadOnlyList<string> Plan, int Missing, string? Earlier);
+internal sealed record UndeletedAnswer(
+    int Restored, IReadOnlyList<string> Plan, int Missing, string? Earlier, string Planned);
 
 internal sealed record SignInAnswer(string Token, string User, bool IsKnown);
 

@@ -329,6 +329,7 @@ export interface Undeleted {
   plan: string[];
   missing: number;
   earlier: string | null;
+  planned: string;
 }
 
 export interface Votes {

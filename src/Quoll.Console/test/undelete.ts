@@ -30,7 +30,8 @@ try {
   await page.fill('dialog [name=password]', password);
   await page.keyboard.press('Enter');
   console.log((await page.innerText('dialog .plan')).replace(/\n+/g, '\n'));
-  await page.click('text=Restore 7 znodes');
+  const [confirmation] = await Promise.all([page.waitForRequest(/undelete/), page.click('text=Restore 7 znodes')]);
+  assert.match(confirmation.postData() ?? '', /"planned":"0x/, 'the confirmation names the plan that was shown');
   console.log(await page.innerText('.note:has-text("Restored")'));
 } catch (error) {
   console.error(`The page shows: ${(await page.innerText('body')).replace(/\s+/g, ' ')}`);

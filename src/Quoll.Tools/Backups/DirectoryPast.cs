@@ -55,17 +55,19 @@ internal static class DirectoryPast
 
     /// <summary>Reads all transactions since the oldest snapshot. Returns the spans without a gap that they cover.</summary>
     /// <exception cref="InvalidDataException">There is no whole snapshot.</exception>
-    public static List<(Zxid After, Zxid Last)> ReadAll(BackupSource source, Action<ReadOnlySpan<byte>> take)
+    public static List<(Zxid After, Zxid Last)> ReadAll(
+        BackupSource source, Action<ReadOnlySpan<byte>> take, long until = long.MaxValue)
     {
         var spans = new List<(Zxid After, Zxid Last)>();
+        bool IsUnread(Zxid name) => spans is [] || (name > spans[^1].Last && name.Value < until);
 
         // After a gap, the snapshots are listed again, because a purge may just have caused it.
-        while (source.Usable.NewestFirst(name => spans is [] || name > spans[^1].Last).LastOrDefault() is { } snapshot)
+        while (source.Usable.NewestFirst(IsUnread).LastOrDefault() is { } snapshot)
         {
             var last = snapshot.Zxid;
             ReadOn(source, last, (zxid, txn) =>
             {
-                if (!IsNextKnown(source, last, zxid))
+                if (zxid.Value > until || !IsNextKnown(source, last, zxid))
                     return false;
                 last = zxid;
                 take(txn);

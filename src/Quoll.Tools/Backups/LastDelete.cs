@@ -43,7 +43,7 @@ internal sealed class LastDelete(string path)
     /// <summary>Set by <see cref="Find"/> if the files may not have the whole deletion.</summary>
     public string? Warning { get; private set; }
 
-    /// <summary>Searches a server's logs. Transactions after <paramref name="until"/> are ignored.</summary>
+    /// <summary>Searches a server's logs. Transactions after <paramref name="until"/> are not read.</summary>
     public static LastDelete Find(BackupSource source, string path, long? until, CancellationToken stop)
     {
         var deletion = new LastDelete(path);
@@ -51,11 +51,8 @@ internal sealed class LastDelete(string path)
         {
             stop.ThrowIfCancellationRequested();
             foreach (var change in LoggedChange.In(txn))
-            {
-                if (until is null || change.Header.Zxid <= until)
-                    deletion.Add(change);
-            }
-        });
+                deletion.Add(change);
+        }, until ?? long.MaxValue);
         if (deletion is { First: not null, IsAtStartOfLog: true } && spans[0].After.Counter > 0)
         {
             deletion.Warning =

@@ -33,7 +33,8 @@ public sealed class ApiDifferenceTests : IAsyncLifetime
     [EachServer]
     public async Task Earlier_data_comes_from_the_snapshots_and_logs_of_either_server(ServerKind writer)
     {
-        await using var first = await ServerProcess.StartAsync(writer, "snapCount=10", "preAllocSize=64");
+        await using var first = await ServerProcess.StartAsync(
+            writer, "snapCount=10", "preAllocSize=64", "autopurge.purgeInterval=0");
         long since;
         await using (var client = await ZooKeeperClient.ConnectAsync(first.Address))
         {

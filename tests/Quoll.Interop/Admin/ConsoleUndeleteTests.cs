@@ -84,6 +84,23 @@ public sealed class ConsoleUndeleteTests(ConsoleCopy copy) : IClassFixture<Conso
     }
 
     [Fact]
+    public async Task A_confirmation_is_refused_only_if_it_would_restore_a_znode_deleted_after_the_plan()
+    {
+        await DeleteAsync(Shop);
+        await _client.CommitAsync(new Transaction().Create("/shop").Create("/shop/config").Create("/shop/newer"));
+        var planned = (await UndeleteAsync("/shop", new { dryRun = true })).GetProperty("planned");
+        await _client.DeleteAsync("/shop/config");
+
+        Assert.Matches("/shop/config was deleted", $"{await UndeleteAsync("/shop", new { planned }, status: 409)}");
+        Assert.Equal(["newer"], (await _client.GetChildrenAsync("/shop")).Names);
+
+        planned = (await UndeleteAsync("/shop", new { dryRun = true })).GetProperty("planned");
+        await _client.SetAsync("/shop", "busy");
+        await _client.CommitAsync(new Transaction().Create("/shop/jobs").Delete("/shop/newer"));
+        Assert.Equal(5, Restored(await UndeleteAsync("/shop", new { planned })));
+    }
+
+    [Fact]
     public async Task An_earlier_deletion_is_reported_and_can_be_chosen()
     {
         await DeleteAsync(Shop);

@@ -75,11 +75,31 @@ public sealed class FeedLimitTests
         Assert.Equal(30, lines.Count(line => JsonNode.Parse(line)!["data"]?.GetValue<string>().Length == 1_000_000));
     }
 
+    [Fact]
+    public async Task An_undelete_is_planned_only_while_there_is_memory_for_the_deleted_data()
+    {
+        var port = LoopbackPorts.Free();
+        await using var server = await StartAsync(port);
+        await server.UntilPortsAreOpenAsync(port);
+        using var api = new ApiPort(port) { User = $"digest super:{ServerProcess.SuperPassword}" };
+        using var writer = await RawClient.OpenAsync(server.Port, timeout: 600_000);
+        for (var i = 0; i < 200; i++)
+            await writer.CreateAsync(i == 0 ? "/a" : $"/a/{i}", new byte[100_000]);
+        await new QuollShell(server.Address).DoAsync("deleteall", "/a", "--yes");
+
+        // Each plan returns its memory.
+        for (var i = 0; i < 4; i++)
+            await api.SendAsync(HttpMethod.Post, "undelete/a", new { dryRun = true }, 200);
+        await FillAsync(writer, 240);
+
+        Assert.Matches("memory", $"{await api.SendAsync(HttpMethod.Post, "undelete/a", new { dryRun = true }, 503)}");
+    }
+
     // .NET derives the size of the youngest generation from the processor's cache. 48 MB imitates a large cache.
     private static Task<ServerProcess> StartAsync(int adminPort) => ServerProcess.StartAsync(
         ServerKind.Quoll,
         new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "6000000", ["DOTNET_GCgen0size"] = "3000000" },
-        "admin.enableServer=true", $"admin.serverPort={adminPort}", "maxSessionTimeout=600000");
+        "admin.enableServer=true", $"admin.serverPort={adminPort}", "maxSessionTimeout=600000", "admin.console=write");
 
     // Returns the zxid before the session's end.
     private static async Task<string> EndLargeSessionAsync(ServerProcess server)

@@ -4,7 +4,7 @@ import { Ask } from '../dialog';
 import { Trouble } from '../parts';
 import { encodePath } from '../route';
 import { ChangesAreOff } from '../switch';
-import { undoCommand } from '../undo';
+import { LOGIN_HINT, undoCommand } from '../undo';
 import { useAnswer } from '../useAnswer';
 import { clock } from '../words';
 import { change } from '../writing';
@@ -70,6 +70,7 @@ export function RestoreByCommand({ scope: { path }, since, close }: RestoreProps
       </p>
       <Trouble answer={answer} what="the data directory" />
       {answer.data && <pre class="command">{undoCommand(answer.data, path, since)}</pre>}
+      <p class="third">{LOGIN_HINT}</p>
     </ChangesAreOff>
   );
 }

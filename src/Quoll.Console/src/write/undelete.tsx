@@ -5,7 +5,7 @@ import { Ask } from '../dialog';
 import { Trouble } from '../parts';
 import { comparisonOf, encodePath } from '../route';
 import { ChangesAreOff } from '../switch';
-import { undeleteCommand, type Deletion } from '../undo';
+import { LOGIN_HINT, undeleteCommand, type Deletion } from '../undo';
 import { useAnswer } from '../useAnswer';
 import { clock, plural } from '../words';
 import { change, useUser } from '../writing';
@@ -22,20 +22,20 @@ export function Undelete({ deletion: { path, last }, close, restored }: Props) {
   const [planned, show] = useState<Undeleted | null>(null),
     [trouble, say] = useState(''),
     { until } = useUser();
-  const send = (dryRun: boolean) =>
-    change<Undeleted>('POST', `undelete${encodePath(path)}`, { until: last.zxid, dryRun });
+  const send = (step: { dryRun: true } | { planned: string | undefined }) =>
+    change<Undeleted>('POST', `undelete${encodePath(path)}`, { until: last.zxid, ...step });
   // If editing has expired, the plan is requested again once the user has enabled it.
   useEffect(() => {
     if (!until) return;
     say('');
-    send(true).then(show, (refusal: Refusal) => say(refusal.message));
+    send({ dryRun: true }).then(show, (refusal: Refusal) => say(refusal.message));
   }, [until]);
   return (
     <Ask
       title={`Undo the delete of ${path}?`}
       action={planned?.missing ? `Restore ${plural(planned.missing, 'znode')}` : 'Restore'}
       isReady={Boolean(planned?.plan.length)}
-      submit={async () => restored((await send(false)).restored)}
+      submit={async () => restored((await send({ planned: planned?.planned })).restored)}
       close={close}
     >
       <p>
@@ -83,6 +83,7 @@ function Command({ path }: { path: string }) {
       </p>
       <Trouble answer={answer} what="the data directory" />
       {answer.data && <pre class="command">{undeleteCommand(answer.data, path)}</pre>}
+      <p class="third">{LOGIN_HINT}</p>
     </>
   );
 }
