@@ -174,6 +174,11 @@ internal static class SupportedKeys
         Choice("rateLimit.mode", "delay", ["delay", "log"], (c, v) =>
             c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { OnlyLogs = v == "log" } } })
             .Means("`log`: the server only logs clients that exceed the limit, and does not delay them."),
+        .. ConnectionThrottle(),
+    ];
+
+    private static ConfigKey[] ConnectionThrottle() =>
+    [
         Admission("tokens", "0", 0, (a, v) => a with { Tokens = v })
             .Means(
                 "The size of the token bucket that throttles connections. A client needs a token to begin or resume a "

@@ -94,9 +94,8 @@ internal static class TlsKeys
                     + "In a client configuration, the key makes Quoll's tools verify the server's host name. "
                     + "Between servers, `false` also turns `ssl.quorum.clientHostnameVerification` off."),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v }))
-                .Means(
-                    "Verify that the connecting side's certificate matches the client's address, or the server's host "
-                    + "name."),
+                .Means("Verify that the connecting side's certificate matches the client's address, or the server's "
+                    + "host name."),
             Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v }))
                 .Means("Ask the CA whether a certificate was revoked."),
             Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { PrefersOcsp = v }))
