@@ -70,7 +70,7 @@ internal sealed class AdminServer(
     {
         { IsStopping: true } => "it is stopping",
         { Serves: false } => "it has no quorum",
-        { Introspection.LacksLease: true } => "its lease has ended, because it has lost contact with the quorum",
+        { Introspection.LacksLease: true } => "it has lost contact with the quorum",
         _ => null,
     };
 

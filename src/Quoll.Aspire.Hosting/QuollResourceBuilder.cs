@@ -47,7 +47,10 @@ public static class QuollResourceBuilder
         ArgumentException.ThrowIfNullOrEmpty(key);
         ArgumentNullException.ThrowIfNull(value);
         if (key is "clientPort" or "admin.serverPort")
-            throw new ArgumentException($"Aspire assigns {key}. Use the argument 'port' of AddQuoll, or WithEndpoint.", nameof(key));
+            throw new ArgumentException(
+                $"{key} cannot be set here, because Aspire assigns it. Use the argument 'port' of AddQuoll, or "
+                + "WithEndpoint.",
+                nameof(key));
         builder.Resource.Settings[key] = value;
         return builder;
     }

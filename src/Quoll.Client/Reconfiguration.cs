@@ -21,6 +21,8 @@ public sealed record Reconfiguration
     internal void Validate()
     {
         if (Members.Count > 0 == (Joining.Count + Leaving.Count > 0))
-            throw new ArgumentException("A reconfiguration needs either Joining and Leaving, or Members.");
+            throw new ArgumentException(
+                "A reconfiguration must be either incremental (set Joining, Leaving or both) or complete (set only "
+                + "Members).");
     }
 }

@@ -158,7 +158,9 @@ public sealed class ZooKeeperClient : IAsyncDisposable, IDisposable
     {
         ArgumentNullException.ThrowIfNull(credential);
         if (credential.IsSasl)
-            throw new ArgumentException("A SASL credential belongs in ZooKeeperClientOptions.Credentials.", nameof(credential));
+            throw new ArgumentException(
+                "A SASL credential cannot be added to a running client. Set it in ZooKeeperClientOptions.Credentials.",
+                nameof(credential));
         return Send(new AddAuthRequest(credential), cancellationToken).Done;
     }
 

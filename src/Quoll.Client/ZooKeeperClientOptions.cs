@@ -145,7 +145,8 @@ public sealed record ZooKeeperClientOptions
             invalid is null, $"An entry of {nameof(ContainersBelow)} or {ContainerPaths.Variable}", $"'{invalid}'",
             "a path such as /jobs");
         if (Credentials.Count(credential => credential.IsSasl) > 1)
-            throw new ArgumentException($"{nameof(Credentials)} has several SASL credentials. A client can log in as one user.");
+            throw new ArgumentException(
+                $"{nameof(Credentials)} has several SASL credentials. A client can log in as only one SASL user.");
         if (Credentials.Any(credential => credential is { IsSasl: true, Kerberos: null } && credential.ToUser() is null))
             throw new ArgumentException($"{nameof(Credentials)} has a SASL credential that is not user:password.");
         if (DefaultAcl is { Count: 0 })

@@ -41,7 +41,7 @@ internal static class TlsFiles
             var found = new X509Certificate2Collection();
             found.ImportFromPemFile(file);
             return found.Count > 0 ? use(found) : throw new CryptographicException(
-                "It has no certificate in PEM format.");
+                "The file has no certificate in PEM format.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {

@@ -72,7 +72,8 @@ internal sealed class ZooKeeperConfigurationProvider : ConfigurationProvider, ID
         }
         catch (TimeoutException)
         {
-            return $"no server of '{_clientOptions.ConnectionString}' returned it within {_options.LoadTimeout.TotalSeconds} s.";
+            return $"no server of '{_clientOptions.ConnectionString}' returned the znodes within "
+                + $"{_options.LoadTimeout.TotalSeconds} s.";
         }
         catch (ZooKeeperException e)
         {

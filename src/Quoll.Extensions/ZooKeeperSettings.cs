@@ -67,8 +67,9 @@ public sealed class ZooKeeperSettings
         if (UnknownKeys.Find(key => key.AsksForMissingProtection(this, options)) is { } unknown)
         {
             throw new InvalidOperationException(
-                $"{unknown.Path} is not a setting of the ZooKeeper client, but looks like one for TLS, a login or "
-                + $"an ACL. Move it to another section, or use one of {string.Join(", ", SettingsSection.Keys)}.");
+                $"{unknown.Path} is not a setting of the ZooKeeper client, but its name suggests a security setting "
+                + "(TLS, login or ACL). Move it to another section, or use one of "
+                + $"{string.Join(", ", SettingsSection.Keys)}.");
         }
 
         options.Validate();

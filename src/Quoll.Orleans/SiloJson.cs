@@ -23,7 +23,8 @@ internal sealed record SiloJson(
     {
         try
         {
-            var silo = JsonSerializer.Deserialize(row, SiloJsonContext.Default.SiloJson) ?? throw new FormatException("It is null.");
+            var silo = JsonSerializer.Deserialize(row, SiloJsonContext.Default.SiloJson) ?? throw new FormatException(
+                "Its data is the JSON value null.");
             return new MembershipEntry
             {
                 SiloAddress = SiloAddressJson.Read(silo.SiloAddress),

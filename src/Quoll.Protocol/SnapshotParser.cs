@@ -45,7 +45,7 @@ public sealed class SnapshotParser(ISnapshotHandler handler)
             return 0;
         _left = BinaryPrimitives.ReadInt32BigEndian(bytes);
         if (_left < 0)
-            throw new InvalidSnapshotException($"an invalid count of {_left}");
+            throw new InvalidSnapshotException($"an invalid count of entries ({_left})");
         _section += _left == 0 ? 2 : 1;
         return 4;
     }

@@ -7,7 +7,9 @@ namespace Quoll.Recipes;
 internal static partial class RecipeLogMessages
 {
     [LoggerMessage(
-        1, LogLevel.Warning, "{Path} holds a lock whose handle was garbage-collected: it stays locked until session {Session} ends")]
+        1, LogLevel.Warning,
+        "The handle of the lock {Path} was garbage-collected without being released: the lock stays held until "
+        + "session {Session} ends")]
     public static partial void HandleForgotten(this ILogger logger, string path, ZooKeeperSession session);
 
     [LoggerMessage(

@@ -44,7 +44,9 @@ public static class ZooKeeperServiceDiscovery
         ArgumentNullException.ThrowIfNull(name);
         name = name.ToLowerInvariant();   // as Uri does with a host
         if (!RegisteredEndpoints.IsServiceName(name))
-            throw new ArgumentException($"Clients cannot resolve the service '{name}'. Use a host name without dots.", nameof(name));
+            throw new ArgumentException(
+                $"Clients could not resolve a service named '{name}'. The name must be a valid host name without dots.",
+                nameof(name));
         return services.AddSingleton<IHostedService>(provider => new HostRegistration(
             provider.GetRequiredKeyedService<ZooKeeperClient>(key), path,
             () => HostInstance.Describe(name, provider.GetService<IServer>(), adjust),

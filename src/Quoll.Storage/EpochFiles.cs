@@ -28,9 +28,9 @@ public sealed class EpochFiles(IDisk disk, string directory)
         if (accepted < current && accepted >= last.Epoch)
         {
             throw new StorageException(
-                $"{Path.Combine(directory, AcceptedName)} has {accepted}, but {CurrentName} has {current}, "
-                + "which must not be higher. One of the files is outdated: restore the directory from a copy, "
-                + "or empty it");
+                $"{Path.Combine(directory, AcceptedName)} has {accepted}, but must not be lower than {CurrentName} "
+                + $"({current}). One of the files is outdated: restore the directory from a copy, or empty it so that "
+                + "the server synchronizes from the leader");
         }
 
         return (Math.Max(accepted ?? 0, current), current);
@@ -52,6 +52,7 @@ public sealed class EpochFiles(IDisk disk, string directory)
             return null;
         if (long.TryParse(text.TrimEnd('\r', '\n', ' '), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
             return number;
-        throw new StorageException($"{Path.Combine(directory, name)}: not a number. Restore it from a copy, or from another server");
+        throw new StorageException(
+            $"{Path.Combine(directory, name)}: not a number. Restore the file from a copy, or from another server");
     }
 }

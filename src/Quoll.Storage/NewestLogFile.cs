@@ -50,7 +50,8 @@ internal sealed class NewestLogFile(IDisk disk, string snapshots, string logs)
         var newestFirst = Enumerable.Reverse(DataFiles.Logs(disk, logs));
         if (newestFirst.Any(log => log.Zxid >= first && !TxnLogReader.IsUnfinished(disk, log.Path)))
             return null;
-        return $"{logs} does not have {text.Trim()}, the newest log of this server: is its volume missing? The log has the changes "
-            + $"since {first}. If it is lost for good, delete {Path.Combine(snapshots, Name)} and start again";
+        return $"{logs} does not have {text.Trim()}, the newest log of this server: is its volume missing? The log has "
+            + $"the changes since {first}. If the log is lost for good, delete {Path.Combine(snapshots, Name)} and "
+            + "start again";
     }
 }

@@ -167,14 +167,14 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         if (disk.List(snapshotDirectory).Contains(Path.GetFileName(path)))
         {
             throw new StorageException(
-                $"{snapshot.Path} ends at {snapshot.Zxid}, but {path} exists and can't be used: "
-                + "move the unusable file to another directory");
+                $"{snapshot.Path} ends at {snapshot.Zxid}, and must be renamed, but {path} exists and can't be used: "
+                + "move that unusable file to another directory");
         }
 
         _renamed = snapshot.Path;
         _repairs.Add(() => disk.Rename(snapshot.Path, path));
         _repairs.Add(() => disk.SyncDirectory(snapshotDirectory));
-        _remarks.Add($"renamed {snapshot.Path} to {path}: it ends at {snapshot.Zxid}");
+        _remarks.Add($"renamed {snapshot.Path} to {path}, because the snapshot ends at {snapshot.Zxid}");
         return snapshot with { Path = path };
     }
 
@@ -188,7 +188,9 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
                 + $"the first transaction: restore a snapshot and the logs after it from a copy. {_remarks.First}");
         }
 
-        _remarks.Add($"none of the {snapshots} snapshots can be used; the log goes back to the first transaction, and is used alone");
+        _remarks.Add(
+            $"none of the {snapshots} snapshots can be used; the log goes back to the first transaction, so the data "
+            + "is recovered from the log alone");
     }
 
     // Another process may purge old logs during a start. If the replay needs a deleted log, it fails when it opens it.
@@ -264,7 +266,7 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
     {
         if (TxnLogFormat.Follows(next, last))
             return;
-        var what = isFirst ? "the snapshot ends at" : "the log goes from";
+        var what = isFirst ? "the snapshot ends at" : "the log reaches";
         throw new StorageException($"{path}: {what} {last}, but the next transaction is {next}: the log between them is missing{Cause}");
     }
 
@@ -274,14 +276,15 @@ public sealed class Recovery(IDisk disk, string snapshotDirectory, string logDir
         if (_newestUnusable is var (zxid, path) && last < zxid)
         {
             throw new StorageException(
-                $"{path} can't be used, and the log ends at {last}: the log from there to {zxid} is missing{Cause}");
+                $"{path} can't be used, and the log ends at {last}: the log from {last} to {zxid} is missing{Cause}");
         }
     }
 
     private static Zxid ZxidOf(ReadOnlySpan<byte> txn, string path, long offset) =>
         TxnLogFormat.TryReadZxid(txn, out var zxid)
             ? zxid
-            : throw new StorageException($"{path}: offset {offset}: a transaction of only {txn.Length} bytes");
+            : throw new StorageException(
+                $"{path}: offset {offset}: a transaction of only {txn.Length} bytes, which is too short to be valid");
 
     private void CheckEnd(TxnLogReader reader, string path, Zxid lastHere, Zxid snapshot)
     {

@@ -137,8 +137,8 @@ public sealed class SnapshotReader : IDisposable
             if (_end - _start >= _maxPart)
             {
                 throw Bad(
-                    $"a record of more than {_maxPart} bytes. If jute.maxbuffer was larger when this was written, "
-                    + "set it to that value");
+                    $"a record of more than {_maxPart} bytes. If jute.maxbuffer was larger when this snapshot was "
+                    + "written, set it to that value again");
             }
 
             Fill(_end - _start + 1);

@@ -71,7 +71,8 @@ public sealed class TxnLogReader : IDisposable
         if (length > _maxLength && IsWhole(Peek(Position, TxnLogFormat.RecordLength(length)), length, checksum))
             throw TooLong(length);
         if (length < 0 || length > _maxLength)
-            throw Damaged($"a length of {length} bytes, but at most {_maxLength} are allowed (jute.maxbuffer)");
+            throw Damaged(
+                $"a record with a length of {length} bytes, but at most {_maxLength} are allowed (jute.maxbuffer)");
         var record = Peek(Position, TxnLogFormat.RecordLength(length));
         if (length == 0 || !IsWhole(record, length, checksum))
             return EndOrRefuse(record.ToArray());
@@ -138,8 +139,8 @@ public sealed class TxnLogReader : IDisposable
 
     // The record was written while a longer one was allowed.
     private StorageException TooLong(int length) => new(
-        $"{_path}: offset {Position}: a transaction of {length} bytes, but at most {_maxLength} are allowed. "
-        + $"The file is intact: set jute.maxbuffer to {length} or more, as it was when this was written");
+        $"{_path}: offset {Position}: a transaction of {length} bytes, but at most {_maxLength} are allowed. The file "
+        + $"is intact: set jute.maxbuffer to {length} or more, as it was when the log was written");
 
     private StorageException Damaged(string what) => new(
         $"{_path}: offset {Position}: {what}. The file is corrupt, and may contain acknowledged writes. "
@@ -170,8 +171,8 @@ public sealed class TxnLogReader : IDisposable
         if (end - Position > max)
         {
             throw Damaged(
-                $"an invalid record, with {end - Position} bytes from there to the end: too many for a write "
-                + "interrupted by a crash");
+                $"an invalid record, with {end - Position} bytes from this offset on: too many for a write interrupted "
+                + "by a crash");
         }
 
         var tear = new TxnLogTear(Peek(Position, end - Position), Position, endsFile: end == _length, _maxLength, _last);

@@ -38,9 +38,9 @@ internal readonly ref struct TxnLogTear(ReadOnlySpan<byte> written, long positio
         if (checksum >> 32 != 0)
             return "an invalid checksum";
         if (checksum != 0 && IsWholeWithAnotherLength((uint)checksum))
-            return "a wrong length";
+            return "a record with a wrong length";
         if (isFollowed && _written.Length > TxnLogFormat.MaxGroup)
-            return $"an invalid record, with {_written.Length} bytes from there to the end: too many for a write "
+            return $"an invalid record, with {_written.Length} bytes from this offset on: too many for a write "
                 + "interrupted by a crash";
         if (recordEnd > _written.Length)
             return isFollowed ? "a record whose length goes beyond the written bytes" : null;

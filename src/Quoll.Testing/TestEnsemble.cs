@@ -181,7 +181,7 @@ public sealed class TestEnsemble : IAsyncDisposable
         {
             ErrorCode.Ok => null,
             ErrorCode.NoNode => $"there is no znode {parent}",
-            ErrorCode.BadVersion => $"the sequence number of {parent} is already higher",
+            ErrorCode.BadVersion => $"the sequence number of {parent} is already higher than {next}",
             var error => $"{parent}: {error}",
         });
         await WaitAsync(() => !IsSame(leader) || leader.Peer.LastProcessed >= zxid, cancellationToken).ConfigureAwait(false);

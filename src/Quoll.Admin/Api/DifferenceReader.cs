@@ -53,7 +53,8 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
             .Where(each => asked.Concerns(each.Path) && (each.Existed || !asked.IsUndelete)).ToList();
         var named = await NamedAsync(all, since, below, identities, stop);
         if (named.Count < all.Count)
-            throw ApiException.NoAuth($"You may not list all znodes below {asked.Path} that have changed. Nothing was restored.");
+            throw ApiException.NoAuth(
+                $"Nothing was restored: you lack permission to list some of the changed znodes below {asked.Path}.");
         List<Changed> above = asked.IsUndelete ? [new(ZnodeCopy.ParentOf(below), Existed: true)] : [];
         var earlier = await ReadEarlierAsync(past, [.. all, .. above], since, asked.Reserve, stop);
         var undo = new Undo(asked, past.Last);
@@ -182,8 +183,8 @@ internal sealed class DifferenceReader(DataDirectory directory, ZnodeReader znod
         {
             throw new ApiException(
                 StatusCodes.Status503ServiceUnavailable, "too-much",
-                "More than 10,000 znodes have changed since then. Choose a deeper path or a later change, "
-                + "or use quoll log, quoll undelete or quoll restore.");
+                "More than 10,000 znodes have changed since the chosen change, too many to compare. Choose a deeper "
+                + "path or a later change, or use quoll log, quoll undelete or quoll restore.");
         }
     }
 

@@ -129,8 +129,8 @@ internal sealed class FeedReader(
         if (acls.Rights.Bytes > MaxBytesOfRights)
         {
             throw ApiException.NoAuth(
-                "The change feed cannot filter this subtree: too many of its znodes deny you read permission. Log in, "
-                + "or choose a smaller subtree.");
+                "The change feed cannot continue: this subtree has too many znodes that you may not read. Log in, or "
+                + "choose a smaller subtree.");
         }
     }
 

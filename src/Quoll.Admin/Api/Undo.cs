@@ -52,7 +52,7 @@ internal sealed class Undo(UndoRequest asked, Zxid planned)
         {
             RefusesExposedNames = true,
             Parent = _parent,
-            Remedy = "To complete it, undo the same delete again.",
+            Remedy = "To complete the restore, undo the same delete again.",
         }
         : new(RestoreKind.Undo, Overwrite.DataAndNarrowerAcl)
         {
@@ -70,7 +70,9 @@ internal sealed class Undo(UndoRequest asked, Zxid planned)
             return false;
         var (copy, live) = (CopyOf(path, then, new CreateOptions()), ZnodeReader.Compare(tree, node, then.Data));
         if (!isVisible && AclSets.GrantsMore(live.Acl!, copy.Acl, Permissions.Read))
-            throw ApiException.NoAuth($"More users can list {path} now than before the delete. Nothing was restored.");
+            throw ApiException.NoAuth(
+                $"Nothing was restored: the ACL of {path} now lets more users list its children than before the "
+                + "delete, which would expose their names.");
         _parent = isVisible ? new ZnodePair(path, copy, live) : null;
         return isVisible;
     }
@@ -95,7 +97,8 @@ internal sealed class Undo(UndoRequest asked, Zxid planned)
         if (now.EphemeralOwner != 0 || (kind is null && node == 0))
             return _pairs.TryAdd(path, pair);
         if (hidden is not null)
-            throw ApiException.NoAuth($"{path}: {hidden} Nothing was restored. On the server's machine, quoll restore can do it.");
+            throw ApiException.NoAuth(
+                $"{path}: {hidden} Nothing was restored. Use quoll restore on the server's machine instead.");
         if (then is null && (!asked.Deletes || node == 0))
             return false;
         if (asked.IsUndelete && node == 0 && last > asked.Until)

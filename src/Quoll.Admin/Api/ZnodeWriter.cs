@@ -49,7 +49,8 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
         await foreach (var znode in subtrees.WalkAsync(root, hasData: false, caller.Identities, stop))
         {
             if (znode.Stat.Mzxid > planned || znode.Stat.Czxid > planned)
-                throw ApiException.Changed($"{znode.Path} has changed since the znodes were counted. Nothing was deleted.");
+                throw ApiException.Changed(
+                    $"{znode.Path} has changed since the delete was planned. Nothing was deleted.");
             if (znode.Path != "/")
                 found.Add((znode.Path, znode.Stat.Version));
         }
@@ -74,8 +75,8 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
             peer.Introspection.OwnsRoot(caller.Identities)
                 ? peer.Introspection.PasswordOf(session)
                 : throw ApiException.NoAuth(
-                    "Permission denied. Only the superuser may end sessions, "
-                    + "or a user to whom the ACL of / explicitly grants all permissions."));
+                    "Permission denied. Ending a session requires the superuser, or a user to whom the ACL of / "
+                    + "explicitly grants all permissions."));
         if (password is null)
             throw new ApiException(StatusCodes.Status404NotFound, "no-session", $"There is no session 0x{session:x}.");
         try
@@ -152,8 +153,9 @@ internal sealed class ZnodeWriter(LocalClients clients, ZnodeReader znodes, Subt
             .Where((pair, i) => pair.HasAcl && AclSets.GrantsMore(pair.Then!.Acl, archive[i].Znode.Acl, Changes))
             .ToList();
         return kept is [var first, ..]
-            ? [$"{Plural.Of(kept.Count, "znode keeps", "znodes keep")} an ACL that may grant write access that the "
-                + $"ACL in the file does not. The first is {first.Path}. To set the file's ACLs, use acls=replace."]
+            ? [$"{Plural.Of(kept.Count, "znode keeps", "znodes keep")} the current ACL, which may grant more write "
+                + $"access than the ACL in the imported file. The first is {first.Path}. To set the file's ACLs, use "
+                + "acls=replace."]
             : [];
     }
 

@@ -32,8 +32,8 @@ internal static class RootOwner
 
         // A wrong digest password shows only here.
         if (scheme == "digest")
-            gate.OnFailed(caller, scheme, caller.User, $"it may not {action}");
+            gate.OnFailed(caller, scheme, caller.User, $"this user may not {action}");
         throw ApiException.NoAuth(
-            $"{refusal}, or a user or address to which the ACL of / explicitly grants all permissions.");
+            $"{refusal}, unless the ACL of / explicitly grants all permissions to your user or address.");
     }
 }

@@ -71,11 +71,13 @@ internal sealed class SnapshotCommand(AdminSubject subject) : IDisposable
             return Refuse(StatusCodes.Status503ServiceUnavailable, "This command is off (admin.snapshot.enabled).");
         await CheckAsync(request);
         if (!await _one.WaitAsync(0))
-            return Refuse(StatusCodes.Status429TooManyRequests, "Another snapshot is being written for this command.");
+            return Refuse(StatusCodes.Status429TooManyRequests,
+                "Another snapshot request is still in progress. Try again later.");
         try
         {
             if (_lastAt is { } before && Stopwatch.GetElapsedTime(before) < _settings.SnapshotPause)
-                return Refuse(StatusCodes.Status429TooManyRequests, "The last snapshot is too recent (admin.rateLimiterIntervalInMS).");
+                return Refuse(StatusCodes.Status429TooManyRequests,
+                    "The last snapshot request is too recent (admin.rateLimiterIntervalInMS). Try again later.");
             _lastAt = Stopwatch.GetTimestamp();
             return await FindAsync(request.HttpContext.RequestAborted) is var (last, path)
                 ? Answer(last, new FileInfo(path), isSent: request.Query["streaming"] != "false")

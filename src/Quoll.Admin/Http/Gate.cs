@@ -100,8 +100,9 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
             return;
         var schemes = string.Join(" or ", options.EnforcedAuthSchemes);
         if (caller.HasUser)
-            OnFailed(caller, schemes, caller.User, "it has not authenticated with this scheme");
-        throw ApiException.NoAuth($"Authentication required: log in by {schemes}, as this server's clients must.");
+            OnFailed(caller, schemes, caller.User, "the caller has not authenticated with this scheme");
+        throw ApiException.NoAuth(
+            $"Authentication required: log in by {schemes}. This server requires that of all clients.");
     }
 
     /// <exception cref="ApiException">The request comes from another machine in plain text.</exception>
@@ -112,7 +113,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
             throw new ApiException(
                 StatusCodes.Status403Forbidden, "no-tls",
                 "From other machines, the server accepts passwords and changes only over HTTPS (admin.forceHttps). "
-                + "Or use an SSH tunnel: "
+                + "Use HTTPS or an SSH tunnel: "
                 + $"ssh -L 8080:localhost:{caller.To.Port} {ClientListener.AddressOf(caller.To)}");
         }
     }
@@ -147,7 +148,7 @@ internal sealed class Gate(Func<ServerConfig> configuration, PeerOptions options
         if (scheme != "sasl")
         {
             var identities = Authenticate(scheme, secret, caller.Identities) ?? throw ApiException.BadRequest(
-                "This server does not accept the user: expected the header Authorization: digest user:password.");
+                "Invalid credentials: expected the header Authorization: digest user:password.");
             return caller with { Identities = identities };
         }
 

@@ -78,7 +78,7 @@ internal sealed class Guards(AdminSettings settings, Gate gate, PeerLoop loop)
         }
 
         if (!caller.HasUser)
-            throw Refuse("unknown-user", "Sign in to change something, as a user in an ACL or as the superuser.");
+            throw Refuse("unknown-user", "To make changes, sign in as the superuser or as a user named in an ACL.");
         if (await IsKnownAsync(loop, caller.Identities))
             return;
         gate.OnFailed(caller, caller.Identities[^1].Scheme, caller.User, "no ACL names this identity");

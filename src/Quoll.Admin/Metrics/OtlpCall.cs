@@ -40,13 +40,13 @@ internal static class OtlpCall
             {
                 { InnerException: AuthenticationException cause } => new(cause.Message),
                 { HttpRequestError: HttpRequestError.InvalidResponse } => new(
-                    $"it does not support the protocol {settings.Protocol}"),
+                    $"the collector does not support the protocol {settings.Protocol}"),
                 _ => new(e.Message, IsTransient: e.HttpRequestError != HttpRequestError.ConfigurationLimitExceeded),
             };
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            return new($"it did not answer within {settings.TimeLimit.TotalMilliseconds} ms");
+            return new($"the collector did not answer within {settings.TimeLimit.TotalMilliseconds} ms");
         }
         finally
         {

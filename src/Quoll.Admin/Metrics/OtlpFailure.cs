@@ -14,7 +14,7 @@ internal sealed record OtlpFailure(string Reason, bool IsTransient = false, Time
     {
         var (status, after) = ((int)response.StatusCode, response.Headers.RetryAfter);
         var pause = after?.Delta ?? (after?.Date - DateTimeOffset.UtcNow) ?? TimeSpan.Zero;
-        return new($"it answered with the HTTP status {status}", status is 429 or 502 or 503 or 504, pause);
+        return new($"the collector answered with the HTTP status {status}", status is 429 or 502 or 503 or 504, pause);
     }
 
     /// <summary>Returns null for a success.</summary>
@@ -23,13 +23,14 @@ internal sealed record OtlpFailure(string Reason, bool IsTransient = false, Time
         // An answer without a body has the status in its headers.
         var headers = response.Headers.Contains("grpc-status") ? response.Headers : response.TrailingHeaders;
         if (!int.TryParse(Header("grpc-status"), CultureInfo.InvariantCulture, out var status))
-            return new("it answered without a gRPC status");
+            return new("the collector answered without a gRPC status");
         var pause = GrpcRetryInfo.DelayIn(Header("grpc-status-details-bin"));
 
         // CANCELLED, DEADLINE_EXCEEDED, ABORTED, OUT_OF_RANGE, UNAVAILABLE and DATA_LOSS.
         int[] transient = [1, 4, 10, 11, 14, 15];
         var isTransient = status == ResourceExhausted ? pause is not null : transient.Contains(status);
-        return status == 0 ? null : new($"it answered with the gRPC status {status}", isTransient, pause ?? default);
+        return status == 0 ? null : new(
+            $"the collector answered with the gRPC status {status}", isTransient, pause ?? default);
 
         string Header(string name) => headers.TryGetValues(name, out var values) ? values.First() : "";
     }

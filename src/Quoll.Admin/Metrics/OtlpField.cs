@@ -65,7 +65,7 @@ internal readonly record struct OtlpField(int Number, string Name, object Value)
                 json.WriteEndArray();
                 break;
             default:
-                throw new UnreachableException($"OTLP has no {value.GetType()}");
+                throw new UnreachableException($"OTLP cannot encode a value of type {value.GetType()}");
         }
     }
 
@@ -95,7 +95,7 @@ internal readonly record struct OtlpField(int Number, string Name, object Value)
                 Array.ForEach(messages, message => Write(writer, number, message));
                 break;
             default:
-                throw new UnreachableException($"OTLP has no {value.GetType()}");
+                throw new UnreachableException($"OTLP cannot encode a value of type {value.GetType()}");
         }
 
         BinaryWriter Begin(int wireType)

@@ -75,7 +75,7 @@ internal sealed class OtlpSettings
         var exporters = variables.List(Exporters).Select(name => name.ToLowerInvariant()).ToList();
         var isOn = exporters is [] ? variables.Text(variables.NameOf("ENDPOINT")) != null : exporters.Contains("otlp");
         if (exporters.Exists(name => name is not ("otlp" or "none")))
-            variables.Ignore($"other exporters in {Exporters}", "otlp or none");
+            variables.Ignore($"the unsupported exporters in {Exporters}", "otlp or none");
         return isOn ? new OtlpSettings(variables) : null;
     }
 
@@ -92,9 +92,9 @@ internal sealed class OtlpSettings
 
             // The protocol decides about the headers of the content.
             if (key.StartsWith("Content-", StringComparison.OrdinalIgnoreCase) && headers.Remove(key))
-                variables.Ignore($"Content-* in {name}", "other headers");
+                variables.Ignore($"the Content-* headers in {name}", "other headers");
             else if (!trial.Headers.TryAddWithoutValidation(key, value))
-                throw new OtlpException($"{name} has a key that is not the name of a request header");
+                throw new OtlpException($"{name} has a key that is not a valid HTTP request header name");
         }
 
         return headers;
@@ -109,7 +109,8 @@ internal sealed class OtlpSettings
         if (!Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
             throw new OtlpException($"{name} is not an address like http://collector:{port}");
         if (address.UserInfo.Length > 0)
-            variables.Ignore($"the user in {name}", "an Authorization header");
+            variables.Ignore($"the user:password part of {name}",
+                "credentials as an Authorization header in OTEL_EXPORTER_OTLP_HEADERS");
         if (Protocol == Grpc)
             return new Uri(address, GrpcMethod);
         return name.Contains("_METRICS_", StringComparison.Ordinal)

@@ -50,7 +50,7 @@ internal static class Failures
         {
             RequestOutcome.NotSent => $"{what}; the request was not sent{where}",
             RequestOutcome.Unknown when request.IsChange =>
-                $"{what}; it is unknown whether the request was executed, so read the znode before you repeat it{where}",
+                $"{what}; it is unknown whether the request was executed, so read the znode before you retry{where}",
             RequestOutcome.Unknown => $"{what}; it is unknown whether the request was executed{where}",
             _ => $"{what}{where}",
         };
@@ -69,7 +69,7 @@ internal static class Failures
         var parent = path[..Math.Max(path.LastIndexOf('/'), 1)];
         return parent.Length > 1 || root.Length == 0
             ? $"its parent {parent} does not exist. Create it first, or set CreateOptions.CreatesParents{perhaps}"
-            : $"its parent does not exist: it is {root}, this client's chroot. CreateRootAsync creates it";
+            : $"this client's chroot {root} does not exist. CreateRootAsync creates it";
     }
 
     private static string Meaning(ErrorCode error) => error switch
@@ -81,16 +81,18 @@ internal static class Failures
         ErrorCode.NoAuth => "the ACL does not allow it. Add credentials that have the permission",
         ErrorCode.AuthFailed => "the server rejected the credentials. Check their user and password",
         ErrorCode.InvalidAcl => "the ACL is invalid. Check its schemes and ids; AclEntry.Creator needs credentials",
-        ErrorCode.NoChildrenForEphemerals => "the parent is ephemeral and cannot have children. Create it as persistent",
+        ErrorCode.NoChildrenForEphemerals =>
+            "the parent is ephemeral and cannot have children. Use a persistent parent",
         ErrorCode.BadArguments => "the server rejected the arguments. Its log has the reason",
-        ErrorCode.MarshallingError => "the server could not read the request, or the reply is too large for it",
-        ErrorCode.SystemError => "the server refused it (SystemError). Its log says whether its disk or memory is full",
+        ErrorCode.MarshallingError => "the server could not read the request, or the reply is too large to send",
+        ErrorCode.SystemError =>
+            "the server refused the request (SystemError). The server's log says whether its disk or memory is full",
         ErrorCode.Unimplemented => "the server does not support this request, or has disabled it. Check its version and configuration",
         ErrorCode.NotReadOnly => "the server has no quorum, and serves reads only. Try again when more servers run",
         ErrorCode.SessionExpired => "the session has ended. The client creates another one",
         ErrorCode.SessionMoved => "the session has moved to another server. Try again",
         ErrorCode.ConnectionLoss => "the connection was lost",
-        ErrorCode.QuotaExceeded => "a quota is exceeded. Raise it, or delete znodes below it",
+        ErrorCode.QuotaExceeded => "a quota is exceeded. Raise the quota, or delete znodes in its subtree",
         ErrorCode.ThrottledOp => "the server is overloaded. Try again later",
         ErrorCode.NoWatcher => "there is no such watch",
         ErrorCode.RuntimeInconsistency => "an earlier operation in the transaction failed",

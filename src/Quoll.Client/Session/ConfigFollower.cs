@@ -51,7 +51,7 @@ internal sealed class ConfigFollower(ZooKeeperClient client, SessionHost host) :
 
         if (servers.Length == 0)
         {
-            client.Logger.ServersNotFollowed("it lists no client address that this client can use");
+            client.Logger.ServersNotFollowed("the configuration lists no client address that this client can use");
             return;
         }
 

@@ -192,7 +192,7 @@ internal sealed class Connection
 
             if (count == 0)
             {
-                _host.OnClosed(this, "it closed the connection");
+                _host.OnClosed(this, "the server closed the connection");
                 return;
             }
 
@@ -201,7 +201,7 @@ internal sealed class Connection
             if (taken < 0)
             {
                 _host.OnClosed(this,
-                    $"it sent an invalid reply, or one of more than {_host.Options.MaxResponse} bytes");
+                    $"the server sent an invalid reply, or one of more than {_host.Options.MaxResponse} bytes");
                 return;
             }
 

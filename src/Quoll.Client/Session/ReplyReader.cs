@@ -33,7 +33,7 @@ internal sealed class ReplyReader(
                 break;
             case ReservedXid.Ping when header.Zxid == Farewell.Zxid:
                 requests.OnFarewell();
-                return "it has asked the client to move to another server";
+                return "the server has asked the client to move to another server";
             case ReservedXid.Ping:
                 life.OnPong();
                 watches.OnReply(header.Zxid);
@@ -50,14 +50,14 @@ internal sealed class ReplyReader(
                 break;
             default:
                 if (reader.Malformed || requests.Answered(header.Xid) is not { } request)
-                    return "it did not answer in the order of the requests";
+                    return "the server did not answer in the order of the requests";
                 OnAnswer(request, header, ref reader, length, server);
                 if (request is CloseRequest)
                     end = (ConnectionState.Closed, ErrorCode.SessionExpired, "the client was closed");
                 return null;
         }
 
-        return reader.Malformed ? "it sent a malformed message" : null;
+        return reader.Malformed ? "the server sent a malformed message" : null;
     }
 
     private void OnAnswer(Request request, in ReplyHeader header, ref JuteReader reader, int length, ServerAddress server)

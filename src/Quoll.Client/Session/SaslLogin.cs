@@ -74,7 +74,7 @@ internal sealed class SaslLogin(Credential? credential)
         else if (_hasResponded)
             return Finish(_exchange!.IsProof(token.Span));
         else if (_exchange!.Respond(token.Span) is not { } response)
-            return "the server's SASL login is not DIGEST-MD5";
+            return "the server's SASL mechanism is not DIGEST-MD5";
         else
             Respond(effects, response, isLast: true);
         return null;

@@ -86,7 +86,7 @@ internal sealed class SessionMachine
             case < ConnectionPhase.Open when now >= _next:
                 Lose(_credentials.Login.WaitsForTicket
                     ? "timed out waiting for a Kerberos ticket"
-                    : "it did not answer in time");
+                    : "the server did not answer in time");
                 break;
             case ConnectionPhase.Open:
                 StayAlive();
@@ -101,7 +101,8 @@ internal sealed class SessionMachine
         else if (request.Session is not null && (request.Session != Session || request.Session.IsOver))
             Effects.Refuse(request, ErrorCode.SessionExpired, $"session {request.Session} has ended");
         else if (_requests.IsFull)
-            Effects.Refuse(request, ErrorCode.ThrottledOp, $"{_requests.Count} requests are pending already");
+            Effects.Refuse(request, ErrorCode.ThrottledOp,
+                $"{_requests.Count} requests are pending already, which is the client's limit");
         else
             Take(request);
     }
@@ -177,13 +178,13 @@ internal sealed class SessionMachine
         if (State != ConnectionState.ConnectedReadOnly)
             return;
         _servers.Prefer(server);
-        Lose($"{server} has a quorum");
+        Lose($"the client leaves the read-only server, because {server} has a quorum");
     }
 
     public void SetServers(IReadOnlyList<ServerAddress> servers)
     {
         if (_servers.Replace(servers, _server) && _phase is not (ConnectionPhase.Pausing or ConnectionPhase.Over))
-            Lose("it was removed from the list of servers");
+            Lose("the server was removed from the client's list of servers");
     }
 
     /// <summary>The ensemble has other servers now. If the client is to move, the work item reports its connection as closed.</summary>
@@ -249,7 +250,7 @@ internal sealed class SessionMachine
         Connection++;
         Effects.Drop = true;
         Effects.Output.ResetWrittenCount();
-        var hint = wasGreeting ? "; it may lack a quorum, or expect other settings of TLS" : "";
+        var hint = wasGreeting ? "; it may lack a quorum, or expect different TLS settings" : "";
         _lastFailure = $" (no connection; {_server}: {why}{hint})";
         if (!wasOpen)
         {
@@ -275,7 +276,7 @@ internal sealed class SessionMachine
         var response = ConnectResponse.Read(ref reader);
         if (reader.Malformed)
         {
-            Lose("it did not answer as a ZooKeeper server does");
+            Lose("the reply was not a ZooKeeper handshake");
             return;
         }
 
@@ -283,13 +284,13 @@ internal sealed class SessionMachine
         if (response.Timeout <= 0)
         {
             EndSession("the server has expired the session");
-            Lose("it does not know the session");
+            Lose("the server does not know the session");
             return;
         }
 
         // Some servers create another session instead of the requested one, which has then ended.
         if (_life.Session is { } asked && asked.Id != response.SessionId)
-            EndSession("the server created another session instead");
+            EndSession("the server created another session instead of resuming this one");
         _seen.OnServed();
         _servers.OnServed(Server);
         _life.OnGreeted(response, readOnly, Now);
@@ -338,7 +339,7 @@ internal sealed class SessionMachine
     {
         if (Now >= _life.SilentUntil)
         {
-            Lose($"it sent nothing for {(Now - _life.ReceivedAt).TotalSeconds:0.0} s");
+            Lose($"the server sent nothing for {(Now - _life.ReceivedAt).TotalSeconds:0.0} s");
             return;
         }
 

@@ -80,7 +80,7 @@ function overview({ state }) {
     weight: 'fault',
     server: `zk${id}:2181`,
     text: `zk${id}:2181 does not answer: Connection refused.`,
-    advice: 'If it is not running, read its log, and start it.',
+    advice: 'If the server is not running, read its log, and start it.',
   });
   return {
     at,

@@ -59,8 +59,8 @@ public sealed class GatheringQueue
         if (others != _plan.Size.ToString(CultureInfo.InvariantCulture))
         {
             throw new InvalidOperationException(
-                $"The queue at {_plan.Path} is configured for {others} members, not {_plan.Size}. Use that number, or "
-                + "another path.");
+                $"The queue at {_plan.Path} is configured for {others} members, not {_plan.Size}. Specify {others} "
+                + "members, or use another path.");
         }
     }
 }

@@ -54,7 +54,8 @@ public sealed class FencedClient
         }
         catch (TransactionFailedException e) when (e is { FailedIndex: 0, Error: ErrorCode.NoNode })
         {
-            throw new LockLostException($"The lock is not held any more: {_node} is gone. Nothing was changed. Acquire it again.");
+            throw new LockLostException(
+                $"The lock is not held any more: {_node} is gone. Nothing was changed. Acquire the lock again.");
         }
         catch (TransactionFailedException e)
         {
@@ -161,7 +162,7 @@ public sealed class FencedClient
     }
 
     private static LockLostException SessionEnded() =>
-        new("The lock is not held any more: its session has ended. Nothing was changed. Acquire it again.");
+        new("The lock is not held any more: its session has ended. Nothing was changed. Acquire the lock again.");
 
     // Commits one change. After a lost reply, findResult learns whether that was the last attempt, and returns null
     // unless the tree shows the outcome.

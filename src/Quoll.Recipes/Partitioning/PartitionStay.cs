@@ -143,8 +143,8 @@ internal sealed class PartitionStay : IAsyncDisposable
         if (assignment is not null && assignment.Partitions != _paths.Partitions)
         {
             throw new InvalidOperationException(
-                $"The other members at {_paths.Path} use {assignment.Partitions} partitions, but this one uses {_paths.Partitions}. "
-                + "Use their number, or another path.");
+                $"The other members at {_paths.Path} use {assignment.Partitions} partitions, but this one uses "
+                + $"{_paths.Partitions}. Specify the same number, or use another path.");
         }
 
         // Any member may write the assignment. That only one does saves requests.

@@ -39,8 +39,8 @@ internal sealed class LeaseCount(string path, int leases)
         if (differs)
         {
             throw new InvalidOperationException(
-                $"The semaphore {path} is configured for {others} leases, not {leases}. Use that number, or stop the "
-                + "clients that use it and delete the znode.");
+                $"The semaphore {path} is configured for {others} leases, not {leases}. To change the number, stop the "
+                + "semaphore's clients and delete its znode.");
         }
     }
 

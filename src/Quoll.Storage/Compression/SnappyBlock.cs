@@ -35,7 +35,9 @@ internal static class SnappyBlock
     public static int Compress(ReadOnlySpan<byte> input, Span<byte> output)
     {
         if (output.Length < MaxCompressedLength(input.Length))
-            throw new ArgumentException($"needs {MaxCompressedLength(input.Length)} bytes, has {output.Length}", nameof(output));
+            throw new ArgumentException(
+                $"the output buffer needs {MaxCompressedLength(input.Length)} bytes, but has {output.Length}",
+                nameof(output));
 
         return SnappyCompressor.Compress(input, output);
     }

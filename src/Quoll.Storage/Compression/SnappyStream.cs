@@ -188,7 +188,7 @@ internal sealed class SnappyStream : ForwardStream
     private void ReadBlock(int length)
     {
         if (length <= 0 || length > MaxChunkLength)
-            throw Malformed($"a chunk of {length} bytes; 1 to {MaxChunkLength} are possible");
+            throw Malformed($"a chunk of {length} bytes is invalid: expected 1 to {MaxChunkLength}");
 
         if (length > _chunk.Length)
             _chunk = new byte[length];
@@ -221,7 +221,7 @@ internal sealed class SnappyStream : ForwardStream
         // Like snappy-java, ignore the second number, the oldest version able to read the stream.
         var version = BinaryPrimitives.ReadInt32BigEndian(header[MagicLength..]);
         if (version < 1)
-            throw Malformed($"version {version} in a header; 1 is the oldest");
+            throw Malformed($"version {version} in a header is invalid: expected 1 or higher");
     }
 
     private int ReadUpTo(Span<byte> buffer)

@@ -174,7 +174,8 @@ internal sealed class PeerNetwork
         var all = new ArrayBufferWriter<byte>();
         var reading = HistoryReader.Write(end.Server.Files, end.Server.Options.MaxTxn, part, all, () => true);
         if (!reading.IsComplete)
-            throw new InvalidOperationException($"server {end.Server.Id} lacks {part.From} to {part.To}: {reading.Missing}");
+            throw new InvalidOperationException(
+                $"server {end.Server.Id} lacks the transactions {part.From} to {part.To}: {reading.Missing}");
         Send(end, all.WrittenSpan.ToArray());
     }
 

@@ -98,8 +98,9 @@ internal sealed class BackupReader(IBackupStore store, TimeProvider clock, Actio
     public void Dispose() => _desk.Delete(recursive: true);
 
     private static InvalidDataException TooNew(BackupRun newest) => new(
-        $"The newest backup is from {BackupPoint.TextOf(newest.Time)}, and has the changes up to {newest.Last}. "
-        + "For a later moment, run quoll backup first, or name the server's data directory instead of the backups.");
+        $"The newest backup is from {BackupPoint.TextOf(newest.Time)}, and has the changes up to {newest.Last}. To "
+        + "reach a later point in time, run quoll backup first, or name the server's data directory instead of the "
+        + "backups.");
 
     // Either this machine's clock is wrong, or that of an earlier backup was. The zxids decide.
     private async Task<BackupRun> NewestAsync(BackupList list, bool mustBeWhole)

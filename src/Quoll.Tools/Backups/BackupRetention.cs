@@ -40,7 +40,9 @@ internal static class BackupRetention
         var description = list.Descriptions.ElementAtOrDefault(list.CountUpTo(time) - 1);
         var isArchived = list.Files.Exists(file => file.IsArchived && file.Name == description);
         if (isArchived)
-            remark($"Older backups were not deleted: {description} is archived. Let an S3 lifecycle rule delete them.");
+            remark(
+                $"Older backups were not deleted: {description} is archived in S3 and cannot be read. Use an S3 "
+                + "lifecycle rule to delete old backups.");
         return isArchived;
     }
 

@@ -65,7 +65,8 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
         if (snapshot is not null)
             run = await SaveSnapshotAsync(continued ?? run, snapshot, confirmed, stop);
         else
-            run = isWhole ? continued! : throw new StorageException($"{source.Snapshots} has no usable snapshot up to {confirmed}.");
+            run = isWhole ? continued! : throw new StorageException(
+                $"{source.Snapshots} has no usable snapshot up to zxid {confirmed}.");
         if (_log.Unproved is { } end)
         {
             remark(
@@ -87,7 +88,9 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
     {
         var count = list.CountUpTo(time);
         if (count < list.Descriptions.Count)
-            remark($"Skipped: {list.Descriptions[^1]} is dated in the future. Check this machine's clock.");
+            remark(
+                $"Skipped an existing backup: {list.Descriptions[^1]} is dated in the future. Check this machine's "
+                + "clock.");
         return await list.WholeFromAsync(count - 1, step: -1);
     }
 
@@ -95,15 +98,17 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
     {
         if (previous.Basis is { } basis && list.BasisOf(previous, basis.First).Any(file => file.IsArchived))
         {
-            remark("This backup saves a snapshot, because files of earlier backups were archived.");
+            remark(
+                "This backup saves a snapshot instead of only the new transactions, because files of earlier backups "
+                + "were archived.");
             return false;
         }
 
         var isWhole = list.HasBasisOf(previous);
         if (!isWhole && previous.Basis is not null)
             remark(
-                "This backup saves a snapshot, because files of earlier backups were deleted or changed. quoll backup "
-                + "verify checks them.");
+                "This backup saves a snapshot instead of only the new transactions, because files of earlier backups "
+                + "were deleted or changed. Check those backups with quoll backup verify.");
         return isWhole;
     }
 
@@ -136,7 +141,9 @@ internal sealed class BackupWriter(IBackupStore store, BackupSource source, Time
         }
 
         if (run.Last < snapshot.End)
-            throw new StorageException($"{snapshot.Path} ends at {snapshot.End}, but the log ends at {run.Last}.");
+            throw new StorageException(
+                $"{snapshot.Path} ends at {snapshot.End}, but the log ends at {run.Last}: the backup needs the "
+                + "transactions between them.");
         var written = BackupSource.WrittenAt(snapshot);
         var name = $"{run.Name}.{DataFiles.SnapshotName(snapshot.Zxid, SnapshotCompression.Gzip)}";
         var saved = await SavedFile.WriteAsync(store, name, async to =>

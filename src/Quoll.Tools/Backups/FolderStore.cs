@@ -22,7 +22,9 @@ internal sealed class FolderStore(string folder) : IBackupStore
         if (!Environment.IsPrivilegedProcess || FileIdentity.Of(dataDirectory) is not { User: not 0 } owner)
             return;
         if (isNew && !owner.TryCopyOwnerToEmptyFolder(folder))
-            warn($"Cannot change the owner of {folder} to user {owner.User}, whose backups need to write to it.");
+            warn(
+                $"Cannot change the owner of {folder} to user {owner.User}. Backups run by that user need write access "
+                + "to the folder.");
         if (Directory.EnumerateFiles(folder).Prepend(folder).Any(path => FileIdentity.Of(path)?.User == owner.User))
             _handOver = (owner, warn);
     }
@@ -52,8 +54,9 @@ internal sealed class FolderStore(string folder) : IBackupStore
             {
                 if (_handOver is var (owner, warn) && !owner.TryCopyOwnerTo(file.SafeFileHandle))
                 {
-                    warn($"Cannot change the owner of {PathOf(name)} to user {owner.User}, "
-                        + "whose backups need to read it.");
+                    warn(
+                        $"Cannot change the owner of {PathOf(name)} to user {owner.User}. Backups run by that user "
+                        + "need read access to the file.");
                 }
 
                 await write(file);

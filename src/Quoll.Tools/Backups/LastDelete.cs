@@ -56,7 +56,8 @@ internal sealed class LastDelete(string path)
         if (deletion is { First: not null, IsAtStartOfLog: true } && spans[0].After.Counter > 0)
         {
             deletion.Warning =
-                "The deletion may have begun before the oldest snapshot. Znodes deleted before that need a backup.";
+                "The deletion may have begun before the oldest snapshot. Znodes deleted before that snapshot can be "
+                + "restored only from a backup.";
         }
 
         return deletion;

@@ -69,7 +69,8 @@ internal sealed class Replay
         get
         {
             if (_hole is var (last, next))
-                return $"the log jumps from {last} to {next}, and the digest there does not match: the end of that epoch is missing";
+                return $"the log jumps from {last} to {next}, and the digest after the jump does not match: the end of "
+                    + "the earlier epoch is missing";
             var isRight = State.EndsWithRightDigest;
             return isRight
                 ? null

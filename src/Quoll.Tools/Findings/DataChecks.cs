@@ -41,7 +41,8 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
     public List<Finding> Run(DataDepth depth, CancellationToken stop)
     {
         if (checks.ReplacesHistory)
-            return [Finding.Warn("The data was not checked: a rejoin or restore replaces it at the next start.", "")];
+            return [Finding.Warn(
+                "The data was not checked: a pending quoll rejoin or restore replaces it at the next start.", "")];
         try
         {
             var findings = CheckNewest(depth);
@@ -144,8 +145,8 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         yield return Finding.Warn(
             $"{Plural.Of(open.Count, "znode that anybody may change has", "znodes that anybody may change have")} a "
             + $"parent with a restricted ACL{(open.Count > MaxNamed ? ", such as" : ":")} {string.Join(", ", paths)}.",
-            "A parent's ACL does not protect its children. Close them with quoll setAcl -R, and set inheritAcls on all "
-            + "servers to protect new ones. See docs/operate/security.md.");
+            "A parent's ACL does not protect its children. Restrict the children's ACLs with quoll setAcl -R, and set "
+            + "inheritAcls on all servers to protect new znodes. See docs/operate/security.md.");
     }
 
     private List<Finding> CheckHistory(CancellationToken stop)
@@ -160,7 +161,7 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
         catch (FileNotFoundException e)
         {
             return [Finding.Warn(
-                $"The older snapshots and logs were not checked: {e.FileName} was purged.", "Run this again.")];
+                $"The older snapshots and logs were not checked: {e.FileName} was purged.", "Run the check again.")];
         }
         catch (Exception e) when (e is StorageException or InvalidDataException)
         {
@@ -180,8 +181,9 @@ internal sealed class DataChecks(ServerConfig config, StartChecks checks, bool i
             + $"from {BackupPoint.TextOf(span.Began)} to {BackupPoint.TextOf(span.Ended)}: {digests}";
         return span.DigestMismatches == 0
             ? Finding.Ok(what)
-            : Finding.Warn($"{what}.", "A single mismatch can be a wrong digest logged by an Apache leader. "
-                + "Many mismatches mean that the servers' data differs.");
+            : Finding.Warn($"{what}.",
+                "A single mismatch can be harmless: an Apache leader sometimes logs a wrong digest. Many mismatches "
+                + "mean that the servers' data differs.");
     }
 
     private static Finding DescribeGap(ReplayedSpan before, ReplayedSpan after) => Finding.Warn(

@@ -33,8 +33,9 @@ internal sealed record Headline(
     {
         if (servers.Count(server => server.Role == ServerRole.Leader) is > 1 and var count)
         {
-            return Fault($"{count} servers claim to be the leader. "
-                + "If this continues, their ensemble configurations and their data differ.");
+            return Fault(
+                $"{count} servers claim to be the leader. If this continues, they have different ensemble "
+                + "configurations, and their data diverges.");
         }
 
         if (!servers.Any(server => server.Serves))

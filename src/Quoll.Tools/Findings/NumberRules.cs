@@ -17,20 +17,21 @@ internal static class NumberRules
     [
         .. ServerFault.All.Select(fault => Fault(fault.Metric, 0, fault.Detail, fault.Advice)),
         Warn("zk_slowest_learner_lag", 0, "a follower or observer is {0} ms behind, and serves stale data",
-            "The metric quoll_learner_lag names it. Check its network and its disk."),
-        Fault("zk_unrecoverable_error_count", 0, "unrecoverable errors: {0}", "Read its log, and restart it."),
+            "The metric quoll_learner_lag names the lagging server. Check that server's network and disk."),
+        Fault("zk_unrecoverable_error_count", 0, "unrecoverable errors: {0}",
+            "Read the server's log, then restart the server."),
         Warn("zk_digest_mismatches_count", 0,
             "its data has differed from its leader's (digest mismatches: {0})",
-            "See its log for the time of the mismatch, and whether it was repaired."),
+            "See the server's log for the time of the mismatch, and whether the data was repaired."),
         Warn("zk_avg_fsynctime", 20, "a write takes {0} ms to reach its disk",
             "Move dataLogDir to a faster, dedicated disk."),
         Warn("zk_avg_latency", 100, "its latest requests took {0} ms on average",
             "quoll top shows the busiest clients."),
         Warn("zk_outstanding_requests", 1000, "{0} requests are outstanding", "quoll top shows the busiest clients."),
         Warn("zk_connection_rejected", 0,
-            "refused connections: {0}", "Its log says why: a limit such as maxClientCnxns, or TLS."),
+            "refused connections: {0}", "The server's log says why: a limit such as maxClientCnxns, or TLS."),
         Warn("zk_approximate_data_size", 1L << 30, "the znodes hold {0} bytes of data",
-            "All of it is kept in memory. Run quoll du to find the largest subtrees."),
+            "All znode data is kept in memory. Run quoll du to find the largest subtrees."),
     ];
 
     public static IEnumerable<Finding> Judge(string server, MonitorNumbers known)
@@ -57,16 +58,16 @@ internal static class NumberRules
             yield return new Finding(
                 tree >= limit * 0.99 ? Weight.Fault : Weight.Warning,
                 $"{server}: the tree uses {tree / Megabyte:0.00} of the {limit / Megabyte:0.00} MB allowed for it.",
-                "At the limit, the leader refuses to let it grow. The log names the largest subtree. "
-                + "Delete znodes, or give the servers more memory.");
+                "At the limit, the leader refuses writes that enlarge the tree. The server's log names the largest "
+                + "subtree. Delete znodes, or give the servers more memory.");
         }
 
         var (open, max) = (known["zk_open_file_descriptor_count"], known["zk_max_file_descriptor_count"]);
         if (max > 0 && open > max * 0.8)
         {
             yield return Finding.Warn(
-                $"{server}: {open} of {max} files and connections are open.",
-                "Raise its limit (LimitNOFILE, ulimit -n).");
+                $"{server}: {open} of {max} file descriptors are in use.",
+                "Raise the server's limit on open files (LimitNOFILE, ulimit -n).");
         }
 
         if (JudgeRateLimit(server, known) is { } limited)
@@ -85,7 +86,7 @@ internal static class NumberRules
         known?[RecentNumbers.AboveRateLimit] is > 0 and var count
             ? Finding.Warn(
                 $"{server}: {Plural.Of((long)count, "request")} exceeded the rate limit in the last minute.",
-                "Its log names the clients.")
+                "The server's log names the clients.")
             : null;
 
     /// <summary>Warns of a disk that will soon be full.</summary>

@@ -105,7 +105,9 @@ internal static class QueueRules
             return null;
         var own = KeyOf(first.Znode.Name);
         var stranger = parent.Children.FirstOrDefault(child => string.CompareOrdinal(KeyOf(child.Name), own) < 0);
-        return stranger is null ? null : $"{stranger.Path} blocks the queue for Curator's clients; Quoll's ignore it.";
+        return stranger is null
+            ? null
+            : $"{stranger.Path} blocks the queue for Curator's clients; Quoll's clients ignore that znode.";
 
         string KeyOf(string name) => name.LastIndexOf(first.Name.Family, StringComparison.Ordinal) is >= 0 and var at
             ? name[(at + first.Name.Family.Length)..]

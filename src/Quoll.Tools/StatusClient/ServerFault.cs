@@ -20,7 +20,8 @@ internal sealed record ServerFault(
         new(ServerHealth.DiskFull, "Disk: full", "zk_log_disk_full",
             Summary: "has a full disk",
             Detail: "its disk is full",
-            Advice: "Delete other files. Writes need space in dataLogDir, and a change of leader needs it in dataDir."),
+            Advice: "Free some disk space. "
+                + "Writes need space in dataLogDir, and a change of leader needs space in dataDir."),
         new(ServerHealth.DiskHung, "Disk: hangs", "zk_log_disk_waits_ms",
             Summary: "acknowledges no writes, because its disk hangs",
             Detail: "its disk has not answered for {0} ms",

@@ -121,6 +121,7 @@ internal static class AclText
         var right = Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(id)));
 #pragma warning restore CA5350
         throw new FormatException(
-            $"digest:{id} has a password instead of its hash, so no user could have that identity. With the hash: digest:{user}:{right}");
+            $"digest:{id} has a password instead of its hash, so no user could have that identity. Use the hashed "
+            + $"form: digest:{user}:{right}");
     }
 }

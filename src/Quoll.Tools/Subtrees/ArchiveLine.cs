@@ -189,7 +189,8 @@ internal static partial class ArchiveLine
             return acl;
         return exported == ChecksumOf(AclText.Join(acl))
             ? ParseAcl(text)
-            : throw new FormatException("\"acl\" and \"entries\" differ. To change an ACL, remove one of them.");
+            : throw new FormatException(
+                "\"acl\" and \"entries\" differ. To change an ACL, edit one of these fields and remove the other.");
     }
 
     private static List<AclEntry> ParseAcl(string text) =>

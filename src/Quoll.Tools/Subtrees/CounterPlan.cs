@@ -84,7 +84,9 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
 
     private void Miss(string path, long target, string why)
     {
-        Warnings.Add($"Sequence numbers below {path} may repeat. Its counter should be {target}, but {why}.");
+        Warnings.Add(
+            $"Sequence numbers below {path} may repeat. Its sequence counter was not raised to {target}, "
+            + $"because {why}.");
         HasFailed |= rules.Kind == RestoreKind.Undo;
     }
 
@@ -96,7 +98,8 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
         if (target - ordered > Math.Max(limit - Steps, 0))
         {
             Miss(parent.Path, target,
-                $"this leader cannot set counters directly, and advancing it would take over {limit} temporary znodes");
+                $"that would take creating and deleting over {limit} temporary znodes. Only a leader that runs a "
+                + "current Quoll version can set the counter directly");
             HasFailed |= parent.TooFar is not null && rules.Kind != RestoreKind.Import;
             target = ordered;
         }
@@ -146,8 +149,8 @@ internal sealed class CounterPlan(ZooKeeperClient client, RestoreRules rules, Ca
         if (parent.TooFar >= parent.Target)
         {
             Warnings.Add(
-                $"New sequential znodes below {parent.Path} will sort before the copied ones: "
-                + "their numbers are too far above its counter.");
+                $"New sequential znodes below {parent.Path} will sort before the copied ones: the copied sequence "
+                + "numbers are too far above the parent's sequence counter.");
             HasFailed |= parent.OfSource is not null && rules.Kind != RestoreKind.Import;
         }
 

@@ -99,8 +99,8 @@ internal sealed class InheritedAcls(
 
     private static CopyException Exposure(ZnodeCopy then, IReadOnlyList<AclEntry>? replacement) => new(
         $"Writing {then.Path} would expose its data to users whom its original ACL excludes, because inheritAcls "
-        + $"replaces {AclSets.Describe(then.Acl)} with {AclSets.Describe(replacement)}. "
-        + "Close the source's ACL, or choose a target without further readers.");
+        + $"replaces {AclSets.Describe(then.Acl)} with {AclSets.Describe(replacement)}. Restrict the source's ACL, or "
+        + "choose a target whose ACL allows no additional readers.");
 
     private IReadOnlyList<AclEntry> Keep(ZnodeCopy then, LiveZnode now)
     {

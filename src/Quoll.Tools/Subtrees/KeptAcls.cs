@@ -20,8 +20,9 @@ internal sealed class KeptAcls(RestoreRules rules)
         if (rules.OmittedUsers == OmittedUsers.ReportWriters && writers.Count > 0)
         {
             Warn(
-                $"{AclSets.Describe(writers)} can still change {then.Path}, which the ACL in the file does not allow. "
-                + "Repeat the import with --acls replace to set that ACL, or with --acls keep to accept this.",
+                $"{AclSets.Describe(writers)} can still change {then.Path}, although the ACL in the imported file does "
+                + "not allow that. Repeat the import with --acls replace to set the file's ACL, or with --acls keep to "
+                + "keep the current one.",
                 isFailure: true);
         }
         else if (left.Count > 0)
@@ -29,9 +30,11 @@ internal sealed class KeptAcls(RestoreRules rules)
             var isHarmless = left.TrueForAll(TemporaryAcls.IsRandom);
             var command = rules.Kind == RestoreKind.Undo ? "restore" : "import";
             Warn(
-                $"{then.Path} has the ACL entry {AclSets.Describe(left)}, probably from an interrupted run. "
-                + (isHarmless ? "It grants access to nobody. " : "")
-                + $"An administrator of the znode can remove it with setAcl, or with quoll {command} --overwrite.",
+                $"{then.Path} has the ACL entry {AclSets.Describe(left)}, probably left by an interrupted copy, import "
+                + "or restore. "
+                + (isHarmless ? "The entry grants access to nobody. " : "")
+                + $"An administrator of the znode can remove the entry with setAcl, or with quoll {command} "
+                + "--overwrite.",
                 isFailure: left.Exists(IsOpenToOthers) && rules.Overwrite != Overwrite.Data);
         }
     }
@@ -46,7 +49,7 @@ internal sealed class KeptAcls(RestoreRules rules)
         if (Warnings.Count < MaxListed || (isFailure && !HasFailed))
             Warnings.Add(warning);
         else if (Warnings.Count == MaxListed)
-            Warnings.Add("More ACLs have such entries.");
+            Warnings.Add("Further ACL warnings are omitted.");
         HasFailed |= isFailure;
     }
 }

@@ -49,8 +49,9 @@ internal sealed class KeptParents(RestoreRules rules, Action<string> note)
 
         foreach (var parent in closed)
         {
-            note($"If you have the admin permission on {parent.Path}, "
-                + "it gets a temporary ACL entry that lets you restore its children.");
+            note(
+                $"If you have the admin permission on {parent.Path}, a temporary entry is added to its ACL so that you "
+                + "can restore its children.");
         }
 
         return closed;
@@ -95,11 +96,12 @@ internal sealed class KeptParents(RestoreRules rules, Action<string> note)
         var command = rules.Kind == RestoreKind.Undo
             ? $"restore --subtree {parent.Path} --overwrite"
             : "import --overwrite --acls replace";
-        var warning = $"The ACL of {parent.Path} stays {AclSets.Describe(acl)}, but was "
-            + $"{AclSets.Describe(parent.Then.Acl)}, so more users could list the names of its restored children. "
-            + $"To prevent that, first use setAcl, or use quoll {command}.";
+        var warning =
+            $"The ACL of {parent.Path} stays {AclSets.Describe(acl)}, but was originally "
+            + $"{AclSets.Describe(parent.Then.Acl)}, so more users could list the names of its restored children. To "
+            + $"prevent that, first use setAcl, or use quoll {command}.";
         if (rules.RefusesExposedNames)
-            throw new CopyException($"{warning} To accept it, use quoll restore without --overwrite.");
+            throw new CopyException($"{warning} To restore anyway, use quoll restore without --overwrite.");
         note(warning);
     }
 }

@@ -95,14 +95,14 @@ internal sealed class RestorePlan
         {
             writer.OnAclRefused = (then, now) =>
             {
-                note(KeptAcl(then.Path, "you may not change it."));
+                note(KeptAcl(then.Path, "you may not change that ACL."));
                 KeptAcls.Add(then, now, left: []);
             };
         }
 
         _acls.OnSharedEntry = entry => note(
-            $"A temporary login is not possible, so {entry.Scheme}:{entry.Id} gets the admin permission on new "
-            + "parents, until all znodes are written.");
+            $"{entry.Scheme}:{entry.Id} gets the admin permission on new parent znodes until all znodes are written, "
+            + "because the command could not log in as a temporary user to write their children.");
         await writer.RunAsync(async () =>
         {
             await foreach (var pair in ReadAgainAsync(note))
@@ -235,9 +235,10 @@ internal sealed class RestorePlan
         if (Counters.Steps > 0)
         {
             Notices.Add(
-                $"This leader cannot set counters, so {Counters.Steps} znodes are created and deleted to raise "
-                + $"them (about {1 + (Counters.Steps * SequenceCounters.LogBytesOfStep / 1000)} kB of log). "
-                + "Numbers that clients take meanwhile may repeat.");
+                $"The leader does not support setting sequence counters, so {Counters.Steps} temporary znodes are "
+                + "created and deleted to raise the counters (about "
+                + $"{1 + (Counters.Steps * SequenceCounters.LogBytesOfStep / 1000)} kB of transaction log). Sequential "
+                + "znodes that clients create meanwhile may reuse old numbers.");
         }
 
         if (_changesProtectedZnodes)
@@ -313,16 +314,18 @@ internal sealed class RestorePlan
 
     private string? WhyAclIsKept(ZnodePair pair) => pair.Now!.Acl switch
     {
-        _ when !pair.HasAcl => "the file has none for it.",
+        _ when !pair.HasAcl => "the file has no ACL for this znode.",
         _ when Rules.Overwrite == Overwrite.DataAndAcl => null,
-        null => "you may not read it.",
-        var now when now.Any(ZnodeCopy.IsHidden) => "you may not change it.",
+        null => "you may not read that ACL.",
+        var now when now.Any(ZnodeCopy.IsHidden) => "you may not change that ACL.",
         var now when Rules.OmittedUsers == OmittedUsers.KeepNamed && NamedLosers(now, pair.Then!) is [_, ..] losers =>
-            $"the one in the file would take permissions from {AclSets.Describe(losers)}. {ChooseAcls}",
+            $"the ACL in the file would take permissions from {AclSets.Describe(losers)}. {ChooseAcls}",
         var now when !AclSets.GrantsMore(pair.Then!.Acl, now, Permissions.All) => null,
-        _ when Rules.Kind == RestoreKind.Undo => "the earlier one grants more. Use quoll restore --overwrite.",
-        _ when Rules.OmittedUsers == OmittedUsers.KeepNamed => $"the one in the file grants more. {ChooseAcls}",
-        _ => "the one in the file grants more. Use quoll import --acls replace to set it.",
+        _ when Rules.Kind == RestoreKind.Undo =>
+            "the earlier ACL grants more permissions. Use quoll restore --overwrite to set it.",
+        _ when Rules.OmittedUsers == OmittedUsers.KeepNamed =>
+            $"the ACL in the file grants more permissions. {ChooseAcls}",
+        _ => "the ACL in the file grants more permissions. Use quoll import --acls replace to set it.",
     };
 
     // Returns false if the znode needs no write.
@@ -371,8 +374,8 @@ internal sealed class RestorePlan
 
         if (_acls.Own is { Scheme: not "auth" } own)
         {
-            yield return "Because you are not logged in, "
-                + $"{own.Scheme}:{own.Id} may temporarily get the admin permission, until all znodes are written.";
+            yield return $"Because you are not logged in, {own.Scheme}:{own.Id} may temporarily get the admin "
+                + "permission on restored znodes, until all znodes are written.";
         }
     }
 }

@@ -64,7 +64,7 @@ internal sealed record RestoreRules(RestoreKind Kind, Overwrite Overwrite = Over
     public IReadOnlyList<Credential> Logins { get; init; } = [];
 
     /// <summary>Tells the user how to complete a partial result.</summary>
-    public string Remedy { get; init; } = "To complete it, send the request again.";
+    public string Remedy { get; init; } = "To write the remaining znodes, send the request again.";
 
     /// <summary>The znodes that a move deletes, in the order of a walk.</summary>
     public IReadOnlyList<(string Path, int Version)> Originals { get; init; } = [];

@@ -87,7 +87,8 @@ internal static class SequenceCounters
             await batches.FlushAsync();
             var counter = await ReadAsync(client, path, stop);
             if (target - counter > maxSteps)
-                return new(path, "setting it needs the admin permission, and a current Quoll server as the leader");
+                return new(path,
+                    "setting the counter needs the admin permission, and a current Quoll server as the leader");
             if (target - counter > FewSteps)
             {
                 await large.WaitAsync(stop);
@@ -106,7 +107,8 @@ internal static class SequenceCounters
         catch (ZooKeeperException e) when (e is NoAuthException or TransactionFailedException)
         {
             var isWrite = e is TransactionFailedException;
-            return new(path, $"the server has refused to {(isWrite ? "raise" : "show")} it ({e.Error})", isWrite);
+            return new(path,
+                $"the server has refused to {(isWrite ? "raise" : "show")} the counter ({e.Error})", isWrite);
         }
         finally
         {

@@ -210,8 +210,9 @@ internal sealed class SubtreeWriter(
             + $"up to {last}.";
         if (_batches.Doubtful > 0)
         {
-            done = $"{Plural.Of(count, "write was", "writes were")} made, and maybe {_batches.Doubtful} more, "
-                + $"from {_batches.Failed} on.";
+            done =
+                $"{Plural.Of(count, "write was", "writes were")} made, and maybe {_batches.Doubtful} more, starting at "
+                + $"{_batches.Failed}.";
         }
 
         var left = temporary.DescribeLeftovers().ToList();

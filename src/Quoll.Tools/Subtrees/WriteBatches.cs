@@ -50,7 +50,9 @@ internal sealed class WriteBatches(ZooKeeperClient client, CancellationToken sto
         if (_next.Count > 0 && isFull)
         {
             if (IsAtomic)
-                throw new CopyException("This is too large to move at once: use cp -r, check the copy, and use deleteall.");
+                throw new CopyException(
+                    "The subtree is too large to move in one transaction: use cp -r, check the copy, and remove the "
+                    + "original with deleteall.");
             await SendAsync();
         }
 

@@ -90,8 +90,8 @@ internal sealed record ZnodeCopy(string Path, byte[]? Data, IReadOnlyList<AclEnt
         if (acl.Where(IsHidden).Select(entry => entry.Id).FirstOrDefault() is { } id)
         {
             throw new CopyException(
-                $"The ACL for {path} has digest:{id}: the server has hidden that password's hash, so a copy would lock its owner out. "
-                + "Read the original with an identity that may change its ACL.");
+                $"The ACL for {path} has digest:{id}: the server has hidden that password's hash, so a copy would lock "
+                + "that user out. Read the original with an identity that has the admin permission on it.");
         }
     }
 }

@@ -79,13 +79,14 @@ internal sealed class EnsembleState(
     private Finding? FaultOf(ServerAnswer server) => server switch
     {
         { Role: ServerRole.Silent, IsAsked: true } =>
-            Finding.Fault(SilenceOf(server)!, "If it is not running, read its log, and start it."),
+            Finding.Fault(SilenceOf(server)!, "If the server is not running, read its log, and start it."),
         { Conflict: { } conflict } => Finding.Fault($"{server.Name}: {conflict}", ConflictText.Advice),
         { Role: ServerRole.None } when HasQuorum == true =>
             Finding.Fault($"{server.Name} has not joined the quorum.",
                 "If this continues, see its log for the reason."),
         { Id: { } id } when ensemble?.Members.ContainsKey(id) == false =>
-            Finding.Warn($"{server.Name} is not in the ensemble configuration.", "Add it, or stop it."),
+            Finding.Warn($"{server.Name} is not in the ensemble configuration.",
+                "Add the server to the ensemble, or stop it."),
         _ => null,
     };
 }

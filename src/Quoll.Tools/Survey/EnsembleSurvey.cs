@@ -68,7 +68,7 @@ internal sealed class EnsembleSurvey(ServerQuestions questions, EnsembleConfig e
 
         return (server.Answer.Id ?? member.Id) == member.Id
             ? server with { Answer = server.Answer with { Id = member.Id } }
-            : Unknown(member, $"server {server.Answer.Id} answers at {address}");
+            : Unknown(member, $"server {server.Answer.Id} answers at {address} instead");
     }
 
     // Two servers of a machine cannot have the same port for followers. Their own lines may say 0.0.0.0.

@@ -131,7 +131,7 @@ public sealed class ConsoleUndeleteTests(ConsoleCopy copy) : IClassFixture<Conso
         await _client.SetAclAsync("/shop", AclEntry.Open);
 
         Assert.Matches("could list the names", $"{await UndeleteAsync("/shop/config", status: 400)}");
-        Assert.Matches("More users can list", $"{await UndeleteAsync("/shop/config", user: Ann, status: 403)}");
+        Assert.Matches("lets more users list", $"{await UndeleteAsync("/shop/config", user: Ann, status: 403)}");
         Assert.Null(await _client.ExistsAsync("/shop/config"));
     }
 

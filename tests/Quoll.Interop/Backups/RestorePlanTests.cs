@@ -199,7 +199,7 @@ public sealed class RestorePlanTests(RecipeServers servers)
             var answer = await api.SendTextAsync(
                 HttpMethod.Post, $"import/{index}?existing=replace&acls={option}", body, status);
 
-            Assert.Equal(present == Writer, answer.Contains("may grant write access", StringComparison.Ordinal));
+            Assert.Equal(present == Writer, answer.Contains("may grant more write access", StringComparison.Ordinal));
             var (exported, _) = await shell.DoAsync($"export /{index}");
             Assert.StartsWith(Line(status == 200 ? "new" : "old", acl), exported, StringComparison.Ordinal);
         }

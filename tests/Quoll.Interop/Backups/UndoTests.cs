@@ -29,7 +29,8 @@ public sealed class UndoTests(RecipeServers servers)
         var plan = string.Join(' ', await shell.DoAsync("import", "/a", "-f", home.File("export")));
 
         var isQuoll = kind == ServerKind.Quoll;
-        Assert.Matches(isQuoll ? "^2 znodes were read$" : "69 znodes are created.*below /a/far may repeat", plan);
+        Assert.Matches(
+            isQuoll ? "^2 znodes were read$" : "69 temporary znodes are created.*below /a/far may repeat", plan);
         Assert.Equal(
             ["Created /a/0000000070", $"Created /a/far/{(isQuoll ? 2 : 0)}000000000"],
             await shell.ScriptAsync("create -s /a/", "create -s /a/far/"));
@@ -118,7 +119,8 @@ public sealed class UndoTests(RecipeServers servers)
 
         var warning = string.Join(' ', await shell.DoAsync("import", "/queue", "-f", file, "--skip"));
 
-        Assert.Contains("should be 70, but the server has refused to raise it", warning, StringComparison.Ordinal);
+        Assert.Contains(
+            "not raised to 70, because the server has refused to raise the counter", warning, StringComparison.Ordinal);
         Assert.Equal(1, (await shell.RunAsync("cp", "/n-0000000050", "/queue/n-0000000050")).Code);
         Assert.Equal(1, (await shell.RunAsync("mv", "/n-0000000060", "/queue/n-0000000060")).Code);
     }

@@ -35,8 +35,8 @@ public sealed class OtlpCallTests : OtlpScratch
 
     [Theory]
     [InlineData("0", null)]
-    [InlineData("16", "it answered with the gRPC status 16")]
-    [InlineData("none", "it answered without a gRPC status")]
+    [InlineData("16", "the collector answered with the gRPC status 16")]
+    [InlineData("none", "the collector answered without a gRPC status")]
     public async Task With_grpc_the_report_is_framed_and_the_status_decides(string status, string? fault)
     {
         await using var collector = await StartAsync(
@@ -98,7 +98,8 @@ public sealed class OtlpCallTests : OtlpScratch
     {
         await using var collector = await StartAsync(response => response.Redirect("/other", false, true));
 
-        Assert.Equal("it answered with the HTTP status 307", await SendAsync(collector, "~HEADERS=key=secret"));
+        Assert.Equal(
+            "the collector answered with the HTTP status 307", await SendAsync(collector, "~HEADERS=key=secret"));
         Assert.Single(_received);
     }
 
@@ -107,7 +108,7 @@ public sealed class OtlpCallTests : OtlpScratch
     {
         await using var collector = await StartAsync(reply => reply.HttpContext.RequestAborted.WaitHandle.WaitOne());
 
-        Assert.Equal("it did not answer within 50 ms", await SendAsync(collector, "~TIMEOUT=50"));
+        Assert.Equal("the collector did not answer within 50 ms", await SendAsync(collector, "~TIMEOUT=50"));
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public class OverviewTests
     [InlineData(
         "leader follower leader",
         "fault 2 servers claim to be the leader. "
-        + "If this continues, their ensemble configurations and their data differ.")]
+        + "If this continues, they have different ensemble configurations, and their data diverges.")]
     public void A_sentence_says_whether_the_ensemble_works(string roles, string expected)
     {
         var servers = roles.Split(' ').Select(role => Enum.Parse<ServerRole>(role, ignoreCase: true))

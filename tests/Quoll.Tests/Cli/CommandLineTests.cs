@@ -119,7 +119,8 @@ public sealed class CommandLineTests
     {
         var error = Assert.Throws<FormatException>(() => AclText.Parse("digest:super:secret:cdrwa"));
 
-        Assert.EndsWith("With the hash: digest:super:lK75jTNcA+U9vtVEw5vB51mj/w4=", error.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "Use the hashed form: digest:super:lK75jTNcA+U9vtVEw5vB51mj/w4=", error.Message, StringComparison.Ordinal);
         Assert.Equal("super:lK75jTNcA+U9vtVEw5vB51mj/w4=", Assert.Single(AclText.Parse("digest:super:lK75jTNcA+U9vtVEw5vB51mj/w4=:r")).Id);
     }
 }

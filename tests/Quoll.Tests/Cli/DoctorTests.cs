@@ -36,7 +36,7 @@ public class DoctorTests
     [InlineData("zk_avg_latency\t150.25", "warning  zk1:2181: its latest requests took 150.25 ms on average.")]
     [InlineData(
         "zk_open_file_descriptor_count\t900\nzk_max_file_descriptor_count\t1000",
-        "warning  zk1:2181: 900 of 1000 files and connections are open.")]
+        "warning  zk1:2181: 900 of 1000 file descriptors are in use.")]
     public void Unusual_numbers_are_explained(string numbers, string what)
     {
         var finding = Assert.Single(Judge(numbers));

@@ -151,7 +151,7 @@ public sealed class ClientFaultTests
             async () => await client.WithRoot("/shop").CreateAsync("/orders", cancellationToken: Token));
 
         Assert.Contains("its parent /shop does not exist", alone.Message, StringComparison.Ordinal);
-        Assert.Contains("its parent does not exist: it is /shop", below.Message, StringComparison.Ordinal);
+        Assert.Contains("chroot /shop does not exist", below.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -179,7 +179,8 @@ public class SnapshotChoiceTests
         if (first > 0)
             Log(first, last);
 
-        Assert.Contains("If jute.maxbuffer was larger when this was written, set it", Refusal(), StringComparison.Ordinal);
+        Assert.Contains(
+            "If jute.maxbuffer was larger when this snapshot was written, set it", Refusal(), StringComparison.Ordinal);
     }
 
     [Fact]
