@@ -20,7 +20,7 @@ internal static class ReloadCommand
             "The server's configuration file. By default, the command tries the server running on ./quoll-data, then "
             + $"$ZOOCFGDIR/zoo.cfg, then {PackagedFile}.");
         var data = ShellCommands.Value<string?>(
-            "--data", "The server's data directory, if the file does not name it.", "directory");
+            "--data", "The server's data directory, if the configuration file does not name it.", "directory");
         var wait = ShellCommands.Time("--wait", "How long to wait for the server's answer; by default 30s.");
         var help = "Apply a changed configuration to a running server on this machine; --server does not apply.\n"
             + $"quoll reload {PackagedFile}";

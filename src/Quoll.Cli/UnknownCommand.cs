@@ -13,7 +13,7 @@ internal static class UnknownCommand
         {
             return CommandGroups.IsPrompt(root)
                 ? $"{word} does not work at the prompt; use quoll {word}."
-                : $"{word} works only at the prompt; start it with quoll shell.";
+                : $"{word} works only at the prompt; run quoll shell first.";
         }
 
         var lower = word.ToLowerInvariant();

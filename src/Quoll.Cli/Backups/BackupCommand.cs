@@ -81,7 +81,7 @@ internal static class BackupCommand
     private static Command Verify(ShellContext shell)
     {
         var (target, at) = (Target(), MomentText.Option("Load the state at this time or zxid; by default the newest."));
-        var help = "Check every file, and load the newest state, or that of --at.\nquoll backup verify /backups";
+        var help = "Check every file, and load the newest state, or the state at --at.\nquoll backup verify /backups";
         return shell.Define("verify", help, async invocation =>
         {
             using var store = Sources.OpenStore(invocation, invocation.Get(target));
@@ -141,7 +141,7 @@ internal static class BackupCommand
         if (answer.HasOthers && zxid.Counter == 0 && new EpochFiles(source.Disk, source.Snapshots).Read(default).Current < zxid.Epoch)
         {
             throw new ShellException(
-                $"{source.Snapshots} belongs to another server: it has not reached epoch {zxid.Epoch}, "
+                $"{source.Snapshots} belongs to another server: the directory has not reached epoch {zxid.Epoch}, "
                 + $"which {server} is in.");
         }
 

@@ -17,8 +17,8 @@ internal sealed class PastCommands
 
     public Option<string?> Data { get; } = ShellCommands.Value<string?>(
         "--data",
-        "The server's configuration file or data directory, or backups. The default is ./quoll-data if the server uses "
-            + $"it. Otherwise, without --server, it is {LocalConfigFile.Packaged}.",
+        "The server's configuration file or data directory, or backups. The default is ./quoll-data if the server runs "
+            + $"on that directory; otherwise, unless --server is given, {LocalConfigFile.Packaged}.",
         "path");
 
     public Option<string?> Logs { get; } = BackupCommand.DataLog();
@@ -58,7 +58,7 @@ internal sealed class PastCommands
         return tree.Contains(real)
             ? tree.Walk(real)
                 .Select(then => then with { Path = ZnodeCopy.PathIn(path, Subtree.Below(real, then.Path)) })
-            : throw new ShellException($"There was no {path} at that moment.");
+            : throw new ShellException($"There was no {path} at the requested time or zxid.");
     }
 
     /// <summary>The configuration of this machine's server, whose files say nothing about another server.</summary>
@@ -104,7 +104,7 @@ internal sealed class PastCommands
             count += Show(invocation, changes.FindAll(change => change.Path == path));
         });
         if (spans.Count == 0)
-            throw new UsageException("A snapshot has no history. Name the data directory, or backups.");
+            throw new UsageException("A snapshot has no history. Pass the data directory or backups in --data.");
         if (unknown is not null)
         {
             invocation.Console.Note(

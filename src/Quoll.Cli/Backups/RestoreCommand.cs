@@ -33,8 +33,14 @@ internal static class RestoreCommand
         var subtree = ShellCommands.Value<string?>("--subtree",
             "Restore this znode and its subtree into a running ensemble.", "path");
         var into = ShellCommands.Value<string?>("--into", "Restore the subtree to another path.", "path");
-        var overwrite = new Option<bool>("--overwrite") { Description = "Also restore znodes that have changed since." };
-        var delete = new Option<bool>("--delete") { Description = "Also delete znodes that were created since." };
+        var overwrite = new Option<bool>("--overwrite")
+        {
+            Description = "Also restore znodes that have changed since the restore point.",
+        };
+        var delete = new Option<bool>("--delete")
+        {
+            Description = "Also delete znodes that were created after the restore point.",
+        };
         var ignore = new Option<bool>("--ignore-digests")
         {
             Description = "Restore despite a digest mismatch, which means that changes may be missing.",
@@ -84,7 +90,8 @@ internal static class RestoreCommand
         var paths = (From: Check(from), Into: Check(into ?? from));
         return Subtree.IsOfServer(paths.From)
             ? throw new UsageException(
-                $"{from} is reserved for the servers. For a quota, read it with get --at, and use setquota.")
+                $"{from} is reserved for the servers. "
+                + "To restore a quota, read its old limits with get --at, and apply them with setquota.")
             : paths;
 
         static string Check(string path) => path.StartsWith('/')
@@ -106,10 +113,10 @@ internal static class RestoreCommand
             await Task.Delay(TimeSpan.FromMilliseconds(20), invocation.Stop);
         invocation.Show(
             () => $"{file} has {Plural.Of(state.ZnodeCount, "znode")}.\nIt is the state of {moment}.\n" + (isExact
-                ? "Start a standalone server on it, with a configuration that names no other server."
+                ? "Start a standalone server on this data, with a configuration that names no other server."
                 : $"All sessions ({sessions}) were ended, with their ephemeral znodes. "
-                    + "Stop all servers. On each, replace version-2 by a copy of this one that belongs to the server's "
-                    + "user, and move old logs out of a dataLogDir. Then start them."),
+                    + "Stop all servers. On each, replace version-2 by a copy of the restored one, owned by the "
+                    + "server's user, and move old logs out of any separate dataLogDir. Then start the servers."),
             () => new JsonObject
             {
                 ["file"] = file,

@@ -30,7 +30,7 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
     public async Task RunAsync(string source, string? logs)
     {
         if (_saved.Find(from) is not { } root)
-            throw new ShellException($"There was no {from} at that moment.");
+            throw new ShellException($"There was no {from} at the requested time or zxid.");
         if (root.IsEphemeral)
             throw new ShellException($"{from} was ephemeral: it belonged to a session, and can't be restored. get --at shows its data.");
         await ReadLaterCountersAsync(source, logs);
@@ -76,11 +76,11 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
         }
         catch (InvalidDataException e)
         {
-            invocation.Console.Note($"The later changes cannot be read: {e.Message}");
+            invocation.Console.Note($"Cannot read the changes after the restore point: {e.Message}");
         }
 
         invocation.Console.Note(
-            $"Sequence counters are known only up to {known}. Numbers assigned after that may repeat.");
+            $"Sequence counters are known only up to {known}. Sequence numbers assigned after that may repeat.");
     }
 
     // A missing parent comes from the source as far as the names agree: /old/app from /app, but /old from nowhere.
@@ -151,7 +151,7 @@ internal sealed class SubtreeRestore(Invocation invocation, RestoredState earlie
             invocation.Confirm($"Raise {Plural.Of(counters, "sequence counter")} at {servers}?");
         else
             invocation.Console.Error($"{Plural.Of(counters, "sequence counter is", "sequence counters are")} too low. "
-                + "Use --yes to correct that.");
+                + "Use --yes to correct that, so that sequence numbers do not repeat.");
         return canConfirm;
     }
 

@@ -33,7 +33,7 @@ internal static class UndeleteCommand
             if (earlier.Count == 0)
                 return;
             invocation.Console.Error(
-                $"{earlier.Describe(real)} To undo that series too, run: "
+                $"{earlier.Describe(real)} To undo that series of deletes too, run: "
                 + restore.CommandFor(source, invocation.Get(logs), new Zxid(earlier.RunBegan.Value - 1)));
         }, path, data, logs);
     }
@@ -59,6 +59,7 @@ internal static class UndeleteCommand
         return deletion.First is { } first
             ? (new BackupPoint(null, new Zxid(first.Value - 1)), deletion.Earlier)
             : throw new ShellException(
-                $"The server's logs contain no delete of {path}. For an older one, use quoll restore with a backup.");
+                $"The server's logs contain no delete of {path}. "
+                + "If the delete is older than the logs, use quoll restore with a backup.");
     }
 }

@@ -43,7 +43,7 @@ internal static class AgreementChecks
                 yield return Finding.Warn(
                     $"{server.Answer.Name} has no vote, although a configuration lists server {id} as a participant.",
                     "The leader's member list is the one in effect. "
-                    + "Add the vote with reconfig, or correct the configuration.");
+                    + "Make this server a participant with reconfig, or correct the configuration file.");
             }
         }
 

@@ -100,7 +100,8 @@ internal static class DoctorCommands
         catch (UsageException e)
         {
             invocation.Shell.Settings.DefaultConfiguration = null;
-            findings.Add(Finding.Warn(e.Message, "Correct clientConfigurationFile or its file: backups need it."));
+            findings.Add(Finding.Warn(
+                e.Message, "Correct clientConfigurationFile or the file that it names: backups need this file."));
             return Sources.AddressOf(config);
         }
     }

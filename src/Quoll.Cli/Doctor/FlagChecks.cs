@@ -29,9 +29,9 @@ internal static class FlagChecks
             each => each.Key == flag.Key && each is { IsJavaProperty: false, Standing: Standing.IgnoredByApache })
         where line is { Value: not "" } && line.Value != flag.Value && Loosens(flag.Key, line.Value, flag.Value)
         select Finding.Fault(
-            $"A flag in {flag.File} overrides {flag.Key} in {line.File}, line {line.Line}, with a less restrictive "
-            + "value.",
-            "Remove the flag. If you want its value, remove the line.");
+            $"A Java flag in {flag.File} overrides {flag.Key} in {line.File}, line {line.Line}, with a less "
+            + "restrictive value.",
+            "Remove the flag. If the flag's value is intended, remove the overridden line instead.");
 
     private static bool Loosens(string key, string line, string flag) => key switch
     {

@@ -47,13 +47,15 @@ internal static class InheritanceChecks
         {
             yield return Finding.Fault(
                 $"The voters differ in inheritAcls: {list}.",
-                $"A leader without a path creates open znodes there. {Advice}");
+                "If the leader's inheritAcls lacks a path, new znodes below that path do not inherit their "
+                + $"parent's ACL, and may be open to everybody. {Advice}");
         }
         else if (values.Count > 1)
         {
             yield return Finding.Warn(
                 $"An observer differs in inheritAcls: {list}.",
-                $"An undo or import through a server without a path can open closed znodes there. {Advice}");
+                "If a server's inheritAcls lacks a path, an undo or import through that server can give "
+                + $"protected znodes below the path an open ACL. {Advice}");
         }
 
         if (configured is not null && values.Count > 0 && !values.Contains($"{configured}"))
@@ -69,7 +71,7 @@ internal static class InheritanceChecks
         if (server.Program.Length > 0 && !server.Program.StartsWith("quoll-", StringComparison.Ordinal))
             return new(server, null, null);
         if (server is not { Serves: true, IsAsked: true } || survey.Failures.ContainsKey(server.Name))
-            return new(server, null, "no session could be opened there.");
+            return new(server, null, "no session could be opened on that server.");
         try
         {
             return new(server, await InheritedAcls.AskAsync(survey.ClientAt(server.Name), stop), null);
@@ -94,19 +96,20 @@ internal static class InheritanceChecks
             return InheritedAcls.IsOpen((await client.GetAclAsync(path, stop)).Entries)
                 ? Finding.Fault(
                     $"inheritAcls is set, but anybody may change {path}.",
-                    $"Give it to its owner: quoll setAcl {arguments}SCHEME:ID:cdrwa")
-                : Finding.Ok($"inheritAcls: {path} is closed");
+                    $"Restrict its ACL to the owner: quoll setAcl {arguments}SCHEME:ID:cdrwa")
+                : Finding.Ok($"inheritAcls: {path} has a restricted ACL");
         }
         catch (NoNodeException)
         {
             // If an ancestor is missing, the listed path below it has this fault.
             return !isListed ? null : Finding.Fault(
                 $"inheritAcls names {path}, which does not exist.",
-                $"Correct the key, or create it for its owner: quoll create {quoted} '' SCHEME:ID:cdrwa");
+                $"Correct inheritAcls, or create the znode: quoll create {quoted} '' SCHEME:ID:cdrwa");
         }
         catch (NoAuthException)
         {
-            return Finding.Ok($"{NotChecked} whether {path} is closed for inheritAcls: you may not read its ACL");
+            return Finding.Ok($"{NotChecked} whether {path} has a restricted ACL, as inheritAcls requires: "
+                + "you may not read its ACL");
         }
         catch (ZooKeeperException e)
         {

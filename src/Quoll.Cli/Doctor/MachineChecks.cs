@@ -44,7 +44,7 @@ internal static class MachineChecks
             if (!Directory.Exists(directory))
             {
                 yield return Finding.Warn($"{directory} does not exist.",
-                    "The server creates it at its first start, if it has the permission.");
+                    "The server creates the directory at startup, if permissions allow.");
                 continue;
             }
 
@@ -64,7 +64,8 @@ internal static class MachineChecks
         var note = Path.Combine(storage.DataDir, BackupNote.Name);
         return age < BackupNote.TooOld
             ? Finding.Ok(what)
-            : Finding.Warn($"{what}.", $"Run quoll backup to see why. If this server needs no backups, delete {note}.");
+            : Finding.Warn($"{what}.",
+                $"Run quoll backup, and check for errors. If this server needs no backups, delete {note}.");
     }
 
     /// <summary>Resolves the names of the members, and connects to the election ports of the others, which are always open.</summary>

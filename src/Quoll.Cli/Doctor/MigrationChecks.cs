@@ -39,7 +39,7 @@ internal static class MigrationChecks
         {
             yield return Finding.Warn(
                 "Unlike Apache's server, Quoll deletes old snapshots and logs by default.",
-                "To keep them all, set autopurge.purgeInterval=0 before its first start.");
+                "To keep them all, set autopurge.purgeInterval=0 before you first start Quoll.");
         }
 
         if (!config.Quorum.HasOthers)

@@ -79,10 +79,10 @@ internal static class ServerChecks
             "Add its client address to --server."),
         { Answer.Serves: true, Numbers: null } => Finding.Warn(
             $"{server.Answer.Name} does not report its metrics: {server.Refusal}.",
-            "Add mntr to its 4lw.commands.whitelist. Anybody who can connect can then read them."),
+            "Add mntr to its 4lw.commands.whitelist. Anybody who can connect can then read the metrics."),
         { Report: null } when server.Numbers?["zk_znode_counters_left"] < ZnodeCounters.Margin => Finding.Warn(
             $"{server.Answer.Name}: the sequence numbers or versions of a znode are running out.",
-            "Its log names the znode."),
+            "The server's log names the znode."),
         _ => null,
     };
 

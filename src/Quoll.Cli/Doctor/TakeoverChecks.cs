@@ -34,7 +34,8 @@ internal static partial class TakeoverChecks
         return
         [
             Finding.Warn(
-                "A unit that requires zookeeper.service can start Apache's server, which would serve its old data.",
+                "A systemd unit that requires zookeeper.service can start Apache's server, "
+                + "which would serve its old data.",
                 "If Quoll has replaced that server, run: sudo /usr/share/quoll/take-over --block-old-service"),
         ];
     }

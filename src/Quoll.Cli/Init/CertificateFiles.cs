@@ -65,7 +65,7 @@ internal sealed partial class CertificateFiles(
             if (authority.WouldIssue(certificate, owner))
                 return certificate;
             certificate.Dispose();
-            return Keep("Its certificate has another CA, other names or other extensions.");
+            return Keep("Its certificate differs from the expected one in its CA, names or extensions.");
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {
@@ -74,7 +74,8 @@ internal sealed partial class CertificateFiles(
 
         X509Certificate2? Keep(string why)
         {
-            Kept.Add($"Kept {folder.PathOf(name)}, which was changed. {why} To get a new one, delete it.");
+            Kept.Add($"Kept {folder.PathOf(name)}, which was changed outside quoll init. {why} "
+                + "To get a new certificate, delete the file and run init again.");
             return null;
         }
     }

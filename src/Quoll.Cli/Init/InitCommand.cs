@@ -9,7 +9,7 @@ internal static class InitCommand
 {
     public static Command Create(ShellContext shell, TimeProvider time)
     {
-        var folder = new Argument<string>("folder") { Description = "A new folder, or that of an earlier run." };
+        var folder = new Argument<string>("folder") { Description = "Output folder: new, or from an earlier init." };
         var servers = ShellCommands.Value<string?>(
             "--servers", "Host names or IP addresses of a new ensemble's servers, separated by commas.", "list");
         var clients = ShellCommands.Value<string?>(
@@ -42,7 +42,7 @@ internal static class InitCommand
                 console.Note("With fewer than three servers, the ensemble stops serving when one of them fails.");
             kept.ForEach(console.Error);
             if (kept.Count > 0)
-                throw new ShellException("The files above were neither checked nor renewed. The rest is complete.");
+                throw new ShellException("The files above were neither checked nor renewed. The others are ready.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {

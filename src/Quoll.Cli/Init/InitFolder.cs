@@ -50,8 +50,8 @@ internal sealed class InitFolder(string path)
 
     public string Read(string name) => Has(name)
         ? File.ReadAllText(PathOf(name))
-        : throw new ShellException($"{PathOf(name)} is missing. Restore it from your copy of this folder: "
-            + "a new one would not match the servers. See docs/reference/init.md if you have no copy.");
+        : throw new ShellException($"{PathOf(name)} is missing. Restore it from your backup of this folder: "
+            + "a new file would not match what the servers use. Without a backup, see docs/reference/init.md.");
 
     /// <summary>Writes a file unless it exists.</summary>
     public void Add(string name, string text)

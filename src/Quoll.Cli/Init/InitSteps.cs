@@ -26,7 +26,7 @@ internal sealed class InitSteps(InitFolder folder, InitPlan plan)
             [
                 "", "Install Quoll's Debian package on each server, and start the new ensemble:", .. Install("--new"),
                 "Skip this if the ensemble has already been started. To replace a lost machine, use --replace",
-                "in place of --new, so that it does not vote without data.",
+                "in place of --new, so that the new server does not vote before it has the data.",
                 "", "Make the top znodes read-only, and give each application its subtree:", .. Connect(),
                 .. OpenAtFirst.Select(path => $"  quoll setAcl {path} world:anyone:r"), .. create, "  quoll doctor",
                 "", $"The console is at https://{Bracketed(plan.Servers[0])}:{InitTemplates.ConsolePort}. "

@@ -27,7 +27,7 @@ internal static class BalanceCommand
     {
         var rate = ShellCommands.Number("--rate", "Number of connections to close per second.", 5);
         const string Help =
-            "Spread clients evenly over these servers by closing connections, idle ones first.\n"
+            "Spread clients evenly over the servers in --server by closing connections, idle ones first.\n"
             + "quoll balance --server zk1:2181,zk2:2181,zk3:2181";
         return shell.Define("balance", Help, invocation => RunAsync(invocation, invocation.Get(rate)), rate);
     }

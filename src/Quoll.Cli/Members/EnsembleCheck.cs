@@ -43,7 +43,7 @@ internal static class EnsembleCheck
 
     private static string? IfAhead(AskedServer server, AskedServer leader) =>
         server.Zxid is { } zxid && leader.Zxid is { } last && new Zxid(zxid).Epoch > new Zxid(last).Epoch
-            ? $"{server.Server} is at 0x{zxid:x}, in a later epoch than {leader.Server}: "
-                + "it may belong to another ensemble"
+            ? $"{server.Server} is at zxid 0x{zxid:x}, in a later epoch than {leader.Server}: "
+                + "one of them may belong to another ensemble"
             : null;
 }

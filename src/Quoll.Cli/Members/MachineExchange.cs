@@ -17,7 +17,7 @@ namespace Quoll.Cli.Members;
 internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient client, RestartGuide guide)
 {
     private const string IfRefused =
-        ". With TLS or Kerberos between the servers, add its server.N entry to the other servers now, "
+        ". With TLS or Kerberos between the servers, add the new server's entry to the other servers now, "
         + "and restart them one by one";
 
     private readonly MemberChange _changes = new(invocation, client, guide.Timeout);
@@ -93,7 +93,7 @@ internal sealed class MachineExchange(Invocation invocation, ZooKeeperClient cli
                 continue;
             await guide.RequireOthersHealthyAsync(next.Server, list);
             guide.Say($"Write the new entry of server {member.Id} into the configuration of {next.Server} "
-                + $"({next.Mode}), and restart it.");
+                + $"({next.Mode}), and restart {next.Server}.");
             await guide.AwaitRestartAsync(next.Server, servers, _ => HasAsync(own, member, invocation.Stop));
             guide.Say($"{next.Server} has the new entry, and all servers are in sync.");
         }

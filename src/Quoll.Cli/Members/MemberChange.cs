@@ -130,8 +130,8 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
                 + "give the complete new configuration with -members or -file.";
         }
 
-        return "Check the entries. A new one has the form server.N=host:2888:3888;2181, with ports that no other "
-            + "server uses. If its only client port uses TLS, it ends in ;;2281. At least one voter must remain.";
+        return "Check the entries. A new entry has the form server.N=host:2888:3888;2181, with ports that no other "
+            + "server uses. For a TLS-only client port, end the entry in ;;2281. At least one voter must remain.";
     }
 
     private async Task<Znode> SendIfSafeAsync(Reconfiguration change, MemberPlan plan) =>
@@ -188,8 +188,8 @@ internal sealed class MemberChange(Invocation invocation, ZooKeeperClient client
             : throw new ShellException(
                 $"Nothing was changed: {problem}.\n"
                 + "Start the new server with its own server.N entry and those of the others, and run this command "
-                + "again. If it runs, quoll status and its log say why it has not joined.\n"
-                + "quoll reconfig --force adds it without waiting until it is in sync.");
+                + "again. If the server is already running, quoll status and its log say why it has not joined.\n"
+                + "quoll reconfig --force adds the server without waiting until it is in sync.");
     }
 
     // A server is idle if it runs and has no leader. Servers whose address for clients is unknown are not checked.

@@ -47,7 +47,7 @@ internal sealed class MemberRequests(Invocation invocation)
         catch (ZooKeeperException e) when (e.Error == ErrorCode.NoAuth)
         {
             throw Failure(
-                "this needs the permission to write /zookeeper/config, as reconfig does. "
+                "this command needs the permission to write /zookeeper/config, as reconfig does. "
                 + "Log in as the superuser, with --auth");
         }
         catch (ZooKeeperException e) when (e.Error == ErrorCode.Unimplemented)

@@ -26,7 +26,7 @@ internal static class RejoinCommand
         {
             Description =
                 "How long to wait until a running server has copied the data; by default 1m. With 0, do not wait for "
-                + "it.",
+                + "the copy.",
             HelpName = "time",
             CustomParser = result => Duration.Parse(result, isSeconds: true),
         };
@@ -49,7 +49,7 @@ internal static class RejoinCommand
             else
                 invocation.Console.Line(
                     $"The server is not running. At its next start, it moves its snapshots and logs to {folder}. Start "
-                    + "it with Quoll: Apache's server ignores the request.");
+                    + "it with Quoll: Apache's server ignores the rejoin request.");
         }, file, from, wait);
     }
 
@@ -64,7 +64,7 @@ internal static class RejoinCommand
             throw new UsageException($"{file} has no server.N entries: a standalone server has no ensemble to rejoin.");
         long[] others = [.. list.Members.Keys.Where(server => server != config.Quorum.ServerId).Order()];
         if (!others.Contains(from))
-            throw new UsageException($"--from {from}: expected another server in {file}, which has: {string.Join(", ", others)}.");
+            throw new UsageException($"--from {from}: expected another server in {file}: {string.Join(", ", others)}.");
         var rejoining = new Rejoining(config.Storage);
         if (!rejoining.IsServerRunning)
             RefuseApache(config);
@@ -93,20 +93,20 @@ internal static class RejoinCommand
                 + "Read the server's log.");
         }
 
-        invocation.Console.Line($"The old history is in {folder}.");
+        invocation.Console.Line($"The server's old snapshots and logs are in {folder}.");
         invocation.Console.Flush();
         if (await ReachesAsync(rejoining, RejoinProgress.Done, wait, invocation.Stop))
-            invocation.Console.Line("The server has the new history.");
+            invocation.Console.Line("The server has copied the ensemble's data.");
         else if (wait == TimeSpan.Zero)
-            invocation.Console.Line("The server waits for the new history.");
+            invocation.Console.Line("The server is waiting to copy the ensemble's data.");
         else
             throw StillWaits();
     }
 
     private static ShellException StillWaits() => new(
-        "The server still waits for the new history. That needs a leader, and so a quorum.\n"
-        + "With TLS or Kerberos between the servers, the leader also needs this server's entry in its configuration: "
-        + "add it.\n"
+        "The server still waits to copy the ensemble's data. The copy needs a leader, and so a quorum.\n"
+        + "With TLS or Kerberos between the servers, add this server's server.N entry to the leader's "
+        + "configuration.\n"
         + "If this server has run without other voters, and the leader is Apache's server, restart the leader.");
 
     private static async Task<bool> ReachesAsync(Rejoining rejoining, RejoinProgress step, TimeSpan wait, CancellationToken stop)

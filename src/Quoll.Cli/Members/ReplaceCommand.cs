@@ -20,7 +20,7 @@ internal static class ReplaceCommand
         };
         to.AcceptOnlyFromAmong(Quoll, Apache);
         to.HelpName = $"{Quoll}|{Apache}";
-        var wait = ShellCommands.Time("--wait", "How long a server may need to start and to be in sync; by default 10m.");
+        var wait = ShellCommands.Time("--wait", "How long to wait for each server to start and sync; by default 10m.");
         var help = "Replace the servers of a running ensemble, one at a time, and check the ensemble after each.\n"
             + "quoll replace --server zk1,zk2,zk3\n"
             + "quoll replace -remove 1,2 -add 'server.4=zk4:2888:3888;2181,server.5=zk5:2888:3888;2181'";

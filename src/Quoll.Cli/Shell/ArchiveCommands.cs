@@ -22,7 +22,7 @@ internal static class ArchiveCommands
             Description = "Include ephemeral znodes; import makes them persistent.",
         };
         var past = new PastCommands();
-        var moment = MomentText.Option("Export the state of this moment, from a server's files or from backups.");
+        var moment = MomentText.Option("Export the state at this time or zxid, from a server's files or from backups.");
         var help = "Export a znode and all below it as lines of JSON.\nquoll export /app -f app.jsonl";
         return shell.Define("export", help, async invocation =>
         {

@@ -55,7 +55,7 @@ internal static partial class ChangesCommand
         if (line.Withheld > 0 && invocation.Format == OutputFormat.Text)
         {
             invocation.Console.Note(
-                $"Not shown: {Plural.Of(line.Withheld, "change")} of znodes that you may not list.");
+                $"Not shown: {Plural.Of(line.Withheld, "change")} of znodes that you have no permission to list.");
         }
 
         invocation.Console.Flush();

@@ -25,8 +25,8 @@ internal static class Copying
 
     /// <summary>The <see cref="RestoreRules.Remedy"/> that names a command.</summary>
     public static string CompleteWith(string command) =>
-        "To complete it, run the following. Add your --server to each quoll command, and log in as the superuser or as "
-        + $"a user with the needed permissions: {command}";
+        "To write the remaining znodes, first correct the cause; if permissions were missing, log in as the superuser "
+        + $"or as a user who has them. Then run this, adding your --server to each quoll command: {command}";
 
     /// <param name="invocation">The command.</param>
     /// <param name="pairs">The source and the present state.</param>

@@ -42,7 +42,7 @@ internal static class EditCommand
             }
             catch (BadVersionException)
             {
-                throw new ShellException($"Another client has changed {at} meanwhile.");
+                throw new ShellException($"Another client has changed {at} meanwhile, so your edit was not applied.");
             }
             finally
             {

@@ -22,14 +22,15 @@ internal static class Errors
             ErrorCode.NoAuth => "whoami shows your identities, and getAcl shows who has access. "
                 + "Add an identity with addauth or --auth.",
             ErrorCode.NotEmpty => "deleteall removes a znode with all below it.",
-            ErrorCode.BadVersion => "Another client has changed it: read it again, or omit the version.",
+            ErrorCode.BadVersion => "Another client has changed the znode: read it again, or omit the version.",
             ErrorCode.QuotaExceeded => "listquota shows the limits.",
             ErrorCode.ConnectionLoss =>
                 "Check --server, and whether the servers run and have a quorum: quoll status asks each of them.",
             ErrorCode.Unimplemented => "This server does not support the request: it may be too old, or the feature is disabled.",
             ErrorCode.ReconfigDisabled =>
-                "The servers need reconfigEnabled=true. Without it, change their configuration files, and restart them one by one.",
-            ErrorCode.ReconfigInProgress => "Run the command again when the other change is done.",
+                "The servers need reconfigEnabled=true. Alternatively, edit each server's configuration file, "
+                + "and restart the servers one by one.",
+            ErrorCode.ReconfigInProgress => "Run the command again when the current reconfiguration has finished.",
             ErrorCode.NewConfigNoQuorum => "Start the missing servers first. They copy all data before they get a vote.",
             _ => null,
         };

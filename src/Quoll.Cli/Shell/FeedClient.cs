@@ -97,7 +97,7 @@ internal sealed class FeedClient(Invocation invocation, string query, Action<Fee
         }
         catch (OperationCanceledException) when (!invocation.Stop.IsCancellationRequested)
         {
-            return new("silent", "it sends nothing");
+            return new("silent", "timed out waiting for the change feed");
         }
     }
 

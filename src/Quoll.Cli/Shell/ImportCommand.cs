@@ -19,7 +19,7 @@ internal static class ImportCommand
             "--acls",
                 "With --overwrite: keep all ACLs, or replace them even if that grants more access.", "keep|replace");
         acls.AcceptOnlyFromAmong("keep", "replace");
-        var skip = new Option<bool>("--skip") { Description = "Leave znodes unchanged that exist already." };
+        var skip = new Option<bool>("--skip") { Description = "Leave existing znodes unchanged." };
         var maxGap = ShellCommands.Value<int?>(
             "--max-gap",
             "The maximum number of temporary znodes to create in order to advance a sequence counter past the "
@@ -51,8 +51,9 @@ internal static class ImportCommand
                 IgnoresSourceCounters = invocation.Get(counters) == Copying.Children,
                 OmittedUsers =
                     existing == Overwrite.DataAndNarrowerAcl ? OmittedUsers.ReportWriters : OmittedUsers.Ignore,
-                Remedy = $"To complete it, repeat the import{(refusesExisting ? " with --skip" : "")}, "
-                    + "with the same login, as the superuser, or as a user with the needed permissions.",
+                Remedy = "To write the remaining znodes, correct the cause and "
+                    + $"repeat the import{(refusesExisting ? " with --skip" : "")}. "
+                    + "Log in as before, as the superuser, or as a user with the needed permissions.",
             };
             var count = await new ArchiveImport(invocation, client, archive).RunAsync(root, rules, refusesExisting);
             invocation.Show(() => $"{count} znodes were read", () => count);

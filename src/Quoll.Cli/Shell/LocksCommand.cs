@@ -15,7 +15,7 @@ internal static class LocksCommand
         var path = ShellCommands.PathOrRoot(shell);
         var all =
             new Option<bool>("--all") { Description = $"List whole queues, not only the first {LockText.Shown}." };
-        var help = "Show who holds each lock or leads, and who waits.\nquoll locks /app";
+        var help = "Show lock holders, election leaders, and waiting clients.\nquoll locks /app";
         return shell.Define("locks", help, async invocation =>
         {
             var (client, root) = (await invocation.ConnectAsync(), invocation.Get(path));

@@ -44,9 +44,14 @@ internal static class MoveAclCommand
         if (isAdded && isRemoved)
             throw new UsageException("Use --add or --remove, not both.");
         if (isRemoved != to is null)
-            throw new UsageException(isRemoved ? "--remove takes only one identity." : "The second identity is missing.");
+        {
+            throw new UsageException(isRemoved
+                ? "--remove takes only one identity."
+                : "The second identity is missing. Name the identity that gets the permissions, or use --remove.");
+        }
+
         if (from == to)
-            throw new UsageException("Both identities are the same.");
+            throw new UsageException("The old and the new identity are the same.");
         return new AclMove(
             AclText.ParseIdentity(from, isGranted: false), to is null ? null : AclText.ParseIdentity(to, isGranted: true), isAdded);
     }
@@ -69,9 +74,9 @@ internal static class MoveAclCommand
                 if (Subtree.IsOfServer(visited.Path))
                     continue;
                 if (visited.IsAclRefused)
-                    Fail($"{visited.Path}: you may not read its ACL, nor what is below it.");
+                    Fail($"{visited.Path}: you may not read its ACL or list its children.");
                 else if (visited is { IsListRefused: true, Stat.NumChildren: > 0 })
-                    Fail($"{visited.Path}: you may not read what is below it.");
+                    Fail($"{visited.Path}: you may not list its children.");
                 if (Next(visited.Path, visited.Acl) is not { } after)
                     continue;
                 _found.Add((visited.Path, visited.Depth));
@@ -131,7 +136,8 @@ internal static class MoveAclCommand
                 }
                 catch (ZooKeeperException e) when (e.Error == ErrorCode.InvalidAcl)
                 {
-                    throw new ShellException($"{path}: the server does not accept the new identity. Is its scheme enabled there?");
+                    throw new ShellException($"{path}: the server does not accept the new identity. "
+                        + "Check that the identity's scheme is enabled on the server.");
                 }
             }
         }

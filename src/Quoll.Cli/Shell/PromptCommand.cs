@@ -174,7 +174,7 @@ internal sealed class Prompt : IAsyncDisposable
             _ => _shell.Console.Line(_shell.IsZkCli
                 ? $"ZooKeeper CLI version: {ServerCounters.FullVersion}"
                 : $"quoll {ServerCounters.OwnVersion}"));
-        var quit = _shell.Define("quit", "End the prompt.", _ => _isOver = true);
+        var quit = _shell.Define("quit", "Exit the shell.", _ => _isOver = true);
         quit.Aliases.Add("exit");
         yield return quit;
         var about = ShellCommands.Last<string?>("command");

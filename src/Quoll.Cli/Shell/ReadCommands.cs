@@ -51,7 +51,8 @@ internal static class ReadCommands
         var (path, stat, watch) = (ShellCommands.Path(shell), ShellCommands.StatFlag(), new WatchFlag());
         var base64 = new Option<bool>("-b") { Description = "As base64." };
         var dump = new Option<bool>("-x") { Description = "As a hex dump." };
-        var (past, moment) = (new PastCommands(), MomentText.Option("As it was at this moment, from a server's files or from backups."));
+        var (past, moment) = (new PastCommands(),
+            MomentText.Option("Show the data at this time or zxid, from a server's files or from backups."));
         return shell.Define("get", "Show the data of a znode.\nquoll get -s /app/config", async invocation =>
         {
             var (at, point) = (invocation.Get(path), invocation.Get(moment));
@@ -118,7 +119,7 @@ internal static class ReadCommands
     private static Command Count(ShellContext shell)
     {
         var path = ShellCommands.Path(shell);
-        var help = "Count the znodes below one, at any depth.\nquoll getAllChildrenNumber /app";
+        var help = "Count all descendants of a znode.\nquoll getAllChildrenNumber /app";
         return shell.Define("getAllChildrenNumber", help, async invocation =>
         {
             var count = await (await invocation.ConnectAsync()).CountDescendantsAsync(invocation.Get(path), invocation.Stop);

@@ -45,7 +45,8 @@ internal static class RunCommands
     {
         var (path, program, containers) = (ShellCommands.Path(shell), Program(), ContainersBelow());
         var wait = ShellCommands.Time("--wait", "Stop waiting for the lock after this time.");
-        var help = "Run a program while holding a lock; end it if the lock is lost.\nquoll lock /locks/backup -- ./backup.sh";
+        var help = "Run a program while holding a lock; stop the program if the lock is lost.\n"
+            + "quoll lock /locks/backup -- ./backup.sh";
         return shell.Define("lock", help, async invocation =>
         {
             var theLock = new DistributedLock(await ConnectAsync(invocation, containers), invocation.Get(path));
@@ -66,7 +67,8 @@ internal static class RunCommands
     {
         var (path, program, containers) = (ShellCommands.Path(shell), Program(), ContainersBelow());
         var help =
-            "Run a program as the elected leader; end it if leadership is lost, and wait again.\nquoll elect /leaders/cron -- ./cron.sh";
+            "Run a program as the elected leader; if leadership is lost, stop it until re-elected.\n"
+            + "quoll elect /leaders/cron -- ./cron.sh";
         return shell.Define("elect", help, async invocation =>
         {
             var election = new LeaderElection(await ConnectAsync(invocation, containers), invocation.Get(path));

@@ -72,7 +72,8 @@ internal static class TopCommand
             for (var look = 0; look < count; look++)
             {
                 var now = await take();
-                var footer = $"{DateTime.Now:T}, every {period.TotalSeconds} s{(keys is null ? "" : "; space: now; q: quit")}";
+                var footer = $"{DateTime.Now:T}, every {period.TotalSeconds} s"
+                    + (keys is null ? "" : "; space: refresh; q: quit");
                 var lines = new TopView(before, now, isColoured: true, TextTable.RoomOf(invocation.Console))
                     .Draw(Console.WindowHeight - 2).Select(line => line.Text).Append("").Append(footer);
                 invocation.Console.Draw($"\e[H{string.Concat(lines.Take(Console.WindowHeight).Select(line => $"{line}\e[K\n"))[..^1]}\e[J");

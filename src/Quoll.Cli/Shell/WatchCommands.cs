@@ -90,7 +90,7 @@ internal static class WatchCommands
     {
         var state = ShellCommands.Last<string?>("on|off");
         state.AcceptOnlyFromAmong("on", "off");
-        return shell.Define("printwatches", "Turn the events of watches on or off.\nprintwatches off", invocation =>
+        return shell.Define("printwatches", "Turn printing of watch events on or off.\nprintwatches off", invocation =>
         {
             var watches = invocation.Shell.Watches;
             if (invocation.Parsed.GetValue(state) is { } wanted)

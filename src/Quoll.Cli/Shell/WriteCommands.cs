@@ -20,7 +20,7 @@ internal static class WriteCommands
         var acl = ShellCommands.Last<string?>("acl", "ACL, as world:anyone:r,auth::cdrwa.");
         var ephemeral = new Option<bool>("-e") { Description = "Ephemeral: deleted when this session ends." };
         var sequential = new Option<bool>("-s") { Description = "Sequential: the server adds a number to its name." };
-        var container = new Option<bool>("-c") { Description = "Container: deleted after its last child." };
+        var container = new Option<bool>("-c") { Description = "Container: deleted once its last child is gone." };
         var ttl = new Option<long>("-t")
         {
             Description = "TTL: deleted if it has no children and is not modified for this long.",

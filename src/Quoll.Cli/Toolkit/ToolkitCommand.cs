@@ -71,7 +71,8 @@ internal static class ToolkitCommand
         invocation.Console.Line(damage is null
             ? $"The log is intact. {copy} is a copy with its {Plural.Of(count, "transaction")}."
             : $"Copied the {Plural.Of(count, "transaction")} before the corrupt record to {copy}. Later ones are "
-                + "missing there, and may have been acknowledged: if another server has them, copy its data instead.");
+                + "not in the copy, and may have been acknowledged: "
+                + "if another server has them, copy its data instead.");
     }
 
     // As Apache's tool: decimal, or hexadecimal with 0x.

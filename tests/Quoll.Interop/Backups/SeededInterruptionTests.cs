@@ -150,10 +150,10 @@ public sealed class SeededInterruptionTests
     {
         if (await _super.ExistsAsync(target) is not null)
         {
-            Assert.Contains("To complete it", errors, StringComparison.Ordinal);
+            Assert.Contains("To write the remaining znodes", errors, StringComparison.Ordinal);
             line = errors.Contains("repeat the import with --skip", StringComparison.Ordinal)
                 ? $"{line} --skip"
-                : errors.Split("admit: ")[1].Split("quoll ", 2)[1].Trim().TrimEnd(')');
+                : errors.Split("quoll command: ")[1].Split("quoll ", 2)[1].Trim().TrimEnd(')');
         }
 
         var piped = _export;

@@ -93,7 +93,7 @@ public sealed class NewMachineTests(TestRealm realm) : IClassFixture<TestRealm>,
             machines.Begin(list[0], list);
 
             await guide.ExpectAsync(
-                line => line.Contains("add its server.N entry to the other servers now", StringComparison.Ordinal));
+                line => line.Contains("add the new server's entry to the other servers now", StringComparison.Ordinal));
             foreach (var other in list[1..])
             {
                 await other.Server.StopAsync();

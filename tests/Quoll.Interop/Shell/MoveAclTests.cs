@@ -62,9 +62,9 @@ public sealed class MoveAclTests(RecipeServers servers)
         Assert.Equal(1, code);
         Assert.Equal(
             [
-                "/app/closed: you may not read its ACL, nor what is below it.",
+                "/app/closed: you may not read its ACL or list its children.",
                 "/app/hidden: you may not change its ACL, so the server hides the password hashes in it.",
-                "/app/unlisted: you may not read what is below it.",
+                "/app/unlisted: you may not list its children.",
                 "0 ACLs were changed.",
             ],
             printed);
@@ -146,7 +146,8 @@ public sealed class MoveAclTests(RecipeServers servers)
         await shell.DoAsync("create", "/app");
         var (code, printed) = await shell.RunAsync("moveacl", "--apply", "--yes", "/app", "world:anyone", "nonsense:bob");
         Assert.Equal(1, code);
-        Assert.Equal("/app: the server does not accept the new identity. Is its scheme enabled there?", printed[^1]);
+        Assert.Equal("/app: the server does not accept the new identity. "
+            + "Check that the identity's scheme is enabled on the server.", printed[^1]);
         Assert.Equal(["'world,'anyone", ": cdrwa"], await shell.DoAsync("getAcl", "/app"));
     }
 

@@ -287,7 +287,7 @@ public sealed class ShellCommandTests(RecipeServers servers)
 
         // The editor also changes the znode, as another client.
         var answer = await shell.EditAsync("/edited", $"sh -c '{ServerCommand.QuollProgram} set /edited theirs; echo ours > $0'");
-        Assert.Equal("Another client has changed /edited meanwhile.", answer[1]);
+        Assert.Equal("Another client has changed /edited meanwhile, so your edit was not applied.", answer[1]);
         Assert.Equal(["ours"], TakeKept(answer[0]));
         Assert.Equal(["theirs"], await shell.DoAsync("get", "/edited"));
 

@@ -67,7 +67,7 @@ public sealed class CommandLineTests
     [InlineData("sess", "Unknown command 'sess'. Did you mean 'sessions'?")]
     [InlineData("sl /", "Unknown command 'sl'. Did you mean 'ls'?")]
     [InlineData("frobnicate", "Unknown command 'frobnicate'.")]
-    [InlineData("cd /x", "cd works only at the prompt; start it with quoll shell.")]
+    [InlineData("cd /x", "cd works only at the prompt; run quoll shell first.")]
     [InlineData("[suggest:2] st", null)]
     [InlineData("rmr /x", "Unknown command 'rmr'. Did you mean 'deleteall'?")]
     [InlineData("create /x -- --ephemeral", null)]

@@ -20,7 +20,8 @@ public sealed class EnsembleCheckTests
         Assert.Null(EnsembleCheck.Problem([Server("a", "leader", 0x300000000), Server("b", "follower", 0x200000004)]));
 
     [Theory]
-    [InlineData("follower", 0x400000001, "b is at 0x400000001, in a later epoch than a: it may belong to another ensemble")]
+    [InlineData("follower", 0x400000001,
+        "b is at zxid 0x400000001, in a later epoch than a: one of them may belong to another ensemble")]
     [InlineData("leader", 0x200000005, "a and b lead")]
     [InlineData(
         "standalone", 0x200000005, "b is not in an ensemble (standalone): its configuration has no server.N entries")]
