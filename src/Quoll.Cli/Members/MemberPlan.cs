@@ -40,14 +40,14 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
 
     public IEnumerable<string> Lines()
     {
-        yield return $"current: {Voting(before)}; {Text(MayFailBefore)}";
+        yield return $"now: {Voting(before)}; {Text(MayFailBefore)}";
         if (!before.Voters.SetEquals(after.Voters))
         {
             var mayFail = Math.Min(MayFailBefore, MayFailAfter);
             yield return $"during the change: both the old and the new voters need a quorum; {Text(mayFail)}";
         }
 
-        yield return $"planned: {Voting(after)}; {Text(MayFailAfter)}";
+        yield return $"then: {Voting(after)}; {Text(MayFailAfter)}";
         foreach (var fault in Faults([.. before.Voters.Union(after.Voters)]))
             yield return fault;
         if (after.Voters.Count == 1 && before.Voters.Count > 1)
@@ -103,9 +103,8 @@ internal sealed class MemberPlan(EnsembleConfig before, EnsembleConfig after, IR
     private static string Text(int mayFail) => mayFail switch
     {
         NoQuorum => "no quorum",
-        0 => "tolerates no failure",
-        1 => "tolerates 1 failure",
-        _ => $"tolerates {mayFail} failures",
+        0 => "no running voter may fail",
+        _ => $"{mayFail} may fail",
     };
 
     private bool IsListed(Member member) =>

@@ -77,14 +77,14 @@ public sealed class MemberCommandTests : IAsyncDisposable
         using var taken = new TcpListener(server.Server.Place.Address, LoopbackPorts.Free());
         var line = $"server.1={taken.LocalEndpoint}:{LoopbackPorts.Free()};{server.Server.Address}";
         string[] command = ["reconfig", "-add", line, "--dry-run"];
-        Assert.Equal("planned: servers 1, 2, 3 vote; tolerates 1 failure", (await server.Shell.DoAsync(command))[^1]);
+        Assert.Equal("then: servers 1, 2, 3 vote; 1 may fail", (await server.Shell.DoAsync(command))[^1]);
 
         taken.Start();
 
         Assert.Equal(
             [
-                "current: servers 1, 2, 3 vote; tolerates 1 failure",
-                "planned: servers 1, 2, 3 vote; tolerates no failure",
+                "now: servers 1, 2, 3 vote; 1 may fail",
+                "then: servers 1, 2, 3 vote; no running voter may fail",
                 $"server 1 cannot open {taken.LocalEndpoint}: the port is taken",
             ],
             await server.Shell.DoAsync(command));
