@@ -88,8 +88,9 @@ internal static class DirectoryReader
             // A member of an ensemble receives a snapshot from its leader instead.
             var path = DataFiles.Logs(files.Disk, files.Logs).FindLast(log => log.Zxid <= next).Path;
             throw new StorageException(
-                $"{path}: the log jumps from {last} to {next}, and the digest there does not match: the end of epoch {last.Epoch} "
-                + "is missing. Restore the missing log file from a copy, or set digest.enabled=false to start without it");
+                $"{path}: the log jumps from {last} to {next}, and the digest after the jump does not match: the end "
+                + $"of epoch {last.Epoch} is missing. Restore the missing log file from a copy, or set "
+                + "digest.enabled=false to start without the missing transactions");
         }
 
         // Apache's follower may apply a change before it has logged it. A standalone server never does.
@@ -109,7 +110,7 @@ internal static class DirectoryReader
             return null;
         return EnsembleConfig.Parse(text) ?? throw new StorageException(
             $"{Path.Combine(files.Snapshots, name)} is not a valid ensemble configuration. Restore it from a copy. If "
-            + "the server.N entries have not changed since this server last ran, you can delete it instead");
+            + "the server.N entries have not changed since this server last ran, you can delete the file instead");
     }
 
     /// <summary>Connects storage and core, which do not depend on each other.</summary>

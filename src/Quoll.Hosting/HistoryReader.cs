@@ -32,7 +32,7 @@ internal static class HistoryReader
                 : new HistoryFiles(files.Disk, files.Snapshots, files.Logs, maxTxn).Read(part.Log, TakeTxn);
             if (whole && part.Kind == PeerEffectKind.SendSnapshot)
                 LearnerPackets.WriteEndOfTree(output);
-            return new HistoryReading(whole, whole || stopped ? null : "it is no longer on disk");
+            return new HistoryReading(whole, whole || stopped ? null : "the data is no longer on disk");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException or StorageException)
         {

@@ -21,7 +21,8 @@ internal sealed record RejoinRequest(long From, string Folder)
         if (text.Trim().Split(' ') is [var number, var folder] && folder == Path.GetFileName(folder)
             && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var from))
             return new RejoinRequest(from, folder);
-        throw new StorageException($"{Path.Combine(files.Snapshots, name)} was not written by quoll rejoin. Delete it");
+        throw new StorageException(
+            $"{Path.Combine(files.Snapshots, name)} is invalid: it was not written by quoll rejoin. Delete the file");
     }
 
     public byte[] ToBytes() => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{From} {Folder}\n"));

@@ -21,8 +21,8 @@ internal static partial class ServerLogMessages
     public static partial void NewServer(this ILogger logger, string directory);
 
     [LoggerMessage(600, LogLevel.Warning,
-        "{Folder} has snapshots or logs that the server does not read: it uses only {Used}. If they are this "
-        + "server's data, stop it, and correct dataDir and dataLogDir or move the files")]
+        "{Folder} has snapshots or logs that the server does not read: it uses only {Used}. If the unread files are "
+        + "this server's data, stop the server, and either correct dataDir and dataLogDir or move the files")]
     public static partial void DataIsNearby(this ILogger logger, string folder, string used);
 
     [LoggerMessage(601, LogLevel.Warning,
@@ -46,7 +46,7 @@ internal static partial class ServerLogMessages
     [LoggerMessage(220, LogLevel.Warning, "metrics are not sent: {Reason}")]
     public static partial void MetricsOff(this ILogger logger, string reason);
 
-    [LoggerMessage(441, LogLevel.Warning, "these OpenTelemetry variables have no effect: {Names}")]
+    [LoggerMessage(441, LogLevel.Warning, "these OpenTelemetry settings have no effect: {Names}")]
     public static partial void VariablesIgnored(this ILogger logger, string names);
 
     [LoggerMessage(221, LogLevel.Warning, "metrics could not be sent to {Address}: {Reason}. The server tries again")]
@@ -61,7 +61,7 @@ internal static partial class ServerLogMessages
     [LoggerMessage(9, LogLevel.Critical, "the server must stop: {What}")]
     public static partial void Failed(this ILogger logger, string what, Exception? exception);
 
-    [LoggerMessage(10, LogLevel.Warning, "syncing the log took {Ms} ms; all changes had to wait")]
+    [LoggerMessage(10, LogLevel.Warning, "syncing the log took {Ms} ms; all writes had to wait for this fsync")]
     public static partial void SlowSync(this ILogger logger, long ms);
 
     [LoggerMessage(11, LogLevel.Information, "snapshot written: {Path}, {Bytes} bytes")]
@@ -88,16 +88,17 @@ internal static partial class ServerLogMessages
     public static partial void TreeIsLarge(this ILogger logger, string state);
 
     [LoggerMessage(462, LogLevel.Error,
-        "refused changes that would grow the tree beyond its limit ({Count}): {State}. Delete znodes, or give the "
-        + "servers more memory (see treeSizeLimitInKb)")]
+        "refused changes that would grow the tree beyond its limit (requests refused: {Count}): {State}. Delete "
+        + "znodes, or give the servers more memory (see treeSizeLimitInKb)")]
     public static partial void TreeIsFull(this ILogger logger, long count, string state);
 
-    [LoggerMessage(463, LogLevel.Information, "the tree has shrunk to {Size:0.00} of {Limit:0.00} MB")]
+    [LoggerMessage(463, LogLevel.Information,
+        "the tree has shrunk to {Size:0.00} of the {Limit:0.00} MB of memory allowed for it")]
     public static partial void TreeHasShrunk(this ILogger logger, double size, double limit);
 
     [LoggerMessage(641, LogLevel.Warning,
-        "the tree is larger than the default limit, so it may use most of the heap, and heavy load can exhaust the "
-        + "rest. Give the server more memory: {State}")]
+        "the tree is larger than the default limit (treeSizeLimitInKb), and is allowed most of the heap, so the server "
+        + "can run out of memory under heavy load. Give the server more memory: {State}")]
     public static partial void TreeIsOversized(this ILogger logger, string state);
 
     [LoggerMessage(464, LogLevel.Warning,
@@ -116,7 +117,8 @@ internal static partial class ServerLogMessages
         "the new ensemble configuration can't be written beside zoo.cfg: {Why}. This server uses its own copy, {File}")]
     public static partial void MemberFilesNotWritten(this ILogger logger, string why, string file);
 
-    [LoggerMessage(19, LogLevel.Information, "{Mode}; {About}; {Files} of {MaxFiles} files open, {Threads} threads, {Memory} MB managed")]
+    [LoggerMessage(19, LogLevel.Information,
+        "{Mode}; {About}; {Files} of {MaxFiles} files open, {Threads} threads, {Memory} MB managed heap")]
     public static partial void Describes(
         this ILogger logger, string mode, string about, int files, long maxFiles, int threads, long memory);
 
@@ -126,8 +128,8 @@ internal static partial class ServerLogMessages
     public static partial void DiskHangs(this ILogger logger, string directory, long seconds);
 
     [LoggerMessage(79, LogLevel.Critical,
-        "the files in {Directory} were deleted while the server ran. All acknowledged writes are in {Snapshot}: "
-        + "restart the server")]
+        "the files in {Directory} were deleted while the server ran. All acknowledged writes were saved from memory to "
+        + "{Snapshot}: restart the server")]
     public static partial void TreeRescued(this ILogger logger, string directory, string snapshot);
 
     [LoggerMessage(80, LogLevel.Critical,
@@ -136,7 +138,8 @@ internal static partial class ServerLogMessages
     public static partial void MemberRescued(this ILogger logger, string directory);
 
     [LoggerMessage(81, LogLevel.Critical,
-        "the files in {Directory} were deleted while the server ran, and it cannot save its data there: {Why}")]
+        "the files in {Directory} were deleted while the server ran, and the server could not save its state to that "
+        + "directory again: {Why}")]
     public static partial void NotRescued(this ILogger logger, string directory, string why);
 
     [LoggerMessage(82, LogLevel.Error,
@@ -149,7 +152,8 @@ internal static partial class ServerLogMessages
     public static partial void TtlsNotEnabled(this ILogger logger, int count);
 
     [LoggerMessage(74, LogLevel.Warning,
-        "the file system of {Path} can't sync directories: after a power cut, complete files may be missing. Use a local disk")]
+        "the file system of {Path} can't sync directories: after a power cut, even fully written files may be missing. "
+        + "Use a local disk")]
     public static partial void DirectoryNotSynced(this ILogger logger, string path);
 
     [LoggerMessage(73, LogLevel.Warning,
@@ -174,11 +178,11 @@ internal static partial class ServerLogMessages
     public static partial void ConnectionFailed(this ILogger logger, Exception reason, string address);
 
     [LoggerMessage(751, LogLevel.Warning,
-        "{Count} connections fit into memory only while most of them are idle. Add memory, or set maxCnxns; "
-        + "see docs/operate/memory.md")]
+        "the server's {Count} connections fit into memory only while most of them are idle. Add memory, or set "
+        + "maxCnxns; see docs/operate/memory.md")]
     public static partial void ConnectionsExceedShare(this ILogger logger, int count);
 
-    [LoggerMessage(753, LogLevel.Warning, "cannot accept a connection at {Port}, and keeps trying: {Why}")]
+    [LoggerMessage(753, LogLevel.Warning, "cannot accept a connection at {Port} (the server keeps trying): {Why}")]
     public static partial void AcceptFailed(this ILogger logger, string port, string why);
 
     [LoggerMessage(26, LogLevel.Warning, "{Address} (session 0x{Id:x}){User} failed to log in by {Scheme}: {Why}")]

@@ -64,7 +64,8 @@ internal sealed class Authentication(PeerOptions options, AccessControl access, 
         outbox.Clients.Reply(client, xid, 0, identities is null ? ErrorCode.AuthFailed : ErrorCode.Ok);
         if (identities is null)
         {
-            OnFailed(client, Failure.Rejected, new LoginFault(scheme, null, "the server does not accept it"));
+            OnFailed(client, Failure.Rejected,
+                new LoginFault(scheme, null, "the server does not accept this scheme or these credentials"));
             return false;
         }
 

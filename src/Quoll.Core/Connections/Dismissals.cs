@@ -54,7 +54,7 @@ internal sealed class Dismissals(ClientService service, Database database, Clien
         {
             CloseReason.ShedForMemory => "because memory is short",
             CloseReason.DiskFull => "because this server's disk is full, and other servers have space",
-            _ => "as an operator has asked",
+            _ => "at an operator's request",
         };
         chosen.ForEach(client => client.IsDismissed = true);
         _waiting.AddRange(chosen.Select(client => (client, reason)));

@@ -72,9 +72,9 @@ internal sealed class ConfigComparison
         return (onlyThere, onlyHere) switch
         {
             ("", "") => null,
-            (_, "") => $"only there: {onlyThere}",
-            ("", _) => $"only here: {onlyHere}",
-            _ => $"there: {onlyThere}; here: {onlyHere}",
+            (_, "") => $"not in this server's active configuration: {onlyThere}",
+            ("", _) => $"only in this server's active configuration: {onlyHere}",
+            _ => $"not in this server's active configuration: {onlyThere}; this server has instead: {onlyHere}",
         };
     }
 

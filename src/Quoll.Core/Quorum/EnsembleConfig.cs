@@ -28,12 +28,14 @@ public sealed class EnsembleConfig
         _groups = groups ?? new Dictionary<long, long>();
         _weights = weights ?? new Dictionary<long, long>();
         if (Voters.Count is 0 or > MaxVoters)
-            throw new ArgumentException($"an ensemble has 1 to {MaxVoters} participants, not {Voters.Count}");
+            throw new ArgumentException($"an ensemble must have 1 to {MaxVoters} participants, not {Voters.Count}");
         var isGrouped = _groups.Count + _weights.Count > 0;
         foreach (var unknown in _groups.Keys.Concat(_weights.Keys).Where(id => !Voters.Contains(id)))
             throw new ArgumentException($"server {unknown} is in a group or has a weight, but is not a participant");
         foreach (var outside in Voters.Where(id => isGrouped && !_groups.ContainsKey(id)))
-            throw new ArgumentException($"server {outside} is a participant but in no group, although there are groups or weights");
+            throw new ArgumentException(
+                $"server {outside} is a participant but in no group; with group.N or weight.N entries, every "
+                + "participant needs a group");
         if (isGrouped)
             _weights = Voters.ToDictionary(id => id, id => _weights.GetValueOrDefault(id, 1));
         Verifier = isGrouped ? new Hierarchical(_groups, _weights) : new Majority(Voters);

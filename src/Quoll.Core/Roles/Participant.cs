@@ -48,7 +48,8 @@ internal sealed class Participant(RoleChanges roles, Replica replica, Outbox out
         }
         else
         {
-            roles.Ensemble.Notice(NoticeKind.NotificationDropped, from, $"an invalid message of {bytes.Length} bytes");
+            roles.Ensemble.Notice(NoticeKind.NotificationDropped, from,
+                $"an invalid election message of {bytes.Length} bytes");
         }
 
         roles.UpdateRole();

@@ -50,7 +50,8 @@ internal sealed class SnapshotLoader(Database database, Zxid zxid) : ISnapshotHa
         if (path.Length == 0)
         {
             if (stat.EphemeralOwner != 0)
-                throw new InvalidSnapshotException($"the root has the owner 0x{stat.EphemeralOwner:x}");
+                throw new InvalidSnapshotException(
+                    $"the root znode is marked as ephemeral, with the owner 0x{stat.EphemeralOwner:x}");
             tree.SetRoot(data.Span, data.IsNull, ListOf(aclKey), stat);
             return;
         }

@@ -191,7 +191,8 @@ internal sealed record Ensemble(
         if (Members.MayChange || version.Value <= Config.Version || version.IsEpochStart)
             return null;
         return Members.Others.Difference(text) is { } change
-            ? $"the ensemble was changed at {version} ({change}): update this server's configuration and restart it"
+            ? $"the ensemble was reconfigured at zxid {version} ({change}): update this server's configuration and "
+                + "restart it"
             : null;
     }
 

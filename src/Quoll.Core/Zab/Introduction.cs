@@ -37,11 +37,13 @@ internal static class Introduction
     public static string? FaultIn(ReadOnlySpan<byte> begun, long maxTxn)
     {
         if (begun.Length > maxTxn + MaxHeaderSize)
-            return $"a packet of more than {maxTxn + MaxHeaderSize} bytes";
+            return $"it sent a packet of more than {maxTxn + MaxHeaderSize} bytes, which is the limit";
         if (begun.Length < BeforeData + 4)
             return null;
         var length = BinaryPrimitives.ReadInt32BigEndian(begun[BeforeData..]);
-        return length >= -1 && length <= maxTxn + MaxHeaderSize ? null : $"a packet with {length} bytes of data";
+        return length >= -1 && length <= maxTxn + MaxHeaderSize
+            ? null
+            : $"it sent a packet with {length} bytes of data, which is not a valid length";
     }
 
     /// <summary>The reason why the sender cannot be a learner of this server; null if it can.</summary>
@@ -51,7 +53,7 @@ internal static class Introduction
     public static string? FaultIn(LearnerInfo info, int epoch, long self)
     {
         if (info.ServerId == self)
-            return $"duplicate server id: it claims this server's id, {self}. Check myid on both";
+            return $"duplicate server id: it claims this server's id, {self}. Check myid on both servers";
 
         // The next epoch after the largest number would be negative: no server could ever lead again.
         return epoch is >= 0 and < int.MaxValue ? null : $"server {info.ServerId} reports the invalid "

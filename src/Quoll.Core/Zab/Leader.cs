@@ -185,14 +185,17 @@ internal sealed class Leader : LearnerMaster, IProposer
             return;
         if (Phase != LeaderPhase.Broadcasting && now >= _deadline)
         {
-            End(EndCause.NoQuorum, $"no quorum within {Ensemble.InitTime} ms ({Phase})");
+            End(EndCause.NoQuorum,
+                $"no quorum within {Ensemble.InitTime} ms (initLimit); too few voters have connected and synchronized");
             return;
         }
 
         if (IsAppointed && Phase == LeaderPhase.Discovery && now - Since >= Lease?.Duration)
-            End(EndCause.NoQuorum, "the leadership was handed over to it, but no quorum has connected");
+            End(EndCause.NoQuorum,
+                "the leadership was handed over to this server, but no quorum of followers has connected");
         if (Proposals.Last.Counter >= LastCounter && Proposals.Last.Epoch == Epoch)
-            End(EndCause.Epoch, "its epoch has nearly run out of zxids");
+            End(EndCause.Epoch,
+                "its epoch has nearly run out of zxids, so this server steps down to start a new epoch");
         RefuseLate();
         if (Lease is not null && Set.HasQuorum(_ => false))
             Lease.Renew(now);
@@ -207,7 +210,7 @@ internal sealed class Leader : LearnerMaster, IProposer
         _nextCheck = now + Ensemble.TickTime;
         CheckFullDisks();
         foreach (var slow in Learners.FindAll(IsTooSlow))
-            Refuse(slow, $"it has acknowledged nothing after {slow.Acked} for {Ensemble.SyncTime} ms");
+            Refuse(slow, $"it has acknowledged nothing after zxid {slow.Acked} for {Ensemble.SyncTime} ms (syncLimit)");
 
         // An observer acknowledges nothing, even if an uncommitted change gives it a vote. A new epoch can finish that change with it.
         if (!Set.HasQuorum(learner => learner is { IsLive: true, IsObserver: false }))
@@ -224,10 +227,10 @@ internal sealed class Leader : LearnerMaster, IProposer
     public string? HandOverTo(long server)
     {
         if (Handover is not null || Ended is not null)
-            return "the leader is handing over already";
+            return "a leader handover is already in progress";
         var objection = Successors.ObjectionTo(server, Now, isLeaving: false);
         if (objection is null)
-            BeginHandover(server, "an operator has asked for it");
+            BeginHandover(server, "an operator has requested a handover");
         return objection;
     }
 
@@ -292,7 +295,8 @@ internal sealed class Leader : LearnerMaster, IProposer
         Ensemble.NewestPromise = Math.Max(Ensemble.NewestPromise, promised);
         End(
             EndCause.Epoch,
-            $"server {server} has already accepted epoch {promised}, so it needs a leader with an epoch above {Epoch}");
+            $"server {server} has already accepted epoch {promised} and cannot join epoch {Epoch}, so this server "
+            + "steps down to start a newer epoch");
     }
 
     protected override void OnIntroduced(LearnerHandler learner, Zxid promised)
@@ -380,7 +384,8 @@ internal sealed class Leader : LearnerMaster, IProposer
         if (Ended is not null || Now - _diskMoved < Ensemble.SyncTime || !Set.HasQuorumOfOthers(HasWorkingDisk))
             return;
         var fault = Ensemble.DiskHasFreeSpace ? "hangs" : "is full";
-        End(EndCause.Disk, $"its disk {fault}, and the others can go on without it", new NextRole.AwaitDisk());
+        End(EndCause.Disk,
+            $"its disk {fault}, and the other servers have a quorum without this one", new NextRole.AwaitDisk());
     }
 
     private bool HasWorkingDisk(LearnerHandler learner) => learner.State switch
@@ -434,7 +439,7 @@ internal sealed class Leader : LearnerMaster, IProposer
         {
             End(
                 EndCause.Reconfig,
-                "a reconfig at the start of its epoch has removed its vote or changed its address");
+                "a reconfig at the start of the epoch has removed this server's vote or changed its address");
         }
     }
 
@@ -471,7 +476,8 @@ internal sealed class Leader : LearnerMaster, IProposer
     public void HandOverIfDue()
     {
         if (_successor is var (next, change) && Proposals.Synced >= change)
-            End(EndCause.Reconfig, $"the ensemble was changed at {change}, and server {next} leads from now on");
+            End(EndCause.Reconfig,
+                $"the ensemble was reconfigured at zxid {change}, and server {next} leads from now on");
         Handover?.Advance(Now);
     }
 }

@@ -78,7 +78,7 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
         {
             return phase == LearnerPhase.Active
                 ? "timed out waiting for a packet from it"
-                : $"timed out while synchronizing with it ({phase})";
+                : "timed out while synchronizing with it";
         }
 
         if (!IsSuspicious)
@@ -95,7 +95,8 @@ internal sealed class LeaderWatch(Ensemble ensemble, long leader, Instant now)
         // The others can go on without this server, so only its own clients have to move.
         var isAlone = _isActive && ensemble.Votes && Silence >= TimesAlone * Timeout;
         return isAlone && IsQuorum(hears: true, leader)
-            ? $"only this server has received nothing from it for {Silence} ms"
+            ? $"this server has received nothing from the leader for {Silence} ms, although a quorum still hears from "
+                + "the leader"
             : null;
     }
 

@@ -150,7 +150,8 @@ internal sealed class Learner
         else if ((PacketType)packet.Type == PacketType.Ping)
             OnLeasePing(link, packet);
         else
-            End(EndCause.InvalidData, $"unexpected packet {(PacketType)packet.Type} on the lease connection");
+            End(EndCause.InvalidData,
+                $"it sent an unexpected packet of type {(PacketType)packet.Type} on the lease (heartbeat) connection");
     }
 
     private void OnPacket(scoped in QuorumPacket packet)
@@ -180,7 +181,8 @@ internal sealed class Learner
             _ => false,
         };
         if (!fits && Ended is null)
-            End(EndCause.InvalidData, $"unexpected packet {(PacketType)packet.Type} {zxid} ({Phase})");
+            End(EndCause.InvalidData,
+                $"it sent an unexpected packet of type {(PacketType)packet.Type} with zxid {zxid} (protocol error)");
     }
 
     /// <summary>The snapshot has been received.</summary>
@@ -208,7 +210,9 @@ internal sealed class Learner
         if (!_received.TryContinueAfter(last))
         {
             _ensemble.TruncatesExactly = false;
-            End(EndCause.History, $"the history could not be truncated at {_received.Last}: it now ends at {last}");
+            End(EndCause.History,
+                $"this server's log could not be truncated at zxid {_received.Last}, as the leader requires: the log "
+                + $"now ends at {last}");
             return;
         }
 
@@ -388,7 +392,8 @@ internal sealed class Learner
         _changes.OnCommitted(Proposals.Committed, leader);
         LeaveIfDue();
         if (MustReadPings && _received.BytesAwaitingDisk is > 0 and var bytes && bytes > _ensemble.BacklogLimit())
-            End(EndCause.Disk, $"this server's disk cannot keep up: {bytes >> 20} MB of transactions wait for it");
+            End(EndCause.Disk,
+                $"this server's disk cannot keep up: {bytes >> 20} MB of transactions are waiting to be written");
         return true;
     }
 

@@ -149,13 +149,14 @@ internal sealed class LearnerHandler(Link link)
         var reader = new JuteReader(packet.Data.Span);
         var info = LearnerInfo.Read(ref reader);
         if (reader.Malformed || info.ProtocolVersion < Ensemble.ProtocolVersion)
-            return "its first packet can't be read, or it is older than version 3.4";
+            return "its first packet can't be read, or that server runs a ZooKeeper older than 3.4";
         if (Introduction.FaultIn(info, new Zxid(packet.Zxid).Epoch, ensemble.Self) is { } fault)
             return fault;
         // A version with counter 0 is that of a list from a file, to which a leader has given its epoch as the version. This server may
         // have the same list without it.
         if (info.ConfigVersion > ensemble.Members.NewestVersion && new Zxid(info.ConfigVersion).Counter != 0)
-            return $"it has version {info.ConfigVersion:x} of the configuration, and this server {ensemble.Members.NewestVersion:x}";
+            return $"it has version {info.ConfigVersion:x} of the configuration, which is newer than this server's "
+                + $"version {ensemble.Members.NewestVersion:x}";
         if (!ensemble.Config.Members.ContainsKey(info.ServerId))
             ensemble.Notice(NoticeKind.LearnerNotListed, info.ServerId, $"{Link.Host}");
         TruncatesExactly = reader.Rest.SequenceEqual(Ensemble.QuollMark);

@@ -138,7 +138,9 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
             ? OnPacket(learner, packet)
             : (PacketType)packet.Type == PacketType.Ping && OnPong(learner, learner.LeaseChannel!.Pings, packet);
         if (!fits)
-            Refuse(learner, $"unexpected packet {(PacketType)packet.Type} ({learner.State})");
+            Refuse(learner,
+                $"it sent an unexpected packet of type {(PacketType)packet.Type}, so this server closed the "
+                + "connection");
     }
 
     private bool OnPacket(LearnerHandler learner, scoped in QuorumPacket packet)
@@ -222,7 +224,7 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
     {
         if (learner.ConfigVersion < Ensemble.Config.Version)
         {
-            Refuse(learner, "the ensemble was changed while it synchronized: it must reconnect");
+            Refuse(learner, "the ensemble was reconfigured while that server was synchronizing, so it must reconnect");
             return;
         }
 
@@ -303,8 +305,9 @@ internal abstract class LearnerMaster(Ensemble ensemble, ILearnerRequests reques
         var isOverLimit = BacklogBytes is > 0 and var total && total > Ensemble.BacklogLimit();
         if (isOverLimit && Learners.MaxBy(learner => learner.Backlog.Bytes) is { } slowest)
         {
-            Refuse(slowest, $"its network or disk cannot keep up: {slowest.Backlog.Bytes >> 20} MB of committed "
-                + "transactions wait for it in memory. It will reconnect and catch up from this server's disk");
+            Refuse(slowest,
+                $"its network or disk cannot keep up: {slowest.Backlog.Bytes >> 20} MB of committed transactions are "
+                + "queued in memory. That server will reconnect and catch up from this server's disk");
         }
     }
 

@@ -92,7 +92,7 @@ internal sealed class MemberChanges(Ensemble ensemble, MasterPort master)
     // This server must not acknowledge a reconfig that it does not carry out. NEWLEADER has the result of earlier ones.
     private string? Objection(Zxid zxid, ReadOnlySpan<byte> txn, LearnerPhase phase) =>
         phase >= LearnerPhase.Synced && !Members.MayChange && Ensemble.IsReconfig(txn)
-            ? $"the ensemble is changed at {zxid}: update this server's configuration and restart it"
+            ? $"the ensemble is being reconfigured at zxid {zxid}: update this server's configuration and restart it"
             : null;
 
     private void Take(EnsembleConfig list, Zxid committed, long? leader)
@@ -102,18 +102,18 @@ internal sealed class MemberChanges(Ensemble ensemble, MasterPort master)
         if (WhyLeave(address, leader) is not { } why)
             return;
         Successor = master.ForObservers ? null : leader;
-        _leaves = (committed, $"the ensemble was changed at {new Zxid(list.Version)}: {why}");
+        _leaves = (committed, $"the ensemble was reconfigured at zxid {new Zxid(list.Version)}: {why}");
     }
 
     private string? WhyLeave(string? oldAddress, long? leader)
     {
         if (Observes != Members.Observes)
-            return "its role has changed";
+            return "this server's role has changed";
         if (master.ForObservers)
             return null;
         if (leader is { } next)
             return next == master.Server ? null : $"server {next} leads from now on";
         var hasMoved = oldAddress is not null && oldAddress != ensemble.Config.QuorumAddressOf(master.Server);
-        return hasMoved ? "its leader has lost its vote or changed its address" : null;
+        return hasMoved ? "the leader has lost its vote or changed its address" : null;
     }
 }

@@ -94,13 +94,14 @@ internal sealed class AuditLog : IDisposable
         if (_reported != 0 && Stopwatch.GetElapsedTime(_reported) < ReportInterval)
             return;
         var isStuck = Volatile.Read(ref _writing) is not 0 and var since && Stopwatch.GetElapsedTime(since) > MaxWrite;
-        var failure = isStuck ? $"no answer for {MaxWrite.TotalSeconds} s" : Volatile.Read(ref _failure);
+        var failure = isStuck ? $"no answer from the disk for {MaxWrite.TotalSeconds} s" : Volatile.Read(ref _failure);
         var dropped = _queue.TakeDropped();
         if (failure is null && dropped == 0)
             return;
         _reported = Stopwatch.GetTimestamp();
         if (failure is not null)
-            _logger.AuditNotWritten(_file.Path, failure, HasCapacity ? "Its entries wait in memory" : "Clients wait (audit.whenFull=wait)");
+            _logger.AuditNotWritten(_file.Path, failure,
+                HasCapacity ? "New audit entries wait in memory" : "Clients wait (audit.whenFull=wait)");
         if (dropped > 0)
             _logger.AuditDropped(_file.Path, dropped);
     }

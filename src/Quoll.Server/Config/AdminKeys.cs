@@ -23,15 +23,17 @@ internal static class AdminKeys
             .Means("Milliseconds for which an HTTP connection may stay without a request."),
         Choice("admin.console", "read", ["read", "write", "off"], (c, v) =>
             c with { Admin = c.Admin with { HasConsole = v != "off", TakesChanges = v == "write" } })
-            .Means("The console and its API: `read`, `write` (authenticated users may change znodes there) or `off`."),
+            .Means(
+                "The mode of the web console and its API: `read`, `write` (authenticated users may also change znodes) "
+                + "or `off`."),
         Words("admin.hosts", "", (c, v) => c with { Admin = c.Admin with { Hosts = v } })
             .Means("A list of additional host names under which browsers may open the console."),
         Flag("admin.snapshot.enabled", "true", (c, v) => c with { Admin = c.Admin with { SendsSnapshots = v } })
-            .Means("With `false`, the command `snapshot` answers 503."),
+            .Means("With `false`, the admin command `snapshot` is disabled, and returns HTTP 503."),
         Flag("admin.restore.enabled", "true", (c, v) => c with { Admin = c.Admin with { TakesSnapshots = v } })
-            .Means("With `false`, the command `restore` answers 503."),
+            .Means("With `false`, the admin command `restore` is disabled, and returns HTTP 503."),
         Millis("admin.rateLimiterIntervalInMS", "0", 0, (c, v) => c with { Admin = c.Admin with { SnapshotPause = v } })
-            .Means("The minimum time between two `snapshot` commands; earlier ones get 429."),
+            .Means("The minimum time between two `snapshot` commands. A command that comes too soon gets HTTP 429."),
         Text("metricsProvider.className", null, "a class", (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { IsOn = v.EndsWith(Prometheus, StringComparison.Ordinal) }))
             .Means("A class name that ends in `PrometheusMetricsProvider` opens the port for metrics."),
@@ -39,7 +41,9 @@ internal static class AdminKeys
             .Means("The address of the metrics port."),
         Int("metricsProvider.httpPort", "7000", -1, (c, v) =>
             WithMetrics(c, c.Admin.Metrics with { Port = v }), max: 65535)
-            .Means("The metrics port. -1: none. If `httpsPort` is set, this port opens only if you set it explicitly."),
+            .Means(
+                "The plain HTTP port for metrics. -1: none. If `httpsPort` is set, the plain port opens only if you "
+                + "set `httpPort` explicitly."),
         Flag("metricsProvider.counterSuffix", "false", (c, v) =>
             c with { Admin = c.Admin with { CountersEndInTotal = v } })
             .Means("The names of counters end in `_total`, as in Apache's development version."),

@@ -10,14 +10,18 @@ internal static class AuditKeys
         Flag("audit.enable", "false", (c, v) => c with { Audit = c.Audit with { Enabled = v } })
             .Means("Write an audit log."),
         FilePath("audit.file", (c, v) => c with { Audit = c.Audit with { File = v } })
-            .Means("By default `audit.log` in `dataDir`. `/dev/stdout` works if it is a pipe, as in a container."),
+            .Means(
+                "The path of the audit log; by default `audit.log` in `dataDir`. `/dev/stdout` works if it is a pipe, "
+                + "as in a container."),
         Choice("audit.whenFull", "drop", ["drop", "wait"], (c, v) =>
             c with { Audit = c.Audit with { WaitsWhenFull = v == "wait" } })
             .Means("What happens when 16 MB of records wait to be written: "
                 + "`drop` discards new records and logs their number, and `wait` stops reading requests."),
         Choice("audit.format", "text", ["text", "json"], (c, v) =>
             c with { Audit = c.Audit with { IsJson = v == "json" } })
-            .Means("`text`: the lines of Apache's servers. `json`: one object in each line."),
+            .Means(
+                "The format of the audit log. `text`: the same as Apache ZooKeeper's. `json`: one JSON object per "
+                + "line."),
         Text("audit.add", "", "a comma-separated list of authFailure, connectionRefused and reason", (c, v) =>
             Split(v).Except(["authFailure", "connectionRefused", "reason"]).Any()
                 ? null

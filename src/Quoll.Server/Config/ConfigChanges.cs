@@ -69,7 +69,7 @@ internal sealed class ConfigChanges(ServerConfig running, ServerConfig next)
             yield return "the Kerberos module for clients in the JAAS file";
         var (before, after) = (running.PeerLogin, next.PeerLogin);
         if (before with { Users = after.Users } != after || CompareAll(before.Users, after.Users, isSecret: true).Any())
-            yield return "the logins between servers";
+            yield return "the SASL settings for logins between servers";
         if (!(running.Peer.SessionSecret?.Bytes ?? []).SequenceEqual(next.Peer.SessionSecret?.Bytes ?? []))
             yield return "the secret in sessionSecretFile";
     }

@@ -114,7 +114,9 @@ internal static class CrossChecks
 
         // Both are sent as 32-bit milliseconds.
         if (max > int.MaxValue && report.Find("tickTime") is { } tick)
-            report.Error(tick, $"tickTime={tick.Value}: 20 ticks exceed the largest possible session timeout");
+            report.Error(tick,
+                $"tickTime={tick.Value}: too large, because 20 ticks (the default maxSessionTimeout) exceed the "
+                + "largest possible session timeout");
         else if (min > max && (report.Find("minSessionTimeout") ?? report.Find("maxSessionTimeout")) is { } at)
             report.Error(at, $"minSessionTimeout ({min} ms) must not be larger than maxSessionTimeout ({max} ms)");
         return config with { Peer = peer with { MinSessionTimeout = (int)min, MaxSessionTimeout = (int)max } };

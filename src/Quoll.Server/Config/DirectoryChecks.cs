@@ -30,10 +30,11 @@ internal static class DirectoryChecks
     private static void CheckDirectory(Setting place, bool mayCreate, ConfigReport report)
     {
         if (File.Exists(place.Value))
-            report.Error(place, $"{place.Key}={place.Value}: it is a file or a broken link");
+            report.Error(place, $"{place.Key}={place.Value}: it is a file or a broken link, not a directory");
         else if (!mayCreate && !Directory.Exists(Path.Combine(place.Value, DataFiles.Version)))
             report.Error(place,
-                $"{place.Key}={place.Value}: {DataFiles.Version} in it does not exist, and datadir.autocreate=false");
+                $"{place.Key}={place.Value}: the subdirectory {DataFiles.Version} does not exist, and "
+                + "datadir.autocreate=false forbids creating it");
     }
 
     /// <summary>Returns false if the directory cannot be listed: the storage reports that error when it opens the directory.</summary>

@@ -117,7 +117,8 @@ internal static class EnsembleLines
     private static void ReadWeight(Setting line, Dictionary<long, long> weights, ConfigReport report)
     {
         if (!TryNumber(line.Key, out var server) || !long.TryParse(line.Value, out var weight) || weight is < 0 or > int.MaxValue)
-            report.Error(line, $"{line.Key}={line.Value}: expected the id of a server and a weight of at least 0");
+            report.Error(line,
+                $"{line.Key}={line.Value}: expected weight.N=W, with a server id N and a weight W of at least 0");
         else
             weights[server] = weight;
     }

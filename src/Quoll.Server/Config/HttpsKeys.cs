@@ -45,7 +45,8 @@ internal static class HttpsKeys
             return http;
         var tls = config.Tls.Peers with { Demand = https.NeedsCertificate ? CertificateDemand.Need : CertificateDemand.None };
         var reason = https.NeedsCertificate ? "admin.needClientAuth" : isForced ? "admin.forceHttps" : "admin.portUnification";
-        return HasStores(tls, report.Find(reason)!, isForced ? "the admin server is not started" : "it speaks only plain HTTP", report)
+        return HasStores(tls, report.Find(reason)!,
+                isForced ? "the admin server is not started" : "the admin server speaks only plain HTTP", report)
             ? http with { Tls = tls, AllowsPlain = !isForced }
             : http with { IsOn = !isForced };
     }

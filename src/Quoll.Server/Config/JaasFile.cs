@@ -69,7 +69,8 @@ internal sealed partial class JaasFile
         var (line, options) = (_tokens.Line, new Dictionary<string, string>(StringComparer.Ordinal));
         var name = _tokens.TakeWord("the class of a login module");
         var flagLine = _tokens.Line;
-        if (!Flags.Contains(_tokens.TakeWord("required after the class of the login module").ToUpperInvariant()))
+        if (!Flags.Contains(_tokens.TakeWord(
+            "required (or another flag) after the class of the login module").ToUpperInvariant()))
             _tokens.Fail("expected required, requisite, sufficient or optional after the class of the login module", flagLine);
         while (!_tokens.AtEnd && !_tokens.Is(';'))
         {

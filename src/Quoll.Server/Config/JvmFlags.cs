@@ -21,8 +21,9 @@ internal sealed class JvmFlags
     /// <summary>The start scripts of Kafka and of distributions pass these to the server; Apache's own script does not.</summary>
     private static readonly string[] OfOtherScripts = ["KAFKA_OPTS", "EXTRA_ARGS", "JAVA_OPTS"];
 
-    private const string NeedsShell = "Quoll cannot evaluate the shell code that sets it. "
-        + "Write it as a plain assignment, or start the server with zkServer.sh";
+    private const string NeedsShell =
+        "Quoll cannot evaluate the shell code that sets it. Write the setting as a plain assignment, or start the "
+        + "server with zkServer.sh";
 
     private readonly Func<string, string?> _environment;
     private readonly ConfigReport _report;
@@ -46,7 +47,7 @@ internal sealed class JvmFlags
 
         // A script that replaces a variable must not undo the settings of a container or a service.
         foreach (var name in (string[])[Inherited, "SERVER_JVMFLAGS", "JVMFLAGS"])
-            Keep(name, "Apache's server ignores it, because a script replaces this variable");
+            Keep(name, "Apache's server ignores it, because a startup script overwrites this environment variable");
         Take(variables, [.. Variables.Where(name => IsOfZkServer(name) || variables.IsExported(name))]);
         NoteTheRest(variables);
     }
@@ -79,7 +80,8 @@ internal sealed class JvmFlags
             where key is { Support: KeySupport.Supported, Name: not SaslKeys.KerberosFile }
             where !KeyTraits.IsProtective(key.Name) && !setting.Value.AsSpan().Contains(ShellWords.Unknown)
             where key.Name != "jute.maxbuffer" || (KeyKinds.TryReadNumber(setting.Value, out var n) && n >= 1 << 20)
-            select setting.As(Standing.Fallback, $"Apache's server ignores {name}; set it in SERVER_JVMFLAGS"));
+            select setting.As(Standing.Fallback,
+                $"Apache's server ignores {name}; move the setting to SERVER_JVMFLAGS"));
     }
 
     private void Keep(string name, string? reason) => Settings.AddRange(
@@ -107,7 +109,7 @@ internal sealed class JvmFlags
             {
                 var lines = variables.TextOf(file).Split('\n').Where(line => !line.TrimStart().StartsWith('#'));
                 Doubt(new ShellText(string.Join('\n', lines), file),
-                    "the server does not evaluate Java argument files. Set it in the configuration file");
+                    "the server does not evaluate Java argument files. Put the setting in the configuration file");
             }
 
             foreach (var flag in JavaProperties.In(flags))
@@ -125,7 +127,8 @@ internal sealed class JvmFlags
         if (!flag.IsOfZooKeeper)
         {
             if (ConfigKeys.Find(flag.Name) is { Support: KeySupport.Supported })
-                Settings.Add(setting.As(Standing.Missed, $"as a Java property, its name is zookeeper.{flag.Name}"));
+                Settings.Add(setting.As(Standing.Missed,
+                    $"as a Java property, it must be named zookeeper.{flag.Name}"));
         }
         else if (IsMember(flag))
             Settings.Add(setting.As(Standing.Missed, "server.N entries belong in the configuration file"));
@@ -156,7 +159,8 @@ internal sealed class JvmFlags
             where !known.Contains(Pair(setting)) && (mayBeServers || !ofClients.Contains(Pair(setting)))
             let isServers = mayBeServers && !JavaProperties.MayBeClients(setting.Key, variables.ValueOf(name)!)
             select setting.As(isServers ? Standing.Missed : Standing.Foreign,
-                $"{name} does not reach the server. If it is meant for the server, set it in the configuration file"));
+                $"{name} does not reach the server. If the setting is meant for the server, set it in the "
+                + "configuration file"));
 
         static (string, string) Pair(Setting setting) => (setting.Key, setting.Value);
     }

@@ -11,9 +11,9 @@ internal static class KerberosModule
     public static KerberosIdentity? ServiceOf(JaasModule module, Action<string> onFault)
     {
         if (!IsTrue(module, "useKeyTab"))
-            onFault("a server needs useKeyTab=true, and keyTab: the path of its keytab");
+            onFault("a server needs useKeyTab=true, and the path of its keytab in the option keyTab");
         else if (module.Options.GetValueOrDefault("principal") is not { Length: > 0 } principal)
-            onFault("principal is missing: the server's name, such as zookeeper/host@REALM");
+            onFault("principal is missing: set it to the server's Kerberos principal, such as zookeeper/host@REALM");
         else if (KeytabOf(module, onFault, out var keytab))
             return new KerberosIdentity { Principal = principal == "*" ? null : principal, Keytab = keytab };
         return null;

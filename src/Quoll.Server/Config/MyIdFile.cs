@@ -93,7 +93,7 @@ internal static class MyIdFile
         return here.Select(member => member.Id).Order().ToArray() switch
         {
             [var id] => id,
-            [] => throw Missing("no server has an address of this machine"),
+            [] => throw Missing("no server.N entry has an address of this machine"),
             var ids => throw Missing($"the servers {string.Join(", ", ids)} all have addresses of this machine"),
         };
 

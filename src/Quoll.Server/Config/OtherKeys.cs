@@ -78,7 +78,8 @@ internal static class OtherKeys
             "Quoll verifies host names in certificates without reverse DNS lookups", "false"),
         Warn("ssl.quorum.allowReverseDnsLookup",
             "Quoll verifies host names in certificates without reverse DNS lookups", "false"),
-        Warn("java.security.krb5.*", $"the Kerberos library reads only krb5.conf; name that file in {SaslKeys.KerberosFile}"),
+        Warn("java.security.krb5.*",
+            $"the Kerberos library reads only krb5.conf; give its path in {SaslKeys.KerberosFile}"),
         Warn("requireClientAuthScheme",
             $"Apache's server ignores it, too. To require a login, set {SaslKeys.Required}=true"),
         Warn("controllerPort", "Quoll does not have Apache's test controller"),
@@ -88,8 +89,10 @@ internal static class OtherKeys
 
     private static IEnumerable<ConfigKey> Refused() =>
     [
-        Refuse("ssl.context.supplier.class", "Quoll cannot load Java classes; name the files in ssl.keyStore.location"),
-        Refuse("ssl.quorum.context.supplier.class", "Quoll cannot load Java classes; name the files in ssl.quorum.keyStore.location"),
+        Refuse("ssl.context.supplier.class",
+            "Quoll cannot load Java classes; configure the key store with ssl.keyStore.location"),
+        Refuse("ssl.quorum.context.supplier.class",
+            "Quoll cannot load Java classes; configure the key store with ssl.quorum.keyStore.location"),
         Refuse("ssl.authProvider", "Quoll cannot load this authentication provider; remove it", "x509"),
         Refuse("ssl.quorum.authProvider", "Quoll cannot load this authentication provider; remove it", "x509"),
         Refuse("serverCnxnFactory", "Quoll cannot load a Java connection factory; remove it", Nio, Netty),

@@ -31,8 +31,9 @@ internal static class PeerLoginKeys
                 + "`_HOST` stands for the host in their `server.N` entries."),
         Flag("kerberos.canonicalizeHostNames", "false", (c, v) =>
             c with { PeerLogin = c.PeerLogin with { UsesCanonicalNames = v } })
-            .Means("Treat the hosts in `server.N` entries as aliases, and use their canonical names for Kerberos. "
-                + "TLS and the ensemble configuration keep the aliases."),
+            .Means(
+                "Treat the hosts in `server.N` entries as aliases, and use their canonical names for Kerberos. TLS and "
+                + "the ensemble configuration still use the host names as written."),
     ];
 
     /// <summary>Checks the keys, and reads the users that they need.</summary>

@@ -20,7 +20,8 @@ internal sealed class Precedence(ConfigReport report, bool isTool)
             _ => name == key,
         };
         var right = source == ApacheSource.Flag ? $"-D{key}=... in SERVER_JVMFLAGS" : $"{key}=... in zoo.cfg";
-        return isRead ? setting : setting.As(Standing.IgnoredByApache, $"Apache's server ignores it; write {right}");
+        return isRead ? setting : setting.As(Standing.IgnoredByApache,
+            $"Apache's server ignores it as written here; write {right}");
     }
 
     public List<Setting> Choose()

@@ -36,8 +36,8 @@ internal sealed record ReloadPlan(ServerConfig Next, IReadOnlyList<string> Chang
         var keepsKerberos = running.Sasl.Service is not null && wanted.Sasl.Service is not null;
         if (running.Sasl.Passwords is not null && wanted.Sasl.Passwords is null && !keepsKerberos)
         {
-            yield return "the JAAS section with the SASL users is missing. To remove all users, keep the section "
-                + "without them. To turn SASL off, restart the server";
+            yield return "the JAAS section with the SASL users is missing. To remove all users, keep the section and "
+                + "delete only its user_NAME options. To turn SASL off, restart the server";
         }
 
         var hasNewDigest = wanted.Peer.SuperDigest is { } digest && digest != running.Peer.SuperDigest;

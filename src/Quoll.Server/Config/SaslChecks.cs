@@ -85,7 +85,7 @@ internal static class SaslChecks
         // A file may be only for connections between servers.
         if (wish is not null || !file.Sections.ContainsKey("QuorumServer"))
         {
-            var others = file.Sections.Count == 0 ? "" : ", but only " + string.Join(", ", file.Sections.Keys);
+            var others = file.Sections.Count == 0 ? "" : ", only the sections " + string.Join(", ", file.Sections.Keys);
             (demand is null ? report.Warnings : report.Errors).Add(new ConfigProblem(
                 $"has no section {sasl.Section} with a login module{others}: no client can log in by SASL",
                 SaslKeys.LoginFile, sasl.LoginFile, null));
@@ -135,8 +135,9 @@ internal static class SaslChecks
         }
         else if (mode.Value.Equals("true", StringComparison.OrdinalIgnoreCase))
         {
-            report.Error(mode, "fips-mode=true: DIGEST-MD5 is not allowed for clients; remove fips-mode, "
-                + "or the users in the JAAS file");
+            report.Error(mode,
+                "fips-mode=true: DIGEST-MD5 is not allowed for clients; either remove fips-mode, or remove the "
+                + "DIGEST-MD5 users from the JAAS file");
         }
     }
 

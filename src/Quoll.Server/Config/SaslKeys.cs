@@ -28,7 +28,7 @@ internal static class SaslKeys
             .Means("The file that configures Kerberos; by default the system's. It replaces `KRB5_CONFIG`."),
         Text(Section, "Server", "the name of a section of the JAAS file", (c, v) =>
             v.Length > 0 ? c with { Sasl = c.Sasl with { Section = v } } : null)
-            .Means("The JAAS file's section for clients."),
+            .Means("The section of the JAAS file that the server uses to authenticate clients."),
         Text("authProvider.", null,
             $"{Provider}, or Apache's provider for digest or ip; Quoll cannot load others, "
             + "and ignoring them would change who has access",
@@ -43,8 +43,9 @@ internal static class SaslKeys
             .Means("SASL users with all permissions."),
         Text("superUser.", null, "a user", WithSuperUser)
             .Means("SASL users with all permissions.") with { IsPrefix = true },
-        Text("letAnySaslUserDoX", null, "a name in ACLs", (c, v) => With(c, c.Sasl.Options with { AnyUser = v }))
-            .Means("An ACL entry `sasl:` with this name matches every SASL user."),
+        Text("letAnySaslUserDoX", null,
+            "a user name for sasl ACL entries", (c, v) => With(c, c.Sasl.Options with { AnyUser = v }))
+            .Means("If this is set to NAME, the ACL entry `sasl:NAME` matches every SASL user."),
         Flag("kerberos.removeHostFromPrincipal", "false", (c, v) => WithNames(c, c.Sasl.Names with { RemovesHost = v }))
             .Means("Remove the host from Kerberos principals: `app/host@REALM` is `app@REALM` in ACLs."),
         Flag("kerberos.removeRealmFromPrincipal", "false", (c, v) =>

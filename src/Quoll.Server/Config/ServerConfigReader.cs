@@ -74,8 +74,8 @@ internal static class ServerConfigReader
         let wanted = same.Last()
         where lines.FindLast(line => line.Key == wanted.Key)?.Value.Split(' ')[0] != wanted.Value
         select wanted.As(Standing.Missed,
-            "zoo.cfg exists already, so the variable is not applied. Set the key in that file, or remove it from the "
-            + "variable");
+            "zoo.cfg exists already, so the variable is not applied. Either set the key in zoo.cfg, or remove the key "
+            + "from ZOO_CFG_EXTRA");
 
     private static Setting InStandardSpelling(Setting setting) =>
         ConfigKeys.Find(setting.Key) is { } key ? setting with { Value = key.Spelling(setting.Value) } : setting;

@@ -14,8 +14,9 @@ internal static class SessionSecretKeys
     public static IReadOnlyList<ConfigKey> All { get; } =
     [
         FilePath(PathKey, (c, v) => c with { Auth = c.Auth with { SessionSecretPath = v } })
-            .Means("A file with a secret of at least 16 characters, the same on all servers. Without it, anybody can "
-                + "take over a session."),
+            .Means(
+                "A file with the secret from which session passwords are derived: at least 16 characters, the same on "
+                + "all servers. Without a secret, anybody can take over a session."),
         Choice(UseKey, "require", ["accept", "give", "require"], (c, v) =>
             c with { Auth = c.Auth with { SessionSecretUse = Enum.Parse<SecretUse>(v, ignoreCase: true) } })
             .Means(

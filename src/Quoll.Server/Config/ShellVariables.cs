@@ -88,7 +88,8 @@ internal sealed partial class ShellVariables(
     }
 
     public void Warn(ShellText at, string why) => warnings.Add(new ConfigProblem(
-        $"{why}. If it sets ZooKeeper flags, copy them here, or start with zkServer.sh", null, at.Source, at.Line));
+        $"{why}. If ZooKeeper flags are set that way, write them here as plain assignments, or start with zkServer.sh",
+        null, at.Source, at.Line));
 
     [GeneratedRegex(@"\A(?<name>[A-Za-z_]\w*)(?<appends>\+)?=")]
     private static partial Regex Assignment();

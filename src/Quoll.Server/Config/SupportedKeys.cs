@@ -39,7 +39,7 @@ internal static class SupportedKeys
         Address("clientPortAddress", null, (c, v) => c with { Listen = c.Listen with { Address = v } })
             .Means("The address to listen on; by default all, as with `0.0.0.0` and `::`."),
         Int("clientPortListenBacklog", "-1", -1, (c, v) => c with { Listen = c.Listen with { Backlog = v } })
-            .Means("Connections that may wait to be accepted. -1: 512."),
+            .Means("The number of connections that may wait to be accepted. -1 means 512."),
         Flag("clientTcpKeepAlive", "false", (c, v) => c with { Listen = c.Listen with { TcpKeepAlive = v } })
             .Means("TCP keep-alive on client connections."),
         Int("tickTime", "3000", 1, (c, v) => c with { Peer = c.Peer with { TickTime = v } })
@@ -51,20 +51,21 @@ internal static class SupportedKeys
         Int("nio.numSelectorThreads", "0", 0, (c, v) => c with { Listen = c.Listen with { Threads = v } }, max: 1024)
             .Means("Threads that receive requests and answer reads. 0: one for every two processors."),
         Flag("nio.epoll", "true", (c, v) => c with { Listen = c.Listen with { UsesEpoll = v } })
-            .Means("On Linux, use the server's own epoll loops for sockets. `false` uses those of .NET, "
-                + "which are slower."),
+            .Means("On Linux, use the server's own epoll loops for sockets. `false` uses the socket I/O of .NET, "
+                + "which is slower."),
         Millis("nio.sessionlessCnxnTimeout", "10000", 1, (c, v) =>
             c with { Listen = c.Listen with { SessionlessTimeout = v } })
             .Means("Milliseconds for which a connection may stay without a session."),
         Words("4lw.commands.whitelist", "srvr", (c, v) => c with { Commands = v.ToHashSet() })
             .Means("The list of four-letter words that the server answers besides `srvr`. `*`: all."),
         Flag("readonlymode.enabled", "false", (c, v) => c with { Peer = c.Peer with { ServesReadOnly = v } })
-            .Means("After 2 s (or a longer tick) without a leader, a member serves clients that accept a read-only "
-                + "server. They may see changes that were never committed. A standalone server only enables `isro`."),
+            .Means("After 2 s without a leader (or one tick, if that is longer), the server serves clients that "
+                + "allow read-only mode. They may see changes that were never committed. On a standalone server, "
+                + "this key only enables the four-letter word `isro`."),
         Choice("logLevel", "Information", Enum.GetNames<LogLevel>(), (c, v) =>
             c with { LogLevel = Enum.Parse<LogLevel>(v) })
-            .Means("`Trace`, `Debug`, `Information`, `Warning`, `Error`, `Critical` or `None`. `--log-level` "
-                + "overrides it."),
+            .Means("The lowest level that is logged: `Trace`, `Debug`, `Information`, `Warning`, `Error`, "
+                + "`Critical` or `None`. `--log-level` overrides it."),
     ];
 
     private static ConfigKey[] Quorum() =>
@@ -91,8 +92,8 @@ internal static class SupportedKeys
         Int("preferredLeaderDelay", "60000", 0, (c, v) => c with { Peer = c.Peer with { PreferredLeaderDelay = v } })
             .Means("Milliseconds for which a preferred leader must be in sync before the handover."),
         FilePath("dynamicConfigFile", (c, v) => c with { Quorum = c.Quorum with { DynamicFile = v } })
-            .Means("A file that has all `server.N`, `group.N` and `weight.N` entries. "
-                + "With `reconfigEnabled=true`, the server writes it."),
+            .Means("A file that has all `server.N`, `group.N` and `weight.N` entries. With `reconfigEnabled=true`, "
+                + "the server writes this file itself."),
         Flag("reconfigEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { ReconfigEnabled = v } })
             .Means("Allow `reconfig` to change the members while the ensemble runs."),
         Flag("standaloneEnabled", "true", (c, v) => c with { Peer = c.Peer with { StandaloneEnabled = v } })
@@ -113,8 +114,8 @@ internal static class SupportedKeys
                 "The port on which followers accept observers. An observer tries the followers in turn. 0 or -1: "
                 + "none."),
         Int("electionPortBindRetry", "3", 0, (c, v) => c with { Quorum = c.Quorum with { BindRetries = v } })
-            .Means("How many times to retry binding a port, once a second, while this machine lacks its address. "
-                + "0: no limit."),
+            .Means("How many times to retry binding a port, once a second, while this machine does not have the "
+                + "configured IP address. 0: no limit."),
         Millis("cnxTimeout", "5000", 1, (c, v) => c with { Quorum = c.Quorum with { ConnectTimeout = v } })
             .Means("Milliseconds that connecting to another server may take."),
         Flag("localSessionsEnabled", "false", (c, v) => c with { Quorum = c.Quorum with { LocalSessions = v } })
@@ -125,7 +126,7 @@ internal static class SupportedKeys
             c with { Peer = c.Peer with { UpgradesLocalSessions = v } })
             .Means("A local session may create an ephemeral znode, and then becomes global."),
         Flag("tcpKeepAlive", "false", (c, v) => c with { Quorum = c.Quorum with { TcpKeepAlive = v } })
-            .Means("TCP keep-alive on connections between servers. Connections for elections always have it."),
+            .Means("TCP keep-alive on connections between servers. Election connections always use keep-alive."),
     ];
 
     private static ConfigKey[] Limits() =>
@@ -134,9 +135,8 @@ internal static class SupportedKeys
             .Means("The maximum number of connections from one IP address. 0 or -1: no limit."),
         Int("maxClientCnxnsPerCertificate", "0", 0, (c, v) =>
             c with { Limits = c.Limits with { ConnectionsPerCertificate = v } })
-            .Means(
-                "The maximum number of connections for each client identified by a certificate. Unless it is 0, these "
-                + "connections do not count towards `maxClientCnxns`, which helps behind a NAT."),
+            .Means("The maximum number of connections for each client identified by a certificate. If this limit is "
+                + "above 0, these connections do not count towards `maxClientCnxns`, which helps behind a NAT."),
         Int("tlsConnectionSizeInKb", "0", 0, (c, v) =>
             c with { Limits = c.Limits with { TlsConnectionSize = v * 1024L } })
             .Means(
@@ -144,8 +144,9 @@ internal static class SupportedKeys
                 + "certificates. A lower value admits more clients, but heavy load can then exhaust the server's "
                 + "memory."),
         Flag("limitReceiveBuffers", "true", (c, v) => c with { Limits = c.Limits with { LimitsReceiveBuffers = v } })
-            .Means("Keeps clients' [receive buffers](../operate/memory.md#receive-buffers) small in a container of up "
-                + "to 1 GB. `false` speeds up distant uploads, but many large writes at once can then end the server."),
+            .Means("Keeps clients' [receive buffers](../operate/memory.md#receive-buffers) small in a container "
+                + "with up to 1 GB of memory. `false` speeds up large writes over high-latency links, but many of "
+                + "them at once can then exhaust the container's memory."),
         Int("maxCnxns", "0", -1, (c, v) => c with { Limits = c.Limits with { Connections = v } })
             .Means("The maximum number of client connections. 0 or -1: no limit."),
         Int("jute.maxbuffer", "1048575", 1, (c, v) => c with { Limits = c.Limits with { MaxFrame = v } })
@@ -162,11 +163,12 @@ internal static class SupportedKeys
             .Means("The number of outstanding requests at which the server stops reading more."),
         Int("request_throttle_max_requests", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxRequests = v } } })
-            .Means("How many changes the server processes at a time. The others wait, and so do later requests of "
-                + "their sessions. 0: no limit."),
+            .Means("How many write requests the server processes at a time. The others wait, and so do later "
+                + "requests of their sessions. 0: no limit."),
         Int("throttled_op_wait_time", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { Throttle = c.Peer.Throttle with { MaxWait = v } } })
-            .Means("Milliseconds after which a waiting request fails with ThrottledOp, without effect. 0: never."),
+            .Means("Milliseconds after which a request that waits in the throttle fails with ThrottledOp, and is "
+                + "not executed. 0: never."),
         Int("rateLimit.requestsPerSecond", "0", 0, (c, v) =>
             c with { Peer = c.Peer with { RateLimit = c.Peer.RateLimit with { PerSecond = v } } })
             .Means("The requests per second allowed for each identity or address. The server delays further ones. "
@@ -189,15 +191,15 @@ internal static class SupportedKeys
             .Means("The tokens added by each refill of the connection throttle."),
         Flag("connection_throttle_weight_enabled", "false", (c, v) =>
             c with { Peer = c.Peer with { Admission = c.Peer.Admission with { IsWeighted = v } } })
-            .Means(
-                "The connection throttle charges different numbers of tokens for global, local and resumed sessions. "
-                + "`tokens` and `fill_count` are then measured in new sessions."),
+            .Means("The connection throttle charges different numbers of tokens for global, local and resumed "
+                + "sessions. `connection_throttle_tokens` and `connection_throttle_fill_count` then count new "
+                + "sessions instead of tokens."),
         Admission("global_session_weight", "3", 1, (a, v) => a with { NewCost = v })
-            .Means("The tokens needed for a new session."),
+            .Means("The tokens that the connection throttle charges for a new session."),
         Admission("local_session_weight", "1", 1, (a, v) => a with { NewLocalCost = v })
-            .Means("The tokens needed for a new local session."),
+            .Means("The tokens that the connection throttle charges for a new local session."),
         Admission("renew_session_weight", "2", 1, (a, v) => a with { ResumedCost = v })
-            .Means("The tokens needed for a resumed session."),
+            .Means("The tokens that the connection throttle charges for a resumed session."),
     ];
 
     private static ConfigKey Admission(string name, string byDefault, int min, Func<AdmissionOptions, int, AdmissionOptions> set) =>
@@ -214,8 +216,8 @@ internal static class SupportedKeys
             DirectoryAt(v) is { } dir ? c with { Storage = c.Storage with { LogDir = dir } } : null)
             .Means("The directory for transaction logs; by default `dataDir`. A dedicated disk makes writes faster."),
         Kilobytes("preAllocSize", "65536", (c, v) => WithLog(c, c.Storage.Log with { PreAllocSize = v }), min: 0)
-            .Means("Kilobytes by which a log file grows at a time; at least 64. A nearly full disk gets smaller "
-                + "steps."),
+            .Means("Kilobytes by which a log file grows at a time; at least 64. On a nearly full disk, the file "
+                + "grows in smaller steps."),
         Int("snapCount", "100000", 2, (c, v) => c with { Peer = c.Peer with { SnapCount = v } })
             .Means(
                 "The server takes a snapshot after 50% to 100% of this number of transactions; at least 2. If the last "
@@ -226,7 +228,7 @@ internal static class SupportedKeys
                 "The server takes a snapshot when the transaction log has grown by about this many kilobytes. 0 or "
                 + "less: no limit."),
         Kilobytes("txnLogSizeLimitInKb", "-1", (c, v) => WithLog(c, c.Storage.Log with { SizeLimit = v }))
-            .Means("The size of one log file. 0 or less: no limit."),
+            .Means("The size in kilobytes at which the server starts a new transaction log file. 0 or less: no limit."),
         Word("forceSync", "yes", unless: "no", (c, v) => WithLog(c, c.Storage.Log with { ForceSync = v }))
             .Means(
                 "`no` acknowledges writes before they are on disk, so a power failure can lose acknowledged writes."),
@@ -239,11 +241,11 @@ internal static class SupportedKeys
         Flag("snapshot.trust.empty", "false", (c, v) => c with { Storage = c.Storage with { TrustEmptySnapshot = v } })
             .Means("Start from logs without a snapshot. Databases from before 3.5 may need this once."),
         Flag("datadir.autocreate", "true", (c, v) => c with { Storage = c.Storage with { CreateDirectories = v } })
-            .Means("Create missing directories."),
+            .Means("Create `dataDir` and `dataLogDir` if they are missing."),
         Flag("db.autocreate", "true", (c, v) => c with { Storage = c.Storage with { CreateDatabase = v } })
-            .Means("`false`: an empty directory counts as a lost disk. A member then does not vote until it has all "
-                + "data, and a standalone server does not start. For a new server, create the file `initialize` in "
-                + "`dataLogDir`; the server deletes it."),
+            .Means("`false`: the server treats an empty data directory as data loss. An ensemble member then does "
+                + "not vote until a leader has sent it all data, and a standalone server does not start. For a new "
+                + "server, create the file `initialize` in `dataLogDir`; the server deletes that file."),
         Flag("serializeLastProcessedZxid.enabled", "true", (c, v) =>
             c with { Peer = c.Peer with { SerializeLastProcessedZxid = v } })
             .Means("Write the last zxid into snapshots (the format of 3.9)."),
@@ -268,8 +270,8 @@ internal static class SupportedKeys
             .Means("`yes` turns off all ACL checks. The server then warns at each start."),
         Text(AclInheritance.Key, "", AclInheritance.Expected, (c, v) =>
             AclInheritance.TryParse(v, out var roots) ? c with { Peer = c.Peer with { InheritAcls = roots } } : null)
-            .Means("A list of paths below which a create with an open ACL gets the ACL of its parent. "
-                + "All servers need the same list."),
+            .Means("A list of paths. Below them, a znode that a client creates with the open ACL (`world:anyone`) "
+                + "gets its parent's ACL instead. All servers need the same list."),
         Flag("enforceQuota", "false", (c, v) => c with { Peer = c.Peer with { EnforceQuota = v } })
             .Means("Refuse changes that exceed a hard quota."),
         Flag("closeSessionTxn.enabled", "true", (c, v) => c with { Peer = c.Peer with { CloseSessionTxnEnabled = v } })

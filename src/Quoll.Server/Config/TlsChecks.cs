@@ -8,7 +8,8 @@ internal static class TlsChecks
         Check(config, report);
         if (config is { Listen.Port: 0, Tls.Port: > 0 } && report.Find("clientPort") is { } zero)
         {
-            report.Warn(zero, "clientPort=0 together with a fixed TLS port opens no plaintext port; you can remove it");
+            report.Warn(zero,
+                "clientPort=0 together with a fixed TLS port opens no plaintext port; you can remove clientPort");
             config = config with { Listen = config.Listen with { Port = null } };
         }
 

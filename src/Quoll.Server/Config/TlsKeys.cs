@@ -23,7 +23,7 @@ internal static class TlsKeys
     private static ConfigKey[] Ports() =>
     [
         Int("secureClientPort", null, 0, (c, v) => c with { Tls = c.Tls with { Port = v } }, max: 65535)
-            .Means("A port that accepts only TLS. `clientPort` may then be missing."),
+            .Means("A port that accepts only TLS. `clientPort` may then be omitted."),
         Address("secureClientPortAddress", null, (c, v) => c with { Tls = c.Tls with { Address = v } })
             .Means("The address of `secureClientPort`; by default all."),
         Flag("client.portUnification", "false", (c, v) => c with { Tls = c.Tls with { OnClientPort = v } })
@@ -46,9 +46,9 @@ internal static class TlsKeys
             v.Contains('=', StringComparison.Ordinal) ? c with { Peer = c.Peer with { SuperSubject = v } } : null)
             .Means("The subject of the certificate whose owner has all permissions, written as `whoami` shows it."),
         FilePath("clientConfigurationFile", (c, v) => c with { ClientConfigurationFile = v })
-            .Means("The default of `--client-configuration` for `doctor`, `backup`, `restore` and `undelete`, when "
-                + "they are given this `zoo.cfg`. They then connect to this server by default; with TLS, at the host "
-                + "of its `server.N` entry."),
+            .Means("The client configuration file that the commands `doctor`, `backup`, `restore` and `undelete` "
+                + "use when they are given this `zoo.cfg` without `--client-configuration`. By default, they then "
+                + "connect to this server; with TLS, they use the host name in its `server.N` entry."),
     ];
 
     public static ConfigKey[] Options(
@@ -85,17 +85,17 @@ internal static class TlsKeys
                     + "By default the operating system decides, and normally allows both."),
             Option("enabledProtocols", "TLSv1.2, TLSv1.3 or both, separated by a comma", (o, v) =>
                 Versions(v) is { } versions ? o with { Versions = versions } : null)
-                .Means("A list of TLS versions; overrides `protocol`. Those before 1.2 have no effect."),
+                .Means("A list of TLS versions; overrides `protocol`. Versions older than 1.2 are ignored."),
             Option("ciphersuites", SuitesExpected(SystemTls.ChoosesSuites), (o, v) =>
                 Suites(v, SystemTls.ChoosesSuites) is { } suites ? o with { Suites = suites } : null)
-                .Means("A list of cipher suites; only on Linux. It turns off TLS versions that have no suite in it."),
+                .Means("A list of cipher suites (Linux only). TLS versions without a listed suite are turned off."),
             Flag(prefix + "hostnameVerification", "true", (c, v) => with(c, of(c) with { ChecksNames = v }))
-                .Means("Between servers, the certificate must name the host in the server's `server.N` entry. "
-                    + "In a client configuration, the key makes Quoll's tools verify the server's host name. "
+                .Means("Between servers, the certificate must name the host in the server's `server.N` entry. In a "
+                    + "client configuration, this setting makes Quoll's tools verify the server's host name. "
                     + "Between servers, `false` also turns `ssl.quorum.clientHostnameVerification` off."),
             Flag(prefix + "clientHostnameVerification", callers, (c, v) => with(c, of(c) with { ChecksCallers = v }))
-                .Means("Verify that the connecting side's certificate matches the client's address, or the server's "
-                    + "host name."),
+                .Means("Verify that a connecting client's certificate matches its address, or that a connecting "
+                    + "server's certificate matches its host name."),
             Flag(prefix + "crl", "false", (c, v) => with(c, of(c) with { ReadsLists = v }))
                 .Means("Ask the CA whether a certificate was revoked."),
             Flag(prefix + "ocsp", "false", (c, v) => with(c, of(c) with { PrefersOcsp = v }))

@@ -28,9 +28,9 @@ internal sealed class OtherVotersFile(ServerConfig config)
         if (config.Quorum.Ensemble is { } list && !HasOthers(list) && File.Exists(FullName))
         {
             throw new StorageException(
-                "this server has no data, and its configuration lacks the voters that a reconfig has added. "
-                + "Add the server.N entries that quoll config shows. "
-                + $"To begin a new, empty ensemble instead, delete {FullName}");
+                "this server has no data, and its configuration lacks the voters that a reconfig has added. Add the "
+                + "server.N entries that the command 'quoll config' prints. To begin a new, empty ensemble instead, "
+                + $"delete {FullName}");
         }
     }
 

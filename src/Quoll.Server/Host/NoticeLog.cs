@@ -27,21 +27,24 @@ internal static class NoticeLog
                 $"refused a read of {text} (session 0x{id:x}): its reply needs {value} bytes, and the limit is "
                 + $"{largest}; see docs/operate/memory.md (logged once a minute)"),
             NoticeKind.NoAclToInherit => new(870, Warning,
-                $"inheritAcls: refused a create with an open ACL. First give {text} an ACL that lets only its owners "
-                + $"change it, with quoll create or quoll setAcl -R (logged once for each path in inheritAcls)"),
+                $"inheritAcls: refused a create with an open ACL, because there is no restricted ACL to inherit. First "
+                + $"give {text} an ACL that lets only its owners change it, with quoll create or quoll setAcl -R "
+                + $"(logged once for each path in inheritAcls)"),
             NoticeKind.QuotaExceeded => new(27, Warning, $"quota exceeded for {text}"),
             NoticeKind.DigestMismatch => new(28, Error,
-                $"the digest of the tree after 0x{id:x} differs from the transaction's ({value} so far; logged "
-                + $"once a minute)"),
+                $"the digest of the tree after zxid 0x{id:x} differs from the one recorded in that transaction "
+                + $"(mismatches so far: {value}; logged once a minute)"),
             NoticeKind.DiskFull => new(29, Error,
-                $"the disk of the log is full: the server refuses changes until there is space, and serves reads"),
+                $"the disk of the log is full: the server refuses changes until there is space, "
+                + $"but still serves reads"),
             NoticeKind.DiskHasRoom => new(30, Information,
                 $"the disk of the log has space again: the server accepts changes"),
             NoticeKind.TimePassedUnseen =>
-                new(31, Warning, $"the process was paused for {value} ms; no session expires because of it"),
+                new(31, Warning,
+                    $"the process was paused for {value} ms; the pause does not count towards session timeouts"),
             NoticeKind.ServingReads => new(39, Warning,
                 $"no leader: until there is one, the server answers only reads, for clients that allow read-only mode, "
-                + $"{text}"),
+                + $"with the data {text}"),
             NoticeKind.Looking => new(40, Information, $"looking for a leader; {text}"),
             NoticeKind.Elected => new(41, Information, $"server {id} was elected, {text}"),
             NoticeKind.Leading => new(42, Information, $"this server leads, {text}"),
@@ -51,7 +54,7 @@ internal static class NoticeLog
             NoticeKind.RoleEnded => new(44, Warning, $"lost leader {id}: {text}"),
             NoticeKind.LearnerInSync => new(45, Information, $"server {id} is in sync: {text}"),
             NoticeKind.LearnerRefused => new(46, Warning, $"server {id} was disconnected: {text}"),
-            NoticeKind.NotificationDropped => new(47, Warning, $"server {id} sent {text}; it is dropped"),
+            NoticeKind.NotificationDropped => new(47, Warning, $"server {id} sent {text}; the message is dropped"),
             NoticeKind.StrangerRefused => new(59, Warning, $"refused a server's connection from {text}"),
             NoticeKind.LearnerNotListed => new(60, Warning,
                 $"server {id} ({text}) follows, but is not in the configuration: it gets all changes and has no vote"),
@@ -71,9 +74,9 @@ internal static class NoticeLog
             NoticeKind.HistoryConflict => new(402, Error, $"{ConflictText.Of(id, text!, config)}"),
             NoticeKind.TreesDiffer => new(402, Error, $"{ConflictText.OfTrees(id, config)}"),
             NoticeKind.Rejoining => new(403, Warning,
-                $"after quoll rejoin, this server is empty: it votes as server {id} does, and will copy the data from "
-                + $"that server's leader. If that server is an observer and no leader is elected, run the command "
-                + $"again with a voter"),
+                $"after quoll rejoin, this server is empty: it votes for the same leader as server {id}, and will copy "
+                + $"the data from that leader. If the server in --from is an observer and no leader is elected, "
+                + $"run quoll rejoin again with a voter"),
             NoticeKind.RunsAlone => new(404, Warning,
                 $"this server runs without other voters, but its data belongs to an ensemble. New writes will not "
                 + $"reach the other members"),
@@ -93,7 +96,8 @@ internal static class NoticeLog
                 $"{text} (session 0x{id:x}) exceeds rateLimit.requestsPerSecond={value}: the server delays nothing, "
                 + $"because rateLimit.mode=log (logged once a minute)"),
             NoticeKind.HandshakeUnsupported => new(530, Warning,
-                $"ClickHouse at {text}, which this server does not support: remove it from the section <zookeeper>"),
+                $"ClickHouse at {text}, which this server does not support: remove that setting from the section "
+                + $"<zookeeper> of ClickHouse's configuration"),
 
             // CloseMessage has the texts of these.
             NoticeKind.ConnectionClosed or NoticeKind.SessionRefused => null,
@@ -108,7 +112,7 @@ internal static class NoticeLog
     {
         Fallback.Timeout => "there is no leader yet, and the clients need time to find another server",
         Fallback.HistoryReplaced => "this server's data is being truncated, replaced or reloaded",
-        Fallback.SameEpoch => "this server has lost its leader, and rejoins it",
+        Fallback.SameEpoch => "this server lost its connection to the leader, and is rejoining the same leader",
         Fallback.MovesNotLogged => "the old or new leader runs Apache's server, or has keepConnections=false",
         Fallback.ConfigChanged => "the ensemble configuration has changed without a reconfig transaction",
         Fallback.BufferFull => "too many replies and events were queued for them",

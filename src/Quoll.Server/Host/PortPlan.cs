@@ -22,7 +22,8 @@ internal sealed class PortPlan(ServerConfig config, ILogger logger)
     {
         List<Port> ports = [.. ForClients(), .. self is null ? [] : ForServers(self).Distinct()];
         return ports.Find(port => ports.Count(port.Overlaps) > 1) is { } twice
-            ? throw new SocketException((int)SocketError.InvalidArgument, $"{twice}: the configuration uses it twice")
+            ? throw new SocketException((int)SocketError.InvalidArgument,
+                $"{twice}: the configuration uses this port twice")
             : ports;
     }
 

@@ -52,6 +52,6 @@ internal sealed class Rescue(PeerLoop loop, DataDirectory directory, ILogger log
                 return snapshot.Path;
         }
 
-        throw new IOException($"no snapshot within {Timeout / 1000} s");
+        throw new IOException($"no snapshot was written within {Timeout / 1000} s");
     }
 }

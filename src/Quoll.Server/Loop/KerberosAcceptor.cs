@@ -53,7 +53,7 @@ internal sealed class KerberosAcceptor
         if (Open(sasl, cache) is not { } acceptor || KerberosTrial.Run(sasl.Service!, acceptor._keys) is not { } failed)
             return;
         if (failed.Cause != TrialCause.Undecided && sasl.Passwords is not { Count: > 0 })
-            throw Unusable(sasl, $"no client could log in: {failed.Reason}");
+            throw Unusable(sasl, $"the Kerberos self-test shows that no client could log in: {failed.Reason}");
         logger.TrialLoginFailed(sasl.Section, failed.Reason);
     }
 

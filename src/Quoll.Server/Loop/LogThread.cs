@@ -92,7 +92,8 @@ internal sealed class LogThread : IDisposable
             if (WaitsFor < LastTimeout)
                 continue;
             OnFailure(new IOException(
-                $"no answer for {WaitsFor.TotalSeconds:0} s; no write that waits for the disk was acknowledged"));
+                $"no answer for {WaitsFor.TotalSeconds:0} s from the disk of the transaction log; the pending writes "
+                + "were not acknowledged"));
             return;
         }
 

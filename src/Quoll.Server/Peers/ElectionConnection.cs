@@ -68,7 +68,7 @@ internal sealed class ElectionConnection(ConnectionContext context)
                 await input.ReadExactlyAsync(header);
                 var length = BinaryPrimitives.ReadInt32BigEndian(header);
                 if (length is <= 0 or > MaxMessageLength)
-                    return $"a message of {length} bytes";
+                    return $"a message of {length} bytes, which is not a valid length for an election message";
                 var message = new byte[length];
                 await input.ReadExactlyAsync(message);
                 if (await take(message) is { } fault)

@@ -176,7 +176,8 @@ internal sealed class ElectionDatagrams(QuorumSettings settings, PeerLoop loop, 
         }
 
         if (!_stop.IsCancellationRequested)
-            OnAsked(member.Id, sent ? null : why ?? $"{member.Addresses[0].Host} has no address of this server's family (IPv4, IPv6)");
+            OnAsked(member.Id, sent ? null : why
+                ?? $"{member.Addresses[0].Host} has no address of the IP version (IPv4 or IPv6) that this server uses");
     }
 
     private async Task<bool> SendAsync(IPAddress to, int port, byte[] question)

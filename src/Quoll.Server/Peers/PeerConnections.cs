@@ -155,7 +155,9 @@ internal sealed class PeerConnections(
         try
         {
             if (Interlocked.Increment(ref _newcomers) > MaxNewcomers)
-                throw new IOException($"{MaxNewcomers} other connections have not finished their TLS handshake");
+                throw new IOException(
+                    $"too many pending connections: {MaxNewcomers} other connections have not finished their TLS "
+                    + "handshake");
             if (security is null)
                 return connection;
             if (await BeginsWithTlsAsync(connection))
@@ -191,7 +193,7 @@ internal sealed class PeerConnections(
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException("it sent nothing in time");
+            throw new TimeoutException("it sent nothing before the timeout");
         }
     }
 }

@@ -124,7 +124,8 @@ internal sealed class PeerLinks(
         {
             if (Interlocked.Increment(ref _open) > MaxLinks)
             {
-                connections.LogRefusal(connection, $"there are {MaxLinks} connections already");
+                connections.LogRefusal(connection,
+                    $"there are {MaxLinks} connections already for replication, which is the limit");
                 connection.Abort();
                 return;
             }

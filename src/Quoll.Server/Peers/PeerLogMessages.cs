@@ -28,21 +28,22 @@ internal static partial class PeerLogMessages
     public static partial void OwnAddressUnknown(this ILogger logger, string host);
 
     [LoggerMessage(230, LogLevel.Warning,
-        "myid says {Own}, but this machine has the address of server {Other} ({OtherHost}), and not that of its "
-        + "own entry ({OwnHost}). Check whether the data directory or the file myid belongs to another machine")]
+        "myid says {Own}, but this machine has the address of server {Other} ({OtherHost}), and not that of the "
+        + "server.N entry named by myid ({OwnHost}). Check whether the data directory or the file myid belongs to "
+        + "another machine")]
     public static partial void MyIdOfAnotherMachine(
         this ILogger logger, long own, long other, string otherHost, string ownHost);
 
     [LoggerMessage(211, LogLevel.Warning,
         "the server.N entries in the configuration file are ignored, because they differ from the last reconfig: "
-        + "{Difference}. To use them, stop all servers, give each the same entries, delete {File} on each, and start "
-        + "them")]
+        + "{Difference}. To use the file's entries, stop all servers, give each the same entries, delete {File} on "
+        + "each, and start the servers")]
     public static partial void ConfigNotUsed(this ILogger logger, string difference, string file);
 
     [LoggerMessage(84, LogLevel.Warning,
         "the data directory {Directory} has an ensemble configuration but no data, so the server assumes that its disk "
         + "was lost. This server does not vote until a leader has sent it all data. To begin a new ensemble instead, "
-        + "stop it and delete {File}. With db.autocreate=false, also create the file initialize in dataLogDir")]
+        + "stop the server and delete {File}. With db.autocreate=false, also create the file initialize in dataLogDir")]
     public static partial void LostMember(this ILogger logger, string directory, string file);
 
     [LoggerMessage(75, LogLevel.Warning,
@@ -61,13 +62,13 @@ internal static partial class PeerLogMessages
     public static partial void IdFound(this ILogger logger, long id);
 
     [LoggerMessage(571, LogLevel.Warning,
-        "the data directory {Directory} is empty: this server is new, or its disk is lost or not mounted. It does not "
-        + "vote until a leader has sent it all data, or all other servers have reported that they are empty. "
-        + "To declare it new, stop it and create the file {Marker}")]
+        "the data directory {Directory} is empty: this server is new, or its disk is lost or not mounted. The server "
+        + "does not vote until a leader has sent it all data, or all other servers have reported that they are empty. "
+        + "If this server is new, stop it and create the file {Marker}")]
     public static partial void NewOrLost(this ILogger logger, string directory, string marker);
 
     [LoggerMessage(572, LogLevel.Information,
-        "all servers are empty, so the ensemble is new: this server restarts as a voter")]
+        "all servers have empty data directories, so the ensemble is new: this server restarts as a voter")]
     public static partial void EnsembleIsNew(this ILogger logger);
 
     [LoggerMessage(56, LogLevel.Warning,
@@ -96,13 +97,13 @@ internal static partial class PeerLogMessages
     public static partial void RecordFailed(this ILogger logger, string why);
 
     [LoggerMessage(58, LogLevel.Warning,
-        "cannot truncate the transaction log after {Zxid}, as the leader requires: all snapshots here are newer. The "
-        + "server requests a snapshot")]
+        "the leader requires truncating the transaction log after {Zxid}, but all of this server's snapshots are newer "
+        + "than that. The server requests a snapshot from the leader instead")]
     public static partial void HistoryNotTruncated(this ILogger logger, string zxid);
 
     [LoggerMessage(61, LogLevel.Information,
-        "server {Server} has opened another election connection, from {Remote}; "
-        + "this server closed its connection from {Before}. If this repeats, two servers have the same id")]
+        "server {Server} has opened another election connection, from {Remote}; this server closed the earlier one, "
+        + "from {Before}. If this repeats, two servers have the same id")]
     public static partial void ElectionReplaced(this ILogger logger, long server, string remote, string before);
 
     [LoggerMessage(62, LogLevel.Warning,

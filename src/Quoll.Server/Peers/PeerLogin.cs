@@ -98,7 +98,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
             await WriteAsync(connection.Transport.Output, InProgress, []);
             var (_, challenge) = await ReadAsync(connection.Transport.Input, end.Token);
             if (client.Respond(challenge) is not { } response)
-                return "its SASL login is not DIGEST-MD5";
+                return "it did not send a valid SASL DIGEST-MD5 challenge";
             await WriteAsync(connection.Transport.Output, InProgress, response);
             var (status, proof) = await ReadAsync(connection.Transport.Input, end.Token);
             if (status != Success)
@@ -118,7 +118,9 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
         if (!settings.IsOn || (settings.Self is null ? TryPassword() : TryTickets(settings.Self, host)) is not var (reason, isCertain))
             return;
         if (isCertain && settings.LogsIn)
-            throw new KeyStoreException($"{SaslKeys.LoginFile}: section {settings.OwnSection}: no server could log in: {reason}");
+            throw new KeyStoreException(
+                $"{SaslKeys.LoginFile}: section {settings.OwnSection}: the SASL self-test shows that no server could "
+                + $"log in: {reason}");
         logger.TrialLoginFailed(settings.OwnSection, reason);
     }
 
@@ -153,7 +155,7 @@ internal sealed class PeerLogin(PeerLoginSettings settings, MemberList members, 
             return ($"section {settings.UsersSection} has no user {settings.OwnUser}", false);
         return password == settings.OwnPassword
             ? null
-            : ($"section {settings.UsersSection} has another password for the user {settings.OwnUser}", true);
+            : ($"section {settings.UsersSection} has a different password for the user {settings.OwnUser}", true);
     }
 
     private (string Reason, bool IsCertain)? TryTickets(KerberosIdentity self, string host)

@@ -6,7 +6,7 @@ namespace Quoll.Server.Status;
 /// <summary>Estimates the memory of the answers that grow with the server's load, in bytes.</summary>
 internal static class AnswerMemory
 {
-    public const string Refusal = "the server has too little free memory for it; see docs/operate/memory.md";
+    public const string Refusal = "the server has too little free memory for the reply; see docs/operate/memory.md";
 
     /// <summary>A byte of an answer is copied into growing buffers, into strings of UTF-16, and back.</summary>
     public const int Copies = 8;

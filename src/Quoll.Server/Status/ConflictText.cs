@@ -20,8 +20,8 @@ internal static class ConflictText
         + Command(from, config);
 
     public static string OfTrees(long leader, ServerConfig config) =>
-        $"the tree of this server differs from that of server {leader}, which it follows, and no server can tell which is right. "
-        + $"It goes on serving. {Command(leader, config)}";
+        $"the tree of this server differs from that of server {leader}, which it follows, and no server can tell which "
+        + $"is right. This server goes on serving. {Command(leader, config)}";
 
     private static string Command(long from, ServerConfig config)
     {

@@ -48,8 +48,8 @@ internal static class MetricTable
             "Size of the paths and data of all znodes.", s => s.Status.DataSize),
         TurnRow.Gauge(
             "global_sessions", "",
-            "Global sessions: all of them on the leader; on other servers, those whose clients have connected "
-            + "there.",
+            "The number of global sessions. The leader counts all of them; another server counts those whose clients "
+            + "have connected to it.",
             s => s.Status.GlobalSessions),
         TurnRow.Gauge("local_sessions", "", "Sessions that only this server knows.", s => s.Status.LocalSessions),
         TurnRow.Gauge(
@@ -71,14 +71,16 @@ internal static class MetricTable
         TurnRow.Gauge("tree_size_bytes", "bytes",
             "The memory used by all znodes, as counted towards treeSizeLimitInKb.", s => s.About.Tree.Size),
         TurnRow.Gauge(
-            "tree_size_limit_bytes", "bytes", "Beyond this size, the leader refuses changes that grow the tree.",
+            "tree_size_limit_bytes", "bytes",
+            "The memory limit for all znodes. Beyond it, the leader refuses writes that add data.",
             s => s.About.TreeLimit),
         TurnRow.OwnGauge(
-            "quoll_waiting_reply_bytes", "bytes", "Replies and events that wait for slow clients.",
+            "quoll_waiting_reply_bytes", "bytes",
+            "Size of the replies and watch events that are queued for slow clients.",
             s => s.About.ReplyBudget.Held),
         TurnRow.OwnGauge(
             "quoll_reply_budget_bytes", "bytes",
-                "The limit for unsent replies and events. At this limit, reads with large replies wait.",
+            "The limit for unsent replies and events. At this limit, reads with large replies wait.",
             s => s.About.ReplyBudget.Limit),
         TurnRow.OwnGauge(
             "quoll_memory_account_bytes", "bytes", "The server's total memory budget.",
@@ -109,11 +111,11 @@ internal static class MetricTable
             "stale_requests_dropped", "", "Throttled requests whose clients had disconnected.",
             s => s.Requests.StaleRequests),
         TurnRow.Counter(
-            "rate_limit_exceeded_count", "", "Requests above the rate limit, also with rateLimit.mode=log.",
+            "rate_limit_exceeded_count", "", "Requests above the rate limit, counted even with rateLimit.mode=log.",
             s => s.About.Limiter.Exceeded),
         TurnRow.Counter(
             "rate_limit_delayed_count", "",
-                "Requests that waited for the rate limit, not counting those queued behind them.",
+            "Requests that waited for the rate limit, not counting those queued behind them.",
             s => s.About.Limiter.Delayed),
         new(
             "quoll_request_wait_seconds_total", MetricKind.Counter, "s", "Time that requests waited, by the reason.",
@@ -197,7 +199,8 @@ internal static class MetricTable
         // The disk
         TurnRow.Summary("fsynctime", "ms", "Duration of each fsync of the transaction log.", s => s.Counters.SyncTimes),
         TurnRow.Gauge(
-            "log_disk_waits_ms", "ms", "Time for which the log's disk has been hanging; 0 if it answers.",
+            "log_disk_waits_ms", "ms",
+            "Time for which the disk of the transaction log has been unresponsive; normally 0.",
             s => (long)s.Counters.DiskWaits.TotalMilliseconds),
         TurnRow.Gauge(
             "log_disk_full", "", "1 while the disk of the log, or of a member's dataDir, is full; otherwise absent.",
@@ -217,7 +220,7 @@ internal static class MetricTable
         // The ensemble
         TurnRow.Gauge("quorum_size", "", "Voters of the ensemble.", s => s.Ensemble?.Voters.Count),
         TurnRow.OwnGauge(
-            "quoll_is_member", "", "1 if the ensemble configuration has this server, else 0.",
+            "quoll_is_member", "", "1 if the ensemble configuration includes this server, else 0.",
             s => s.Ensemble is null ? null : s.Ensemble.Members.ContainsKey(s.Quorum.ServerId) ? 1 : 0),
         TurnRow.OwnGauge("quoll_config_version", "",
             "Version of the ensemble configuration.", s => s.Ensemble?.Version),
@@ -250,15 +253,16 @@ internal static class MetricTable
             s => s.Protocol.Unavailable),
         TurnRow.Summary(
             "leader_unavailable_time", "ms",
-                "Duration of each period without service that ended with this server as the leader.",
+            "Duration of each period without service that ended with this server as the leader.",
             s => s.Protocol.UnavailableAsLeader),
         TurnRow.Summary(
-            "follower_sync_time", "ms", "Time from an election until this follower served.",
+            "follower_sync_time", "ms", "Time from an election until this follower began to serve clients.",
             s => s.Protocol.FollowerSyncs),
         TurnRow.Summary(
-            "observer_sync_time", "ms", "Time from an election until this observer served.",
+            "observer_sync_time", "ms", "Time from an election until this observer began to serve clients.",
             s => s.Protocol.ObserverSyncs),
-        TurnRow.Counter("diff_count", "", "Learners that were sent a part of the log.", s => s.Protocol.Diffs),
+        TurnRow.Counter("diff_count", "",
+            "Learners that were synchronized from the transaction log (DIFF).", s => s.Protocol.Diffs),
         TurnRow.Counter("snap_count", "", "Learners that were sent a snapshot.", s => s.Protocol.Snapshots),
         TurnRow.Counter("proposal_count", "", "Transactions that this server proposed.", s => s.Protocol.Proposals),
         TurnRow.Counter(
@@ -277,33 +281,36 @@ internal static class MetricTable
             "propagation_latency", "Age of a transaction when this server has applied it.",
             s => s.Protocol.UntilApplied),
         TurnRow.Latencies(
-            "ack_latency", "Time until a follower acknowledges a proposal, by its server id.",
+            "ack_latency", "Time until a follower acknowledges a proposal, by the follower's server id.",
             s => s.Protocol.Acknowledgements),
         TurnRow.OwnGauge(
             "quoll_lease_remaining", "ms",
-            "Time until this server's lease from the quorum expires. At 0, it answers no requests.",
+            "Time for which this server may keep answering requests without further contact with the quorum (its "
+            + "lease).",
             s => s.About.LeaseLeft),
         TurnRow.Gauge(
             "lease_ended", "",
             "1 while the server answers no requests because it has lost contact with the quorum; otherwise absent.",
             s => s.About.LacksLease ? 1 : null),
         TurnRow.Gauge(
-            "slowest_learner_lag", "ms", "The largest quoll_learner_lag, while that is above 10 s; otherwise absent.",
+            "slowest_learner_lag", "ms",
+            "The age of the oldest ping that a learner has not answered, if above 10 s; otherwise absent.",
             s => s.About.Lags.Where(lag => lag.Milliseconds > 10_000).Max(lag => (long?)lag.Milliseconds)),
         TurnRow.Labelled(
             "quoll_learner_lag", MetricKind.Gauge, "ms", "Age of each learner's oldest unanswered ping, by server id.",
             s => s.About.Lags.Select(lag => ($"{lag.Server}", lag.Milliseconds))) with { InMntr = false },
         TurnRow.Labelled(
             "quoll_learner_backlog_bytes", MetricKind.Gauge, "bytes",
-            "Committed transactions that wait for each learner, by server id.",
+            "Size of the committed transactions that are queued for each learner, by server id.",
             s => s.About.Lags.Select(lag => ($"{lag.Server}", lag.Bytes))) with { InMntr = false },
 
         // The leader
         TurnRow.Gauge(
-            "learners", "", "On the leader: connected servers, also those that still synchronize.",
+            "learners", "",
+            "On the leader: connected followers and observers, including those that are still synchronizing.",
             s => s.Leader?.Learners),
         TurnRow.Gauge(
-            "synced_followers", "", "On the leader: followers that serve; normally one less than quorum_size.",
+            "synced_followers", "", "On the leader: followers that are in sync; normally one less than quorum_size.",
             s => s.Leader?.Followers.Count),
         TurnRow.Gauge(
             "synced_non_voting_followers", "", "On the leader: followers that are not voters in this configuration.",
@@ -335,7 +342,7 @@ internal static class MetricTable
             "Size of the snapshot disk or the log disk, whichever is fuller.", s => s.FullerDisk?.Size),
         HostRow.Labelled(
             "quoll_disk_free_bytes", MetricKind.Gauge, "bytes",
-            "Free space for snapshots (key data) and for the log (key log).",
+            "Free disk space for snapshots (label key=data) and for the transaction log (key=log).",
             s => s.Disks.Select(disk => (disk.Name, disk.Free))) with { InMntr = false },
         HostRow.OwnGauge(
             "quoll_backup_age_seconds", "s", "Age of this server's last good backup, if it has had one.",
@@ -378,7 +385,8 @@ internal static class MetricTable
             "dotnet_gc_last_collection_heap_size_bytes", "bytes", "The heap after the last garbage collection.",
             _ => GC.GetGCMemoryInfo().HeapSizeBytes),
         HostRow.Seconds(
-            "dotnet_gc_pause_time_seconds_total", MetricKind.Counter, "Pauses for garbage collections.",
+            "dotnet_gc_pause_time_seconds_total", MetricKind.Counter,
+            "Total time for which garbage collection has paused the process.",
             _ => GC.GetTotalPauseDuration()),
         HostRow.OwnGauge("dotnet_thread_pool_thread_count", "",
             "Threads in the .NET thread pool.", _ => ThreadPool.ThreadCount),

@@ -38,7 +38,7 @@ internal static class CertificateCheck
     {
         path = [];
         if (certificate is not X509Certificate2 shown || chain is null)
-            return "it has shown no certificate";
+            return "it presented no certificate";
         var (use, trusted) = (chain.ChainPolicy.ApplicationPolicy[0].Value!, material.Trusted);
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) || !SystemTls.IsFlawless(chain))
         {

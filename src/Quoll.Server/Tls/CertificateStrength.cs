@@ -31,7 +31,7 @@ internal static class CertificateStrength
 
     /// <summary>Returns the end of a sentence about the certificate if its key is too short, or null.</summary>
     public static string? KeyFault(X509Certificate2 certificate) => KeyOf(certificate) is var (kind, bits, least) && bits < least
-        ? $"has a weak key: {kind} with {bits} bits, where {least} are needed"
+        ? $"has a weak key: {kind} with {bits} bits, where at least {least} are needed"
         : null;
 
     /// <summary>Returns the end of a sentence about a certificate that this server shows if others refuse it as weak, or null.</summary>

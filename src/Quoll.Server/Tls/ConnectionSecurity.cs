@@ -84,7 +84,9 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
             {
                 var fault = CertificateCheck.Fault(certificate, chain, errors, material, out var path);
                 if (fault is null && options.ChecksNames && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
-                    fault = $"its certificate names {CertificateFacts.NamesOf((X509Certificate2)certificate!)} (ssl.hostnameVerification)";
+                    fault =
+                        $"its certificate names {CertificateFacts.NamesOf((X509Certificate2)certificate!)}, not the "
+                        + "host that was requested (ssl.hostnameVerification)";
                 fault ??= Revocations?.WhyRefusedAsync(path).GetAwaiter().GetResult();
                 return fault is null ? true : throw new AuthenticationException(fault);
             },
@@ -135,7 +137,8 @@ internal sealed class ConnectionSecurity(TlsOptions options, TlsStores stores)
         {
             await stream.DisposeAsync();
             if (e is OperationCanceledException)
-                throw new IOException("the connection ended while its certificate was checked for revocation", e);
+                throw new IOException(
+                    "the connection ended while the other side's certificate was checked for revocation", e);
             throw;
         }
     }

@@ -27,8 +27,9 @@ internal static class JksStore
     {
         if (Decrypt(entry.Key!, file.Password) is not { } plain)
         {
-            throw file.Fault($"the key '{entry.Alias}' has a different password from the file: "
-                + "set the same one with 'keytool -keypasswd'");
+            throw file.Fault(
+                $"the key '{entry.Alias}' has a different password from the key store: give the key the store's "
+                + "password with 'keytool -keypasswd'");
         }
 
         try

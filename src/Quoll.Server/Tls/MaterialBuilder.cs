@@ -69,8 +69,9 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
             _warnings.Add(file.Describe($"has {keys.Count} private keys; the server uses that of {JavaName.Of(key.Certificate)}"));
         else if (!key.IsFirst)
         {
-            _warnings.Add(file.Describe($"the certificate of the private key, {JavaName.Of(key.Certificate)}, "
-                + "is not the first one, which Apache's server requires"));
+            _warnings.Add(file.Describe(
+                $"the certificate of the private key, {JavaName.Of(key.Certificate)}, is not the first one in the "
+                + "file. Quoll accepts this order, but Apache's server does not"));
         }
 
         CheckUse(file, key);
@@ -92,7 +93,7 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
             _warnings.Add(file.Describe(
                 $"the certificate of {name} lacks the extended key usage serverAuth: clients may refuse it"));
         if (CertificateStrength.OwnFault(key.Certificate) is { } weak)
-            _warnings.Add(file.Describe($"the certificate of {name} {weak}: others may refuse it"));
+            _warnings.Add(file.Describe($"the certificate of {name} {weak}: clients and other servers may refuse it"));
         if (settings.IsBetweenServers && !CertificateFacts.Permits(key.Certificate, CertificateFacts.ClientUse))
             _warnings.Add(file.Describe(
                 $"the certificate of {name} lacks the extended key usage clientAuth: other servers may refuse it"));
@@ -110,7 +111,8 @@ internal sealed class MaterialBuilder(StoreSettings settings, DateTimeOffset now
         chain.Build(key.Certificate);
         if (chain.ChainStatus.Any(status => status.Status == X509ChainStatusFlags.NotSignatureValid))
             _warnings.Add(file.Describe(
-                $"broken certificate chain for {name}: an issuer has the right name, but another key"));
+                $"broken certificate chain for {name}: a CA certificate has the issuer's name, but not the key that "
+                + "made the signature"));
 
         var issuers = chain.ChainElements.Select(element => element.Certificate).Skip(1).ToList();
         _warnings.AddRange(issuers.Select(WhyNotNow).OfType<string>().Select(file.Describe));

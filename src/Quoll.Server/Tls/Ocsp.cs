@@ -47,7 +47,7 @@ internal static class Ocsp
     {
         var message = Der.Sequence(bytes);
         if (message.ReadEnumeratedBytes().Span[0] is not 0 and var error)
-            throw new CryptographicException($"the responder returned the error {error}");
+            throw new CryptographicException($"the OCSP responder returned the error {error}");
         var typed = message.ReadSequence(Der.Field(0)).ReadSequence();
         typed.ReadObjectIdentifier();
         var basic = Der.Sequence(typed.ReadOctetString());
@@ -67,14 +67,14 @@ internal static class Ocsp
                 return Answer(response, certificate);
         }
 
-        throw new CryptographicException("the response is about another certificate");
+        throw new CryptographicException("the OCSP response is about another certificate");
     }
 
     private static RevocationAnswer Answer(AsnReader response, X509Certificate2 certificate)
     {
         var isRevoked = Der.IsNext(response, Der.Field(Revoked));
         if (!isRevoked && !Der.IsNext(response, Der.Field(Good)))
-            throw new CryptographicException("the responder does not know the certificate");
+            throw new CryptographicException("the OCSP responder does not know the certificate");
         response.ReadEncodedValue();
         var issued = response.ReadGeneralizedTime();
         var until = Der.Optional(response, 0)?.ReadGeneralizedTime() ?? issued;

@@ -91,7 +91,7 @@ internal static class PeerTrust
     private static string? Describe(X509ChainStatusFlags flags) => flags switch
     {
         X509ChainStatusFlags.NoError => null,
-        _ when flags.HasFlag(X509ChainStatusFlags.NotSignatureValid) => "its certificate has a wrong signature",
+        _ when flags.HasFlag(X509ChainStatusFlags.NotSignatureValid) => "its certificate has an invalid signature",
         _ when (flags & NoRoot) != 0 => "its certificate was not issued by a trusted CA",
         _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) =>
             "its certificate, or that of its CA, expired or is not valid yet",

@@ -50,7 +50,7 @@ internal static class PemStore
             .Select(block => Key(file, block.Label, block.Bytes))
             .ToList();
         if (keys.Count == 0)
-            throw file.Fault("contains no private key, and no file with the ending .key is beside it");
+            throw file.Fault("contains no private key, and there is no matching .key file in the same directory");
 
         var certificates = Certificates(file);
         var matches = keys.Select(key => StoredKey.Match(file, key, certificates)).OfType<StoredKey>().ToList();

@@ -79,7 +79,8 @@ internal static class Pkcs12Store
         if (plain is null)
         {
             throw file.Fault(
-                $"wrong password in {file.PasswordKeys}, or its key has a different password from the file");
+                $"wrong password in {file.PasswordKeys}, or the private key has a different password from the key "
+                + "store");
         }
 
         try

@@ -26,7 +26,10 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
         var fault = checks.Select(check => check(fresh) is { } found && check(_old) is null ? found : null)
             .OfType<string>().FirstOrDefault() ?? (_options.Stores.IsBetweenServers ? null : BrokenChain());
         var others = _options.Stores.IsBetweenServers ? "other servers" : "clients";
-        return fault is null ? null : $"the files of {_options.Prefix}* have changed, but {others} would refuse this server: {fault}";
+        return fault is null
+            ? null
+            : $"the certificate files of {_options.Prefix}* have changed, but {others} would refuse this "
+                + $"server: {fault}";
     }
 
     /// <summary>Returns the changes that lock out others unless the operator has prepared them.</summary>
@@ -85,7 +88,8 @@ internal sealed class RenewalCheck(ConnectionSecurity security, TlsMaterial fres
         if (!HasSameIssuer || Own(_old).Thumbprint == Own(fresh).Thumbprint)
             return null;
         if (Sent(_old).Count > 0 && Sent(fresh).Count == 0)
-            return $"its key store no longer has the certificate of {JavaName.Of(Own(fresh).IssuerName)}";
+            return "its key store no longer has the certificate of the issuing CA, "
+                + JavaName.Of(Own(fresh).IssuerName);
         return Untrusted(_old, CertificateFacts.ServerUse) is null
             ? PeerTrust.WhyRefused(Own(fresh), Sent(fresh), [.. _old.Trusted, .. fresh.Trusted], CertificateFacts.ServerUse, _now)
             : null;

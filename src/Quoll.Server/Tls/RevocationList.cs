@@ -39,7 +39,8 @@ internal static class RevocationList
         if (!name.Equals(JavaName.Of(issuer), StringComparison.OrdinalIgnoreCase) || !signature.IsBy(issuer))
             throw new CryptographicException("the revocation list is not signed by the certificate's CA");
         if (!CertificateFacts.Permits(issuer, X509KeyUsageFlags.CrlSign))
-            throw new CryptographicException("the CA has a key usage without cRLSign");
+            throw new CryptographicException(
+                "the CA may not sign revocation lists: its certificate has a key usage without cRLSign");
 
         var issued = Der.Time(list) ?? throw new AsnContentException();
         var until = Der.Time(list) ?? now;

@@ -31,7 +31,8 @@ internal static class StoreReader
     private static Format FormatOf(StoreFile file, bool fipsMode) => file.Content switch
     {
         [] => throw file.Fault("the file is empty"),
-        [0xfe, 0xed, 0xfe, 0xed, ..] when fipsMode => throw file.Fault($"fips-mode=true excludes JKS files: {Convert}'"),
+        [0xfe, 0xed, 0xfe, 0xed, ..] when fipsMode => throw file.Fault(
+            $"fips-mode=true does not allow JKS files: {Convert}'"),
         [0xfe, 0xed, 0xfe, 0xed, ..] => Jks,
         [0xce, 0xce, 0xce, 0xce, ..] => throw file.Fault($"JCEKS files are not supported: {Convert} -srcstoretype JCEKS'"),
         [0x30, ..] => BinaryFormat(file),
@@ -49,7 +50,9 @@ internal static class StoreReader
             [0x02, 0x01, 0x03, ..] => Pkcs12,
             // A certificate begins with its version.
             [0x30, 0x81, _, 0xa0, ..] or [0x30, 0x82, _, _, 0xa0, ..] =>
-                throw file.Fault("a certificate in DER: convert it with 'openssl x509 -inform DER -in FILE -out NEW.pem'"),
+                throw file.Fault(
+                    "a certificate in DER format is not supported: convert it with 'openssl x509 -inform DER -in FILE "
+                    + "-out NEW.pem'"),
             [0x30, ..] => throw file.Fault($"BCFKS files are not supported: {Convert} -srcstoretype BCFKS'"),
             _ => throw file.Fault("not a PEM, PKCS12 or JKS file"),
         };

@@ -13,10 +13,11 @@ internal static partial class TlsLogMessages
     [LoggerMessage(203, LogLevel.Warning, "{Warning}")]
     public static partial void CertificateWarning(this ILogger logger, string warning);
 
-    [LoggerMessage(204, LogLevel.Warning, "a certificate in the files of {Prefix}* expires on {Date}, in {Days} days")]
+    [LoggerMessage(204, LogLevel.Warning,
+        "a certificate in the key store or trust store of {Prefix}* expires on {Date}, in {Days} days")]
     public static partial void CertificateExpires(this ILogger logger, string prefix, string date, int days);
 
-    [LoggerMessage(205, LogLevel.Information, "{Peer} has connected without TLS")]
+    [LoggerMessage(205, LogLevel.Information, "the server at {Peer} has connected without TLS")]
     public static partial void PlainPeer(this ILogger logger, string peer);
 
     [LoggerMessage(291, LogLevel.Warning, "cannot check for revoked certificates: {Fault}")]

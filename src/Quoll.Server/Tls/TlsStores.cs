@@ -60,7 +60,9 @@ internal sealed class TlsStores
         catch (Exception e)
         {
             // The server has certificates that work. An exception on the timer's thread would end it.
-            _fault = $"{_settings.Prefix}keyStore or {_settings.Prefix}trustStore: unexpected {e.GetType().Name}: {e.Message}";
+            _fault =
+                $"could not reload {_settings.Prefix}keyStore or {_settings.Prefix}trustStore: unexpected "
+                + $"{e.GetType().Name} ({e.Message.TrimEnd('.')})";
         }
 
         return _current != current || _fault != fault;

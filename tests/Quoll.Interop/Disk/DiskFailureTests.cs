@@ -71,7 +71,7 @@ public sealed class DiskFailureTests
         await CrashLoad.PrepareAsync(server, ledger, Loaders);
 
         await FailUnderLoadAsync(server, ledger, "1", () => Directory.Delete(server.VersionDirectory, recursive: true));
-        Assert.Contains("All acknowledged writes are in ", server.Output, StringComparison.Ordinal);
+        Assert.Contains("All acknowledged writes were saved from memory to ", server.Output, StringComparison.Ordinal);
         await server.StartAsync();
         await AuditAsync(server, ledger);
     }

@@ -15,7 +15,7 @@ public sealed class StrangerTests
     private const int Clients = 3;
     private const int Writes = 50;
     private const int Many = 600;
-    private const string NotRead = "unexpected packet";
+    private const string NotRead = "it sent an unexpected packet";
 
     private static readonly byte[] Question = Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
     private static readonly byte[] HugeLength = [0x7f, 0xff, 0xff, 0xff];
@@ -26,13 +26,14 @@ public sealed class StrangerTests
         var leader = await ensemble.LeaderAsync();
         (byte[] Said, string Why)[] all =
         [
-            (Noise(), "a packet"),
-            (Question, "a packet"),
+            (Noise(), "it sent a packet"),
+            (Question, "it sent a packet"),
             (PeerWords.Packet(99, 0, []), NotRead),
             (PeerWords.Packet(PeerWords.Ack, 1L << 32, []), NotRead),
             (PeerWords.Packet(PeerWords.FollowerInfo, 0, [1, 2, 3]), "its first packet can't be read"),
-            (new Bytes().Int(PeerWords.FollowerInfo).Long(0).Raw(HugeLength).ToArray(), "a packet with 2147483647 bytes"),
-            (new Bytes().Int(PeerWords.FollowerInfo).Long(0).Int(-2).ToArray(), "a packet with -2 bytes"),
+            (new Bytes().Int(PeerWords.FollowerInfo).Long(0).Raw(HugeLength).ToArray(),
+                "it sent a packet with 2147483647 bytes"),
+            (new Bytes().Int(PeerWords.FollowerInfo).Long(0).Int(-2).ToArray(), "it sent a packet with -2 bytes"),
             (PeerWords.Introduction(1, 0)[..20], "timed out waiting for a packet from it"),
             ([], "timed out waiting for a packet from it"),
         ];
@@ -115,7 +116,7 @@ public sealed class StrangerTests
         using var first = await DialAsync(ensemble, leader, PeerWords.Introduction(own, 1));
         await first.ReadToEndAsync();
         await UntilSaidOfAsync(
-            leader, first, $"duplicate server id: it claims this server's id, {own}. Check myid on both");
+            leader, first, $"duplicate server id: it claims this server's id, {own}. Check myid on both servers");
 
         using var second = await DialAsync(ensemble, leader, PeerWords.Introduction(connected, 1));
         await leader.UntilSaidAsync(

@@ -116,8 +116,10 @@ public sealed class WrongServerTests
             await File.AppendAllLinesAsync(
                 wrong.ConfigFile, ["server.4=127.0.0.1:1:2:participant"], TestContext.Current.CancellationToken);
             wrong.Begin();
-            await ensemble.Servers[1].UntilSaidAsync("of server 3 differs from this server's; only there: server.4 votes");
-            await wrong.UntilSaidAsync("of server 1 differs from this server's; only here: server.4 votes");
+            await ensemble.Servers[1].UntilSaidAsync(
+                "of server 3 differs from this server's; not in this server's active configuration: server.4 votes");
+            await wrong.UntilSaidAsync(
+                "of server 1 differs from this server's; only in this server's active configuration: server.4 votes");
             await load.UntilAcknowledgedAsync(Writes);
 
             wrong.Kill();

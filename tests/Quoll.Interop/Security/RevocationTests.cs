@@ -94,7 +94,7 @@ public sealed class RevocationTests
         await authority.IssueAsync("good", authority.Responder);
         await authority.RunAsync(": > index");
 
-        await AssertCheckAsync(authority, "the responder does not know the certificate");
+        await AssertCheckAsync(authority, "the OCSP responder does not know the certificate");
     }
 
     [Theory]

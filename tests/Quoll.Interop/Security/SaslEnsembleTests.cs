@@ -85,7 +85,8 @@ public sealed class SaslEnsembleTests : IDisposable
         ensemble.Configure(server, Settings(file));
         server.Begin();
 
-        await server.UntilSaidAsync("no server could log in: section QuorumServer has another password for the user zk");
+        await server.UntilSaidAsync(
+            "no server could log in: section QuorumServer has a different password for the user zk");
         Assert.Equal(2, await server.EndAsync());
     }
 

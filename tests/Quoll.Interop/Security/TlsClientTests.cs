@@ -77,7 +77,7 @@ public sealed class TlsClientTests : IDisposable
         await using var server = await ServerProcess.StartAsync(ServerKind.Quoll, Settings());
         (string? Key, string Why)[] all =
         [
-            (null, "it has shown no certificate"),
+            (null, "it presented no certificate"),
             (_authority.Issue("CN=old", [], from: -10, to: -2),
                 "its certificate, or that of its CA, expired or is not valid yet"),
             (_authority.Issue("CN=early", [], from: 2, to: 9),

@@ -17,14 +17,18 @@ public sealed class OtherConfigTests
     [Theory]
     [InlineData(Same + "version=0", null)]
     [InlineData("server.3=z:1:2\nserver.1=0.0.0.0:1:2:participant\r\nserver.2=x:5:6|y:5:6:participant\nversion=100000000", null)]
-    [InlineData(Same + "server.4=d:1:2:participant\nversion=0", "only there: server.4 votes")]
-    [InlineData("server.1=a:1:2:participant\nserver.2=b:1:2:participant\nversion=0", "only here: server.3 votes")]
+    [InlineData(
+        Same + "server.4=d:1:2:participant\nversion=0", "not in this server's active configuration: server.4 votes")]
+    [InlineData("server.1=a:1:2:participant\nserver.2=b:1:2:participant\nversion=0",
+        "only in this server's active configuration: server.3 votes")]
     [InlineData(
         "server.1=a:1:2:participant\nserver.2=b:1:2:participant\nserver.3=c:1:2:observer;2181\nversion=0",
-        "there: server.3 observes; here: server.3 votes")]
-    [InlineData(Same + "group.1=3:1:2\nweight.1=1\nweight.2=5\nversion=0", "only there: group.1=1:2:3, weight.2=5")]
+        "not in this server's active configuration: server.3 observes; this server has instead: server.3 votes")]
+    [InlineData(Same + "group.1=3:1:2\nweight.1=1\nweight.2=5\nversion=0",
+        "not in this server's active configuration: group.1=1:2:3, weight.2=5")]
     [InlineData(
-        "server.x=1\nserver.=2\ngroup.1=a\nweight.1=-1\nversion=zz\n=\n==", "only here: server.1 votes, server.2 votes, server.3 votes")]
+        "server.x=1\nserver.=2\ngroup.1=a\nweight.1=-1\nversion=zz\n=\n==",
+        "only in this server's active configuration: server.1 votes, server.2 votes, server.3 votes")]
     public void Lists_differ_if_members_roles_or_weights_differ(string text, string? difference) =>
         Assert.Equal(difference, new ConfigComparison(SteppedServer.Config(3)).Difference(Encoding.UTF8.GetBytes(text)));
 
@@ -50,7 +54,7 @@ public sealed class OtherConfigTests
         server.Do(peer => peer.OnNotification(2, Notifications.Of(ServerState.Looking, 2, default, 1, 0, text)));
 
         var notice = Assert.Single(server.Notices, notice => notice.Kind == NoticeKind.ConfigDiffers);
-        Assert.Equal((2, "only there: server.4 votes"), (notice.Id, notice.Text));
+        Assert.Equal((2, "not in this server's active configuration: server.4 votes"), (notice.Id, notice.Text));
     }
 
     [Fact]
@@ -64,7 +68,11 @@ public sealed class OtherConfigTests
         server.RunDisk();
 
         leader.Wire.Take(PacketType.Ack, Z.Of(3, 0));
-        Assert.Contains(server.Notices, notice => notice is { Kind: NoticeKind.ConfigDiffers, Text: "only there: server.4 observes" });
+        Assert.Contains(server.Notices, notice => notice is
+        {
+            Kind: NoticeKind.ConfigDiffers,
+            Text: "not in this server's active configuration: server.4 observes",
+        });
     }
 
     // Apache's leaders give the list of their file a version, also without reconfigEnabled.
@@ -92,7 +100,8 @@ public sealed class OtherConfigTests
         leader.Say(PacketType.NewLeader, Z.Of(3, 0), Encoding.UTF8.GetBytes(Same + "server.4=d:1:2:participant\nversion=200000001"));
         server.RunDisk();
 
-        AssertRests(server, leader, "the ensemble was changed at 0x200000001 (only there: server.4 votes)");
+        AssertRests(server, leader, "the ensemble was reconfigured at zxid 0x200000001 "
+            + "(not in this server's active configuration: server.4 votes)");
     }
 
     // Without the pause, the leader would send one snapshot after another.
@@ -108,7 +117,7 @@ public sealed class OtherConfigTests
         server.RunDisk();
 
         Assert.Equal(Z.Of(1, 3), server.Peer.LastProcessed);
-        AssertRests(server, leader, "the ensemble was changed at 0x200000001");
+        AssertRests(server, leader, "the ensemble was reconfigured at zxid 0x200000001");
     }
 
     [Theory]
@@ -127,7 +136,7 @@ public sealed class OtherConfigTests
         server.RunDisk();
 
         Assert.Equal(Z.Of(1, 3), server.Peer.LastProcessed);
-        AssertRests(server, leader, "the ensemble is changed at 0x300000001");
+        AssertRests(server, leader, "the ensemble is being reconfigured at zxid 0x300000001");
     }
 
     [Fact]

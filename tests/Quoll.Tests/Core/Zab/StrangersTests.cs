@@ -22,7 +22,8 @@ public sealed class StrangersTests
         wire.HearBytes(new Bytes().Int((int)PacketType.FollowerInfo).Long(0).Int(length).ToArray());
 
         Assert.True(wire.Closed);
-        Assert.Equal($"a packet with {length} bytes of data", SaidOf(server, NoticeKind.StrangerRefused));
+        Assert.Equal($"it sent a packet with {length} bytes of data, which is not a valid length",
+            SaidOf(server, NoticeKind.StrangerRefused));
     }
 
     [Fact]
@@ -61,7 +62,7 @@ public sealed class StrangersTests
 
         Assert.True(own.Wire.Closed);
         Assert.Equal(
-            "duplicate server id: it claims this server's id, 3. Check myid on both",
+            "duplicate server id: it claims this server's id, 3. Check myid on both servers",
             SaidOf(server, NoticeKind.StrangerRefused));
     }
 

@@ -54,7 +54,7 @@ public sealed class EnsembleLinesTests : ConfigScratch
     }
 
     [Theory]
-    [InlineData("203.0.113.1:1:2", "203.0.113.2:1:2", "data", "no server has an address of this machine")]
+    [InlineData("203.0.113.1:1:2", "203.0.113.2:1:2", "data", "no server.N entry has an address of this machine")]
     [InlineData("127.0.0.1:1:2", "127.0.0.1:3:4", "data", "the servers 1, 2 all have addresses")]
     [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2:observer", "data", "only one voter")]
     [InlineData("127.0.0.1:1:2", "203.0.113.2:1:2", "logs", "dataDir does not exist")]
@@ -110,7 +110,7 @@ public sealed class EnsembleLinesTests : ConfigScratch
     [InlineData("group.1=1:2", "server 2 is in a group already", "group.2=2")]
     [InlineData("group.1=1", "server 2 is a participant but in no group", "weight.1=2")]
     [InlineData("weight.9=1", "server 9 is in a group or has a weight, but is not a participant", "")]
-    [InlineData("weight.1=-1", "a weight of at least 0", "")]
+    [InlineData("weight.1=-1", "a weight W of at least 0", "")]
     [InlineData("group.1=1:x", "expected server ids", "")]
     public void Groups_and_weights_must_be_consistent(string line, string why, string other)
     {

@@ -117,7 +117,8 @@ public sealed class JvmFlagsTests : ConfigScratch
         var read = Read("java.env", script, lines);
 
         Assert.Equal(7, read.Config!.Peer.TickTime);
-        Assert.Matches("ignores it; write tickTime=... in zoo.cfg", Assert.Single(read.Warnings).Message);
+        Assert.Matches(
+            "ignores it as written here; write tickTime=... in zoo.cfg", Assert.Single(read.Warnings).Message);
     }
 
     [Fact]
@@ -238,7 +239,8 @@ public sealed class JvmFlagsTests : ConfigScratch
         var read = ReadFlags("JDK_JAVA_OPTIONS", $"@{Root}/flags");
 
         Assert.Null(read.Config);
-        Assert.All(read.Errors, error => Assert.EndsWith("Set it in the configuration file", error.Message, StringComparison.Ordinal));
+        Assert.All(read.Errors, error => Assert.EndsWith(
+            "Put the setting in the configuration file", error.Message, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -149,7 +149,7 @@ public sealed class CertificatesTests : SecurityScratch
         Start();
 
         WriteKey(Maker.Issue(department, "a"));
-        AssertKept("its key store no longer has the certificate of CN=department");
+        AssertKept("its key store no longer has the certificate of the issuing CA, CN=department");
         WriteKey(Maker.Issue(department, "a", use: CertificateFacts.ClientUse), department);
         AssertKept("its certificate lacks the extended key usage serverAuth");
         WriteKey(Maker.Issue(department, "a", extension: NoSignatures), department);

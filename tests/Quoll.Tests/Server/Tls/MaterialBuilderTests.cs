@@ -37,7 +37,8 @@ public class MaterialBuilderTests : StoreScratch
 
         Assert.Equal("CN=a", JavaName.Of(material.Certificate!.TargetCertificate));
         AssertWarning(
-            "the certificate of the private key, CN=a, is not the first one, which Apache's server requires", material);
+            "the certificate of the private key, CN=a, is not the first one in the file. "
+            + "Quoll accepts this order, but Apache's server does not", material);
     }
 
     [Fact]
@@ -111,7 +112,8 @@ public class MaterialBuilderTests : StoreScratch
         Write("ca.pem", Pem(used, other));
         Write("server.pem", Pem(certificate, other) + KeyPem(certificate));
 
-        AssertWarning("broken certificate chain for CN=a: an issuer has the right name, but another key", Load());
+        AssertWarning("broken certificate chain for CN=a: a CA certificate has the issuer's name, "
+            + "but not the key that made the signature", Load());
     }
 
     private TlsMaterial Load(params string[] hosts) => Open(new StoreSettings("ssl.quorum.")

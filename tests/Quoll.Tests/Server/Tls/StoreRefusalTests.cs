@@ -35,7 +35,8 @@ public class StoreRefusalTests : StoreScratch
 
         Assert.Equal("the file is empty", RefusalOfTrust("empty"));
         Assert.Equal("not a PEM, PKCS12 or JKS file", RefusalOfTrust("text"));
-        Assert.StartsWith("a certificate in DER: convert it with ", RefusalOfTrust("certificate.cer"), StringComparison.Ordinal);
+        Assert.StartsWith("a certificate in DER format is not supported: convert it with ",
+            RefusalOfTrust("certificate.cer"), StringComparison.Ordinal);
         Assert.StartsWith("BCFKS files are not supported: convert it", RefusalOfTrust("store.bcfks"), StringComparison.Ordinal);
         Assert.Equal("not a PEM, PKCS12 or JKS file", RefusalOfKey("key.der"));
     }
@@ -104,7 +105,7 @@ public class StoreRefusalTests : StoreScratch
         Assert.Single(Open(new StoreSettings("ssl.") { TrustPath = path }).Current.Trusted);
 
         var error = Assert.Throws<KeyStoreException>(() => Open(new StoreSettings("ssl.") { TrustPath = path, FipsMode = true }));
-        Assert.Contains("fips-mode=true excludes JKS files: convert it", error.Message, StringComparison.Ordinal);
+        Assert.Contains("fips-mode=true does not allow JKS files: convert it", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]

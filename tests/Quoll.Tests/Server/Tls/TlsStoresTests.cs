@@ -59,7 +59,8 @@ public class TlsStoresTests : StoreScratch
         WriteServer("new");
         clock.IsBroken = true;
         Assert.True(stores.Look());
-        Assert.Equal("ssl.keyStore or ssl.trustStore: unexpected InvalidOperationException: no time", stores.Fault);
+        Assert.Equal("could not reload ssl.keyStore or ssl.trustStore: unexpected InvalidOperationException (no time)",
+            stores.Fault);
         Assert.Equal("CN=old", Subject(stores));
 
         clock.IsBroken = false;
