@@ -2,7 +2,7 @@
 # Installs this folder for the service of Quoll's Debian package.
 set -eu
 usage="Usage: sudo sh install.sh OPTION
-  --new      start a server of a new ensemble
+  --new      start a server of a new ensemble, or an additional server with a new id
   --replace  start a server in place of a lost machine; it does not vote until it has the data
   --renew    install only the certificate, without a restart"
 etc=/etc/quoll
